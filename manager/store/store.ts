@@ -62,6 +62,7 @@ export class Store {
   readonly #hub = new WatchHub(0);
   readonly #checks = new StateChecks();
   readonly #guard: RowGuard | undefined;
+  #appliedSteps = 0;
 
   constructor(options: { readonly guard?: RowGuard } = {}) {
     this.#guard = options.guard;
@@ -76,6 +77,11 @@ export class Store {
   /** The entry that was applied last. */
   get applied(): AppliedPoint {
     return this.#state.applied;
+  }
+
+  /** Counts the time steps that this process has applied. The `resync` of a step skips no event. */
+  get appliedSteps(): number {
+    return this.#appliedSteps;
   }
 
   /**
@@ -157,8 +163,9 @@ export class Store {
   #stepTime(sets: readonly ChangeSet[], results: readonly SetResult[]): void {
     for (const [at, { timeStep, authorSteps }] of sets.entries()) {
       if (timeStep?.isTick !== false || authorSteps !== this.#state.time.steps) continue;
-      if (results[at]?.outcome.kind === 'done' && !results[at].repeated)
-        this.replace(steppedState(this.#state, timeStep));
+      if (results[at]?.outcome.kind !== 'done' || results[at].repeated) continue;
+      this.#appliedSteps += 1;
+      this.replace(steppedState(this.#state, timeStep));
     }
   }
 

@@ -28,12 +28,14 @@ export class EventRecorder implements Disposable {
   constructor(parts: RecorderParts, backlog: Backlog, recorded: () => void) {
     this.#parts = parts;
     this.#backlog = backlog;
+    let steps = parts.store.appliedSteps;
     this.#watcher = parts.store.watch(undefined, () => {
       const take = this.#watcher.take();
       const incarnation = parts.store.view.cluster()?.lifecycle.incarnation ?? 0;
       if (take.kind === 'events') this.#record(take.events, incarnation);
-      if (take.kind === 'resync')
+      if (take.kind === 'resync' && steps === parts.store.appliedSteps)
         backlog.dropThrough({ incarnation, revision: take.revision + 1, index: 0 });
+      steps = parts.store.appliedSteps;
       this.#incarnation = incarnation;
       if (backlog.size > 0) recorded();
     });

@@ -4,7 +4,10 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 
 import { systemCalendar as calendar } from '../../../../common/platform/calendar.ts';
+import { clusterEvents } from '../../../../manager/controlapi/events/cluster-events.ts';
 import { encodeSet } from '../../../../manager/proposer/encode-set.ts';
+import { Backlog } from '../../../../manager/reports/events/backlog.ts';
+import { EventRecorder } from '../../../../manager/reports/events/recorder.ts';
 import { aboutVolume } from '../../../../manager/reports/risks/finding.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import { SnapshotInstaller } from '../../../../manager/store/snapshot-installer.ts';
@@ -172,6 +175,18 @@ test('sets that were in flight during a step are converted, and repeat no step',
   rig.change({ ...late, timeStep: newTimeStep({ toMs: late.wallMs }) });
   expect(rig.view.clusterMs).toBe(rig.wallMs);
   expect(rig.view.row(Table.apiTokens, 't').spec.expiresAtMs).toBe(rig.wallMs + hourMs);
+});
+
+test('a step keeps the events that wait for NATS, and a snapshot drops them', () => {
+  const [rig, backlog] = [new Rig(), new Backlog()];
+  const parts = { store: rig.store, describe: clusterEvents };
+  using _recorder = new EventRecorder(parts, backlog, () => undefined);
+  rig.service('web');
+  const { floor } = backlog;
+  rig.step(hourMs);
+  expect([backlog.size, backlog.floor]).toEqual([1, floor]);
+  rig.store.replace(rig.store.state);
+  expect(backlog.size).toBe(0);
 });
 
 test('a snapshot carries the record of the steps', () => {
