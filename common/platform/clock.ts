@@ -1,3 +1,5 @@
+import { uptime } from 'node:os';
+
 import type { Clock } from '../ports/clock.ts';
 
 /** The longest delay that a Node timer accepts. A longer one would fire immediately. */
@@ -11,6 +13,10 @@ export class NodeClock implements Clock {
 
   wallMs(): number {
     return Date.now();
+  }
+
+  suspendedMs(): number {
+    return uptime() * 1000 - this.nowMs();
   }
 
   async sleep(durationMs: number, signal: AbortSignal): Promise<void> {

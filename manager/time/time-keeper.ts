@@ -44,6 +44,8 @@ export class TimeKeeper {
   #hasAgreed = false;
   #hasUpgraded = false;
   #differsSinceMs: number | undefined;
+  /** The host's `suspendedMs` when its clock last agreed with cluster time. */
+  #suspendedMs: number | undefined;
   #scannedAtMs = -Infinity;
 
   constructor(parts: TimeKeeperParts, term: number) {
@@ -88,6 +90,7 @@ export class TimeKeeper {
     } = this.#parts;
     const [readings, clusterMs] = [this.#parts.readings(), clock.steadyMs()];
     const better = betterTime(readings, clusterMs);
+    const sleptMs = this.#sleptMs(clusterMs);
     if (better === undefined) {
       this.#hasAgreed ||= agreeing(readings, clusterMs).length > 0;
       this.#differsSinceMs = undefined;
@@ -103,8 +106,18 @@ export class TimeKeeper {
     if (byMs > 0 && this.#hasAgreed && isReleasing && waitedMs < releaseWaitMs) return undefined;
     const isOutage = byMs > 0 && !this.#hasAgreed && (votes > 1 || byMs < outageMs);
     const isInherited = this.#hasUpgraded && !this.#hasAgreed;
-    const isSuspect = !isOutage && !isInherited && !isCorrection(record(), byMs);
+    const isSleep = Math.abs(byMs - sleptMs) <= timeSlackMs;
+    const isSuspect = !isOutage && !isSleep && !isInherited && !isCorrection(record(), byMs);
     return newTimeStep({ toMs, isInherited, isSuspect });
+  }
+
+  /** How long the host was suspended since its clock last agreed with cluster time. */
+  #sleptMs(clusterMs: number): number {
+    const { host } = this.#parts.clock;
+    const isNear = Math.abs(host.wallMs() - clusterMs) <= timeSlackMs;
+    const suspendedMs = host.suspendedMs?.() ?? 0;
+    if (isNear) this.#suspendedMs = suspendedMs;
+    return suspendedMs - (this.#suspendedMs ?? suspendedMs);
   }
 }
 
