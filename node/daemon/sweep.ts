@@ -17,10 +17,14 @@ import { releaseCopies } from '../../worker/standby/platform/release.ts';
 import { mayLeaveVolumes } from '../../worker/task/image-volumes.ts';
 import { EngineVolumeHost } from '../../worker/volumes/platform/engine-volume-host.ts';
 import { EngineTreeHost } from '../../worker/volumes/platform/trees/engine-tree-host.ts';
+import type { Disk } from '../../common/ports/disk.ts';
+import { taskLabels } from '../../common/pure/task-labels.ts';
+import { stopGraceMs } from '../../worker/agent/assignment-facts.ts';
+import { Journal } from '../../worker/journal/journal.ts';
 import { leaveCopies } from './left-copies.ts';
 
-/** How long the containers of a refused machine may take to stop. */
-const stopGraceSeconds = 60;
+/** The grace period of a container whose task the journal has lost. */
+const unknownGraceMs = 60_000;
 
 interface SweepParts {
   readonly engine: EngineApi & { readonly volumes?: EngineVolumeClient };
@@ -68,7 +72,7 @@ export async function sweepNode(
  * @throws ShoalError as `sweepNode`
  */
 export async function standDown(
-  parts: SweepParts,
+  parts: SweepParts & { readonly disk: Disk },
   { nodeId, stopsTasks }: { readonly nodeId: NodeId; readonly stopsTasks: boolean },
   signal: AbortSignal,
 ): Promise<void> {
@@ -78,7 +82,13 @@ export async function standDown(
     await new WireGuardDevices(commands, nodeId).remove(signal);
   if (!stopsTasks) return;
   const containers = await containersOf(engine, nodeId, signal);
-  await Promise.all(containers.map(({ Id }) => engine.stopContainer(Id, stopGraceSeconds, signal)));
+  await using journal = await Journal.open(parts.disk, `${parts.paths.worker}/journal`, parts.log);
+  const stops = containers.map(({ Id, Labels }) => {
+    const task = journal.content.assignments.get(Labels[taskLabels.taskId] ?? '');
+    const graceMs = task === undefined ? unknownGraceMs : stopGraceMs(task);
+    return engine.stopContainer(Id, Math.ceil(graceMs / 1000), signal);
+  });
+  await Promise.all(stops);
   await releaseCopies(signal);
 }
 

@@ -2,7 +2,12 @@
 import { expect, test } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
-import { sweepNode } from '../../../../node/daemon/sweep.ts';
+import { standDown, sweepNode } from '../../../../node/daemon/sweep.ts';
+import { newAssignment } from '../../../../proto/gen/dispatcher.ts';
+import { newJournalRecord } from '../../../../proto/gen/node.ts';
+import { newContainerSpec, newTaskSpec } from '../../../../proto/gen/specs.ts';
+import { Journal } from '../../../../worker/journal/journal.ts';
+import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
 import { drive } from '../../../lib/drive.ts';
 import { unreachable } from '../../../lib/fakes/engine/failure.ts';
 import { FakeEngine } from '../../../lib/fakes/engine/fake-engine.ts';
@@ -46,4 +51,22 @@ test('an engine that restarts meanwhile fails the sweep, and the next one takes 
   await expect(sweep()).rejects.toMatchObject({ code: 'engineUnavailable' });
   await sweep();
   expect(engine.containers().map(({ name }) => name)).toEqual(['other']);
+});
+
+test('a refused machine gives each container its own grace period', async () => {
+  const [disk, log] = [new MemoryDisk({ random: seededRandom(1) }), new KeptLog()];
+  const spec = newTaskSpec({ container: newContainerSpec({ stopGracePeriodNs: 300e9 }) });
+  const journal = await Journal.open(disk, '/worker/journal', log);
+  const value = newAssignment({ taskId: 'db', spec });
+  journal.append([newJournalRecord({ record: { kind: 'assign', value } })]);
+  await journal[Symbol.asyncDispose]();
+  const graces = {};
+  const engine = {
+    listContainers: async () =>
+      ['db', 'lost'].map((Id) => ({ Id, Labels: { 'com.docker.swarm.task.id': Id } })),
+    stopContainer: async (id, seconds) => (graces[id] = seconds),
+  };
+  const parts = { engine, disk, log, commands: new FakeKernel(), paths: { worker: '/worker' } };
+  await standDown(parts, { nodeId: 'n1', stopsTasks: true }, signal);
+  expect(graces).toEqual({ db: 300, lost: 60 });
 });
