@@ -12,8 +12,10 @@ import { expelledText } from './role-tracker.ts';
 
 const askEveryMs = 2000;
 const answerMs = 10_000;
-/** A new manager starts after so many rounds without a verdict, because the quorum may need it. */
-const silentRoundsMax = 3;
+/** A new manager starts after this long without a verdict, because the quorum may need it. The original's daemon restarts faster. */
+const silenceMaxMs = 30_000;
+/** The managers count a dead original as down well within this time. */
+const normalWaitMs = 120_000;
 
 const unansweredText =
   'this machine is not the one that last ran as this node, and runs nothing until a manager admits it: check that it reaches their cluster port, or give their new address with --managers. If the other machine still runs, run "shoal leave --force" here and join again';
@@ -84,16 +86,21 @@ export class MachineClaim {
     // With --force-new-cluster an admin has chosen this machine. Its own log may list its old id as refused.
     if (identity.current.recoversAs !== undefined)
       await this.#change({ id: `r${String(identity.current.recoversAs)}`, state: 'holder' });
-    for (let silentRounds = 0; !this.isHolder;) {
+    const startMs = clock.nowMs();
+    for (let answeredMs = startMs; !this.isHolder;) {
       await this.#standDown(signal);
       const errors = await this.#askAll(signal);
       if (errors === undefined) return await this.admitted();
       const verdicts = errors.filter((error) => machineRefusalOf(error) !== undefined);
       for (const verdict of verdicts) await this.follow(verdict);
       const isRemoved = errors.some(({ code }) => code === 'notFound');
-      silentRounds = verdicts.length > 0 || isRemoved ? 0 : silentRounds + 1;
-      if (silentRounds >= silentRoundsMax && this.#mayStartUnasked) return;
-      this.#show(isRemoved ? expelledText : this.#reason(silentRounds));
+      if (verdicts.length > 0 || isRemoved) answeredMs = clock.nowMs();
+      const isSilent = clock.nowMs() - answeredMs >= silenceMaxMs;
+      if (isSilent && this.#mayStartUnasked) return;
+      const waitText = answeredMs - startMs < normalWaitMs ? '' : machineError('wait').message;
+      this.#show(
+        isRemoved ? expelledText : this.#refusal || (isSilent ? unansweredText : waitText),
+      );
       await clock.sleep(askEveryMs, signal);
     }
   }
@@ -103,11 +110,10 @@ export class MachineClaim {
     return this.#state === 'new' && isNeeded;
   }
 
-  /** Empty while the wait is the normal one of a restored machine. */
-  #reason(silentRounds: number): string {
+  /** The managers' lasting verdict, or empty. */
+  get #refusal(): string {
     const state = this.#state;
-    if (state === 'refused' || state === 'undecided') return machineError(state).message;
-    return silentRounds >= silentRoundsMax ? unansweredText : '';
+    return state === 'refused' || state === 'undecided' ? machineError(state).message : '';
   }
 
   /**
@@ -138,7 +144,7 @@ export class MachineClaim {
   async #standDown(signal: AbortSignal): Promise<void> {
     const state = this.#state;
     if (state === this.#stoodDownAs) return;
-    this.#show(this.#reason(0));
+    this.#show(this.#refusal);
     try {
       await this.#parts.host.standDown?.({ stopsTasks: state === 'refused' }, signal);
       this.#stoodDownAs = state;

@@ -1,5 +1,5 @@
 import { Capability } from '../../../common/pure/capabilities.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import type { NodeId, SetId, TaskId } from '../../../common/pure/ids.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
@@ -52,6 +52,7 @@ import { RemoteSessions } from './remote-sessions.ts';
 import { sessionState } from './session-state.ts';
 import { Sessions, streamInSession, type NodeSession } from './sessions.ts';
 import { StatusWriter } from './status-writer.ts';
+import { machineError } from '../../../common/pure/machine-verdict.ts';
 import { MachineGate } from './machine-gate.ts';
 
 /** Version of the worker protocol that this build serves. */
@@ -177,7 +178,13 @@ export class Dispatcher implements DispatcherServer {
   }
 
   async ready({ machine }: ReadyRequest, call: ServerCall): Promise<ReadyResponse> {
-    await this.#awaitReady(call);
+    try {
+      await this.#awaitReady(call);
+    } catch (error) {
+      // The copy of a manager starts if it gets no verdict. Its original needs no quorum to hold it back.
+      const isOwnCopy = machine !== undefined && call.peer.nodeId === this.#parts.nodeId;
+      throw isOwnCopy && isShoalError(error) ? machineError('wait') : error;
+    }
     if (machine !== undefined) await this.machines.admit(machine, call);
     return newReadyResponse({ clusterIncarnation: this.#clusterIncarnation });
   }

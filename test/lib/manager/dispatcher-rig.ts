@@ -179,6 +179,7 @@ export class DispatcherRig {
     this.proposer = other?.proposer ?? new StoreProposer();
     let sessions = 0;
     this.dispatcher = new Dispatcher({
+      nodeId: nodeId('own'),
       proposer: this.proposer,
       subscribe: this.proposer.subscribe,
       liveness: this.liveness,

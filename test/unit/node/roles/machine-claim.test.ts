@@ -34,8 +34,8 @@ test('devices that a copy has too do not count', () => {
   expect(readMarks(interfaces).macs).toEqual([own[0].mac]);
 });
 
-/** Runs the claim of a machine for a minute, while the only manager fails every call with `error`. */
-async function claim(role, state, error) {
+/** Runs the claim of a machine for `forMs`, while the only manager fails every call with `error`. */
+async function claim(role, state, error, forMs = 60_000) {
   const [clock, stop] = [new VirtualClock(), new AbortController()];
   const seen = { hasStarted: false, reasons: [], standDowns: [] };
   const identity = {
@@ -58,7 +58,7 @@ async function claim(role, state, error) {
       () => undefined,
     );
   onTestFinished(() => stop.abort());
-  await clock.advance(60_000);
+  await clock.advance(forMs);
   return { ...seen, state: identity.current.machine.state };
 }
 
@@ -76,4 +76,14 @@ test.each([
   ['worker', 'refused', undefined, { hasStarted: true, state: 'holder' }],
 ])('a %s that is %s, and gets %s', async (role, state, error, result) => {
   expect(await claim(role, state, error)).toMatchObject(result);
+});
+
+test('a new manager outwaits a restart of its original, although each call fails at once', async () => {
+  expect(await claim('manager', 'new', silence, 25_000)).toMatchObject({ hasStarted: false });
+});
+
+test('a machine that the managers keep waiting says why', async () => {
+  expect(await claim('manager', 'new', machineError('wait'), 180_000)).toMatchObject(
+    saying('waits until that node is down'),
+  );
 });

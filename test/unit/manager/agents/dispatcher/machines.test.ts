@@ -151,6 +151,14 @@ test('many clones neither grow the row nor keep rewriting it', async () => {
   expect(stored().refused).toHaveLength(8);
 });
 
+test('a manager without a leader still holds back its own copy, and no other', async () => {
+  rig.dispatcher.suspend();
+  const { client, options } = new NodeClient(rig, 'own', clone.address);
+  const answer = client.ready(newReadyRequest({ machine: clone }), options);
+  expect(await answer.catch(machineRefusalOf)).toBe('wait');
+  expect(await ask(clone)).toBe('unavailable');
+});
+
 test('a manager cannot change machines', async () => {
   await askBeside(await start(), clone);
   const value = objects.newNodeLifecycle({ role: NodeRole.manager });
