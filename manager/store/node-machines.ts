@@ -8,6 +8,11 @@ export function isDisputed(node: NodeRow): boolean {
   return (node.machines?.undecided.length ?? 0) > 0;
 }
 
+/** The id of the machine that holds the node; empty if the managers have not recorded one. */
+export function holderId({ machines }: NodeRow): string {
+  return machines?.holder?.id ?? '';
+}
+
 /** The machines that have the node's identity and do not hold the node. */
 export function otherMachines({ machines }: NodeRow): readonly Machine[] {
   return [...(machines?.undecided ?? []), ...(machines?.refused ?? [])];

@@ -29,21 +29,25 @@ export function readMarks(
 
 /**
  * Compares the machine that last used the identity with this one. The ids are derived, not random,
- * so that they hold even if the identity cannot be saved.
+ * so that they hold even if the identity cannot be saved. A machine that leaves and joins again
+ * gets the same id, unless its hardware has changed.
  */
 export function recognizeMachine(known: OwnMachine | undefined, marks: Marks): OwnMachine {
-  const boot = createHash('sha256')
-    .update(JSON.stringify([known?.boot, marks]))
-    .digest('hex')
-    .slice(0, 12);
-  if (known === undefined) return { ...marks, id: boot, boot, state: 'holder' };
-  if (!isSameMachine(known, marks)) return { ...marks, id: boot, boot, state: 'new' };
+  const boot = shortHash([known?.boot, marks]);
+  // System containers on one host may share its UUID.
+  const id = marks.macs.length > 0 ? shortHash([marks.uuid, marks.macs]) : boot;
+  if (known === undefined) return { ...marks, id, boot, state: 'holder' };
+  if (!isSameMachine(known, marks)) return { ...marks, id, boot, state: 'new' };
   return {
     ...known,
     kernel: marks.kernel,
     boot: marks.kernel === known.kernel ? known.boot : boot,
     macs: marks.macs.length > 0 ? marks.macs : known.macs,
   };
+}
+
+function shortHash(value: unknown): string {
+  return createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 12);
 }
 
 /** A mark that either side lacks proves nothing: the network may not be up yet. */

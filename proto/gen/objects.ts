@@ -6483,6 +6483,8 @@ export interface VolumeHome {
   readonly standbyImageError: string;
   /** The latest images without whose data an admin has let the volume continue. */
   readonly givenUpCopyIds: readonly string[];
+  /** The `Machine.id` of the node's holder, which outlasts the node's removal. Empty if unknown. Level 5. */
+  readonly machineId: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -6504,6 +6506,7 @@ export function newVolumeHome(fields: Partial<VolumeHome> = {}): VolumeHome {
     discardedCopyIds: fields.discardedCopyIds ?? noItems,
     standbyImageError: fields.standbyImageError ?? '',
     givenUpCopyIds: fields.givenUpCopyIds ?? noItems,
+    machineId: fields.machineId ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -6539,10 +6542,11 @@ export function writeVolumeHome(writer: Writer, value: VolumeHome): void {
   for (const item of value.discardedCopyIds) writer.string(2522, item);
   if (value.standbyImageError !== '') writer.string(2562, value.standbyImageError);
   for (const item of value.givenUpCopyIds) writer.string(2642, item);
+  if (value.machineId !== '') writer.string(4402, value.machineId);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeHomeFields: readonly number[] = [1, 2, 3, 4, 5, 6, 140, 141, 142, 300, 301, 315, 320, 330];
+const volumeHomeFields: readonly number[] = [1, 2, 3, 4, 5, 6, 140, 141, 142, 300, 301, 315, 320, 330, 550];
 
 export function readVolumeHome(reader: Reader): VolumeHome {
   const value: Draft<VolumeHome> = {
@@ -6560,6 +6564,7 @@ export function readVolumeHome(reader: Reader): VolumeHome {
     discardedCopyIds: noItems,
     standbyImageError: '',
     givenUpCopyIds: noItems,
+    machineId: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -6609,6 +6614,9 @@ export function readVolumeHome(reader: Reader): VolumeHome {
         break;
       case 2642:
         value.givenUpCopyIds = reader.added('givenUpCopyIds', value.givenUpCopyIds, reader.string('givenUpCopyIds'));
+        break;
+      case 4402:
+        value.machineId = reader.string('machineId');
         break;
       default:
         unknown = reader.skip(tag, volumeHomeFields, unknown);

@@ -7,6 +7,7 @@ import { engineMoveHint } from '../timeline/engine-outage.ts';
 import { reviveNode } from '../explain/remedies.ts';
 import { isDown, nodeName } from '../../volumes/rules/copies.ts';
 import { asksForReboot } from '../../volumes/rules/reboot.ts';
+import { holderId } from '../../store/node-machines.ts';
 import { shownStatus } from '../../store/node-status.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { clusterSubject, nodeSubject, type Finding, type ProblemSources } from './finding.ts';
@@ -101,23 +102,30 @@ function notReady(
   const kind = isDrained ? 'drained-node-down' : 'node-down';
   const about = { kind, subject: nodeSubject(node), sinceMs: node.updatedAtMs } as const;
   if (isDown(node) && readyNames.has(name)) {
-    const cause = `node ${name} has joined again, and its old entry ${node.id} is down`;
-    return [
-      {
-        ...about,
-        cause,
-        remedy:
-          node.lifecycle.role === NodeRole.worker
-            ? 'remove the old entry with "shoal node rm" and the name of the node'
-            : `remove the old entry with "shoal cluster rm ${node.id}"`,
-      },
-    ];
+    return [{ ...about, ...oldEntry(node, view.nodes()) }];
   }
   const cause = `${isDrained ? 'drained ' : ''}node ${name} is ${what}${message === '' ? '' : `: ${message}`}`;
   const isSilent =
     node.status.state !== NodeState.nodeReady && node.lifecycle.role === NodeRole.worker;
   const remedy = `${reviveNode(node).description}, or, if it is gone for good, replace it with "shoal cluster rm ${shellQuote(name)}" and "shoal cluster up NEW-HOST"${isSilent ? hint : engineMoveHint(view, node)}`;
   return [{ ...about, cause, remedy }];
+}
+
+/** Describes a node that is down, and whose name a ready node has. That one may be a clone. */
+function oldEntry(node: NodeRow, nodes: readonly NodeRow[]): Pick<Finding, 'cause' | 'remedy'> {
+  const name = nodeName(node);
+  const remedy =
+    node.lifecycle.role === NodeRole.worker
+      ? 'remove the old entry with "shoal node rm" and the name of the node'
+      : `remove the old entry with "shoal cluster rm ${node.id}"`;
+  const isSameMachine = (other: NodeRow): boolean =>
+    !isDown(other) && nodeName(other) === name && ['', holderId(other)].includes(holderId(node));
+  if (nodes.some(isSameMachine))
+    return { cause: `node ${name} has joined again, and its old entry ${node.id} is down`, remedy };
+  return {
+    cause: `node ${name} (${node.id}) is down, and another machine has joined under its name`,
+    remedy: `bring back the first machine, and give the second a host name of its own. If the first is gone for good, ${remedy}`,
+  };
 }
 
 function isConnecting({ status, updatedAtMs }: NodeRow, nowMs: number): boolean {

@@ -94,6 +94,7 @@ const byAction: ReadonlyMap<string, string> = new Map(
     'standby lacks an image': 'the standby of {volume} lacks an image of its services',
     'standby has its images': 'the standby of {volume} has the images of its services',
     'standby settled': 'the home of {volume} has the copy that counts',
+    'volume machine': 'the machine that has {volume} {where} was recorded',
     'volume has data': '{volume} has data {where}',
     'volume has no data': '{volume} was emptied {where}',
     'volume data vanished': 'the data of {volume} vanished {where}',

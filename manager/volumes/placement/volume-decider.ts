@@ -22,6 +22,7 @@ import {
 } from '../../store/decider.ts';
 import { taskOf, type StoreEvent } from '../../store/events.ts';
 import { keyPages } from '../../store/key-pages.ts';
+import { holderId } from '../../store/node-machines.ts';
 import { deleteOp, readBucket } from '../../store/ops.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
@@ -88,7 +89,10 @@ export class VolumeDecider implements Decider {
     const volume = volumeRow(view, key.slice(volumePrefix.length));
     if (!key.startsWith(volumePrefix) || volume === undefined) return noDecision;
     const draft =
-      followNewest(view, volume, now) ?? notePresence(view, volume) ?? noteData(view, volume, now);
+      followNewest(view, volume, now) ??
+      notePresence(view, volume) ??
+      noteData(view, volume, now) ??
+      noteMachine(view, volume);
     if (draft !== undefined) return { sets: [draft], wakeAtMs: undefined, more: true };
     return (isDown(homeNode(view, volume)) ? planFailover : planEviction)(view, volume, now);
   }
@@ -181,6 +185,15 @@ function noteData(view: StoreView, volume: VolumeRow, now: DecideTime): Draft | 
   const change = dataChange(view, volume, now.clusterMs);
   if (change === undefined || node === undefined) return undefined;
   return draftOf(view, { action: change.action, name, node }, [putHome(name, change.home)]);
+}
+
+/** Records the home's machine after an upgrade, or after the node has changed machines. */
+function noteMachine(view: StoreView, volume: VolumeRow): Draft | undefined {
+  const [{ id: name, home }, node] = [volume, homeNode(view, volume)];
+  if (node === undefined || holderId(node) === home.machineId) return undefined;
+  if (isUnused(volume) || isPaired(volume) || activeOperation(volume)) return undefined;
+  const ops = [putHome(name, { ...home, machineId: holderId(node) })];
+  return draftOf(view, { action: 'volume machine', name, node }, ops);
 }
 
 function draftOf(

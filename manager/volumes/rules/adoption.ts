@@ -17,7 +17,7 @@ import { needsHome, usesOfTask } from './mounts.ts';
 import { isHostPath } from './policy.ts';
 import { possibleUsers } from './users.ts';
 import { strayImages } from './standby/stray.ts';
-import { otherMachines } from '../../store/node-machines.ts';
+import { holderId, otherMachines } from '../../store/node-machines.ts';
 
 /** Where a volume without a home gets one. */
 export type Adoption =
@@ -75,8 +75,8 @@ export function adoptionOf(view: StoreView, name: string): Adoption {
 /**
  * Returns the copy that shows the stored home to be out of date: one of a later generation, as
  * after the restore of an old cluster backup, or the home's own copy on a node that has rejoined
- * under a new id and the same hostname. A clone has that hostname too, so an admin must name the
- * successor of a home that has been cloned.
+ * under a new id, with the same hostname and hardware. A clone has that hostname too, so an admin
+ * must name a successor on other hardware, and that of a home that has been cloned.
  */
 export function newerCopy(view: StoreView, volume: VolumeRow): ReportedCopy | undefined {
   const [newest] = liveCopies(view, volume)
@@ -84,10 +84,10 @@ export function newerCopy(view: StoreView, volume: VolumeRow): ReportedCopy | un
     .toSorted((left, right) => generationOf(right) - generationOf(left));
   const home = homeNode(view, volume);
   if (home !== undefined && otherMachines(home).length > 0) return newest;
-  return (
-    newest ??
-    twinsOfLostHome(view, volume).find(({ node }) => nodeName(node) === homeName(view, volume))
-  );
+  const isRejoined = ({ node }: ReportedCopy): boolean =>
+    nodeName(node) === homeName(view, volume) &&
+    ['', holderId(node)].includes(volume.home.machineId);
+  return newest ?? twinsOfLostHome(view, volume).find(isRejoined);
 }
 
 /**

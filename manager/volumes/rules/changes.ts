@@ -11,6 +11,7 @@ import {
   type VolumeOperation,
 } from '../../../proto/gen/objects.ts';
 import { hasFeature } from '../../store/levels.ts';
+import { holderId } from '../../store/node-machines.ts';
 import { createOp, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
@@ -72,6 +73,7 @@ export function plainHome(
   return newVolumeHome({
     nodeId: node.id,
     nodeName: nodeName(node),
+    machineId: holderId(node),
     generation: Math.max(before?.generation ?? 0, ...generations) + 1,
     lineage,
     sinceMs: before?.nodeId === node.id ? before.sinceMs : clusterMs,

@@ -23,6 +23,11 @@ test.each([
   expect(now.boot === known.boot).toBe(!('kernel' in changes));
 });
 
+test('a machine that joins again after a reboot has its id again, and its clone has not', () => {
+  expect(recognizeMachine(undefined, { ...marks, kernel: 'k2' }).id).toBe(known.id);
+  expect(recognizeMachine(undefined, { ...marks, macs: ['m3'] }).id).not.toBe(known.id);
+});
+
 test('devices that a copy has too do not count', () => {
   const [own, shared] = [[{ mac: '52:54:00:00:00:01' }], [{ mac: '02:42:00:00:00:01' }]];
   const interfaces = {

@@ -3,12 +3,15 @@ import { describe, expect, test } from 'vitest';
 
 import { runSteps } from '../../../../../common/pure/steps.ts';
 import { ProblemList } from '../../../../../manager/reports/problems/problem-list.ts';
+import { machinesChange } from '../../../../../manager/store/node-machines.ts';
 import { createOp, homeOf, putOp } from '../../../../../manager/store/ops.ts';
 import { beginOperation } from '../../../../../manager/volumes/rules/changes.ts';
 import {
+  newMachine,
   newMemoryPressure,
   newNetwork,
   newNodeCertificate,
+  newNodeMachines,
   newTaskRestart,
   newTaskStatus,
   NodeState,
@@ -369,6 +372,13 @@ describe('the cluster', () => {
     rig.node('new', { description: { hostname: 'n3' } });
     expect(rig.all()).toMatchObject([
       { Cause: 'node n3 has joined again, and its old entry n3 is down' },
+    ]);
+    for (const id of ['n3', 'new']) {
+      const machines = newNodeMachines({ holder: newMachine({ id }) });
+      rig.fixture.change(machinesChange(rig.fixture.view.node(id), machines));
+    }
+    expect(rig.all()).toMatchObject([
+      { Cause: 'node n3 (n3) is down, and another machine has joined under its name' },
     ]);
   });
 

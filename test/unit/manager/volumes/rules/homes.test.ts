@@ -170,6 +170,24 @@ describe('a new single replica', () => {
     expect(rig.error('db')).toContain('"shoal volume adopt data n4"');
   });
 
+  test.each([
+    ['its own machine', 'a', 'n4'],
+    ['a clone that the managers never saw', 'b', 'n1'],
+  ])('when %s (%s) joins under the name of its removed home, stays on %s', (_, id, home) => {
+    const rig = withDatabase();
+    const hold = (node, holder) =>
+      rig.fixture.change(machinesChange(rig.view.node(node), newNodeMachines({ holder })));
+    hold('n1', newMachine({ id: 'a' }));
+    rig.run();
+    rig.fixture.change(removeNodeChange(rig.view, 'n1', true));
+    rig.node('n4', { description: { hostname: 'n1', volumes: newVolumeInventory() } });
+    hold('n4', newMachine({ id }));
+    rig.copy('n4', 'data', { record: { ...rig.volume().home, state: CopyState.copyLive } });
+    rig.run(10_000);
+    expect(rig.volume().home.nodeId).toBe(home);
+    expect(JSON.stringify(rig.problems()).includes('shoal volume adopt data n4')).toBe(id === 'b');
+  });
+
   test('keeps running on a node that two machines claim, and its update waits', () => {
     const rig = withDatabase();
     const machines = newNodeMachines({ undecided: [newMachine({ id: 'b' })] });
