@@ -41,8 +41,15 @@ export function judgeMachine(
   const isUpgraded = holderId === olderMachineId && machine.hasRun;
   if (isUpgraded || mayTakeOver(node, machine, evidence))
     return { next: { ...machines, holder: machine, formerBoot: '' } };
-  if (!evidence.hasOverlapped && otherMachines(node).length === 0) return { refusal: 'wait' };
-  return listed(machines, machine, evidence);
+  const isSecond = evidence.hasOverlapped || hasTwoMachines(node, machine);
+  return isSecond ? listed(machines, machine, evidence) : { refusal: 'wait' };
+}
+
+/** True if the managers have seen two machines before, or `machine` and the holder have each run as the node. */
+function hasTwoMachines(node: NodeRow, { hasRun, address }: Machine): boolean {
+  const holder = node.machines?.holder;
+  const haveBothRun = hasRun && holder?.hasRun === true && address !== holder.address;
+  return haveBothRun || otherMachines(node).length > 0;
 }
 
 /** A new boot with the holder's id is a reboot, or a copy whose hardware has the same ids. */
@@ -51,20 +58,25 @@ function judgeBoot(
   machine: Machine,
   { hasSession, hasOverlapped }: MachineEvidence,
 ): MachineVerdict {
-  if (machines?.holder === undefined || machine.boot === machines.holder.boot) return {};
+  if (machines?.holder === undefined) return {};
+  if (machine.boot === machines.holder.boot)
+    return machine.hasRun && !machines.holder.hasRun
+      ? { next: { ...machines, holder: machine } }
+      : {};
   if (machine.boot === machines.formerBoot) return { refusal: 'twin' };
   const isInPlace = [status.address, machines.holder.address].includes(machine.address);
   if (hasSession && !isInPlace) return { refusal: hasOverlapped ? 'twin' : 'wait' };
   return { next: { ...machines, holder: machine, formerBoot: machines.holder.boot } };
 }
 
-/** A machine replaces a holder that is gone, unless two machines have been seen before. */
-function mayTakeOver(node: NodeRow, { address }: Machine, evidence: MachineEvidence): boolean {
+/** A machine replaces a holder that is gone, unless the node has two machines. */
+function mayTakeOver(node: NodeRow, machine: Machine, evidence: MachineEvidence): boolean {
   if (evidence.hasSession) return false;
   // Without this manager there may be no quorum, and then no admin could choose it.
   if (evidence.isOwn) return true;
-  const isGone = node.status.state === NodeState.nodeDown || node.status.address === address;
-  return isGone && otherMachines(node).length === 0;
+  const isGone =
+    node.status.state === NodeState.nodeDown || node.status.address === machine.address;
+  return isGone && !hasTwoMachines(node, machine);
 }
 
 /** Records a second machine. One that has run as the node may have data that the holder lacks. */

@@ -123,6 +123,14 @@ test('a snapshot replaces a dead machine, whose return is a dispute', async () =
   expect(restored.session.ended).toBeUndefined();
 });
 
+test('a replaced machine does not take the node back while the snapshot is down', async () => {
+  await stop(await start(), 60_000);
+  expect(await ask(clone)).toBe('admitted');
+  await stop(await connect({ ...clone, hasRun: true }), 60_000);
+  expect(await ask(original)).toBe('undecided');
+  expect(problems()).toMatchObject([{ kind: 'node-disputed' }]);
+});
+
 test('new hardware at the same address does not wait until the node is down', async () => {
   await stop(await start(), 1000);
   expect(await ask({ ...clone, address: original.address })).toBe('admitted');
