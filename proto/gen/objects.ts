@@ -1426,6 +1426,8 @@ export interface NodeMachines {
   readonly refused: readonly Machine[];
   /** Machines that have run as the node too. They stop nothing and start nothing until an admin chooses. */
   readonly undecided: readonly Machine[];
+  /** The address of the previous holder, if this manager has replaced it on its own verdict. That machine may still run. */
+  readonly replacedAddress: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1437,6 +1439,7 @@ export function newNodeMachines(fields: Partial<NodeMachines> = {}): NodeMachine
     formerBoot: fields.formerBoot ?? '',
     refused: fields.refused ?? noItems,
     undecided: fields.undecided ?? noItems,
+    replacedAddress: fields.replacedAddress ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1470,10 +1473,11 @@ export function writeNodeMachines(writer: Writer, value: NodeMachines): void {
     writeMachine(writer, item);
     writer.finish(mark);
   }
+  if (value.replacedAddress !== '') writer.string(42, value.replacedAddress);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const nodeMachinesFields: readonly number[] = [1, 2, 3, 4];
+const nodeMachinesFields: readonly number[] = [1, 2, 3, 4, 5];
 
 export function readNodeMachines(reader: Reader): NodeMachines {
   const value: Draft<NodeMachines> = {
@@ -1481,6 +1485,7 @@ export function readNodeMachines(reader: Reader): NodeMachines {
     formerBoot: '',
     refused: noItems,
     undecided: noItems,
+    replacedAddress: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1507,6 +1512,9 @@ export function readNodeMachines(reader: Reader): NodeMachines {
         reader.leave(outerEnd);
         break;
       }
+      case 42:
+        value.replacedAddress = reader.string('replacedAddress');
+        break;
       default:
         unknown = reader.skip(tag, nodeMachinesFields, unknown);
     }

@@ -37,6 +37,10 @@ export const riskKinds = {
     when: "The cluster's state has no schedule, no snapshot at the present location, or a backup that is a day late.",
     until: 'you undo it',
   },
+  'manager-copied': {
+    when: 'The only manager runs on a copy of its disk, with other hardware and another address. If the original still runs, there are two clusters.',
+    until: 'the manager changes machines again',
+  },
   'few-managers': {
     when: 'A cluster has two managers, or one manager among three or more nodes.',
     until: 'the number of managers changes',

@@ -11,7 +11,7 @@ import { clearTrafficRisks } from './clear-traffic.ts';
 import { databaseRisks } from './databases.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 import { homelessRisks } from './homeless.ts';
-import { managerRisks } from './managers.ts';
+import { copiedManagerRisks, managerRisks } from './managers.ts';
 import { oneNodeRisks } from './one-node.ts';
 import { pauseRisks } from './pauses.ts';
 import { repositoryRisks } from './repository.ts';
@@ -28,6 +28,7 @@ const checks: readonly ((sources: RiskSources) => readonly RiskFinding[])[] = [
   homelessRisks,
   repositoryRisks,
   clusterBackupRisks,
+  copiedManagerRisks,
   managerRisks,
   oneNodeRisks,
   tiedReplicaRisks,
