@@ -127,6 +127,8 @@ export interface VolumeSnapshot {
   readonly Size: number;
   /** `files` is the volume's content, and `command` the output of `shoal.backup.command`. */
   readonly Content: 'files' | 'command';
+  /** True for a dump that is stored in addition to the volume's files. */
+  readonly Extra?: boolean | undefined;
   /** In a list, set on the newest snapshot if that is far smaller than the one before, or if the volume was created again after an earlier one. */
   readonly Warning?: string | undefined;
   /** True if a check has found that the snapshot lacks data. */

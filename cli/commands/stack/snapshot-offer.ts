@@ -231,9 +231,11 @@ export class SnapshotOffer {
 }
 
 function offerOf(volume: Candidate, all: readonly VolumeSnapshot[]): Offer | undefined {
-  const snapshot = all.findLast(
+  const earlier = all.filter(
     ({ Time }) => (parseRfc3339(Time) ?? 0) < (volume.sinceMs ?? Infinity),
   );
+  // A backup that fails after its extra dump leaves that dump as the newest snapshot.
+  const snapshot = earlier.findLast(({ Extra }) => Extra !== true) ?? earlier.at(-1);
   return snapshot && { ...volume, snapshot };
 }
 

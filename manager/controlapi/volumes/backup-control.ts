@@ -19,7 +19,7 @@ import type {
 } from '../../../proto/http/volume-backups.ts';
 import { isSnapshotDamaged } from '../../volumes/rules/backup-checks.ts';
 import { backupRepository, retentionInForce, storedBackups } from '../../volumes/rules/backups.ts';
-import { backupMethod } from '../../volumes/rules/backup-method.ts';
+import { backupMethod, isExtraDump } from '../../volumes/rules/backup-method.ts';
 import { homeNode, isReporting } from '../../volumes/rules/copies.ts';
 import { whyReadOnly } from '../../volumes/rules/location-owner.ts';
 import { cleanPath, describeVolume } from '../../volumes/rules/policy.ts';
@@ -201,10 +201,12 @@ export class BackupControl implements VolumeBackupApi {
     const all = listed.filter(
       (one) => scope === undefined || (row !== undefined && isSnapshotOf(row, one)),
     );
+    const newest = all.findLast((one) => !isExtraDump(one));
     return all.map((one) => ({
       ...snapshotView(one),
+      Extra: isExtraDump(one) || undefined,
       Damaged: isSnapshotDamaged(volumeRow(this.#view, name)?.backups, one.id) || undefined,
-      Warning: one === all.at(-1) ? newestWarning(name, all, one) : undefined,
+      Warning: one === newest ? newestWarning(name, all, one) : undefined,
     }));
   }
 

@@ -60,7 +60,11 @@ async function deploy({
   return { error: await ended, ...seen };
 }
 
-test.each([{ typed: 'y' }, { flags: { restore: true } }])('restores with %j', async (given) => {
+test.each([
+  { typed: 'y' },
+  { flags: { restore: true } },
+  { typed: 'y', found: [snapshot, { ...snapshot, ID: 'dump', Content: 'command', Extra: true }] },
+])('restores with %j', async (given) => {
   const { restores, text } = await deploy(given);
   expect(restores).toEqual(['pg@n2']);
   expect(text).toContain('snapshot 4f1c09ab (1MiB) from 2026-01-01T07:00:00Z (5 hours ago)');

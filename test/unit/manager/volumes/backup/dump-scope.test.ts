@@ -83,6 +83,8 @@ describe('an extra dump', () => {
     expect(Buffer.concat(await Array.fromAsync(output)).toString()).toBe('dump of 1');
     rig.hooks.pause = () => Promise.reject(new ShoalError('storageFailed', 'no'));
     await rig.backUp();
+    const listed = await rig.backups.snapshots(admin, 'data');
+    expect(listed.map(({ Extra }) => Extra)).toEqual([true, undefined, true]);
     expect((await rig.restore()).Snapshot.ID).toMatch(/^2/);
   });
 
