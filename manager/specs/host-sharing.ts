@@ -18,6 +18,18 @@ import { dataPathPortOf } from './mesh.ts';
 const clusterPorts: ReadonlySet<number> = new Set([2375, 2376, 2377, 2378, 4789]);
 const metricsPort = 9323;
 
+/**
+ * Matches a host address in a node's description. Addresses of Docker bridges are excluded: they
+ * change often and never leave the host.
+ */
+const hostAddress = /^address (\S+) of (?!docker|br-)/;
+
+/** The addresses that a node reports. Its containers have one of them when they connect to another machine. */
+export function hostAddresses({ status: { description: host } }: NodeRow): readonly string[] {
+  const others = host?.hostNetworks.flatMap((one) => hostAddress.exec(one.description)?.[1] ?? []);
+  return [host?.dataPathAddress ?? '', ...(others ?? [])];
+}
+
 /** The stack tokens that may deploy. */
 export function deployTokens(view: StoreView): readonly ApiTokenSpec[] {
   return view
@@ -47,7 +59,7 @@ export function isShoalPort(
 }
 
 /**
- * The ports that a node's programs hold. A service on the host network keeps its ports while it restarts or is stopped.
+ * The ports that a node's programs hold. A service on the host network keeps each port that it has had, because a restarted task opens them one by one.
  * @param fresh what the node has just reported; without it, the stored report counts
  */
 export function hostListeners(
@@ -56,12 +68,13 @@ export function hostListeners(
   fresh?: readonly HostListener[],
 ): readonly HostListener[] {
   const stored = node.status.description?.listeners?.ports ?? [];
-  const listening = new Set(fresh?.map(({ serviceId }) => serviceId));
-  const kept = stored.filter(({ serviceId }) => {
-    if (serviceId === '') return fresh === undefined;
-    const spec = view.service(asId(serviceId))?.current.spec;
+  const keyOf = (one: HostListener): string => `${one.serviceId} ${one.port} ${one.protocol}`;
+  const listening = new Set(fresh?.map(keyOf));
+  const kept = stored.filter((one) => {
+    if (one.serviceId === '') return fresh === undefined;
+    const spec = view.service(asId(one.serviceId))?.current.spec;
     return (
-      spec && !listening.has(serviceId) && networksOf(spec).includes(predefinedNetworkIds.host)
+      spec && !listening.has(keyOf(one)) && networksOf(spec).includes(predefinedNetworkIds.host)
     );
   });
   return [...kept, ...(fresh ?? [])];

@@ -14,8 +14,8 @@ export const riskKinds = {
     until: 'the service is removed, or what it shares changes',
   },
   'allow-admits-containers': {
-    when: "A route's `allow` covers the addresses of containers that another stack's token may deploy.",
-    until: 'the service is removed, or its `allow` changes',
+    when: "A route has `allow` and no password, and another stack has a token. That list, or a list of load balancers, covers the addresses of the token's containers or of a node.",
+    until: 'the service is removed, or such a list changes',
   },
   'database-no-volume': {
     when: 'A service runs the image of a known database, and no volume holds its data directory. A tmpfs or a disposable path counts as intended.',

@@ -6,6 +6,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import { hostListeners } from '../../specs/host-sharing.ts';
 import { hasFeature } from '../../store/levels.ts';
+import { compareText } from '../../store/order.ts';
 import type { StoreView } from '../../store/view.ts';
 
 /** Merges a node's report into the stored one. The order is fixed, so that the same ports cause no write. */
@@ -17,7 +18,12 @@ export function storedListeners(
   if (report === undefined || !hasFeature(view, 'hostListeners'))
     return status.description?.listeners;
   const ports = hostListeners(view, { status }, report.ports)
-    .slice(0, limits.hostListeners)
-    .toSorted((left, right) => left.port - right.port || left.protocol - right.protocol);
+    .toSorted(
+      (left, right) =>
+        left.port - right.port ||
+        left.protocol - right.protocol ||
+        compareText(left.serviceId, right.serviceId),
+    )
+    .slice(0, limits.hostListeners);
   return newHostListeners({ ports });
 }

@@ -18,16 +18,10 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeNetworkOf } from './assignment.ts';
 import { provesPaths } from '../../specs/paths.ts';
-import { deployTokens } from '../../specs/host-sharing.ts';
+import { deployTokens, hostAddresses } from '../../specs/host-sharing.ts';
 
 /** Addresses of a node, besides its data path address, that are sent to the other nodes. */
 const maxPeerAddresses = 8;
-
-/**
- * Matches a host address in a node's description. Addresses of Docker bridges are excluded: they
- * change often and never leave the host.
- */
-const hostAddress = /^address (\S+) of (?!docker|br-)/;
 
 /** The overlay networks of the cluster and the nodes that carry them. */
 export function topologyOf(view: StoreView): Topology {
@@ -119,8 +113,7 @@ function peerOf(node: NodeRow, hasProofs = true): Peer | undefined {
   if (tunnelAddress === '' || parseIpv4(dataPathAddress) === undefined) return undefined;
   const key = status.description?.wireguardKey ?? '';
   const wireguardKey = isWireGuardKey(key) ? key : '';
-  const otherAddresses = (status.description?.hostNetworks ?? [])
-    .flatMap(({ description }) => hostAddress.exec(description)?.[1] ?? [])
+  const otherAddresses = hostAddresses(node)
     .filter((address) => address !== dataPathAddress && parseIpv4(address) !== undefined)
     .slice(0, maxPeerAddresses);
   return newPeer({

@@ -7,6 +7,7 @@ import { shortList } from '../../../proto/http/doctor-report.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import {
   deployTokens,
+  hostAddresses,
   hostListeners,
   isOnDefaultBridge,
   isShoalPort,
@@ -14,8 +15,10 @@ import {
   namesOn,
   networksOf,
 } from '../../specs/host-sharing.ts';
+import { routeSettingsOf } from '../../specs/routes.ts';
 import { networkBucket } from '../../store/buckets.ts';
 import type { StoreView } from '../../store/view.ts';
+import { nodeName } from '../../volumes/rules/copies.ts';
 import { serviceSubject } from '../problems/finding.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 
@@ -94,30 +97,58 @@ function networkUses(
   });
 }
 
-/** A range such as 10.0.0.0/8 is meant for an office, and covers the cluster's own subnets too. Any token can put a container on `ingress`. */
+/**
+ * A range such as 10.0.0.0/8 is meant for an office, and covers the cluster's own subnets too. Any token can put a container on `ingress`.
+ * A client in the range of a load balancer can name any address as its own.
+ */
 export function openAllowRisks({ view }: RiskSources): readonly RiskFinding[] {
   const tokens = deployTokens(view);
+  const { trustedProxies, proxyProtocolFrom } = routeSettingsOf(view);
   return view.servicesWithRoutes().flatMap((service) => {
     const { spec } = service.current;
-    const allow = spec.route?.guards?.allow ?? [];
+    const { allow = [], authSecret = '' } = spec.route?.guards ?? {};
     const others = tokens.filter((token) => !covers(token, spec));
-    if (allow.length === 0 || others.length === 0) return [];
-    const allowed = new AddressRanges(allow);
-    const subnets = view
-      .networks()
-      .filter((row) => row.spec.ingress || others.some((token) => covers(token, row.spec)))
-      .flatMap(({ allocation }) =>
-        allocation && allowed.has(allocation.gateway) ? allocation.subnet : [],
-      );
-    if (subnets.length === 0) return [];
+    if (allow.length === 0 || authSecret !== '' || others.length === 0) return [];
+    const lists = [
+      ["the route's allow", allow],
+      ['"shoal route config --trusted-proxies"', trustedProxies],
+      ['"shoal route config --proxy-protocol-from"', proxyProtocolFrom],
+    ] as const;
+    const open = lists
+      .map(([name, ranges]) => ({ name, ranges, ...coveredBy(view, ranges, others) }))
+      .filter(({ subnets, nodes }) => subnets.length + nodes.length > 0);
+    if (open.length === 0) return [];
+    const subnets = [...new Set(open.flatMap((one) => one.subnets))];
+    const nodes = [...new Set(open.flatMap((one) => one.nodes))];
+    const narrow = `narrow ${open.map(({ name }) => name).join(' and ')} to leave out those addresses, or add a password to the route with auth`;
     return {
       kind: 'allow-admits-containers',
       subject: serviceSubject(service),
-      instance: `${service.id}/${allow.join()}`,
-      cause: `the route of ${spec.name} allows ${shortList(subnets)}, where the token of another stack can run containers`,
-      remedy: "narrow the route's allow to the ranges of its visitors, or add a password with auth",
+      instance: `${service.id}/${open.flatMap(({ ranges }) => ranges).join()}`,
+      ...(subnets.length > 0
+        ? {
+            cause: `the route of ${spec.name} trusts ${shortList(subnets)}, where the token of another stack can run containers`,
+            remedy: narrow,
+          }
+        : {
+            cause: `the route of ${spec.name} trusts the address of ${shortList(nodes)}, under which the containers of another stack's token can connect through an outside load balancer or NAT`,
+            remedy: `${narrow}. If no load balancer or NAT leads from the nodes back to them, accept this risk`,
+          }),
     };
   });
+}
+
+/** The subnets of the tokens' containers, and the names of the nodes, that `list` covers. */
+function coveredBy(view: StoreView, list: readonly string[], tokens: readonly ApiTokenSpec[]) {
+  const ranges = new AddressRanges(list);
+  const subnets = view
+    .networks()
+    .filter((row) => row.spec.ingress || tokens.some((token) => covers(token, row.spec)))
+    .flatMap(({ allocation }) =>
+      allocation && ranges.has(allocation.gateway) ? allocation.subnet : [],
+    );
+  const nodes = view.nodes().filter((node) => hostAddresses(node).some((one) => ranges.has(one)));
+  return { subnets, nodes: nodes.map(nodeName) };
 }
 
 function covers(token: ApiTokenSpec, { labels }: Pick<ServiceSpec, 'labels'>): boolean {

@@ -127,6 +127,8 @@ export function sharedHostSteps(cluster: Cluster): void {
       expect(await both.fetch('guest_db', target('public.test'))).toBe('public');
       expect(await both.fetch('house_home', target('staff.test'))).toBe('house');
     }
+    const { text } = await cluster.bed.host(1).api('GET', '/shoal/risks');
+    expect(text).toContain('allow-admits-containers:house_db');
   });
 
   refusalSteps(cluster, both);

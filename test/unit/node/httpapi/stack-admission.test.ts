@@ -98,8 +98,12 @@ class Rig extends ReleasesRig {
 
   /** Stores the ports on which n2 listens. */
   report(...ports) {
+    this.describe({ listeners: { ports: ports.map(newHostListener) } });
+  }
+
+  describe(changed) {
     const { status } = this.view.node('n2');
-    const description = { ...status.description, listeners: { ports: ports.map(newHostListener) } };
+    const description = { ...status.description, ...changed };
     const op = nodeStatusOp(this.view, 'n2', { ...status, description });
     if (op !== undefined) this.fixture.change({ ops: [op] });
   }
@@ -493,6 +497,9 @@ describe('what the host shares', () => {
     expect(await refused()).toEqual(['8123', '5432']);
     rig.report();
     expect(await refused()).toEqual(['8123']);
+    // A restarted task has opened only its first port.
+    rig.report({ port: 5353, serviceId: rig.named('eu_home').id });
+    expect(await refused()).toEqual(['8123']);
     await rig.api.stacks.remove(rig.as().caller, 'shop_eu', false);
     expect(await refused()).toBeNull();
   });
@@ -531,5 +538,23 @@ describe('what the host shares', () => {
     expect(await rig.risks('allow-admits-containers')).toEqual([
       expect.stringContaining('shop_wide'),
     ]);
+  });
+
+  test('so is one that trusts a node or takes containers for a load balancer, unless the route has a password', async () => {
+    const rig = await besideOthers();
+    const allowing = (range, more = {}) => ({
+      web: host('a.test', { 'shoal.http.allow': range, ...more }),
+    });
+    const causes = () => rig.risks('allow-admits-containers');
+    rig.addToken('blog');
+    rig.describe({ dataPathAddress: '192.168.7.2' });
+    await rig.deploy(allowing('192.168.7.0/24'));
+    expect(await causes()).toEqual([expect.stringMatching(/address of \S*2, .* load balancer/)]);
+    await rig.deploy(allowing('192.168.8.0/24'));
+    expect(await causes()).toEqual([]);
+    await rig.api.routes.updateSettings(context, { trustedProxies: ['10.0.0.0/8'] });
+    expect(await causes()).toEqual([expect.stringContaining('can run containers')]);
+    await rig.deploy(allowing('192.168.8.0/24', { 'shoal.http.auth': 'secret:users' }));
+    expect(await causes()).toEqual([]);
   });
 });
