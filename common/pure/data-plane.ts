@@ -44,6 +44,13 @@ export const routedBridgePrefix = 'shb-';
 /** Prefix of an ingress bridge that only its own node reaches. */
 export const localBridgePrefix = 'shoal';
 
+/** Prefixes of the bridges on which tasks run. */
+export const taskBridgePrefixes: readonly string[] = [
+  routedBridgePrefix,
+  localBridgePrefix,
+  'docker0',
+];
+
 /** True for the name of a network device that Shoal creates. */
 export function isShoalDevice(name: string): boolean {
   return [tunnelDevice, wireGuardPrefix, routedBridgePrefix, localBridgePrefix].some((prefix) =>

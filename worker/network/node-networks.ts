@@ -465,7 +465,10 @@ export class NodeNetworks implements NetworkSink {
       openings: () => {
         const dataPathPort = this.#topology?.dataPathPort || defaultDataPathPort;
         const peers = vrrpPeers(this.#topology, this.#parts.nodeId);
-        return this.#openPorts && { dataPathPort, ports: this.#openPorts, vrrpPeers: peers };
+        const own = this.#topology?.peers.find(({ nodeId }) => nodeId === this.#parts.nodeId);
+        const ownAddresses = own ? [own.dataPathAddress, ...own.otherAddresses] : [];
+        const ports = this.#openPorts;
+        return ports && { dataPathPort, ports, vrrpPeers: peers, ownAddresses };
       },
     });
   }

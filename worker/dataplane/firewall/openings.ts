@@ -17,6 +17,8 @@ export interface Openings {
   readonly ports: readonly OpenPort[];
   /** The IPv4 addresses of the nodes that share a floating address with this one. */
   readonly vrrpPeers?: readonly string[];
+  /** The addresses under which other nodes see this node and its containers. */
+  readonly ownAddresses?: readonly string[];
 }
 
 /**

@@ -1,10 +1,12 @@
 // Under ufw, Shoal keeps an iptables chain that INPUT enters after the operator's rules and before ufw's default policy. ufw leaves
 // other chains alone when it reloads. Forwarded traffic needs nothing, because DOCKER-USER comes before ufw's chains.
+import { AddressRanges } from '../../../common/pure/address-ranges.ts';
 import {
   dnsPort,
   peerPort,
   routedBridgePrefix,
   standbyPorts,
+  taskBridgePrefixes,
   tunnelDevice,
   tunnelTestPort,
   wireGuardPrefix,
@@ -50,7 +52,9 @@ export function ufwCalls(
     (one) => (one.address === '' || one.address.includes(':') === isIpv6) && !hasRule(both, one),
   );
   const rules = [
-    ...(isIpv6 ? [] : [...deviceRules(openings), ...vrrpRules(openings)]),
+    ...(isIpv6
+      ? []
+      : [...deviceRules(openings), ...vrrpRules(openings), ...redirectRules(both, openings)]),
     ...ports.map(portRule),
   ];
   const wanted = new Set(rules.map((rule) => `${chain} ${rule} -j ACCEPT`));
@@ -78,6 +82,32 @@ function deviceRules({ dataPathPort }: Openings): string[] {
     `-i ${wireGuardPrefix}+ ${match('udp', dataPathPort)}`,
     `-i ${wireGuardPrefix}+ ${match('tcp', `${standbyPorts.first}:${standbyPorts.last}`)}`,
   ];
+}
+
+/**
+ * Shoal's nftables table may redirect a container's connection to another node's route port to the local proxy, where it keeps the
+ * container's address. It passes if the operator's rules admit this node, whose address it would have had.
+ */
+function redirectRules(lines: readonly string[], { ports, ownAddresses = [] }: Openings): string[] {
+  const admitsNode = (port: number): boolean =>
+    lines.some((line) => {
+      const option = (name: string): string | undefined =>
+        new RegExp(` ${name} (\\S+)`).exec(line)?.[1];
+      const sources = new AddressRanges([option('-s') ?? '0.0.0.0/0']);
+      return (
+        /^-A ufw-user-input .*-j (ACCEPT|ufw-user-limit-accept)$/.test(line) &&
+        (option('-p') ?? 'tcp') === 'tcp' &&
+        listsPort(option('--dports?') ?? String(port), port) &&
+        ownAddresses.some((address) => sources.has(address))
+      );
+    });
+  return ports
+    .filter((one) => one.protocol === 'tcp' && hasRule(lines, one) && admitsNode(one.port))
+    .flatMap(({ port }) =>
+      taskBridgePrefixes.map(
+        (prefix) => `-i ${prefix}+ ${match('tcp', port)} -m conntrack --ctstate DNAT`,
+      ),
+    );
 }
 
 function vrrpRules({ vrrpPeers = [] }: Openings): string[] {

@@ -3,10 +3,10 @@
 import { crc32 } from '../../../common/pure/crc.ts';
 import {
   dnsPort,
-  localBridgePrefix,
   peerPort,
   peerReportAddress,
   routedBridgePrefix,
+  taskBridgePrefixes,
   tunnelDevice,
   tunnelTestPort,
   wireGuardPrefix,
@@ -77,7 +77,7 @@ export interface NftChain {
 }
 
 const bridge = `"${routedBridgePrefix}*"`;
-const taskBridges = [bridge, `"${localBridgePrefix}*"`, '"docker0"'];
+const taskBridges = taskBridgePrefixes.map((prefix) => `"${prefix}*"`);
 const tunnel = `"${tunnelDevice}*"`;
 const tcpOrUdp = 'meta l4proto { tcp, udp }';
 const port = 'meta l4proto . th dport';

@@ -97,6 +97,25 @@ describe('ufw', () => {
     expect(ipv6.flat().includes('80')).toBe(!decides);
   });
 
+  it.each([
+    ['-s 10.9.0.0/24 -p tcp -m tcp --dport 80 -j ACCEPT', true],
+    ['-i eth0 -p tcp -m multiport --dports 80,443 -j ACCEPT', true],
+    ['-s 10.9.0.0/24 -j ACCEPT', true],
+    ['-s 10.9.0.0/24 -p tcp -m tcp --dport 2377 -j ACCEPT', false],
+    ['-s 10.9.0.0/24 -p udp -j ACCEPT', false],
+    ['-s 10.9.0.0/24 -p tcp -m tcp --dport 80 -j DROP', false],
+  ])('with the rule "%s" admits the redirected connections of containers: %s', (rule, admits) => {
+    const office = '-s 192.0.2.1/32 -p tcp -m tcp --dport 80 -j ACCEPT';
+    const lines = [...done, ...[office, rule].map((one) => `-A ufw-user-input ${one}`)];
+    const added = calls(lines, { ...openings, ownAddresses: ['10.9.0.1'] }).slice(0, -1);
+    expect(added).toEqual(
+      (admits ? ['shb-+', 'shoal+', 'docker0+'] : []).map(
+        (device) =>
+          `-A SHOAL-INPUT -i ${device} -p tcp -m tcp --dport 80 -m conntrack --ctstate DNAT -j ACCEPT`,
+      ),
+    );
+  });
+
   it('loses the chain on leave, and another firewall never gets it', () => {
     expect(calls(done, undefined)).toEqual([
       '-D INPUT -j SHOAL-INPUT',
