@@ -2,6 +2,7 @@ import type { Machine, NodeMachines } from '../../proto/gen/objects.ts';
 import type { Op, Read } from '../../proto/gen/changeset.ts';
 import { homeOf, putOp, readOf } from './ops.ts';
 import type { NodeRow } from './rows.ts';
+import type { StoreView } from './view.ts';
 
 /** True while two machines have each run as the node, and no admin has chosen one. */
 export function isDisputed(node: NodeRow): boolean {
@@ -28,4 +29,9 @@ export function machinesChange(
     reads: [readOf(facet, placementVersion)],
     ops: [putOp(facet, { kind: 'nodeMachines', value })],
   };
+}
+
+/** True for a machine that has left `node`, and holds a later one. */
+export function hasJoinedAgain(view: StoreView, node: NodeRow, { id }: Machine): boolean {
+  return view.nodes().some((one) => one.createdAtMs > node.createdAtMs && holderId(one) === id);
 }

@@ -4,9 +4,9 @@ import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { newMachine, newNodeMachines } from '../../../proto/gen/objects.ts';
 import type { Machine, NodeMachines } from '../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
-import { otherMachines, machinesChange } from '../../store/node-machines.ts';
+import { hasJoinedAgain, otherMachines, machinesChange } from '../../store/node-machines.ts';
 import type { NodeRow } from '../../store/rows.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
+import { isDown, nodeName } from '../../volumes/rules/copies.ts';
 import { findNode } from './node.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -23,20 +23,27 @@ export function keepMachineChange(
   machine: string,
 ): Change<undefined> {
   const node = findNode(view, nodeRef);
-  const { reads, ops } = machinesChange(node, keptMachine(node, machine));
+  const { reads, ops } = machinesChange(node, keptMachine(view, node, machine));
   const role = readOf({ ...homeOf.nodeLifecycle, key: node.id }, node.lifecycleVersion);
   const reason = reasonWith('node keep', machine);
   return { reason, reads: [...reads, role], claims: [], ops, result: undefined };
 }
 
-function keptMachine(node: NodeRow, ref: string): NodeMachines {
+function keptMachine(view: StoreView, node: NodeRow, ref: string): NodeMachines {
   const [name, others] = [nodeName(node), otherMachines(node)];
   if (others.length === 0)
     throw new ShoalError('failedPrecondition', `only one machine has the identity of node ${name}`);
-  const { address } = node.status;
+  // The status has the former holder's address until the new one has registered.
+  const isFormer = isDown(node) && others.some((one) => one.address === node.status.address);
+  const address = (isFormer && node.machines?.holder?.address) || node.status.address;
   const current = newMachine({ id: olderMachineId, ...node.machines?.holder, address });
   const all = [current, ...others];
   const holder = ref === address ? current : findMachine(name, all, ref);
+  if (holder !== current && hasJoinedAgain(view, node, holder))
+    throw new ShoalError(
+      'failedPrecondition',
+      `the machine ${ref} has joined again as another node, so it cannot run node ${name}`,
+    );
   // The other machine's Raft log lacks what this member has acknowledged.
   if (holder !== current && node.lifecycle.role === NodeRole.manager)
     throw new ShoalError(

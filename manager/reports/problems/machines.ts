@@ -3,13 +3,15 @@ import type { Machine } from '../../../proto/gen/objects.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { isDown, nodeName } from '../../volumes/rules/copies.ts';
 import { nodeSubject, type Finding, type ProblemSources } from './finding.ts';
-import { otherMachines } from '../../store/node-machines.ts';
+import { hasJoinedAgain, otherMachines } from '../../store/node-machines.ts';
 
 /** Nodes whose identity a second machine has. */
 export function machineFindings({ view, isMachinePresent }: ProblemSources): readonly Finding[] {
   return view.nodes().flatMap((node) => {
     const { undecided = [], refused = [] } = node.machines ?? {};
-    const present = refused.filter(({ id }) => isMachinePresent?.(node.id, id) === true);
+    const present = refused.filter(
+      (one) => isMachinePresent?.(node.id, one.id) === true && !hasJoinedAgain(view, node, one),
+    );
     return [
       ...undecided.map((other) => disputeOf(node, other)),
       ...present.map((other) => cloneOf(node, other)),

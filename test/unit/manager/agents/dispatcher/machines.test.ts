@@ -167,6 +167,28 @@ test('a manager without a leader still holds back its own copy, and no other', a
   expect(await ask(clone)).toBe('unavailable');
 });
 
+test('a clone that has joined as another node is neither named nor chosen', async () => {
+  await askBeside(await start(), clone);
+  expect(problems()).toHaveLength(1);
+  rig.fixture.wallMs += 60_000;
+  const value = objects.newNode({
+    id: 'later',
+    placement: objects.newNodeMachines({ holder: clone }),
+  });
+  rig.fixture.change({ ops: [createOp({ kind: 'node', value })] });
+  expect(problems()).toEqual([]);
+  expect(() => keep('b')).toThrow('has joined again as another node');
+});
+
+test('the address of the former holder gives it the node back', async () => {
+  await askBeside(await start(), clone);
+  keep('10.0.0.2');
+  const value = objects.newNodeStatus({ address: '10.0.0.1', state: objects.NodeState.nodeDown });
+  rig.fixture.change({ ops: [putValue('one', { kind: 'nodeStatus', value })] });
+  keep('10.0.0.1');
+  expect(stored().holder.id).toBe('a');
+});
+
 test('a manager cannot change machines', async () => {
   await askBeside(await start(), clone);
   const value = objects.newNodeLifecycle({ role: NodeRole.manager });
