@@ -549,7 +549,7 @@ function withFeatures(
       ...encryption,
       ...(pushed?.keeper ? [Capability.imageArchives] : []),
       ...(volumes ? [Capability.volumes] : []),
-      ...(description.standby ? [Capability.standbys] : []),
+      ...(description.standby ? [Capability.standbys, Capability.standbyChecks] : []),
       ...(volumes?.trees ? [Capability.fileTrees, Capability.mountOwners] : []),
     ],
     volumes: description.engineAvailable ? volumes?.inventory.current : undefined,

@@ -77,6 +77,8 @@ export const Capability = {
   oneOffs: 'one-offs',
   /** The node follows its pairs (`proto/standby.proto`). Its `StandbyReport` says whether the host has DRBD. */
   standbys: 'standbys',
+  /** The node flushes a resync before it counts, and computes the checksums of its copies. */
+  standbyChecks: 'standby-checks',
 } as const;
 
 export type Capability = (typeof Capability)[keyof typeof Capability];

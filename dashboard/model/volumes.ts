@@ -72,7 +72,9 @@ const standbyTones = {
 
 export function standbyHealth(standby: VolumeStandbyInfo): Health {
   const label = capitalize(standbyStateText(standby).replace('-', ' '));
-  return { tone: standbyTones[standby.State], label };
+  const doubt = { trusted: undefined, unverified: 'warn', different: 'bad' } as const;
+  const tone = standby.State === 'waiting' ? undefined : doubt[standby.Check?.State ?? 'trusted'];
+  return { tone: tone ?? standbyTones[standby.State], label };
 }
 
 /** Moves and backups emit no events, so pages poll: often while one is in progress. */

@@ -401,6 +401,10 @@ tests:
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="volume-writes-held", volume="pg"}
         values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="standby-differs", volume="pg"}
+        values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="next-kernel-lacks-drbd", node="n2"}
+        values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="standby-behind", volume="pg"}
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="volume-nearly-full", volume="pg"}
@@ -556,6 +560,18 @@ tests:
           - exp_labels: { severity: critical, kind: volume-writes-held, volume: pg }
             exp_annotations:
               summary: Volume pg takes no writes (volume-writes-held). Run shoal status.
+      - alertname: ShoalStandbyDiffers
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: critical, kind: standby-differs, volume: pg }
+            exp_annotations:
+              summary: One of the two copies of volume pg is damaged. Run shoal status.
+      - alertname: ShoalNextKernelLacksDrbd
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: next-kernel-lacks-drbd, node: n2 }
+            exp_annotations:
+              summary: Node n2 could not use its volumes with a standby after a reboot. Run shoal status.
       - alertname: ShoalStandbyNotReady
         eval_time: 5m
         exp_alerts:

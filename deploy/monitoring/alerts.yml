@@ -331,6 +331,20 @@ groups:
         annotations:
           summary: Volume {{ $labels.volume }} takes no writes ({{ $labels.kind }}). Run shoal status.
 
+      - alert: ShoalStandbyDiffers
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="standby-differs"}[45s]))
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: One of the two copies of volume {{ $labels.volume }} is damaged. Run shoal status.
+
+      - alert: ShoalNextKernelLacksDrbd
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="next-kernel-lacks-drbd"}[45s]))
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Node {{ $labels.node }} could not use its volumes with a standby after a reboot. Run shoal status.
+
       - alert: ShoalStandbyNotReady
         expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"standby-behind|standby-failing|standby-unfit|standby-missing"}[45s]))
         for: 5m

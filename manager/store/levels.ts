@@ -163,6 +163,8 @@ export const featureLevel = {
   hostMemoryCause: 5,
   /** A volume has a second copy on another node, which takes over. */
   standbys: 4,
+  /** The two copies of a pair are compared, and nodes report a next kernel without DRBD. */
+  standbyChecks: 5,
   /** A backup records whether it holds files or a dump, and a label says which volumes a dump replaces. */
   dumpScopes: 5,
   /** A request for the cluster's backup can waive reading it back. */

@@ -11,6 +11,7 @@ import { ConversionEnds } from './moves/conversion-ends.ts';
 import { withConversions } from './moves/conversion-runner.ts';
 import { careForPairs } from './standby/care-job.ts';
 import { keepStandbyImages } from './standby/image-job.ts';
+import { verifyPairs } from './standby/verify-job.ts';
 import { withSwaps } from './standby/swap-runner.ts';
 
 export interface ClusterVolumesParts
@@ -43,6 +44,7 @@ export class ClusterVolumes {
       conversions: (inner) => new ConversionEnds(this.#parts, term).run(inner),
       standbys: (inner) => careForPairs(this.#parts, term, inner),
       'standby images': (inner) => keepStandbyImages(this.#parts, term, inner),
+      'standby checks': (inner) => verifyPairs(this.#parts, term, inner),
       backups: (inner) => backups.run(inner),
       'stored state': (inner) => followState(this.#parts, term, inner),
     });

@@ -1,7 +1,7 @@
 import type { Commands } from '../../common/ports/commands.ts';
 import type { Disk } from '../../common/ports/disk.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
-import { naturalKey } from './plan.ts';
+import { newestKernel } from '../../common/pure/newest-kernel.ts';
 
 /** The release of the newest installed kernel, which a reboot starts, if it lacks the drbd module. Empty otherwise, or if that is unknown. */
 export async function kernelWithoutDrbd(
@@ -9,9 +9,7 @@ export async function kernelWithoutDrbd(
   signal: AbortSignal,
 ): Promise<string> {
   try {
-    const [newest] = (await disk.list('/boot'))
-      .flatMap(({ name }) => /^vmlinu[xz]-(\d[\w.+~-]*)$/.exec(name)?.[1] ?? [])
-      .toSorted((left, right) => (naturalKey(left) < naturalKey(right) ? 1 : -1));
+    const newest = newestKernel((await disk.list('/boot')).map(({ name }) => name));
     if (newest === undefined) return '';
     const args = ['--dry-run', '--set-version', newest, 'drbd'];
     const { stderr } = await commands.run({ program: 'modprobe', args }, signal);

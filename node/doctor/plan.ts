@@ -1,4 +1,5 @@
 // Decides which nodes one run of the doctor asks, and which addresses each of them tests.
+import { naturalKey } from '../../common/pure/natural-key.ts';
 import type { ClusterView, NetworkView, NodeView } from '../../proto/ports/cluster-api.ts';
 import type { NodeFacts } from '../../proto/ports/node-control.ts';
 import { defaultDataPathPort, wireGuardPort } from '../../common/pure/data-plane.ts';
@@ -122,9 +123,4 @@ function nameOf(node: NodeView, all: readonly NodeView[]): string {
   if (hostname === '') return node.meta.id;
   const isShared = all.some((one) => one !== node && one.status.description?.hostname === hostname);
   return isShared ? `${hostname}/${node.meta.id.slice(0, 12)}` : hostname;
-}
-
-/** Sorts `n2` before `n10`. */
-export function naturalKey(name: string): string {
-  return name.replaceAll(/\d+/g, (digits) => digits.padStart(10, '0'));
 }

@@ -6642,7 +6642,7 @@ export interface VolumeStandby {
   readonly nodeId: string;
   /** The node's name, for messages after the node was removed. */
   readonly nodeName: string;
-  /** Every change of this message raises it. */
+  /** Every change of this message raises it, except the progress of a comparison. */
   readonly epoch: number;
   /** The home acknowledges no write alone. Otherwise the standby is behind. */
   readonly isInSync: boolean;
@@ -6662,6 +6662,8 @@ export interface VolumeStandby {
   readonly isDoubted: boolean;
   /** An admin has chosen the home's copy, which may therefore start although it is not known to be current. */
   readonly isForced: boolean;
+  /** Absent for a pair that a node of 0.4.0 has filled, until its first comparison begins. */
+  readonly check: StandbyCheck | undefined;
   /** Cluster time at which the standby last took over from a lost home, or 0. */
   readonly failedOverAtMs: number;
   /** Unknown fields, preserved as encoded bytes. */
@@ -6686,6 +6688,7 @@ export function newVolumeStandby(fields: Partial<VolumeStandby> = {}): VolumeSta
     isHandingOver: fields.isHandingOver ?? false,
     isDoubted: fields.isDoubted ?? false,
     isForced: fields.isForced ?? false,
+    check: fields.check,
     failedOverAtMs: fields.failedOverAtMs ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
@@ -6719,11 +6722,16 @@ export function writeVolumeStandby(writer: Writer, value: VolumeStandby): void {
   if (value.isHandingOver) writer.bool(104, value.isHandingOver);
   if (value.isDoubted) writer.bool(112, value.isDoubted);
   if (value.isForced) writer.bool(120, value.isForced);
+  if (value.check !== undefined) {
+    const mark = writer.begin(130);
+    writeStandbyCheck(writer, value.check);
+    writer.finish(mark);
+  }
   if (value.failedOverAtMs !== 0) writer.uint64(2680, value.failedOverAtMs, 'VolumeStandby.failedOverAtMs');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeStandbyFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 335];
+const volumeStandbyFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 335];
 
 export function readVolumeStandby(reader: Reader): VolumeStandby {
   const value: Draft<VolumeStandby> = {
@@ -6742,6 +6750,7 @@ export function readVolumeStandby(reader: Reader): VolumeStandby {
     isHandingOver: false,
     isDoubted: false,
     isForced: false,
+    check: undefined,
     failedOverAtMs: 0,
   };
   let unknown: number[] | undefined;
@@ -6793,11 +6802,117 @@ export function readVolumeStandby(reader: Reader): VolumeStandby {
       case 120:
         value.isForced = reader.bool('isForced');
         break;
+      case 130: {
+        const outerEnd = reader.enter('check');
+        value.check = readStandbyCheck(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       case 2680:
         value.failedOverAtMs = reader.uint64('failedOverAtMs');
         break;
       default:
         unknown = reader.skip(tag, volumeStandbyFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The comparison of the two copies of a pair. */
+export interface StandbyCheck {
+  /** The copies have been compared, or nodes that flush their resyncs have filled them. Otherwise only an admin lets the standby take over. */
+  readonly isTrusted: boolean;
+  /** Cluster time at which the copies were last found equal, or 0. */
+  readonly verifiedAtMs: number;
+  /** Cluster time from which the next comparison's interval counts, or at which the running one began. */
+  readonly startedAtMs: number;
+  readonly isRunning: boolean;
+  readonly comparedBytes: number;
+  /** The copies differ at `compared_bytes`. The standby stays disconnected until an admin has chosen one of them. */
+  readonly isDifferent: boolean;
+  /** Why the running comparison does not advance, or empty. */
+  readonly error: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A StandbyCheck of `fields`, with defaults for the rest. */
+export function newStandbyCheck(fields: Partial<StandbyCheck> = {}): StandbyCheck {
+  const value: StandbyCheck = {
+    isTrusted: fields.isTrusted ?? false,
+    verifiedAtMs: fields.verifiedAtMs ?? 0,
+    startedAtMs: fields.startedAtMs ?? 0,
+    isRunning: fields.isRunning ?? false,
+    comparedBytes: fields.comparedBytes ?? 0,
+    isDifferent: fields.isDifferent ?? false,
+    error: fields.error ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeStandbyCheck(value: StandbyCheck): Uint8Array {
+  const writer = new Writer();
+  writeStandbyCheck(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeStandbyCheck(bytes: Uint8Array): StandbyCheck {
+  return readStandbyCheck(new Reader(bytes, 'StandbyCheck'));
+}
+
+export function writeStandbyCheck(writer: Writer, value: StandbyCheck): void {
+  if (value.isTrusted) writer.bool(8, value.isTrusted);
+  if (value.verifiedAtMs !== 0) writer.uint64(16, value.verifiedAtMs, 'StandbyCheck.verifiedAtMs');
+  if (value.startedAtMs !== 0) writer.uint64(24, value.startedAtMs, 'StandbyCheck.startedAtMs');
+  if (value.isRunning) writer.bool(32, value.isRunning);
+  if (value.comparedBytes !== 0) writer.uint64(40, value.comparedBytes, 'StandbyCheck.comparedBytes');
+  if (value.isDifferent) writer.bool(48, value.isDifferent);
+  if (value.error !== '') writer.string(58, value.error);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const standbyCheckFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+
+export function readStandbyCheck(reader: Reader): StandbyCheck {
+  const value: Draft<StandbyCheck> = {
+    isTrusted: false,
+    verifiedAtMs: 0,
+    startedAtMs: 0,
+    isRunning: false,
+    comparedBytes: 0,
+    isDifferent: false,
+    error: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.isTrusted = reader.bool('isTrusted');
+        break;
+      case 16:
+        value.verifiedAtMs = reader.uint64('verifiedAtMs');
+        break;
+      case 24:
+        value.startedAtMs = reader.uint64('startedAtMs');
+        break;
+      case 32:
+        value.isRunning = reader.bool('isRunning');
+        break;
+      case 40:
+        value.comparedBytes = reader.uint64('comparedBytes');
+        break;
+      case 48:
+        value.isDifferent = reader.bool('isDifferent');
+        break;
+      case 58:
+        value.error = reader.string('error');
+        break;
+      default:
+        unknown = reader.skip(tag, standbyCheckFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -6815,6 +6930,8 @@ export interface StandbyReport {
   readonly foreignPorts: readonly string[];
   /** Of the file system that holds the copies, rounded down. */
   readonly freeBytes: number;
+  /** On a node with a pair: the newest installed kernel, if it lacks the drbd module. */
+  readonly kernelWithoutDrbd: string;
   /** The engine's mapping of user ids, as in `VolumeHost.storage`. Both nodes of a pair need the same. */
   readonly idMapping: string;
   /** Unknown fields, preserved as encoded bytes. */
@@ -6830,6 +6947,7 @@ export function newStandbyReport(fields: Partial<StandbyReport> = {}): StandbyRe
     foreignMinors: fields.foreignMinors ?? noItems,
     foreignPorts: fields.foreignPorts ?? noItems,
     freeBytes: fields.freeBytes ?? 0,
+    kernelWithoutDrbd: fields.kernelWithoutDrbd ?? '',
     idMapping: fields.idMapping ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
@@ -6862,11 +6980,12 @@ export function writeStandbyReport(writer: Writer, value: StandbyReport): void {
   for (const item of value.foreignMinors) writer.string(34, item);
   for (const item of value.foreignPorts) writer.string(42, item);
   if (value.freeBytes !== 0) writer.uint64(48, value.freeBytes, 'StandbyReport.freeBytes');
+  if (value.kernelWithoutDrbd !== '') writer.string(58, value.kernelWithoutDrbd);
   if (value.idMapping !== '') writer.string(2562, value.idMapping);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const standbyReportFields: readonly number[] = [1, 2, 3, 4, 5, 6, 320];
+const standbyReportFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 320];
 
 export function readStandbyReport(reader: Reader): StandbyReport {
   const value: Draft<StandbyReport> = {
@@ -6876,6 +6995,7 @@ export function readStandbyReport(reader: Reader): StandbyReport {
     foreignMinors: noItems,
     foreignPorts: noItems,
     freeBytes: 0,
+    kernelWithoutDrbd: '',
     idMapping: '',
   };
   let unknown: number[] | undefined;
@@ -6906,6 +7026,9 @@ export function readStandbyReport(reader: Reader): StandbyReport {
       case 48:
         value.freeBytes = reader.uint64('freeBytes');
         break;
+      case 58:
+        value.kernelWithoutDrbd = reader.string('kernelWithoutDrbd');
+        break;
       case 2562:
         value.idMapping = reader.string('idMapping');
         break;
@@ -6923,7 +7046,7 @@ export interface PairReport {
   /** The epoch that the node has acted on. */
   readonly epoch: number;
   readonly isConnected: boolean;
-  /** DRBD's word for the node's own disk, such as `UpToDate` or `Diskless`; empty while the resource is down. */
+  /** DRBD's word for the node's own disk, such as `UpToDate` or `Diskless`; empty while the resource is down. A copy with an unflushed resync is `Inconsistent`. */
   readonly disk: string;
   /** The file system is mounted and, in the active phase, the engine's volume leads to it. */
   readonly isServing: boolean;

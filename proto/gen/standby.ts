@@ -167,6 +167,8 @@ export interface Pair {
   readonly isHomeAbandoned: boolean;
   /** The other node's latest report. */
   readonly peer: PairReport | undefined;
+  /** The managers would refuse `PAIR_PREPARE`, as when the services could not run on the standby's node. */
+  readonly isTakeoverBarred: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -179,6 +181,7 @@ export function newPair(fields: Partial<Pair> = {}): Pair {
     group: fields.group ?? noItems,
     isHomeAbandoned: fields.isHomeAbandoned ?? false,
     peer: fields.peer,
+    isTakeoverBarred: fields.isTakeoverBarred ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -209,10 +212,11 @@ export function writePair(writer: Writer, value: Pair): void {
     writePairReport(writer, value.peer);
     writer.finish(mark);
   }
+  if (value.isTakeoverBarred) writer.bool(48, value.isTakeoverBarred);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const pairFields: readonly number[] = [1, 2, 3, 4, 5];
+const pairFields: readonly number[] = [1, 2, 3, 4, 5, 6];
 
 export function readPair(reader: Reader): Pair {
   const value: Draft<Pair> = {
@@ -221,6 +225,7 @@ export function readPair(reader: Reader): Pair {
     group: noItems,
     isHomeAbandoned: false,
     peer: undefined,
+    isTakeoverBarred: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -247,6 +252,9 @@ export function readPair(reader: Reader): Pair {
         reader.leave(outerEnd);
         break;
       }
+      case 48:
+        value.isTakeoverBarred = reader.bool('isTakeoverBarred');
+        break;
       default:
         unknown = reader.skip(tag, pairFields, unknown);
     }

@@ -12,7 +12,7 @@ import {
   writeCopyRecord,
   writeVolumeCopy,
 } from './objects.ts';
-import { type Draft, noItems, Reader, Writer } from './wire.ts';
+import { type Draft, noBytes, noItems, Reader, Writer } from './wire.ts';
 
 export interface ReportRemovalRequest {
   readonly name: string;
@@ -101,6 +101,133 @@ export function readReportRemovalResponse(reader: Reader): ReportRemovalResponse
   while (reader.pos < reader.end) {
     const tag = reader.tag();
     unknown = reader.skip(tag, reportRemovalResponseFields, unknown);
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ChecksumCopyRequest {
+  readonly copyId: string;
+  /** Each is a multiple of 4 KiB. */
+  readonly offsetBytes: number;
+  readonly chunkBytes: number;
+  readonly chunks: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ChecksumCopyRequest of `fields`, with defaults for the rest. */
+export function newChecksumCopyRequest(fields: Partial<ChecksumCopyRequest> = {}): ChecksumCopyRequest {
+  const value: ChecksumCopyRequest = {
+    copyId: fields.copyId ?? '',
+    offsetBytes: fields.offsetBytes ?? 0,
+    chunkBytes: fields.chunkBytes ?? 0,
+    chunks: fields.chunks ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeChecksumCopyRequest(value: ChecksumCopyRequest): Uint8Array {
+  const writer = new Writer();
+  writeChecksumCopyRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeChecksumCopyRequest(bytes: Uint8Array): ChecksumCopyRequest {
+  return readChecksumCopyRequest(new Reader(bytes, 'ChecksumCopyRequest'));
+}
+
+export function writeChecksumCopyRequest(writer: Writer, value: ChecksumCopyRequest): void {
+  if (value.copyId !== '') writer.string(10, value.copyId);
+  if (value.offsetBytes !== 0) writer.uint64(16, value.offsetBytes, 'ChecksumCopyRequest.offsetBytes');
+  if (value.chunkBytes !== 0) writer.uint32(24, value.chunkBytes, 'ChecksumCopyRequest.chunkBytes');
+  if (value.chunks !== 0) writer.uint32(32, value.chunks, 'ChecksumCopyRequest.chunks');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const checksumCopyRequestFields: readonly number[] = [1, 2, 3, 4];
+
+export function readChecksumCopyRequest(reader: Reader): ChecksumCopyRequest {
+  const value: Draft<ChecksumCopyRequest> = {
+    copyId: '',
+    offsetBytes: 0,
+    chunkBytes: 0,
+    chunks: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.copyId = reader.string('copyId');
+        break;
+      case 16:
+        value.offsetBytes = reader.uint64('offsetBytes');
+        break;
+      case 24:
+        value.chunkBytes = reader.uint32('chunkBytes');
+        break;
+      case 32:
+        value.chunks = reader.uint32('chunks');
+        break;
+      default:
+        unknown = reader.skip(tag, checksumCopyRequestFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ChecksumCopyResponse {
+  /** The CRC-32 of each chunk, in four bytes. */
+  readonly checksums: Uint8Array;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ChecksumCopyResponse of `fields`, with defaults for the rest. */
+export function newChecksumCopyResponse(fields: Partial<ChecksumCopyResponse> = {}): ChecksumCopyResponse {
+  const value: ChecksumCopyResponse = {
+    checksums: fields.checksums ?? noBytes,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeChecksumCopyResponse(value: ChecksumCopyResponse): Uint8Array {
+  const writer = new Writer();
+  writeChecksumCopyResponse(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeChecksumCopyResponse(bytes: Uint8Array): ChecksumCopyResponse {
+  return readChecksumCopyResponse(new Reader(bytes, 'ChecksumCopyResponse'));
+}
+
+export function writeChecksumCopyResponse(writer: Writer, value: ChecksumCopyResponse): void {
+  if (value.checksums.length > 0) writer.bytes(10, value.checksums);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const checksumCopyResponseFields: readonly number[] = [1];
+
+export function readChecksumCopyResponse(reader: Reader): ChecksumCopyResponse {
+  const value: Draft<ChecksumCopyResponse> = {
+    checksums: noBytes,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.checksums = reader.bytes('checksums');
+        break;
+      default:
+        unknown = reader.skip(tag, checksumCopyResponseFields, unknown);
+    }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
   return value;

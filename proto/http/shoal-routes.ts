@@ -342,6 +342,8 @@ export const shoalRoutes = {
   'POST /shoal/volumes/standby/add': admin as Post<StandbyRequest, StandbyChange>,
   /** Enlarges volumes that have a standby to `Size` bytes. */
   'POST /shoal/volumes/standby/grow': admin as Post<StandbyRequest, StandbyChange>,
+  /** Begins to compare the two copies of volumes. Their `Standby.Check` shows the result. */
+  'POST /shoal/volumes/standby/verify': admin as Post<StandbyRequest, StandbyChange>,
   /** Makes volumes with a standby plain volumes again. */
   'POST /shoal/volumes/standby/remove': admin as Post<StandbyRequest, StandbyChange>,
   /** Makes the copy on `Node` count although it may lack acknowledged writes. */

@@ -2,7 +2,7 @@
 export interface PlannedStandby {
   readonly Volume: string;
   /** `create` is for a new volume. `convert` and `remove` copy the data, and `promote` is an admin's override. */
-  readonly Action: 'create' | 'convert' | 'grow' | 'keep' | 'remove' | 'promote';
+  readonly Action: 'create' | 'convert' | 'grow' | 'keep' | 'remove' | 'promote' | 'verify';
   /** The names of the two nodes. After `promote`, `Standby` is the node whose copy was given up. */
   readonly Home: string;
   readonly Standby: string;

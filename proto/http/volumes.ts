@@ -41,6 +41,17 @@ export interface VolumeHomeInfo {
   readonly Since: string;
 }
 
+export interface StandbyCheckInfo {
+  /** Only a `trusted` standby takes over unasked. */
+  readonly State: 'trusted' | 'unverified' | 'different';
+  /** When the copies were last found equal. */
+  readonly VerifiedAt?: string | undefined;
+  /** Present while a comparison runs. */
+  readonly ComparedBytes?: number | undefined;
+  /** Why it does not advance. */
+  readonly Error?: string | undefined;
+}
+
 export interface VolumeStandbyInfo {
   readonly NodeID: string;
   readonly Node: string;
@@ -55,6 +66,8 @@ export interface VolumeStandbyInfo {
   readonly HoldsWrites?: boolean | undefined;
   /** When a standby last took over from a lost home. */
   readonly FailedOverAt?: string | undefined;
+  /** The comparison of the two copies. Daemons before 0.5.0 omit it. */
+  readonly Check?: StandbyCheckInfo | undefined;
   /** Why the state is not `in-sync`. */
   readonly Reason?: string | undefined;
 }
@@ -212,7 +225,28 @@ export function replacedBytes(contents: readonly ReplacedContentInfo[]): number 
 }
 
 /** Such as `in-sync`, `resyncing 40%` or `waiting, holds writes`. */
-export function standbyStateText({ State, ResyncPercent, HoldsWrites }: VolumeStandbyInfo): string {
+export function standbyStateText({
+  State,
+  ResyncPercent,
+  HoldsWrites,
+  Check,
+}: VolumeStandbyInfo): string {
   const progress = State === 'resyncing' && ResyncPercent !== undefined ? ` ${ResyncPercent}%` : '';
-  return State + progress + (HoldsWrites === true ? ', holds writes' : '');
+  const doubt = Check === undefined || Check.State === 'trusted' ? '' : `, ${Check.State}`;
+  return State + progress + doubt + (HoldsWrites === true ? ', holds writes' : '');
+}
+
+/** @param ago `VerifiedAt` in words */
+export function standbyCheckText(
+  { Check, Size }: VolumeStandbyInfo,
+  ago: string | undefined,
+): string | undefined {
+  if (Check === undefined) return undefined;
+  if (Check.State === 'different') return 'the copies differ';
+  const { ComparedBytes } = Check;
+  const running =
+    ComparedBytes === undefined
+      ? ''
+      : `; comparing now, ${Math.floor((100 * ComparedBytes) / Size)}%`;
+  return (ago === undefined ? 'never' : `equal ${ago}`) + running;
 }

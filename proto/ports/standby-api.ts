@@ -2,7 +2,7 @@ import type { RequestContext } from '../../common/ports/api-call.ts';
 import type { StandbyChange } from '../http/standbys.ts';
 
 export interface StandbyOrder {
-  readonly verb: 'add' | 'grow' | 'remove' | 'promote';
+  readonly verb: 'add' | 'grow' | 'remove' | 'promote' | 'verify';
   readonly names: readonly string[];
   /** 0 for the verbs without a size. */
   readonly sizeBytes: number;

@@ -1,5 +1,13 @@
+import type { ChecksumCopyRequest } from '../gen/volumes.ts';
+
 /** Why a copy does not serve or replicate, although no step has failed. */
-export type StandbyWait = 'peer' | 'managers' | 'not-current' | 'copy-missing' | 'split-brain';
+export type StandbyWait =
+  | 'peer'
+  | 'managers'
+  | 'not-current'
+  | 'copy-missing'
+  | 'split-brain'
+  | 'barred';
 
 /** One copy of a pair. The host stores it beside the reserved file. */
 export interface CopySpec {
@@ -58,6 +66,13 @@ export interface LocalCopy extends CopySpec {
     | undefined;
   /** `format` has finished on this copy. */
   readonly isFormatted: boolean;
+  /**
+   * The copy is `UpToDate` by a resync that is not durable yet. If it loses power now or during
+   * the resync, it attaches as `Inconsistent`, and its next resync compares every block.
+   */
+  readonly isUnflushed: boolean;
+  /** The copy runs with the handlers of an earlier release. */
+  readonly hasOldHandlers: boolean;
   /** The fence-peer handler releases writes. A reboot clears it. */
   readonly mayWriteAlone: boolean;
 }
@@ -67,6 +82,7 @@ export interface LocalCopy extends CopySpec {
  *
  * - `create` reserves the files and writes DRBD's metadata. It never touches an existing copy.
  * - `up` sets up the devices and attaches the disk, without connecting. It also attaches a detached disk.
+ * - `flush` makes a finished resync durable, and `reconfigure` gives a running copy this release's handlers.
  * - `skip-sync` declares two new, connected copies equal.
  * - `disconnect` and `detach` are forced.
  * - `kill-users` kills every container and process that uses the file system, and does not wait.
@@ -80,6 +96,8 @@ export type CopyStep =
       readonly kind:
         | 'create'
         | 'up'
+        | 'flush'
+        | 'reconfigure'
         | 'skip-sync'
         | 'format'
         | 'mount'
@@ -103,6 +121,8 @@ export interface StandbySupport {
   readonly foreignMinors: readonly number[];
   readonly foreignPorts: readonly number[];
   readonly freeBytes: number;
+  /** See `StandbyReport`. */
+  readonly kernelWithoutDrbd?: string;
 }
 
 /** A node's DRBD devices. It decides nothing. Methods throw `ShoalError`s with a message for users. */
@@ -113,6 +133,8 @@ export interface StandbyHost {
   run(copy: CopySpec, step: CopyStep, signal: AbortSignal): Promise<void>;
   /** As `drbdadm get-gi` prints them. */
   generationIds(copy: CopySpec, signal: AbortSignal): Promise<string>;
+  /** Reads the disk, past every cache of the host. It waits while the disk's writes are stalled. */
+  checksums(range: ChecksumCopyRequest, signal: AbortSignal): Promise<Uint8Array>;
   /** The copy's reserved file, and the volume's directory in its file system. */
   paths(
     copyId: string,

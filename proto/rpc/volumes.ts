@@ -7,6 +7,10 @@ import type {
   ServerCall,
 } from '../../common/ports/rpc.ts';
 import {
+  type ChecksumCopyRequest,
+  type ChecksumCopyResponse,
+  decodeChecksumCopyRequest,
+  decodeChecksumCopyResponse,
   decodeInspectVolumesRequest,
   decodeInspectVolumesResponse,
   decodeLeavePairRequest,
@@ -23,6 +27,8 @@ import {
   decodeRemoveVolumeResponse,
   decodeReportRemovalRequest,
   decodeReportRemovalResponse,
+  encodeChecksumCopyRequest,
+  encodeChecksumCopyResponse,
   encodeInspectVolumesRequest,
   encodeInspectVolumesResponse,
   encodeLeavePairRequest,
@@ -65,6 +71,7 @@ export const nodeVolumesMethods: {
   readonly removeReplaced: RpcMethod<RemoveReplacedRequest, RemoveReplacedResponse>;
   readonly removeKept: RpcMethod<RemoveKeptRequest, RemoveKeptResponse>;
   readonly leavePair: RpcMethod<LeavePairRequest, LeavePairResponse>;
+  readonly checksumCopy: RpcMethod<ChecksumCopyRequest, ChecksumCopyResponse>;
   readonly pullImage: RpcMethod<PullImageRequest, PullImageResponse>;
 } = {
   inspectVolumes: {
@@ -121,6 +128,15 @@ export const nodeVolumesMethods: {
     encodeResponse: encodeLeavePairResponse,
     decodeResponse: decodeLeavePairResponse,
   },
+  checksumCopy: {
+    name: 'NodeVolumes/checksumCopy',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeChecksumCopyRequest,
+    decodeRequest: decodeChecksumCopyRequest,
+    encodeResponse: encodeChecksumCopyResponse,
+    decodeResponse: decodeChecksumCopyResponse,
+  },
   pullImage: {
     name: 'NodeVolumes/pullImage',
     kind: 'unary',
@@ -145,6 +161,8 @@ export interface NodeVolumesServer {
   removeKept(request: RemoveKeptRequest, call: ServerCall): Promise<RemoveKeptResponse>;
   /** Puts the plain copy that a conversion has filled in the pair's place. Idempotent. Fails with `corrupt` if that copy is gone. */
   leavePair(request: LeavePairRequest, call: ServerCall): Promise<LeavePairResponse>;
+  /** Reads a range of a pair's copy from the disk. Needs the capability `standby-checks`. */
+  checksumCopy(request: ChecksumCopyRequest, call: ServerCall): Promise<ChecksumCopyResponse>;
   /** Pulls the image of a task that a move is about to bring to the node. Fails as the task's own pull would. */
   pullImage(request: PullImageRequest, call: ServerCall): Promise<PullImageResponse>;
 }
@@ -180,6 +198,11 @@ export interface NodeVolumesClient {
     request: LeavePairRequest,
     options: CallOptions,
   ): Promise<LeavePairResponse>;
+  /** Reads a range of a pair's copy from the disk. Needs the capability `standby-checks`. */
+  checksumCopy(
+    request: ChecksumCopyRequest,
+    options: CallOptions,
+  ): Promise<ChecksumCopyResponse>;
   /** Pulls the image of a task that a move is about to bring to the node. Fails as the task's own pull would. */
   pullImage(
     request: PullImageRequest,
@@ -202,6 +225,8 @@ export function nodeVolumesClient(channel: RpcChannel): NodeVolumesClient {
       channel.unary(nodeVolumesMethods.removeKept, request, options),
     leavePair: (request, options) =>
       channel.unary(nodeVolumesMethods.leavePair, request, options),
+    checksumCopy: (request, options) =>
+      channel.unary(nodeVolumesMethods.checksumCopy, request, options),
     pullImage: (request, options) =>
       channel.unary(nodeVolumesMethods.pullImage, request, options),
   };
@@ -247,6 +272,12 @@ export function nodeVolumesHandlers(
       method: nodeVolumesMethods.leavePair,
       handle: (request, call) =>
         server.leavePair(request as LeavePairRequest, call),
+    },
+    {
+      kind: 'unary',
+      method: nodeVolumesMethods.checksumCopy,
+      handle: (request, call) =>
+        server.checksumCopy(request as ChecksumCopyRequest, call),
     },
     {
       kind: 'unary',

@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 
 import { seededRandom } from '../../common/pure/random.ts';
+import { releases } from '../lib/releases.ts';
 import { MachineCluster } from './standby/cluster.ts';
 import { Database, deployDatabase } from './standby/database.ts';
 import { diagnose } from './standby/diagnostics.ts';
@@ -12,9 +13,18 @@ import { guardedLink } from './standby/link-steps.ts';
 import { backUpAndRestore } from './standby/backup-steps.ts';
 import { convertAndRemove } from './standby/conversion-steps.ts';
 import { removeAddAndGrow } from './standby/command-steps.ts';
+import { cutResyncs } from './standby/resync-steps.ts';
+import {
+  findChangedBlock,
+  freezeBesidePausedStandby,
+  upgradeAndVerify,
+} from './standby/verify-steps.ts';
 
 const seed = Number(process.env['SHOAL_STANDBY_SEED'] ?? Date.now() % 1_000_000);
 const count = Number(process.env['SHOAL_STANDBY_FAULTS'] ?? 8);
+const cuts = Number(process.env['SHOAL_STANDBY_CUTS'] ?? 4);
+/** Shows that the power cuts damage a standby of 0.4.0. */
+const staysOld = process.env['SHOAL_STANDBY_UPGRADE'] === 'no';
 const minutes = Number(process.env['SHOAL_STANDBY_SOAK_MINUTES'] ?? 3);
 const limitMs = 1_800_000;
 
@@ -24,7 +34,7 @@ describe(`a database with a standby (seed ${seed})`, { timeout: limitMs }, () =>
   let hasFailed = false;
 
   beforeAll(async () => {
-    cluster = started.use(await MachineCluster.start());
+    cluster = started.use(await MachineCluster.start(releases.find(({ level }) => level === 4)));
   }, limitMs);
   afterAll(() => started.disposeAsync(), limitMs);
   beforeEach(({ onTestFailed, skip }) => {
@@ -35,17 +45,34 @@ describe(`a database with a standby (seed ${seed})`, { timeout: limitMs }, () =>
     }, limitMs);
   });
 
-  test('is deployed from a Compose file', async () => {
+  test('is deployed on 0.4.0, and verified after the upgrade', async () => {
     await deployDatabase(cluster);
     using database = new Database(cluster);
+    if (!staysOld) await upgradeAndVerify(database);
     expect(await database.missingRows()).toEqual([]);
   });
+
+  test("finds a changed block, and keeps the standby's image", async () => {
+    using database = new Database(cluster);
+    await findChangedBlock(database);
+  });
+
+  test('stays on a frozen home if it cannot run on the standby', async () => {
+    using database = new Database(cluster);
+    await freezeBesidePausedStandby(database);
+  });
+
+  test('converts a volume both ways, and removes it', () => convertAndRemove(cluster));
 
   test('keeps every row while its standby is removed, added and grown', async () => {
     using database = new Database(cluster);
     await removeAddAndGrow(database);
     expect(await database.missingRows()).toEqual([]);
   });
+
+  test(`keeps equal images through ${cuts} power cuts`, { timeout: (cuts + 1) * limitMs }, () =>
+    cutResyncs(cluster, cuts, seededRandom(seed), console.log),
+  );
 
   test(`keeps every row through ${count} faults`, { timeout: (count + 1) * limitMs }, async () => {
     using database = new Database(cluster);
@@ -73,8 +100,6 @@ describe(`a database with a standby (seed ${seed})`, { timeout: limitMs }, () =>
     using database = new Database(cluster);
     await soak(database, minutes, console.log);
   });
-
-  test('converts a volume both ways, and removes it', () => convertAndRemove(cluster));
 
   test('loses rows when fencing is taken out', async () => {
     using database = new Database(cluster);

@@ -89,10 +89,17 @@ export class HostSurvey {
 
   async #support(signal: AbortSignal): Promise<Partial<StandbyReport>> {
     const { host, idMapping } = this.#parts;
-    const { error, foreignMinors, foreignPorts, freeBytes } = await host.support(signal);
+    const {
+      error,
+      foreignMinors,
+      foreignPorts,
+      freeBytes,
+      kernelWithoutDrbd = '',
+    } = await host.support(signal);
     if (error !== '') return { error, freeBytes: 0 };
     return {
       error,
+      kernelWithoutDrbd,
       foreignMinors: foreignMinors.map(String),
       foreignPorts: foreignPorts.map(String),
       freeBytes: steadyFree(this.#report?.freeBytes ?? 0, freeBytes),

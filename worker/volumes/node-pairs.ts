@@ -7,7 +7,11 @@ import { Wakeup } from '../../common/run/wakeup.ts';
 import type { MoveEndRequest } from '../../proto/gen/moves.ts';
 import { StandbyPhase, type KeptCopy } from '../../proto/gen/objects.ts';
 import type { Pair } from '../../proto/gen/standby.ts';
-import type { LeavePairRequest, RemoveKeptRequest } from '../../proto/gen/volumes.ts';
+import type {
+  ChecksumCopyRequest,
+  LeavePairRequest,
+  RemoveKeptRequest,
+} from '../../proto/gen/volumes.ts';
 import type { PairVolumes } from '../../proto/ports/pair-volumes.ts';
 import type { CopySpec, StandbyHost } from '../../proto/ports/standby-host.ts';
 import type { ConversionTarget, PairHost, HostVolume } from '../../proto/ports/volume-host.ts';
@@ -20,7 +24,7 @@ const rebindRetryMs = 2000;
 export interface NodePairsParts {
   readonly nodeId: string;
   readonly host: PairHost;
-  readonly standbyHost: Pick<StandbyHost, 'copies' | 'paths' | 'remove'>;
+  readonly standbyHost: Pick<StandbyHost, 'copies' | 'paths' | 'remove' | 'checksums'>;
   readonly copies: LocalCopies;
   readonly clock: Clock;
   readonly log: Log;
@@ -109,6 +113,10 @@ export class NodePairs implements PairVolumes {
       host.leave(copy, liveRecord(request), signal),
     );
     this.#changed();
+  }
+
+  checksums(request: ChecksumCopyRequest, signal: AbortSignal): Promise<Uint8Array> {
+    return this.#parts.standbyHost.checksums(request, signal);
   }
 
   /** A copy that is already gone is no error. */

@@ -14,6 +14,8 @@ import {
   newInspectVolumesResponse,
   newMarkVolumeResponse,
   newRemoveVolumeResponse,
+  type ChecksumCopyRequest,
+  type ChecksumCopyResponse,
   type CopyUsage,
   type InspectVolumesRequest,
   type InspectVolumesResponse,
@@ -55,7 +57,7 @@ export interface VolumeServerParts {
   readonly nodeId: string;
   readonly copies: LocalCopies;
   readonly files?: Pick<BackupFiles, 'removeReplaced'> | undefined;
-  readonly pairs?: Pick<NodePairs, 'leave' | 'removeKept'> | undefined;
+  readonly pairs?: Pick<NodePairs, 'leave' | 'removeKept' | 'checksums'> | undefined;
   readonly engine: Pick<EngineApi, 'removeContainer'>;
   /** Pulls a task's image, as the executor does before it creates the container. */
   readonly pull: (assignment: Assignment, signal: AbortSignal) => Promise<void>;
@@ -181,6 +183,13 @@ export class VolumeServer implements NodeVolumesServer {
   async removeKept(request: RemoveKeptRequest, call: ServerCall): Promise<RemoveKeptResponse> {
     await this.#pairs().removeKept(request, call.signal);
     return {};
+  }
+
+  async checksumCopy(
+    request: ChecksumCopyRequest,
+    call: ServerCall,
+  ): Promise<ChecksumCopyResponse> {
+    return { checksums: await this.#pairs().checksums(request, call.signal) };
   }
 
   async leavePair(request: LeavePairRequest, call: ServerCall): Promise<LeavePairResponse> {

@@ -47,6 +47,7 @@ async function rebootAll(roll: Roll, request: RollRequest): Promise<void> {
   const causes = [
     ...roll.hosts.strangers(all, isOneAway),
     ...(isOneAway ? [] : quorumCauses(all, todo)),
+    ...(await kernelCauses(roll, waiting)),
   ];
   const bootIds = await survey(roll, waiting, causes);
   if (!(await roll.approve(await renderPlan(roll, todo, isResumed), { all, todo }))) return;
@@ -101,6 +102,17 @@ async function versionCauses(
         'a manager runs an older Shoal, which would start tasks on empty volumes. Run "shoal cluster upgrade" first',
       ]
     : [];
+}
+
+async function kernelCauses(
+  { context, signal }: Roll,
+  nodes: readonly RollNode[],
+): Promise<string[]> {
+  const problems = await callRoute(context, 'GET /shoal/problems', {}, signal);
+  return problems
+    .filter(({ Kind }) => Kind === 'next-kernel-lacks-drbd')
+    .filter(({ Subject }) => nodes.some(({ id }) => id === Subject.ID))
+    .map(({ Cause, Remedy }) => `${Cause}: ${Remedy}`);
 }
 
 /** Returns the nodes' boot ids. */

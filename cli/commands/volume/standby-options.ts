@@ -36,7 +36,10 @@ export function addStandbyVerbs(volume: Command, run: RunBody): void {
     .argument('<volume...>', 'all volumes of a service')
     .addOption(yesOption())
     .action((names: string[], flags: StandbyFlags) => start({ verb: 'remove', names, flags }));
-  verb('promote', 'after a second fault, continue on a copy that may lack acknowledged writes')
+  verb('verify', 'compare the two copies of volumes block by block, without a stop')
+    .argument('<volume...>')
+    .action((names: string[], flags: StandbyFlags) => start({ verb: 'verify', names, flags }));
+  verb('promote', 'choose the copy that counts, after a second fault or when the copies differ')
     .argument('<volume>')
     .argument('<node>', 'the node whose copy is to count')
     .addOption(yesOption())

@@ -5,6 +5,7 @@ import type {
   StandbyChange,
   StandbyRequest,
 } from '../../../proto/http/standbys.ts';
+import type { VolumeStandbyInfo } from '../../../proto/http/volumes.ts';
 import { printable } from '../../render/text.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, usageError, type CommandContext } from '../context.ts';
@@ -26,15 +27,15 @@ export interface StandbyFlags {
 }
 
 export interface StandbyArguments {
-  readonly verb: 'add' | 'grow' | 'remove' | 'promote';
+  readonly verb: 'add' | 'grow' | 'remove' | 'promote' | 'verify';
   readonly names: readonly string[];
   readonly flags: StandbyFlags;
 }
 
 /** The closing sentence, or what is still missing. */
-type Outcome = { readonly done: string } | { readonly missing: string };
+type Outcome = { readonly done: string } | { readonly missing: string; readonly mayLast?: boolean };
 
-/** `volume standby add`, `grow`, `rm` and `promote` */
+/** `volume standby add`, `grow`, `rm`, `verify` and `promote` */
 export async function runVolumeStandby(
   context: CommandContext,
   { verb, names, flags }: StandbyArguments,
@@ -97,6 +98,7 @@ async function outcomeOf(
       done: `${name} is a plain volume on ${Home?.Node}. The reserved files stay on both nodes ${prune}.`,
     };
   }
+  if (Action === 'verify') return comparisonOf(name, Standby);
   const { State, Node, Reason, ResyncPercent } = Standby;
   if (Action === 'promote' && State !== 'waiting' && Home?.Node === chosen)
     return {
@@ -108,6 +110,24 @@ async function outcomeOf(
   }
   const percent = ResyncPercent === undefined ? '' : ` ${ResyncPercent}%`;
   return { missing: `${State}${percent}${Reason ? `: ${Reason}` : ''}` };
+}
+
+/** @throws CliError if the copies differ, or cannot be read */
+function comparisonOf(name: string, { State, Reason, Size, Check }: VolumeStandbyInfo): Outcome {
+  const fail = (text: string): never => {
+    throw new CliError(printable(`cannot verify ${name}: ${text}; see "shoal status"`));
+  };
+  if (Check?.State === 'different') fail('its two copies differ');
+  if (Check?.Error !== undefined) fail(Check.Error);
+  if (Check?.ComparedBytes === undefined)
+    return Check?.VerifiedAt === undefined
+      ? fail('it has got another standby')
+      : { done: `The two copies of ${name} are equal.` };
+  if (State !== 'in-sync') return { missing: `${State}${Reason ? `: ${Reason}` : ''}` };
+  return {
+    missing: `compared ${humanBytes(Check.ComparedBytes)} of ${humanBytes(Size)}`,
+    mayLast: true,
+  };
 }
 
 /** Shows what is missing until nothing is. @throws CliError if nothing new happens for `stallMs` */
@@ -124,7 +144,7 @@ function settle(
     const outcome = await check();
     if ('done' in outcome) return { result: outcome.done };
     const [{ missing }, nowMs] = [outcome, context.clock.nowMs()];
-    if (isResumed || !seen.has(missing)) sinceMs = nowMs;
+    if (isResumed || outcome.mayLast === true || !seen.has(missing)) sinceMs = nowMs;
     seen.add(missing);
     if (nowMs - sinceMs >= stallMs)
       throw new CliError(`${printable(`${name} is still ${missing}`)}\n${advice()}`);

@@ -127,7 +127,7 @@ function StandbyCard({
   readonly cluster: Cluster;
   readonly standby: VolumeStandbyInfo;
 }): VNode {
-  const { Size, UsedPercent, Reason } = standby;
+  const { Size, UsedPercent, Reason, Check } = standby;
   return (
     <Card title="Standby">
       <Facts
@@ -139,6 +139,12 @@ function StandbyCard({
               <div class="detail">{Reason}</div>
             </>
           ),
+          Compared:
+            Check?.VerifiedAt === undefined ? (
+              Check && 'Never'
+            ) : (
+              <TimeAgo time={Check.VerifiedAt} />
+            ),
           Reserved: `${bytes(Size)} on each node`,
           Used: UsedPercent === undefined ? undefined : `${UsedPercent}%`,
         }}

@@ -14,6 +14,9 @@ export function storedStandby(
   return {
     ...report,
     error: report.error.slice(0, textLengthMax),
+    kernelWithoutDrbd: hasFeature(view, 'standbyChecks')
+      ? report.kernelWithoutDrbd.slice(0, textLengthMax)
+      : '',
     kept: report.kept.slice(0, keptMax),
     pairs: report.pairs.map((pair) => ({
       ...pair,

@@ -14,13 +14,20 @@ import { refused } from './checks.ts';
 import { addChange, growChange, removeChange } from './standby-changes.ts';
 import { checkDataFits } from './standby-fit.ts';
 import { overrideChange } from './standby-override.ts';
+import { verifyChange } from './standby-verify.ts';
 import type { VolumeParts } from './survey.ts';
 
 interface StandbyParts extends VolumeParts {
   readonly newServiceId: () => string;
 }
 
-const changes = { add: addChange, grow: growChange, remove: removeChange, promote: overrideChange };
+const changes = {
+  add: addChange,
+  grow: growChange,
+  remove: removeChange,
+  promote: overrideChange,
+  verify: verifyChange,
+};
 
 /** The use cases of `shoal volume standby`. */
 export class StandbyControl implements StandbyApi {

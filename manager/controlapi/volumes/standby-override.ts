@@ -18,6 +18,8 @@ import {
 } from '../../volumes/rules/standby/pairs.ts';
 import { standbyState } from '../../volumes/rules/standby/state.ts';
 import { forcePromotion } from '../../volumes/rules/standby/transitions.ts';
+import { isDifferent, whyUntrusted } from '../../volumes/rules/standby/trust.ts';
+import { whyNoTakeover } from '../../volumes/placement/takeover.ts';
 import { findNode } from '../nodes/node.ts';
 import { refused } from './checks.ts';
 import type { FoundOrder } from './standby-changes.ts';
@@ -32,7 +34,7 @@ export function overrideChange(view: StoreView, order: FoundOrder): Change<Stand
   for (const row of order.rows) checkWaits(view, row, node);
   // A volume of the group that the node serves already keeps its standby.
   const rows = [...new Set(order.rows.flatMap((row) => standbyGroup(view, row)))].filter(
-    (row) => row.home.nodeId !== node.id || isWaiting(view, row),
+    (row) => row.home.nodeId !== node.id || needsChoice(view, row),
   );
   for (const row of rows) {
     const why = whyUnusable(view, row, node);
@@ -73,13 +75,17 @@ function isWaiting(view: StoreView, row: VolumeRow): boolean {
   return standbyState(view, row)?.state === 'waiting';
 }
 
-/** The override is only for a volume that no node serves. */
+function needsChoice(view: StoreView, row: VolumeRow): boolean {
+  return isWaiting(view, row) || isDifferent(row);
+}
+
+/** The override is only for a volume that no node serves, or whose copies differ. */
 function checkWaits(view: StoreView, row: VolumeRow, node: NodeRow): void {
   if (activeStandby(row) === undefined)
     throw refused(
       `the standby of volume ${row.id} is being added or removed, so only the data on ${homeName(view, row)} counts`,
     );
-  if (standbyGroup(view, row).some((one) => isWaiting(view, one))) return;
+  if (standbyGroup(view, row).some((one) => needsChoice(view, one))) return;
   const move = `; to change its home without a loss, run "shoal volume move ${shellQuote(row.id)} ${nodeName(node)}"`;
   throw refused(
     `${homeName(view, row)} serves volume ${row.id}, so there is nothing to override${node.id === row.home.nodeId ? '' : move}`,
@@ -109,8 +115,13 @@ function lossesOf(view: StoreView, row: VolumeRow, node: NodeRow): readonly stri
   const isHome = node.id === row.home.nodeId;
   const { reason, remedy } = standbyState(view, row) ?? {};
   const mayRun = !isHome && liveReports(view, row).home === undefined;
+  const kept = `The copy of ${row.id} on ${other} is kept as diverged, and is never merged.`;
+  if (isHome && isDifferent(row))
+    return [`If the damage of ${row.id} is on ${chosen}, it is copied to the new standby.`, kept];
+  const doubt = isHome ? undefined : whyUntrusted(view, row);
   return [
-    ...(isWaiting(view, row) && remedy === ''
+    ...(doubt ? [`Take care: ${doubt.why}.`] : []),
+    ...(isWaiting(view, row) && remedy === '' && whyNoTakeover(view, row) === undefined
       ? [`Volume ${row.id} should recover by itself, without a loss: ${reason}.`]
       : []),
     !isHome && !isInSync && !isDoubted
@@ -121,6 +132,6 @@ function lossesOf(view: StoreView, row: VolumeRow, node: NodeRow): readonly stri
           `If ${other} is only cut off, it may still accept writes, which are lost too. Switch it off first.`,
         ]
       : []),
-    `The copy of ${row.id} on ${other} is kept as diverged, and is never merged.`,
+    kept,
   ];
 }

@@ -1,5 +1,10 @@
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
-import type { VolumeCopyInfo, VolumeStandbyInfo } from '../../../proto/http/volumes.ts';
+import { newStandbyCheck, type StandbyCheck } from '../../../proto/gen/objects.ts';
+import type {
+  StandbyCheckInfo,
+  VolumeCopyInfo,
+  VolumeStandbyInfo,
+} from '../../../proto/http/volumes.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isDown, nodeName } from '../../volumes/rules/copies.ts';
@@ -20,7 +25,19 @@ export function standbyView(view: StoreView, row: VolumeRow): VolumeStandbyInfo 
     ResyncPercent: resyncPercent,
     HoldsWrites: holdsWrites || undefined,
     FailedOverAt: pair.failedOverAtMs > 0 ? formatRfc3339(pair.failedOverAtMs) : undefined,
+    Check: checkView(pair.check),
     Reason: found.reason || undefined,
+  };
+}
+
+function checkView(check: StandbyCheck = newStandbyCheck({})): StandbyCheckInfo {
+  const { isTrusted, isDifferent, isRunning, verifiedAtMs, comparedBytes, error } = check;
+  const doubt = isDifferent ? 'different' : 'unverified';
+  return {
+    State: isTrusted ? 'trusted' : doubt,
+    VerifiedAt: verifiedAtMs > 0 ? formatRfc3339(verifiedAtMs) : undefined,
+    ComparedBytes: isRunning ? comparedBytes : undefined,
+    Error: error || undefined,
   };
 }
 

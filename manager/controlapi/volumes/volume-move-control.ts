@@ -21,7 +21,7 @@ import {
 import { cleanPath, describeVolume, isHostPath } from '../../volumes/rules/policy.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
-import { whyNotTarget } from '../../volumes/placement/standby-swap.ts';
+import { pairsAmong, whyNotTarget } from '../../volumes/placement/standby-swap.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -35,6 +35,7 @@ import {
 import { whichVanished } from '../../volumes/rules/vanished.ts';
 import { tiedVolumes } from '../../volumes/rules/group-volumes.ts';
 import { isPastCancel } from '../../volumes/rules/standby/conversions.ts';
+import { whyUntrusted } from '../../volumes/rules/standby/trust.ts';
 import { standbyName } from '../../volumes/rules/standby/pairs.ts';
 
 /** The use cases of `shoal volume move`. */
@@ -122,6 +123,14 @@ function beginChange(
     throw new ShoalError(
       'permissionDenied',
       `moving volume ${apart.id} to ${nodeName(node)} replaces its standby and reserves disk space, which needs the admin role: move it to ${standbyName(view, apart)}, or ask an admin`,
+    );
+  const doubt = pairsAmong(volumes)
+    .map((row) => whyUntrusted(view, row))
+    .find(Boolean);
+  if (doubt !== undefined && role !== 'admin')
+    throw new ShoalError(
+      'permissionDenied',
+      `${doubt.why}, so only an admin may move the volume: ${doubt.remedy}`,
     );
   const operation = { ...start, kind, toNodeId: node.id, overwrite };
   const result = describeMove(view, volumes, operation);

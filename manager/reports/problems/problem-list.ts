@@ -20,7 +20,12 @@ import { refusalFindings } from './refusals.ts';
 import { releaseFindings } from './releases.ts';
 import { repeatsServiceDown, routeFindings } from './routes.ts';
 import { serviceFindings } from './services.ts';
-import { missingStandbyFindings, repeatsMissingStandby, standbyFindings } from './standbys.ts';
+import {
+  missingStandbyFindings,
+  nextKernelFindings,
+  repeatsMissingStandby,
+  standbyFindings,
+} from './standbys.ts';
 import { volumeFindings } from './volumes.ts';
 import { outputIn } from '../../../common/pure/private-text.ts';
 import { groupFindings } from './groups.ts';
@@ -48,6 +53,7 @@ const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
   certificateFindings,
   volumeFindings,
   standbyFindings,
+  nextKernelFindings,
   missingStandbyFindings,
   notifierFindings,
 ];

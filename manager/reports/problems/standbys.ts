@@ -1,21 +1,24 @@
 // The problems of volumes with a standby. A pair that waits for a person is among the holds of volume-problems.ts.
 import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { missingDrbdText } from '../../../common/pure/newest-kernel.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { Table, TaskState } from '../../../proto/gen/objects.ts';
 import { isOfStopped } from '../../specs/stopped.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
+import { takeoverObstacle, whyNoTakeover } from '../../volumes/placement/takeover.ts';
 import { unmetStandbys } from '../../volumes/placement/unmet-standbys.ts';
-import { homeName, homeNode } from '../../volumes/rules/copies.ts';
+import { homeName, homeNode, isDown, nodeName } from '../../volumes/rules/copies.ts';
 import { boundUses } from '../../volumes/rules/mounts.ts';
 import { failedPairing } from '../../volumes/rules/standby/begin.ts';
 import { pairFigures } from '../../volumes/rules/standby/figures.ts';
 import { activeStandby, liveReports, standbyName } from '../../volumes/rules/standby/pairs.ts';
+import { pairsOn } from '../../volumes/rules/standby/room.ts';
 import { standbyState, type StandbyState } from '../../volumes/rules/standby/state.ts';
+import { isDifferent, whyUntrusted } from '../../volumes/rules/standby/trust.ts';
 import { slotsBoundTo, volumeRow } from '../../volumes/rules/users.ts';
-import { volumeSubject, type Finding, type ProblemSources } from './finding.ts';
-import { takeoverObstacles } from './takeover.ts';
+import { nodeSubject, volumeSubject, type Finding, type ProblemSources } from './finding.ts';
 
 const nearlyFullPercent = 85;
 /** How long a takeover, a hand-over or a mount may take. */
@@ -33,7 +36,7 @@ export function standbyFindings(sources: ProblemSources): readonly Finding[] {
       ...ofState(sources, row, state),
       ...ofReports(view, row, state),
       ...nearlyFull(view, row),
-      ...takeoverObstacles(view, row, state),
+      ...ofCheck(view, row),
     ].map((finding) => ({ ...finding, subject: volumeSubject(row.id) }));
   });
 }
@@ -62,7 +65,21 @@ function ofState(sources: ProblemSources, row: VolumeRow, found: StandbyState): 
   const { view } = sources;
   const { state, reason, remedy } = found;
   const { id, home } = row;
-  if (state === 'in-sync') return [];
+  const standby = standbyName(view, row);
+  const obstacle = state === 'in-sync' ? takeoverObstacle(view, row) : undefined;
+  if (obstacle !== undefined) {
+    const cause = `the standby of volume ${id} on ${standby} could not take over: ${obstacle.why}`;
+    return [{ kind: 'standby-unfit', cause, remedy: obstacle.remedy }];
+  }
+  if (state === 'in-sync' || (state === 'behind' && isDifferent(row))) return [];
+  const isHomeDown = isDown(homeNode(view, row));
+  const isHomeLost = isHomeDown || liveReports(view, row).standby?.wait === 'barred';
+  const bar = state === 'waiting' && remedy === '' && isHomeLost && whyNoTakeover(view, row);
+  if (bar) {
+    const here = homeName(view, row);
+    const cause = `volume ${id} is unavailable, because ${here} ${isHomeDown ? 'is down' : 'does not serve it'}, and its standby on ${standby} cannot take over: ${bar.why}`;
+    return [{ kind: 'volume-waiting', cause, remedy: `bring back ${here}, or ${bar.remedy}` }];
+  }
   if (state === 'waiting' || state === 'removing')
     return remedy === '' ? unfinished(sources, row, found) : [];
   if (state === 'creating') {
@@ -84,6 +101,34 @@ function ofState(sources: ProblemSources, row: VolumeRow, found: StandbyState): 
       sinceMs: isInSync === false ? sinceMs : undefined,
     },
   ];
+}
+
+function ofCheck(view: StoreView, row: VolumeRow): PairFinding[] {
+  const { check } = row.home.standby ?? {};
+  const doubt = isDifferent(row) ? whyUntrusted(view, row) : undefined;
+  if (doubt !== undefined) {
+    const cause = `volume ${row.id} cannot fail over: ${doubt.why}. Shoal keeps the standby's copy as it is`;
+    return [{ kind: 'standby-differs', cause, remedy: doubt.remedy }];
+  }
+  if (!check?.error) return [];
+  const cause = `the copies of volume ${row.id} cannot be compared: ${check.error}`;
+  return [
+    { kind: 'standby-failing', cause, remedy: 'see "dmesg" on that node; Shoal retries by itself' },
+  ];
+}
+
+export function nextKernelFindings({ view }: ProblemSources): readonly Finding[] {
+  return view.nodes().flatMap((node) => {
+    const kernel = node.status.description?.standby?.kernelWithoutDrbd;
+    if (!kernel || pairsOn(view, node.id).length === 0) return [];
+    const { cause, remedy } = missingDrbdText(kernel);
+    return {
+      kind: 'next-kernel-lacks-drbd',
+      subject: nodeSubject(node),
+      cause: `on node ${nodeName(node)}, ${cause}`,
+      remedy,
+    };
+  });
 }
 
 /** A state that should have ended by itself. */

@@ -45,6 +45,7 @@ const noise: ReadonlySet<string> = new Set([
   'replacement starts',
   'service allocated',
   'service removed',
+  'standby comparison advanced',
   'tasks allocated',
   'tasks placed',
   'tunnel addresses allocated',

@@ -45,6 +45,7 @@ const features: Readonly<Record<Capability, string>> = {
   'mount-owners': 'owners of project directories',
   floating: 'floating addresses',
   standbys: 'standbys of volumes',
+  'standby-checks': 'comparing the copies of a standby',
   traffic: 'traffic reports',
   'route-guards': 'route guards',
   'default-route': 'the default route',

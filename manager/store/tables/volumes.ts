@@ -55,6 +55,7 @@ export const volumes: TableDescription<VolumeRow, Volume> = plainTable({
       levelOf: (value: VolumeHome) =>
         levelNeeded({
           vanishedData: value.hadData,
+          standbyChecks: value.standby?.check !== undefined,
           nodeMachines: value.machineId !== '',
           standbys:
             value.standby !== undefined ||

@@ -12,6 +12,7 @@ import type { StoreView } from '../../store/view.ts';
 import { backupMethod } from '../rules/backup-method.ts';
 import { activeOperation } from '../rules/changes.ts';
 import { activeStandby } from '../rules/standby/pairs.ts';
+import { whyUntrusted } from '../rules/standby/trust.ts';
 import { volumeRow } from '../rules/users.ts';
 import type { JobNode, NodeJobParts } from './node-jobs.ts';
 
@@ -36,6 +37,7 @@ interface PairBackupParts extends Pick<NodeJobParts, 'proposer'> {
 export function readsStandby(view: StoreView, volume: VolumeRow): boolean {
   const standby = activeStandby(volume);
   if (standby?.isInSync !== true || standby.isDoubted) return false;
+  if (whyUntrusted(view, volume) !== undefined) return false;
   return backupMethod(view, volume.id).mode === 'pause';
 }
 
@@ -55,7 +57,7 @@ export async function backUpPair(
   });
   const outcome = readsStandby(proposer.view, volume)
     ? await onStandby(backup, group.signal)
-    : 'the standby is behind';
+    : `the standby is ${volume.home.standby?.isInSync === true ? 'not verified' : 'behind'}`;
   if (typeof outcome !== 'string') return outcome;
   const result = await pass(volume.home, { pass: BackupPass.passPause }, group.signal);
   return { ...result, pauseReason: [outcome, result.pauseReason].filter(Boolean).join(', and ') };

@@ -18,6 +18,7 @@ import { keepsVolumes } from '../rules/holds.ts';
 import { liveReports, standbyName, standbyNode } from '../rules/standby/pairs.ts';
 import { standbyState } from '../rules/standby/state.ts';
 import { replaceStandby } from '../rules/standby/transitions.ts';
+import { isDifferent } from '../rules/standby/trust.ts';
 import { pickStandby, whyNotStandby, whyOtherOwners } from './standby-node.ts';
 import { readyStandby, sizesOf, whyStandbyNeeded } from './standby-swap.ts';
 
@@ -58,8 +59,11 @@ export function planCare(group: CaredGroup): Draft | undefined {
   );
   const target = common ?? nextStandby(view, pairs);
   if (typeof target === 'string') return undefined;
-  const ops = apartFrom(target).map(({ id, home }) =>
-    putHome(id, replaceStandby(home, target, group.newId(), group.clusterMs)),
+  const ops = apartFrom(target).map((row) =>
+    putHome(
+      row.id,
+      replaceStandby(view, row, { node: target, copyId: group.newId() }, group.clusterMs),
+    ),
   );
   return draftOf(group, 'standby replaced', `on ${nodeName(target)}`, ops);
 }
@@ -124,7 +128,9 @@ function followRejoin(group: CaredGroup): Draft | undefined {
         .find(({ status }) =>
           status.description?.standby?.kept.some(({ copyId }) => copyId === own),
         )?.id;
-    const next = { ...pair, epoch: pair.epoch + 1 };
+    // A clone may have the generation of the copy, and other content.
+    const check = isDifferent(row) ? pair.check : undefined;
+    const next = { ...pair, check, epoch: pair.epoch + 1 };
     const homeId = isDown(homeNode(view, row)) && heir(homeName(view, row), pair.homeCopyId);
     if (homeId)
       return putHome(id, { ...home, nodeId: homeId, standby: { ...next, isDoubted: true } });

@@ -5,6 +5,7 @@ import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { activeStandby, isInSync, liveReports, standbyNode } from '../rules/standby/pairs.ts';
 import { standbyState } from '../rules/standby/state.ts';
+import { isDifferent, whyUntrusted } from '../rules/standby/trust.ts';
 import { pickDestination, whyNotDestination } from './destination.ts';
 import { followersOf, pickStandby, whyNotStandby } from './standby-node.ts';
 
@@ -21,6 +22,7 @@ export function whyStandbyNeeded(view: StoreView, pairs: readonly VolumeRow[]): 
   const unsure = pairs.find((row) => {
     const [pair, { home }] = [activeStandby(row), liveReports(view, row)];
     if (pair === undefined || pair.isDoubted || pair.isForced || pair.isHandingOver) return true;
+    if (isDifferent(row)) return true;
     return home?.isServing !== true || home.holdsWrites || home.disk !== 'UpToDate';
   });
   return unsure && `the home's copy of ${unsure.id} is not known to be current`;
@@ -34,6 +36,8 @@ export function whyNotTarget(
 ): string | undefined {
   const converted = volumes.find((row) => row.home.standby && !activeStandby(row));
   if (converted !== undefined) return `the standby of ${converted.id} is being added or removed`;
+  const damaged = volumes.find(isDifferent);
+  if (damaged !== undefined) return `the two copies of ${damaged.id} differ; see "shoal status"`;
   const apart = pairsAmong(volumes).filter(({ home }) => home.standby?.nodeId !== node.id);
   if (apart.length === 0) return whyNotDestination(view, volumes, node);
   return (
@@ -52,6 +56,10 @@ export function pickTarget(
   const pairs = volumes.filter(({ home }) => home.standby !== undefined);
   if (pairs[0] === undefined) return pickDestination(view, volumes, failedNodeIds);
   const whyNot = (node: NodeRow): string | undefined => whyNotTarget(view, volumes, node);
+  const doubt = pairsAmong(pairs)
+    .map((row) => whyUntrusted(view, row))
+    .find(Boolean);
+  if (doubt !== undefined) return `${doubt.why}: ${doubt.remedy}`;
   const own = standbyNode(view, pairs[0]);
   return own && whyNot(own) === undefined ? own : pickStandby(view, pairs, sizesOf(pairs), whyNot);
 }
@@ -68,7 +76,8 @@ export function whyNoHandOver(view: StoreView, row: VolumeRow): string | undefin
 export function readyStandby(view: StoreView, volumes: readonly VolumeRow[]): NodeRow | undefined {
   const node = volumes[0] && standbyNode(view, volumes[0]);
   const isReady = (row: VolumeRow): boolean =>
-    row.home.standby?.nodeId === node?.id && whyNoHandOver(view, row) === undefined;
+    row.home.standby?.nodeId === node?.id &&
+    (whyNoHandOver(view, row) ?? whyUntrusted(view, row)) === undefined;
   if (node === undefined || !volumes.every(isReady)) return undefined;
   return whyNotTogether(view, followersOf(view, volumes), node) === undefined ? node : undefined;
 }

@@ -8,6 +8,7 @@ import { imageFetchesClient } from '../../../proto/rpc/images.ts';
 import { LeaderWriter, type Write } from '../../leader/leader-writer.ts';
 import { fetchRequestOf } from '../../specs/image-fetch.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
+import { isJobSpec } from '../../store/job.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { followersOf } from '../placement/standby-node.ts';
@@ -30,6 +31,8 @@ interface Need {
   readonly nodeId: NodeId;
   readonly service: string;
   readonly request: FetchImageRequest;
+  /** A failover would start this image. */
+  readonly isVital: boolean;
 }
 
 interface Outcome {
@@ -68,7 +71,7 @@ export async function keepStandbyImages(
       noteErrors(
         view,
         pairs,
-        needs.map(({ key }) => outcomes.get(key)?.error),
+        needs.filter(({ isVital }) => isVital).map(({ key }) => outcomes.get(key)?.error),
       ),
     );
     for (const write of writes) await writer.submit(write, group.signal);
@@ -81,9 +84,17 @@ function needsOf(view: StoreView, pairs: readonly VolumeRow[]): readonly Need[] 
   if (nodeId === undefined) return [];
   return followersOf(view, pairs).flatMap((service) => {
     const running = placedTasks(view, service).map(({ revision }) => revision);
-    return [...new Set([service.current, ...running])].map(({ spec, version }) => {
+    return [...new Set([service.current, ...running])].map((revision) => {
+      const { spec, version } = revision;
+      const isVital = !isJobSpec(spec) && (running.length === 0 || running.includes(revision));
       const request = fetchRequestOf(view, spec);
-      return { key: `${nodeId} ${service.id} ${version}`, nodeId, service: spec.name, request };
+      return {
+        key: `${nodeId} ${service.id} ${version}`,
+        nodeId,
+        service: spec.name,
+        request,
+        isVital,
+      };
     });
   });
 }

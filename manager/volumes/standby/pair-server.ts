@@ -11,6 +11,7 @@ import {
   newChangePairsResponse,
   newPair,
   newPairList,
+  PairChange,
   type ChangePairsRequest,
   type ChangePairsResponse,
   type PairList,
@@ -21,6 +22,8 @@ import { hasQuorum, type Subscribe } from '../../leader/jobs.ts';
 import type { ProposerPort } from '../../proposer/port.ts';
 import { submitAnyway } from '../../proposer/submit.ts';
 import type { StoreEvent } from '../../store/events.ts';
+import { whyNoTakeover } from '../placement/takeover.ts';
+import { volumeRow } from '../rules/users.ts';
 import { homeNode, isDown } from '../rules/copies.ts';
 import { pairReportOf, standbyGroup, standbyNode } from '../rules/standby/pairs.ts';
 import { changePairs } from '../rules/standby/transitions.ts';
@@ -97,6 +100,10 @@ export class PairServer implements StandbysServer {
         const nowMs = Math.max(view.clusterMs, Math.floor(this.#parts.clock.wallMs()));
         const draft = changePairs(view, nodeId, request, nowMs);
         if ('refusal' in draft) throw new ShoalError('outOfSequence', draft.refusal);
+        const row = volumeRow(view, request.pairs[0]?.name ?? '');
+        // Once the standby has cut the link, a refusal would help no service.
+        const bar = row && request.change === PairChange.pairPrepare && whyNoTakeover(view, row);
+        if (bar) throw new ShoalError('outOfSequence', bar.why);
         // The preconditions do not cover the services, which decide what is promoted together.
         return { ...draft, result: undefined, needsFreshView: true };
       });
@@ -123,6 +130,7 @@ export class PairServer implements StandbysServer {
         home: row.home,
         group: standbyGroup(view, row).map(({ id }) => id),
         isHomeAbandoned: !isHome && !!absence && absence.untilMs - absence.sinceMs >= abandonMs,
+        isTakeoverBarred: !isHome && whyNoTakeover(view, row) !== undefined,
         peer: pairReportOf(isHome ? standbyNode(view, row) : home, row),
       });
     });

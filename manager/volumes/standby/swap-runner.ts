@@ -59,7 +59,8 @@ class Swap {
         throw new ShoalError('unavailable', 'the destination does not respond');
       const why = whyStandbyNeeded(this.#view, [row]);
       if (why !== undefined) throw new ShoalError('failedPrecondition', why);
-      return [putHome(row.id, replaceStandby(row.home, node, this.#parts.newSetId(), nowMs))];
+      const copy = { node, copyId: this.#parts.newSetId() };
+      return [putHome(row.id, replaceStandby(this.#view, row, copy, nowMs))];
     });
   }
 

@@ -1,4 +1,5 @@
 // The part of the check `kernel` that concerns standbys. A node without a pair needs no DRBD.
+import { missingDrbdText } from '../../../common/pure/newest-kernel.ts';
 import { fail, on, type Finding, type Observation } from './observation.ts';
 
 export function judgeDrbd({ nodes }: Observation): Finding[] {
@@ -8,9 +9,8 @@ export function judgeDrbd({ nodes }: Observation): Finding[] {
       return on(name, fail(`the node cannot keep its volumes with a standby: ${standbyError}`, ''));
     const kernel = value.facts.kernelWithoutDrbd;
     if (kernel === '') return [];
-    const message = `the newest kernel, ${kernel}, has no drbd module, so the node cannot use its volumes with a standby after a reboot`;
-    const fix = `install that kernel's modules first; on Ubuntu, run "apt-get install linux-modules-extra-${kernel}"`;
-    return on(name, fail(message, fix));
+    const { cause, remedy } = missingDrbdText(kernel);
+    return on(name, fail(cause, remedy));
   });
 }
 

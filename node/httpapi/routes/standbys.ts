@@ -10,7 +10,7 @@ import { shoalRoute } from '../shoal-route.ts';
 
 /** `/shoal/volumes/standby` */
 export function standbyRoutes({ control }: ApiParts): readonly Route[] {
-  return (['add', 'grow', 'remove', 'promote'] as const).map((verb) =>
+  return (['add', 'grow', 'remove', 'promote', 'verify'] as const).map((verb) =>
     shoalRoute(
       `POST /shoal/volumes/standby/${verb}`,
       async ({ body, context }) => {
@@ -32,7 +32,7 @@ function orderOf(verb: StandbyOrder['verb'], body: JsonFields<keyof StandbyReque
   const nodeRef = body.text('Node');
   if (nodeRef === '' && (verb === 'promote' || body.has('Node')))
     throw invalid('Node must name a node');
-  if (nodeRef !== '' && (verb === 'grow' || verb === 'remove'))
+  if (nodeRef !== '' && verb !== 'add' && verb !== 'promote')
     throw invalid('Node goes only with add and promote');
   const [token, isDryRun] = [body.text('Token'), body.flag('DryRun')];
   return { verb, names, sizeBytes, nodeRef, token, isDryRun };

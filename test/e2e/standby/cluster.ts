@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process';
+import { mkdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
@@ -10,9 +11,11 @@ import { outsideAddress } from '../../integration/testbed/network.ts';
 import { shoalSwarm, Swarm } from '../../integration/testbed/swarm.ts';
 import { Testbed } from '../../integration/testbed/testbed.ts';
 import type { WorkerMachine } from '../../integration/testbed/worker-machine.ts';
+import { unpackRelease, type Release } from '../../lib/releases.ts';
 import { outputOf, runCommand, type CommandResult } from '../lib/clients.ts';
 
 const run = promisify(execFile);
+const checkout = resolve(import.meta.dirname, '../../..');
 const registry = `${outsideAddress}:5000`;
 export const postgresImage: string = `${registry}/postgres`;
 export const busyboxImage: string = `${registry}/busybox`;
@@ -37,12 +40,12 @@ export async function until<T>(
   throw new Error(`not within ${String(limitMs / 1000)} s: ${what}`, { cause });
 }
 
-/** Three managers in namespaces, and workers in virtual machines under Shoal's systemd unit. All run the bundle of this checkout. */
+/** Three managers in namespaces, and workers in virtual machines under Shoal's systemd unit. All run one bundle. */
 export class MachineCluster implements AsyncDisposable {
   readonly bed: Testbed;
   /** What each machine's disk begins with. The managers and the client run the package in it. */
   readonly files: string;
-  readonly program: string;
+  program: string;
   swarm!: Swarm;
 
   private constructor(bed: Testbed) {
@@ -51,12 +54,13 @@ export class MachineCluster implements AsyncDisposable {
     this.program = join(this.files, 'usr/lib/shoal/cli/shoal');
   }
 
-  static async start(machines = 2): Promise<MachineCluster> {
+  /** @param release what the nodes run until `upgrade`, instead of this checkout */
+  static async start(release?: Release): Promise<MachineCluster> {
     await using started = new AsyncDisposableStack();
     const bed = started.use(await Testbed.start({ hosts: 3, withDaemons: false }));
     const cluster = new MachineCluster(bed);
-    await Promise.all([cluster.#loadImages(), cluster.#install()]);
-    for (let count = 0; count < machines; count += 1) await bed.addMachine(cluster.files);
+    await Promise.all([cluster.#loadImages(), cluster.#install(cluster.files, release)]);
+    for (let count = 0; count < 2; count += 1) await bed.addMachine(cluster.files);
     await cluster.form();
     started.move();
     return cluster;
@@ -79,6 +83,24 @@ export class MachineCluster implements AsyncDisposable {
     // An emulated machine can miss heartbeats while it starts a program.
     await this.manager.mustDocker('swarm', 'update', '--dispatcher-heartbeat', '20s');
     await Promise.all(machines.map((machine) => this.join(machine)));
+  }
+
+  /** Gives the managers the bundle of this checkout, one at a time. @returns a function that does so for a machine */
+  async upgrade(): Promise<(machine: WorkerMachine) => Promise<void>> {
+    const files = `${this.files}-upgraded`;
+    await this.#install(files);
+    this.program = join(files, 'usr/lib/shoal/cli/shoal');
+    for (const host of this.bed.hosts) {
+      await host.stop();
+      host.node.program = this.program;
+      await host.startDaemon({ '--log-level': 'info' });
+      await until('the managers have a leader', () => this.swarm.agreedLeader());
+    }
+    return async (machine) => {
+      await machine.must('systemctl stop shoal');
+      await machine.put(join(files, 'usr/lib/shoal/build'), '/usr/lib/shoal/build');
+      await machine.must('sync; systemctl start --no-block shoal');
+    };
   }
 
   async join(machine: WorkerMachine): Promise<void> {
@@ -124,14 +146,32 @@ export class MachineCluster implements AsyncDisposable {
     return await runCommand([...this.bed.outside, this.program, ...args], sockets, patienceMs);
   }
 
+  /** Like `shoal`. @returns the output. @throws unless it exits with 0 */
+  async must(...args: readonly string[]): Promise<string> {
+    return outputOf(await this.shoal(...args));
+  }
+
+  /** Waits until the output of `shoal status` matches. */
+  async untilStatus(pattern: RegExp): Promise<void> {
+    await until(`the status matches ${pattern}`, async () => {
+      const { stdout } = await this.shoal('status');
+      if (!pattern.test(stdout)) throw new Error(stdout);
+      return true;
+    });
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await this.bed[Symbol.asyncDispose]();
   }
 
-  async #install(): Promise<void> {
+  async #install(files: string, release?: Release): Promise<void> {
     const script = join(import.meta.dirname, 'install.sh');
-    const checkout = resolve(import.meta.dirname, '../../..');
-    await run('sh', [script, checkout, this.files, process.execPath, registry]);
+    const sources = release ? `${files}-sources` : checkout;
+    if (release) {
+      await mkdir(sources);
+      unpackRelease(release, sources);
+    }
+    await run('sh', [script, sources, files, process.execPath, registry]);
   }
 
   /** The machines get a copy of an engine's image store, because a pull is slow under emulation. They pull if it has another format. */

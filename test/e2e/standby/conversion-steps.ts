@@ -2,6 +2,7 @@ import { strict as assert } from 'node:assert';
 
 import { outputOf } from '../lib/clients.ts';
 import { busyboxImage, until, type MachineCluster } from './cluster.ts';
+import { loggedAtMs } from './drbd.ts';
 
 /** Gives a running service's volume a standby, takes it away, gives it one again, and removes all of it. */
 export async function convertAndRemove(cluster: MachineCluster): Promise<void> {
@@ -16,6 +17,13 @@ export async function convertAndRemove(cluster: MachineCluster): Promise<void> {
     'echo >> /v/starts; echo starts: $(wc -l < /v/starts); exec sleep 100000',
   );
   await untilStarts(1);
+  // A conversion that ends while the nodes set up their devices must not block the next.
+  const sinceMs = Date.now();
+  await shoal('volume standby add notes --size 64M --detach');
+  await until('a node has created its copy', () =>
+    loggedAtMs(cluster.bed.machines[0], /notes.*create/, sinceMs),
+  );
+  await shoal('volume move --cancel notes');
   await shoal('volume standby add notes --size 64M');
   await untilStarts(2);
   await shoal('volume standby rm notes --yes');

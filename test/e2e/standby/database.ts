@@ -54,6 +54,24 @@ export async function deployDatabase(cluster: MachineCluster): Promise<void> {
   outputOf(await cluster.shoal('deploy', '--yes', '-f', file, 'shop'));
 }
 
+/** Runs each statement in a transaction of its own. @returns the rows */
+export async function query(
+  cluster: MachineCluster,
+  { address }: WorkerMachine,
+  ...statements: readonly string[]
+): Promise<string> {
+  const psql = [
+    'psql',
+    '-XAtq',
+    '-vON_ERROR_STOP=1',
+    '-Upostgres',
+    '-h',
+    address,
+    ...statements.map((sql) => `--command=${sql}`),
+  ];
+  return outputOf(await runCommand([...cluster.bed.outside, ...psql], {}, patienceMs / 4));
+}
+
 export const seconds = (durationMs: number): string => `${(durationMs / 1000).toFixed(1)} s`;
 
 /** A client that writes to the deployed database on every machine, and records what is acknowledged. */
@@ -100,11 +118,10 @@ export class Database implements Disposable {
   /** The acknowledged rows that the server lacks. */
   async missingRows(): Promise<Acknowledgement[]> {
     return await until('psql reads the table', async () => {
-      const { address } = await this.untilWritable();
+      const machine = await this.untilWritable();
       const expected = [...this.acknowledged];
-      const psql = ['psql', '-XAt', '-Upostgres', '-h', address, '-c', 'select id from inserted'];
-      const result = await runCommand([...this.cluster.bed.outside, ...psql], {}, patienceMs / 4);
-      const stored = new Set(outputOf(result).split('\n').map(Number));
+      const ids = await query(this.cluster, machine, 'select id from inserted');
+      const stored = new Set(ids.split('\n').map(Number));
       return expected.filter(({ id }) => !stored.has(id));
     });
   }

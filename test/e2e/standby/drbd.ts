@@ -1,4 +1,5 @@
 // What the tests see of DRBD, and do to it, without Shoal.
+import { strict as assert } from 'node:assert';
 import { readFile } from 'node:fs/promises';
 
 import type { WorkerMachine } from '../../integration/testbed/worker-machine.ts';
@@ -22,6 +23,23 @@ export const linkLost: RegExp = /drbd.*conn\( (?:Connected|Sync\w+) -> (?!Connec
 export async function isInSync(machine: WorkerMachine): Promise<boolean> {
   const lines = await machine.must('grep " ro:" /proc/drbd');
   return lines.split('\n').every((line) => /cs:Connected .* ds:UpToDate\/UpToDate C r/.test(line));
+}
+
+/** The checksum of the copy that is up on the machine. */
+export function imageChecksum(machine: WorkerMachine): Promise<string> {
+  return machine.must(
+    'set -- /dev/mapper/shoal-*; [ $# = 1 ]; dd if=$1 bs=4M iflag=direct status=none | cksum',
+  );
+}
+
+/** Compares the images of the only pair, while its file system is frozen. */
+export async function assertEqualImages(pair): Promise<void> {
+  const freeze = (flag) => pair.home.must(`fsfreeze ${flag} /run/shoal-standby/mounts/*/_data/..`);
+  await freeze('-f');
+  const [home, standby] = await Promise.all([pair.home, pair.standby].map(imageChecksum));
+  await freeze('-u');
+  assert.match(home, /^\d+ [1-9]\d{7,}$/);
+  assert.equal(standby, home, 'the images differ');
 }
 
 /** Fails all I/O below the machine's DRBD devices. */

@@ -4,10 +4,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../../../common/pure/random.ts';
 import { until } from './cluster.ts';
 import { seconds, type Database, type Say } from './database.ts';
-import { removeFencing } from './drbd.ts';
+import { assertEqualImages, removeFencing } from './drbd.ts';
 import { faults, isolate } from './faults.ts';
 
-/** Puts the database through one of `faults`, until it is in sync again with every row. @returns a line with the timings */
+/** Puts the database through one of `faults`, until it is in sync again with every row and equal images. @returns a line with the timings */
 export async function survive(database: Database, name: string, random: Random): Promise<string> {
   const { cluster } = database;
   const fault = faults[name];
@@ -16,14 +16,16 @@ export async function survive(database: Database, name: string, random: Random):
   const beganMs = Date.now();
   await fault({ ...before, database, cluster, bed: cluster.bed, random });
   const endedMs = Date.now();
-  const { home } = await database.untilInSync();
+  const after = await database.untilInSync();
   const syncedMs = Date.now();
   await database.assertIntact();
+  const pauseMs = database.longestPauseMs(beganMs);
+  await assertEqualImages(after);
   return [
     `${name}: lasted ${seconds(endedMs - beganMs)}`,
-    `writes paused ${seconds(database.longestPauseMs(beganMs))}`,
+    `writes paused ${seconds(pauseMs)}`,
     `in sync ${seconds(syncedMs - endedMs)} later`,
-    `home ${before.home.name} -> ${home.name}`,
+    `home ${before.home.name} -> ${after.home.name}`,
     `all ${database.acknowledged.length} rows kept`,
   ].join(', ');
 }

@@ -128,7 +128,7 @@ const duringResync =
     const home = await database.untilWritable();
     const standby = home === scene.home ? scene.standby : scene.home;
     await home.must(`cd /run/shoal-standby/mounts/*/_data
-      dd if=/dev/zero of=ballast bs=1M count=48 oflag=direct; rm ballast`);
+      dd if=/dev/urandom of=ballast bs=1M count=48 oflag=direct; rm ballast`);
     const sinceMs = Date.now();
     await bed.lose([]);
     await until('the resync begins', () => loggedAtMs(standby, /Began resync/, sinceMs));

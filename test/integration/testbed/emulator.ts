@@ -102,6 +102,10 @@ export class Emulator {
     );
   }
 
+  signal(name: 'SIGSTOP' | 'SIGCONT'): void {
+    this.#qemu.kill(name);
+  }
+
   async kill(): Promise<void> {
     if (this.#qemu.kill('SIGKILL')) await endOf(this.#qemu, 30_000);
   }

@@ -99,6 +99,12 @@ export class WorkerMachine {
     await rm(join(this.#place.directory, 'control'), { force: true });
   }
 
+  /** Halts the whole machine until the result is disposed of. */
+  freeze(): Disposable {
+    this.#emulator?.signal('SIGSTOP');
+    return { [Symbol.dispose]: () => this.#emulator?.signal('SIGCONT') };
+  }
+
   /** Runs a shell script as root. */
   async sh(script: string, limitMs: number = commandLimitMs): Promise<CommandResult> {
     return await runCommand([...this.ssh, `set -e; ${script}`], {}, limitMs);

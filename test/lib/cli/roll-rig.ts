@@ -225,6 +225,7 @@ export class RollRig {
       ],
       '/tasks': [{ ServiceID: 'web' }, { ServiceID: 'db' }, ...this.jobTasks()],
       '/shoal/addresses': this.addresses?.() ?? [],
+      '/shoal/problems': this.problems ?? [],
       '/shoal/routes': this.routes ?? [],
       '/shoal/volumes': this.volumes(),
       '/swarm': { Spec: { EncryptionConfig: { AutoLockManagers: this.unlockKey !== '' } } },

@@ -4,6 +4,7 @@ import { changePairs } from '../../../manager/volumes/rules/standby/transitions.
 import {
   newCopyRecord,
   newPairReport,
+  newStandbyCheck,
   newStandbyReport,
   newVolumeStandby,
   StandbyPhase,
@@ -23,7 +24,7 @@ export class PairsRig extends HomesRig {
   }
 
   /** Gives `data`, which is on n1, a standby on n2 that is in sync. */
-  pair() {
+  pair(fields = {}) {
     const { home } = this.volume();
     const standby = newVolumeStandby({
       pairId: 'p',
@@ -34,6 +35,8 @@ export class PairsRig extends HomesRig {
       minor: 100,
       homeCopyId: 'a',
       standbyCopyId: 'b',
+      check: newStandbyCheck({ isTrusted: true }),
+      ...fields,
     });
     this.fixture.change({ ops: [putHome('data', { ...home, standby })] });
     const { lineage, generation } = home;

@@ -59,6 +59,10 @@ export const faults: Record<string, Fault> = {
 };
 
 export const operations: Record<string, Fault> = {
+  idle(world) {
+    world.isIdle = true;
+    return () => (world.isIdle = false);
+  },
   handOver(world) {
     world.managers.setPairs({ isHandingOver: true });
     return () => world.managers.setPairs({ isHandingOver: false });
@@ -77,7 +81,15 @@ export const operations: Record<string, Fault> = {
 export function replace({ managers, nodes, home, standby, network, clock }: World): void {
   const third = managers.rig.view.node(nodes.find((node) => node !== home && node !== standby).id);
   managers.write((row) =>
-    putHome(row.id, replaceStandby(row.home, third, `c${network.newId()}`, clock.wallMs())),
+    putHome(
+      row.id,
+      replaceStandby(
+        managers.rig.view,
+        row,
+        { node: third, copyId: `c${network.newId()}` },
+        clock.wallMs(),
+      ),
+    ),
   );
 }
 
@@ -114,6 +126,10 @@ export async function storm(world: World): Promise<void> {
   network.beforeResyncEnds = () => {
     if (random.below(5) === 0)
       inject(pick(['link', 'isolation']), world.home, random.below(20_000));
+    if (random.below(5) !== 0) return;
+    inject('idle', world.home, 10_000);
+    const node = pick([world.home, world.standby, world.standby]);
+    clock.schedule(random.below(3_000), () => inject('power', node, random.below(20_000)));
   };
   const names = [
     ...Object.keys({ ...faults, ...operations }),
@@ -121,6 +137,7 @@ export async function storm(world: World): Promise<void> {
     'isolation',
     'disk',
     'handOver',
+    'idle',
   ];
   for (let round = 0; round < 10; round += 1) {
     inject(

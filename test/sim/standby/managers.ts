@@ -1,10 +1,11 @@
+import { Capability } from '../../../common/pure/capabilities.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { awaitWithin } from '../../../common/run/deadline.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { putHome } from '../../../manager/volumes/rules/changes.ts';
 import { pairReportOf, standbyGroup } from '../../../manager/volumes/rules/standby/pairs.ts';
 import { changePairs } from '../../../manager/volumes/rules/standby/transitions.ts';
-import { newVolumeStandby } from '../../../proto/gen/objects.ts';
+import { newStandbyCheck, newVolumeStandby } from '../../../proto/gen/objects.ts';
 import { HomesRig } from '../../lib/manager/homes-rig.ts';
 
 const abandonMs = 60_000;
@@ -23,10 +24,13 @@ export class Managers {
   constructor(world, names: readonly string[]) {
     this.#world = world;
     this.rig.create('db', { mounts: names });
+    const check = newStandbyCheck({ isTrusted: true });
+    for (const id of ['n1', 'n2', 'n3'])
+      this.rig.nodeDescription(id, { capabilities: Object.values(Capability) });
     const ops = names.map((name, at) => {
       const place = { pairId: name, nodeId: 'n2', nodeName: 'n2', minor: at, port: 7000 + at };
       const ids = { homeCopyId: `${name}1`, standbyCopyId: `${name}2` };
-      const standby = newVolumeStandby({ ...place, ...ids, epoch: 1, sizeBytes: 2 ** 30 });
+      const standby = newVolumeStandby({ ...place, ...ids, epoch: 1, sizeBytes: 2 ** 30, check });
       return putHome(name, { ...this.rig.volume(name).home, standby });
     });
     this.rig.fixture.change({ ops });

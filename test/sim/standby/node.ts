@@ -84,7 +84,7 @@ export class SimNode {
         writers.add({});
         checks.starts += 1;
       }
-      if (held.length > 0) continue;
+      if (held.length > 0 || this.#world.isIdle) continue;
       for (const writer of writers) {
         const id = this.#world.network.newId();
         copy.write({ id, writer, done: () => checks.acknowledged(copy, id) });

@@ -108,3 +108,33 @@ test('a home without a disk does not resume on a standby that missed the end of 
   world.home.start();
   await world.untilHealthy();
 });
+
+test.for([
+  ['does not flush a resync', 'no flush', 'after'],
+  ['does not record a resync, as 0.4.0', 'no handler', 'after'],
+  ['does not record a resync, as 0.4.0', 'no handler', 'during'],
+])('the checks catch a host that %s (%s), by a power cut %s it', async ([, script, moment]) => {
+  const outcome = async (flaw) => {
+    const world = await new World(0, flaw).activate();
+    const { standby, home, clock } = world;
+    standby.powerOff();
+    await clock.advance(60_000);
+    world.isIdle = true;
+    standby.start();
+    const isResyncing = () => world.copyOn(standby).volatile.size > 0;
+    await world.until('resync', isResyncing);
+    if (moment === 'after') await world.until('in-sync', () => world.row.isInSync);
+    else expect(world.copyOn(standby).kernel.disk).toBe('Inconsistent');
+    standby.powerOff();
+    await clock.advance(10_000);
+    standby.start();
+    await world.until('in-sync', () => world.row.isInSync);
+    home.powerOff();
+    world.isIdle = false;
+    await clock.advance(30_000);
+    expect(world.home).toBe(standby);
+    return [...world.checks.failures].join();
+  };
+  expect(await outcome({ script })).toContain('an acknowledged write is lost');
+  expect(await outcome({})).toBe('');
+});

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { putHome } from '../../../manager/volumes/rules/changes.ts';
+import { withDifference } from '../../../manager/volumes/rules/standby/transitions.ts';
 import { StandbyPhase } from '../../../proto/gen/objects.ts';
 import { isLongRun } from '../../lib/long-run.ts';
 import { faults, force, operations, replace } from './faults.ts';
@@ -281,6 +282,25 @@ test('a pair that is leaving is not promoted, and both copies are kept afterward
   expect(world.home.id).toBe('n1');
   world.managers.write(({ id, home }) => putHome(id, { ...home, standby: undefined }));
   await world.clock.advance(10_000);
+  world.checks.atRest();
+  world.verify();
+});
+
+test('a standby that differs stays as it is, also through restarts of both nodes', async () => {
+  const world = await new World(0).activate();
+  const { managers, clock, standby, home } = world;
+  managers.write(({ id, home }) => putHome(id, withDifference(home, 0, clock.wallMs())));
+  await clock.advance(10_000);
+  const kept = new Set(world.copyOn(standby).data);
+  for (const node of [standby, home]) {
+    node.powerOff();
+    node.start();
+    await clock.advance(30_000);
+    await world.untilWritten();
+  }
+  expect(world.copyOn(standby).data).toEqual(kept);
+  force(world, home);
+  await world.untilHealthy();
   world.checks.atRest();
   world.verify();
 });

@@ -21,6 +21,8 @@ export class World {
   readonly nodes: readonly SimNode[];
   /** A planted defect. */
   readonly flaw;
+  /** The databases write nothing, so no write flushes a disk. */
+  isIdle = false;
   /** Called at each step and request of a daemon. */
   atStep: (node: SimNode) => void = () => undefined;
 
@@ -30,6 +32,7 @@ export class World {
     this.names = seed % 2 === 0 ? ['data'] : ['data', 'wal'];
     this.random = seededRandom(seed);
     this.network = new DrbdNetwork(this.clock, this.random.fork('drbd'));
+    this.network.flaw = flaw.script;
     this.checks = new Checks(this);
     this.managers = new Managers(this, this.names);
     this.nodes = ['n1', 'n2', 'n3'].map((id) => new SimNode(this, id));

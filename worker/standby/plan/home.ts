@@ -28,6 +28,8 @@ export function planHome(member: Member, group: readonly Member[] | undefined): 
   }
   if (resource.disk === 'Diskless' && !resource.isPrimary)
     return { actions: restart(member), wait: 'not-current' };
+  // The copy must be durable before it vouches for its peer, or takes writes alone.
+  if (member.copy.isUnflushed) return { actions: [] };
   if (role.row.isForced) return planForced(member);
   if (resource.disk === 'UpToDate' && member.memory.isUnproven === true)
     return { actions: restart(member), wait: 'peer' };

@@ -64,6 +64,8 @@ export function plan(situation: Situation, all: readonly Situation[]): Plan {
   if (copy !== undefined && !isHome && memory.isWithdrawn !== true) more.push({ kind: 'withdraw' });
   if (role !== undefined && wantsLink(situation)) more.push({ kind: 'open-link' });
   const member = memberOf(situation);
+  if (member?.copy.hasOldHandlers === true) more.push({ kind: 'reconfigure' });
+  if (member?.copy.isUnflushed === true) more.push({ kind: 'flush' });
   if (member !== undefined && member.resource.disk !== 'Diskless') {
     if (wantsIds(member)) more.push({ kind: 'read-ids' });
     const goesDown =

@@ -14,7 +14,9 @@ function coarse(percent: number): number {
 export function reportOf(situation: Situation, plan: Plan): PairReport {
   const { copyId, role, copy, memory } = situation;
   const { resource, mount } = copy ?? {};
-  const isResyncing = isLinked(resource) && resource?.connection !== 'Connected';
+  // The home confirms `in-sync` by this report, so a resync lasts until its flush.
+  const isUnflushed = copy?.isUnflushed === true;
+  const isResyncing = isLinked(resource) && (resource?.connection !== 'Connected' || isUnflushed);
   const isDeposed = role?.isHome === false && isInUse(situation);
   const isExposed =
     role?.row.phase !== StandbyPhase.standbyActive ||
@@ -31,12 +33,12 @@ export function reportOf(situation: Situation, plan: Plan): PairReport {
     copyId,
     epoch: isDeposed ? 0 : (role?.row.epoch ?? 0),
     isConnected: isLinked(resource),
-    disk: resource?.disk ?? '',
+    disk: isUnflushed ? 'Inconsistent' : (resource?.disk ?? ''),
     isServing,
     holdsWrites: resource?.isSuspended === true,
     isReadOnly: mount?.isReadOnly === true,
     isResyncing,
-    resyncPercent: isResyncing ? coarse(resource?.resyncPercent ?? 0) : 0,
+    resyncPercent: isResyncing ? coarse(isUnflushed ? 99 : (resource?.resyncPercent ?? 0)) : 0,
     sizeBytes: isServing ? (memory.grownBytes ?? mount.sizeBytes) : (copy?.sizeBytes ?? 0),
     usedPercent: coarse(mount?.usedPercent ?? 0),
     wait: isRefused ? 'split-brain' : (plan.wait ?? ''),

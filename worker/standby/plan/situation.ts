@@ -31,9 +31,10 @@ export type ActionKind = Action['kind'];
 
 /**
  * A copy runs one action at a time in each lane. Actions in `files` may hang while DRBD holds writes,
- * and those in `engine` while the engine does. Those in `control` release or fence the writes.
+ * those in `engine` while the engine does, and those in `disk` while the disk does.
+ * Those in `control` release or fence the writes.
  */
-export type Lane = 'control' | 'files' | 'engine' | 'lookup';
+export type Lane = 'control' | 'files' | 'engine' | 'disk' | 'lookup';
 
 const lanes: Readonly<Partial<Record<ActionKind, Lane>>> = {
   primary: 'files',
@@ -44,6 +45,7 @@ const lanes: Readonly<Partial<Record<ActionKind, Lane>>> = {
   reserve: 'files',
   resize: 'files',
   grow: 'files',
+  flush: 'disk',
   expose: 'engine',
   withdraw: 'engine',
   'open-link': 'lookup',
@@ -94,7 +96,10 @@ export interface Memory {
 }
 
 /** A pair, from the side of one of its nodes. */
-export interface Role extends Pick<Pair, 'name' | 'group' | 'isHomeAbandoned' | 'peer'> {
+export interface Role extends Pick<
+  Pair,
+  'name' | 'group' | 'isHomeAbandoned' | 'isTakeoverBarred' | 'peer'
+> {
   readonly home: VolumeHome;
   readonly row: VolumeStandby;
   readonly isHome: boolean;

@@ -14,13 +14,18 @@ export function planStandby(member: Member, group: readonly Member[] | undefined
   if (isInUse(member)) return { actions: fence(member) };
   if (resource.disk === 'Changing') return { actions: [] };
   if (memory.owesRejoin === true) return { actions: [{ kind: 'rejoin' }], wait: 'managers' };
+  // A resync would overwrite blocks of what may be the only undamaged copy.
+  if (role.row.check?.isDifferent === true && resource.disk !== 'Diskless')
+    return { actions: resource.connection === 'StandAlone' ? [] : [{ kind: 'disconnect' }] };
   if (resource.disk === 'Diskless') return { actions: restart(member) };
+  if (member.copy.isUnflushed) return { actions: [] };
   if (group?.every(isPromotable) === true && isHomeLost(group))
     return { actions: takeOver(member, group), wait: 'managers' };
   if (hasOldLink(member))
     return { actions: [{ kind: role.row.isInSync ? 'rejoin' : 'disconnect' }] };
+  if (isLinked(resource)) return { actions: [] };
   if (resource.connection !== 'StandAlone')
-    return { actions: [], wait: isLinked(resource) ? undefined : 'peer' };
+    return { actions: [], wait: role.isTakeoverBarred && role.row.isInSync ? 'barred' : 'peer' };
   if (group?.every(isPromotable) === true) return { actions: [], wait: 'peer' };
   // The row must say `behind` during a resync: if the link fails at its very end, this
   // copy is `UpToDate` while the home writes on, and DRBD calls no handler.
@@ -44,7 +49,15 @@ function isPromotable(member: Member): boolean {
   const { row } = member.role;
   const isAllowed = row.phase === StandbyPhase.standbyActive && row.isInSync && !row.isDoubted;
   const isCurrent = member.resource.disk === 'UpToDate' && member.memory.owesRejoin !== true;
-  return isAllowed && isCurrent && !isInUse(member);
+  return (
+    isAllowed && isCurrent && !member.copy.isUnflushed && !isInUse(member) && !isBarred(member)
+  );
+}
+
+/** A trusted standby that has begun to take over continues, because it would otherwise count as behind. */
+function isBarred({ role, memory, resource }: Member): boolean {
+  const hasBegun = memory.isPrepared === true || resource.connection === 'StandAlone';
+  return role.isTakeoverBarred && !(hasBegun && role.row.check?.isTrusted === true);
 }
 
 function isHomeLost(group: readonly Member[]): boolean {

@@ -1,5 +1,6 @@
 // The loop and device-mapper devices between a copy's files and DRBD.
 import { readdir, stat } from 'node:fs/promises';
+import type { Clock } from '../../../common/ports/clock.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { readText } from './run-files.ts';
 import { runTool } from './tools.ts';
@@ -65,4 +66,18 @@ async function linearTable(image: string, signal: AbortSignal): Promise<string> 
   if ((await deviceBytes(loop.slice('/dev/'.length))) < size)
     await runTool('losetup', ['--set-capacity', loop], signal);
   return `0 ${size / 512} linear ${loop} 0`;
+}
+
+/** Waits while the device `name` has writes in flight and completes none. */
+export async function untilWritesFlow(
+  name: string,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<void> {
+  const device = await findDevice('dm-', 'dm/name', (each) => each === name);
+  const read = async (file: string, field: number): Promise<number> =>
+    Number((await readText(`/sys/block/${device}/${file}`)).split(/\s+/)[field] ?? 0);
+  const completed = await read('stat', 4);
+  while ((await read('inflight', 1)) > 0 && (await read('stat', 4)) === completed)
+    await clock.sleep(10, signal);
 }

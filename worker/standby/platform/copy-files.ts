@@ -13,8 +13,14 @@ const mebibyte = 2 ** 20;
 /** ext4's limit for a file. */
 const maxCopyBytes = 2 ** 44 - mebibyte;
 /** Positions in the output of `get-gi`. */
-const connectedField = 7;
-const peerOutdatedField = 9;
+const field = {
+  bitmapId: 1,
+  consistent: 4,
+  upToDate: 5,
+  connected: 7,
+  fullSync: 8,
+  peerOutdated: 9,
+};
 const idPattern = /^[a-z0-9]{1,63}$/;
 /** Marks the directory of a copy that is being created or deleted. */
 const unfinished = '.partial';
@@ -55,7 +61,7 @@ export class CopyFiles {
     return this.#records;
   }
 
-  path(copyId: string, file: 'image' | 'meta'): string {
+  path(copyId: string, file: 'image' | 'meta' | 'unflushed'): string {
     checkId(copyId);
     return `${this.directory}/${copyId}/${file}`;
   }
@@ -120,17 +126,19 @@ export class CopyFiles {
     return runTool('drbdmeta', metaArguments(this.path(copyId, 'meta'), 'get-gi'), signal);
   }
 
-  /**
-   * Makes a copy that was the source of a resync attach as `Consistent`, so that it waits for its peer.
-   * DRBD would call it current. But its disk may have failed before it could record the end of the
-   * resync, and the peer then took further writes.
-   */
+  /** A disk that cannot be read counts as unflushed. */
+  async isUnflushed(copyId: string): Promise<boolean> {
+    const marker = unlessAbsent(stat(this.path(copyId, 'unflushed')));
+    return (await marker.catch(() => 'unreadable')) !== undefined;
+  }
+
+  /** Corrects the metadata of a copy that is not attached, where DRBD would trust a resync too much. */
   async doubtResync(copyId: string, signal: AbortSignal): Promise<void> {
-    const flags = (await this.generationIds(copyId, signal)).split(':');
-    if (flags[connectedField] !== '1' || flags[peerOutdatedField] !== '1') return;
+    const ids = await this.generationIds(copyId, signal);
+    const changes = doubtedFields(ids, await this.isUnflushed(copyId));
+    if (changes === '') return;
     const command = metaArguments(this.path(copyId, 'meta'), 'set-gi');
-    // Empty fields keep their values.
-    await runTool('drbdmeta', [...command, `${':'.repeat(peerOutdatedField)}0`], signal);
+    await runTool('drbdmeta', [...command, changes], signal);
   }
 
   async remove(copyId: string): Promise<void> {
@@ -139,6 +147,23 @@ export class CopyFiles {
     this.#records.delete(copyId);
     await rm(path + unfinished, { recursive: true, force: true });
   }
+}
+
+/** The argument of `set-gi` for the output of `get-gi`, or empty. Empty fields keep their values. */
+export function doubtedFields(ids: string, isUnflushed: boolean): string {
+  const flags = ids.split(':');
+  const changes = Array.from({ length: field.peerOutdated + 1 }, () => '');
+  // A source's disk may have failed before it recorded the end of the resync, and the peer then took
+  // further writes. So it attaches as `Consistent`, and waits for its peer.
+  if (flags[field.connected] === '1' && flags[field.peerOutdated] === '1')
+    changes[field.peerOutdated] = '0';
+  if (isUnflushed) {
+    changes[field.fullSync] = '1';
+    // A copy that has begun a generation of its own has writes that its peer lacks.
+    if (/^0+$/.test(flags[field.bitmapId] ?? ''))
+      changes[field.consistent] = changes[field.upToDate] = '0';
+  }
+  return changes.join(':').replace(/:+$/, '');
 }
 
 /** Unlike drbdadm, this needs neither a loop device nor a free minor. */

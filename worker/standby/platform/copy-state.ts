@@ -1,10 +1,10 @@
-// Reads /proc, /sys and /run. Nothing here waits for a held write: ext4 answers statfs from memory.
+// Reads /proc, /sys, /run and one cached name. Nothing here waits for a held write: ext4 answers statfs from memory.
 import { readlink, statfs } from 'node:fs/promises';
 import { pairMountPoint } from '../../../common/pure/standby-paths.ts';
 import type { CopySpec, LocalCopy } from '../../../proto/ports/standby-host.ts';
 import { deviceBytes } from './block-devices.ts';
-import type { CopyRecord } from './copy-files.ts';
-import { configuredLink } from './drbd-config.ts';
+import type { CopyFiles, CopyRecord } from './copy-files.ts';
+import { configuredLink, resyncHandler } from './drbd-config.ts';
 import { findMount, type MinorState, parseMinors } from './proc-files.ts';
 import { readText, registeredConfig, runFiles, unlessAbsent } from './run-files.ts';
 
@@ -24,21 +24,24 @@ export async function readState({ copyId, minor }: CopySpec): Promise<MinorState
     : undefined;
 }
 
-export async function readCopy(record: CopyRecord): Promise<LocalCopy> {
+export async function readCopy(files: CopyFiles, record: CopyRecord): Promise<LocalCopy> {
   const { permit, config } = runFiles(record.copyId);
   // The permit comes first, so that a reading without one shows DRBD after the permit's removal.
   const mayWriteAlone = (await readText(permit)) !== '';
   const state = await readState(record);
+  // The marker comes last, so that a reading without one shows the flush after the resync that the state shows.
+  const isUnflushed = state?.disk === 'UpToDate' && (await files.isUnflushed(record.copyId));
+  const copy = { ...record, mayWriteAlone, isUnflushed };
   if (state === undefined)
-    return { ...record, mayWriteAlone, resource: undefined, mount: undefined };
+    return { ...copy, hasOldHandlers: false, resource: undefined, mount: undefined };
   const [bytes, text, mount] = await Promise.all([
     deviceBytes(`drbd${record.minor}`),
     readText(config),
     state.isPrimary ? readMount(record) : undefined,
   ]);
   return {
-    ...record,
-    mayWriteAlone,
+    ...copy,
+    hasOldHandlers: !text.includes(resyncHandler),
     mount,
     resource: { ...state, deviceBytes: bytes, link: configuredLink(text) },
   };

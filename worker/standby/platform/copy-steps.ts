@@ -1,4 +1,5 @@
 import { chmod, mkdir, rm } from 'node:fs/promises';
+import { basename, dirname } from 'node:path';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { copyDeviceName } from '../../../common/pure/standby-paths.ts';
 import type { CopyStep, LocalCopy, PairLink } from '../../../proto/ports/standby-host.ts';
@@ -15,6 +16,8 @@ const ext4Features =
 
 /** These have nothing to do on a copy that is down. */
 const endingSteps: ReadonlySet<CopyStep['kind']> = new Set([
+  'flush',
+  'reconfigure',
   'disconnect',
   'kill-users',
   'detach',
@@ -70,6 +73,9 @@ export async function runStep(
       return resource.isSuspended && (await drbdadm(context, 'resume-io'));
     case 'resize':
       return await drbdadm(context, '--', '--assume-clean', 'resize');
+    case 'reconfigure':
+      return await configure(context, resource.link);
+    case 'flush':
     case 'disconnect':
     case 'kill-users':
     case 'unmount':
@@ -109,10 +115,16 @@ async function up(context: StepContext): Promise<void> {
   if (resource !== undefined && resource.disk !== 'Diskless') return;
   if (resource === undefined && (await readMinors()).has(minor)) {
     const config = await configOf(minor);
-    throw new ShoalError(
-      'failedPrecondition',
-      `another DRBD resource uses /dev/drbd${minor}${config === '' ? '' : ` (see ${config})`}`,
-    );
+    const owner = basename(dirname(config));
+    if (config !== runFiles(owner).config || (await files.mayExist(owner)))
+      throw new ShoalError(
+        'failedPrecondition',
+        `another DRBD resource uses /dev/drbd${minor}${config === '' ? '' : ` (see ${config})`}`,
+      );
+    // The device of a deleted copy. DRBD refuses this while the device is open.
+    await runTool('drbdsetup', ['down', copyDeviceName(owner)], signal);
+    if ((await readText(runFiles(owner).ids)) !== '')
+      await runTool('sh', [scriptPath, 'down', owner], signal);
   }
   await writeRunFile(runFiles(copyId).ids, `${minor} ${pairId}\n`);
   await mapImage(copyDeviceName(copyId), files.path(copyId, 'image'), signal);

@@ -7,6 +7,9 @@ import { scriptPath } from './run-files.ts';
 /** drbdadm needs addresses also for a resource that it does not connect. */
 const noLink: PairLink = { address: '127.0.0.1', peerAddress: '127.0.0.2' };
 
+/** A configuration of 0.4.0 lacks it. */
+export const resyncHandler = 'before-resync-target';
+
 /**
  * A whole configuration for `drbdadm -c`.
  *
@@ -15,7 +18,8 @@ const noLink: PairLink = { address: '127.0.0.1', peerAddress: '127.0.0.2' };
  * - DRBD does not fence a primary without a disk. Only `suspend-io` keeps it from acknowledging a
  *   write that reached its failed disk alone.
  * - `call-local-io-error` also detaches the disk.
- * - A home that crashed must resync all its recently active extents, up to 5 GB. Checksums skip the equal blocks.
+ * - A resync after a crash may cover the whole copy. Checksums skip the equal blocks.
+ * - Nothing uses `verify-alg`, but DRBD connects only to a peer that has the same.
  * - With a timeout, drbdadm would stop waiting for the handler.
  */
 export function drbdConfig(copy: CopySpec, metaDevice: string, link: PairLink = noLink): string {
@@ -29,8 +33,7 @@ resource ${name} {
   options { on-no-data-accessible suspend-io; }
   net {
     protocol C; ping-int 3; ping-timeout 20; timeout 25; connect-int 3; ko-count 8;
-    csums-alg sha256; csums-after-crash-only yes;
-    verify-alg crc32c; cram-hmac-alg sha256; shared-secret "${copy.pairId}";
+    csums-alg sha256; verify-alg crc32c; cram-hmac-alg sha256; shared-secret "${copy.pairId}";
   }
   disk {
     fencing resource-and-stonith; on-io-error call-local-io-error;
@@ -39,6 +42,8 @@ resource ${name} {
   handlers {
     fence-peer "exec /bin/sh ${scriptPath} fence-peer ${copy.copyId}";
     local-io-error "exec /bin/sh ${scriptPath} disk-failed ${copy.copyId}";
+    ${resyncHandler} "exec /bin/sh ${scriptPath} begin-resync ${copy.copyId}";
+    after-resync-target "exec /bin/sh ${scriptPath} flush ${copy.copyId}";
   }
   _this_host { address ${endpoint(link.address)}:${copy.port}; }
   _remote_host { address ${endpoint(link.peerAddress)}:${copy.port}; }

@@ -3,8 +3,13 @@ import { startProgram } from '../../../common/platform/programs.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { copiesDirectory, pairDataDirectory } from '../../../common/pure/standby-paths.ts';
+import {
+  copiesDirectory,
+  copyDeviceName,
+  pairDataDirectory,
+} from '../../../common/pure/standby-paths.ts';
 import { SingleFlight } from '../../../common/run/single-flight.ts';
+import type { ChecksumCopyRequest } from '../../../proto/gen/volumes.ts';
 import type {
   CopySpec,
   CopyStep,
@@ -12,7 +17,9 @@ import type {
   StandbyHost,
   StandbySupport,
 } from '../../../proto/ports/standby-host.ts';
+import { untilWritesFlow } from './block-devices.ts';
 import { BlockingSteps } from './blocking-steps.ts';
+import { readChecksums } from './checksums.ts';
 import { CopyFiles, type CopyRecord } from './copy-files.ts';
 import { readCopy, readState } from './copy-state.ts';
 import { drbdadm, runStep, type StepContext } from './copy-steps.ts';
@@ -29,6 +36,8 @@ const rewatchMs = 2000;
 const actions: Readonly<Record<CopyStep['kind'], string>> = {
   create: 'create the copy',
   up: 'attach the copy',
+  flush: 'flush the resync to the disk',
+  reconfigure: "replace the copy's handlers",
   connect: 'connect to the other copy',
   'skip-sync': 'declare the new copies equal',
   primary: 'make the copy primary',
@@ -61,6 +70,8 @@ export class DrbdHost implements StandbyHost {
   readonly #blocking: BlockingSteps;
   readonly #loading = new SingleFlight<CopyFiles>();
   readonly #installing = new SingleFlight<void>();
+  /** The copies that are being set up or deleted. Doing both at once would leave a device without its files. */
+  readonly #changing = new Set<string>();
   #loaded: CopyFiles | undefined;
 
   constructor(parts: DrbdHostParts) {
@@ -74,21 +85,26 @@ export class DrbdHost implements StandbyHost {
   async support(signal: AbortSignal): Promise<StandbySupport> {
     const error = await attempt('check for DRBD', this.#probe.driverError(signal));
     if (error !== '') return { error, foreignMinors: [], foreignPorts: [], freeBytes: 0 };
-    const { directory } = await this.#files(signal);
-    return await attempt('check for DRBD', this.#probe.support(directory, signal));
+    const { directory, records } = await this.#files(signal);
+    const support = await attempt('check for DRBD', this.#probe.support(directory, signal));
+    if (records.size === 0) return support;
+    const kernel = await attempt('check for DRBD', this.#probe.kernelWithoutDrbd(signal));
+    return { ...support, kernelWithoutDrbd: kernel };
   }
 
   async copies(signal: AbortSignal): Promise<readonly LocalCopy[]> {
     const files = await this.#files(signal);
     const readings = [...files.records.values()].map(async (record) => {
-      const copy = await readCopy(record);
+      const copy = await readCopy(files, record);
       return copy.resource !== undefined || (await files.mayExist(copy.copyId)) ? [copy] : [];
     });
     return (await attempt('read the state of DRBD', Promise.all(readings))).flat();
   }
 
   run(copy: CopySpec, step: CopyStep, signal: AbortSignal): Promise<void> {
-    const work = (): Promise<void> => this.#run(copy, step, signal);
+    const run = (): Promise<void> => this.#run(copy, step, signal);
+    const setsUp = step.kind === 'create' || step.kind === 'up';
+    const work = setsUp ? (): Promise<void> => this.#change(copy, run) : run;
     return attempt(actions[step.kind], this.#blocking.run(copy, step.kind, work, signal));
   }
 
@@ -113,11 +129,21 @@ export class DrbdHost implements StandbyHost {
     const files = await this.#files(signal);
     const record = files.records.get(copyId);
     if (record === undefined) return;
-    if ((await attempt('delete the copy', readState(record))) !== undefined)
-      throw new ShoalError('failedPrecondition', `the copy of volume ${record.name} is in use`);
-    // An interrupted `up` or `down` leaves loop devices, which would keep the space.
-    await this.run(record, { kind: 'down' }, signal);
-    await attempt('delete the copy', files.remove(copyId));
+    await this.#change(record, async () => {
+      if ((await attempt('delete the copy', readState(record))) !== undefined) throw inUse(record);
+      // An interrupted `up` or `down` leaves loop devices, which would keep the space.
+      await this.run(record, { kind: 'down' }, signal);
+      await attempt('delete the copy', files.remove(copyId));
+    });
+  }
+
+  async checksums(range: ChecksumCopyRequest, signal: AbortSignal): Promise<Uint8Array> {
+    const image = (await this.#files(signal)).path(range.copyId, 'image');
+    await attempt(
+      'read the copy',
+      untilWritesFlow(copyDeviceName(range.copyId), this.#parts.clock, signal),
+    );
+    return await attempt('read the copy', readChecksums(image, range, signal));
   }
 
   async watch(changed: () => void, signal: AbortSignal): Promise<void> {
@@ -125,6 +151,12 @@ export class DrbdHost implements StandbyHost {
       this.#repeat(() => followEvents(changed, signal), rewatchMs, signal),
       this.#repeat(() => this.#upkeep(signal), upkeepMs, signal),
     ]);
+  }
+
+  async #change(copy: CopySpec, work: () => Promise<void>): Promise<void> {
+    if (this.#changing.has(copy.copyId)) throw inUse(copy);
+    this.#changing.add(copy.copyId);
+    await work().finally(() => this.#changing.delete(copy.copyId));
   }
 
   async #run(copy: CopySpec, step: CopyStep, signal: AbortSignal): Promise<void> {
@@ -138,13 +170,14 @@ export class DrbdHost implements StandbyHost {
       if (error !== '') throw new ShoalError('failedPrecondition', error);
       await (step.kind === 'up' ? this.#install(files, signal) : files.create(copy, signal));
     }
+    if (step.kind === 'reconfigure' || step.kind === 'flush') await this.#install(files, signal);
     await runStep(await this.#context(copy.copyId, signal), step, copy.sizeBytes);
   }
 
   async #context(copyId: string, signal: AbortSignal): Promise<StepContext> {
     const files = await this.#files(signal);
     const record = recordOf(files, copyId);
-    return { files, record, now: await readCopy(record), signal };
+    return { files, record, now: await readCopy(files, record), signal };
   }
 
   async #files(signal: AbortSignal): Promise<CopyFiles> {
@@ -187,6 +220,10 @@ export class DrbdHost implements StandbyHost {
       await clock.sleep(pauseMs, signal).catch(() => undefined);
     }
   }
+}
+
+function inUse({ name }: CopySpec): ShoalError {
+  return new ShoalError('failedPrecondition', `the copy of volume ${name} is in use`);
 }
 
 function recordOf(files: CopyFiles, copyId: string): CopyRecord {

@@ -3,6 +3,7 @@ import { readdir, stat, statfs } from 'node:fs/promises';
 import { release } from 'node:os';
 import { dirname } from 'node:path';
 import { isShoalError } from '../../../common/pure/errors.ts';
+import { newestKernel } from '../../../common/pure/newest-kernel.ts';
 import { standbyRunDirectory } from '../../../common/pure/standby-paths.ts';
 import type { StandbySupport } from '../../../proto/ports/standby-host.ts';
 import { configOf, readMinors } from './copy-state.ts';
@@ -18,6 +19,7 @@ const helperPath = '/sys/module/drbd/parameters/usermode_helper';
 export class HostProbe {
   readonly #toolPaths = new Map<string, string>();
   #failedLoad: { readonly stamp: string; readonly error: string } | undefined;
+  #nextKernel: { readonly stamp: string; readonly lacks: boolean } | undefined;
   #shown = { minors: '', text: '' };
 
   /** Has the next check run modprobe even if nothing has changed. */
@@ -56,6 +58,26 @@ export class HostProbe {
     };
   }
 
+  /** The newest installed kernel if it lacks the module, or empty. */
+  async kernelWithoutDrbd(signal: AbortSignal): Promise<string> {
+    const kernel = newestKernel((await unlessAbsent(readdir('/boot'))) ?? []);
+    if (kernel === undefined) return '';
+    const stamp = `${kernel} ${await moduleStamp(kernel)}`;
+    if (this.#nextKernel?.stamp !== stamp) {
+      const lacks = await runTool(
+        'modprobe',
+        ['--dry-run', '--set-version', kernel, 'drbd'],
+        signal,
+      ).then(
+        () => false,
+        (error: unknown) => isShoalError(error) && error.message.includes('not found'),
+      );
+      signal.throwIfAborted();
+      this.#nextKernel = { stamp, lacks };
+    }
+    return this.#nextKernel.lacks ? kernel : '';
+  }
+
   async #hasTool(tool: string): Promise<boolean> {
     const paths = toolEnvironment()
       .PATH.split(':')
@@ -69,7 +91,7 @@ export class HostProbe {
   }
 
   async #load(signal: AbortSignal): Promise<string> {
-    const stamp = await moduleStamp();
+    const stamp = await moduleStamp(release());
     if (this.#failedLoad?.stamp === stamp) return this.#failedLoad.error;
     const error = await loadModule(signal);
     this.#failedLoad = error === '' ? undefined : { stamp, error };
@@ -108,10 +130,10 @@ async function loadModule(signal: AbortSignal): Promise<string> {
 }
 
 /** Differs after a module has been installed, or modprobe's configuration edited. */
-async function moduleStamp(): Promise<string> {
+async function moduleStamp(kernel: string): Promise<string> {
   const names = (await unlessAbsent(readdir('/etc/modprobe.d'))) ?? [];
   const paths = [
-    `/lib/modules/${release()}/modules.dep`,
+    `/lib/modules/${kernel}/modules.dep`,
     ...names.map((name) => `/etc/modprobe.d/${name}`),
   ];
   const stats = await Promise.all(paths.map((path) => unlessAbsent(stat(path))));

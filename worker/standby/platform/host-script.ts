@@ -2,7 +2,7 @@ import { copyDeviceName, pairMountPoint } from '../../../common/pure/standby-pat
 import { mountFunctions } from './mount-script.ts';
 import { drbdMajor } from './proc-files.ts';
 import { repairFunction } from './repair-script.ts';
-import { registeredConfig, runFiles } from './run-files.ts';
+import { locationPath, registeredConfig, runFiles } from './run-files.ts';
 
 const files = runFiles('$copy');
 
@@ -72,6 +72,16 @@ stay_apart() {
   kill_users
 }
 
+# DRBD marks a block as resynced without a flush, so a power cut can leave holes in a copy that it calls UpToDate.
+# The file "unflushed" exists from before the first such write until a flush after the last. The lock
+# keeps a late flush from removing the file of the next resync.
+lock_copy() { read -r copies <"${locationPath}"; cd "$copies/$copy" && exec 9<. && flock 9; }
+# A plain "sync FILE" of rust-coreutils flushes all file systems, also one whose writes wait for this handler.
+fsync() { dd if=/dev/null of="$1" conv=notrunc,fsync status=none; }
+begin_resync() { lock_copy && fsync unflushed && sync -d .; }
+flush_image() { [ ! -e unflushed ] || { fsync image && rm unflushed && sync -d .; }; }
+flush() { lock_copy && if has_state '* ds:UpToDate/*'; then flush_image; fi; }
+
 # Discards, and the zeroing of inode tables and extents, would punch holes into both reserved files.
 mount_copy() {
   echo 0 >"/sys/block/drbd$minor/queue/discard_max_bytes"
@@ -101,7 +111,12 @@ unmount() {
 }
 
 down() {
-  if is_up; then unmount && adm secondary && disconnect && adm down || exit 1; fi
+  if is_up; then
+    unmount && adm secondary && disconnect || exit 1
+    # This spares an interrupted resync the full comparison.
+    has_state '* ds:Diskless/*' || has_state '* ds:Failed/*' || has_state Unconfigured || (lock_copy && flush_image)
+    adm down || exit 1
+  fi
   rm -f "${files.permit}"
   for entry in "/dev/mapper/$resource"-*; do
     [ ! -e "$entry" ] || dmsetup remove --force --deferred "\${entry##*/}"
@@ -146,10 +161,11 @@ case $1 in
   # The exit codes 3, 5 and 7 would release writes too.
   fence-peer) if (select_copy "$2" && await_permit); then exit 4; else exit 1; fi ;;
   disk-failed) select_copy "$2" && stay_apart ;;
+  begin-resync) select_copy "$2" && begin_resync ;;
   mount) select_copy "$2" && mount_copy ;;
   kill-users) select_copy "$2" && kill_users ;;
   secondary) select_copy "$2" && unmount && adm secondary ;;
-  disconnect | grow | unmount | down) select_copy "$2" && "$1" ;;
+  disconnect | flush | grow | unmount | down) select_copy "$2" && "$1" ;;
   release) release_all ;;
   shutdown) if is_shutting_down; then release_all; fi ;;
   *) fail "unknown verb: $1" ;;

@@ -14,6 +14,7 @@ export function standbyLine(planned: PlannedStandby): string {
     grow: `~ ${where}: grows to ${size}; no downtime`,
     keep: `= ${where}: ${size}, ${State}`,
     remove: `- ${where}: becomes a plain volume; its data is copied${stop}`,
+    verify: `= ${where}: compares ${size}; no downtime`,
     promote: `~ volume ${Volume}: the copy on ${Home} counts, and the one on ${Standby} is given up`,
   }[Action];
 }

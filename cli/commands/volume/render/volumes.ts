@@ -4,6 +4,7 @@ import { shellQuote } from '../../../../common/pure/shell-quote.ts';
 import {
   operationName,
   replacedBytes,
+  standbyCheckText,
   standbyStateText,
   type ClusterVolume,
   type ReplacedContentInfo,
@@ -148,10 +149,15 @@ function standbyFacts(
   if (volume.Standby === undefined) return [];
   const { Size, UsedPercent, Reason, FailedOverAt } = volume.Standby;
   const failover = agoText(FailedOverAt, nowMs);
+  const compared = standbyCheckText(
+    volume.Standby,
+    agoText(volume.Standby.Check?.VerifiedAt, nowMs),
+  );
   const used = UsedPercent === undefined ? '' : `, ${UsedPercent}% used`;
   return [
     ['Standby', standbyText(volume) + (Reason === undefined ? '' : `: ${Reason}`)],
     ...(failover === undefined ? [] : [['Failed over', failover] as const]),
+    ...(compared === undefined ? [] : [['Compared', compared] as const]),
     ['Reserved', `${humanBytes(Size)} on each node${used}`],
   ];
 }

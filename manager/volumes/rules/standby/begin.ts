@@ -19,6 +19,7 @@ import type { StoreView } from '../../../store/view.ts';
 import { putHome, putOperation, readVolume } from '../changes.ts';
 import { copyOn, nodeName } from '../copies.ts';
 import { volumeRow } from '../users.ts';
+import { checkOfNew } from './trust.ts';
 import type { Sizes } from './wanted.ts';
 import { standbyPorts } from '../../../../common/pure/data-plane.ts';
 import { routeSettingsOf } from '../../../specs/routes.ts';
@@ -86,7 +87,8 @@ export function beginPairs(
   const minors = freeMinors(view);
   const adding = [...added].flatMap(([id, sizeBytes], index) => {
     const minor = minors[index] ?? 0;
-    const standby = newPair(offer.standby, { minor, sizeBytes, sinceMs: start.startedAtMs });
+    const check = checkOfNew(view, [node, offer.standby], start.startedAtMs);
+    const standby = newPair(offer.standby, { minor, sizeBytes, check, sinceMs: start.startedAtMs });
     const home = { ...rowAt(view, id, node).home, standby };
     return volumeRow(view, id) === undefined
       ? [createOp({ kind: 'volume', value: newVolume({ id, home, operation }) })]
@@ -110,7 +112,7 @@ export function beginPairs(
 
 function newPair(
   node: NodeRow,
-  fields: Pick<VolumeStandby, 'minor' | 'sizeBytes' | 'sinceMs'>,
+  fields: Pick<VolumeStandby, 'minor' | 'sizeBytes' | 'check' | 'sinceMs'>,
 ): VolumeStandby {
   const pairId = `${Math.floor(fields.sinceMs).toString(36)}${fields.minor}`;
   return newVolumeStandby({

@@ -5,6 +5,7 @@ import type { NodeRow } from '../../../store/rows.ts';
 import type { VolumeRow } from '../../../store/tables/volumes.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { homeName, homeNode, isDown } from '../copies.ts';
+import { isDifferent, whyUntrusted } from './trust.ts';
 import { isInSync, liveReports, standbyGroup, standbyName, standbyNode } from './pairs.ts';
 
 export interface StandbyState {
@@ -38,19 +39,21 @@ export function standbyState(view: StoreView, row: VolumeRow): StandbyState | un
   const sides = sidesOf(view, row);
   const { home, standby } = sides;
   if (pair.phase === StandbyPhase.standbyFilling)
-    return { state: 'creating', ...(faultOfNew(home) ?? faultOfNew(standby) ?? passing('')) };
+    return { state: 'creating', ...(faultOf(home) ?? faultOf(standby) ?? passing('')) };
   if (pair.phase === StandbyPhase.standbyLeaving)
     return { state: 'removing', ...(faultOf(home) ?? passing('')) };
-  const wait = isAway(home) ? withoutHome(view, sides) : whyUnserved(sides);
+  const wait = isAway(home) ? withoutHome(view, sides) : whyUnserved(view, sides);
   if (wait !== undefined) return { state: 'waiting', ...wait };
   if (isInSync(view, row)) return { state: 'in-sync', ...passing('') };
+  const doubt = isDifferent(row) ? whyUntrusted(view, row) : undefined;
+  if (doubt !== undefined) return { state: 'behind', reason: doubt.why, remedy: doubt.remedy };
   const fault = faultOf(standby) ?? faultOf(home);
   if (fault !== undefined) return { state: 'behind', ...fault };
   if (home.report?.isResyncing === true || standby.report?.isResyncing === true) {
     const target = home.report?.disk === 'Inconsistent' ? home : standby;
     return { state: 'resyncing', ...passing(`the copy on ${target.name} is catching up`) };
   }
-  if (standby.report === undefined)
+  if (standby.report === undefined || ['', 'Diskless'].includes(standby.report.disk))
     return { state: 'behind', ...passing(`${standby.name} is setting up its copy`) };
   if (home.report?.isConnected === true && standby.report.isConnected)
     return { state: 'behind', ...passing(`the copy on ${standby.name} is not confirmed yet`) };
@@ -107,16 +110,15 @@ function faultOf(side: Side): Fault | undefined {
   const { name, node, report } = side;
   const remedy = `check the disk of ${name}`;
   if (report?.wait === 'copy-missing') return { reason: `the copy on ${name} is missing`, remedy };
-  if (report?.disk === 'Diskless') return { reason: `the copy on ${name} has failed`, remedy };
+  if (report?.disk === 'Diskless' && !isSettingUp(report))
+    return { reason: `the copy on ${name} has failed`, remedy };
   const error = report?.error || (report?.disk ? '' : node?.status.description?.standby?.error);
   return error ? { reason: `${name} reports: ${error}`, remedy: `repair ${name}` } : undefined;
 }
 
-/** A new copy is `Diskless` until DRBD has attached it. If that fails, its node reports an error. */
-function faultOfNew(side: Side): Fault | undefined {
-  const { disk, error, wait, isConnected, isServing } = side.report ?? {};
-  const isAttaching = disk === 'Diskless' && error === '' && !isConnected && !isServing;
-  return isAttaching && wait !== 'copy-missing' ? undefined : faultOf(side);
+/** A copy has no disk while it is set up or steps down. If its disk does not attach, its node reports an error. */
+function isSettingUp({ disk, error, isConnected, isServing, holdsWrites }: PairReport): boolean {
+  return disk === 'Diskless' && error === '' && !isConnected && !isServing && !holdsWrites;
 }
 
 function override(row: VolumeRow, node: string): string {
@@ -131,12 +133,17 @@ function withoutHome(view: StoreView, { row, home, standby }: Sides): Fault {
   const blocker = [row, ...standbyGroup(view, row)].find(
     (one) => one.home.standby?.nodeId !== standby.node?.id || !mayTakeOver(view, one),
   );
-  if (blocker === undefined) return passing(`${reason}, and ${standby.name} is taking over`);
+  const outlook = standby.report?.wait === 'barred' ? 'cannot run its services' : 'is taking over';
+  if (blocker === undefined) return passing(`${reason}, and ${standby.name} ${outlook}`);
   const copy = `the copy ${blocker === row ? '' : `of ${blocker.id} `}on ${standby.name}`;
   if (liveReports(view, blocker).standby?.disk === 'Inconsistent')
     return { reason: `${reason}, and ${copy} is incomplete`, remedy };
+  const lack =
+    blocker.home.standby?.isInSync === true && whyUntrusted(view, blocker)
+      ? 'has not been verified'
+      : 'may lack the latest writes';
   return {
-    reason: `${reason}, and ${copy} may lack the latest writes`,
+    reason: `${reason}, and ${copy} ${lack}`,
     remedy: `${remedy}, or ${override(row, standby.name)}`,
   };
 }
@@ -145,19 +152,20 @@ function withoutHome(view: StoreView, { row, home, standby }: Sides): Fault {
 function mayTakeOver(view: StoreView, row: VolumeRow): boolean {
   const pair = row.home.standby;
   const report = liveReports(view, row).standby;
-  return pair?.isInSync === true && !pair.isDoubted && report?.disk === 'UpToDate';
+  const isCurrent = pair?.isInSync === true && !pair.isDoubted && report?.disk === 'UpToDate';
+  return isCurrent && whyUntrusted(view, row) === undefined;
 }
 
 /** Returns why a home that has a session takes no writes. */
-function whyUnserved({ row, home, standby }: Sides): Fault | undefined {
+function whyUnserved(view: StoreView, { row, home, standby }: Sides): Fault | undefined {
   const { report, name } = home;
   const fault = faultOf(home);
   const pair = row.home.standby;
   if (pair?.isHandingOver === true)
     return fault ?? passing(`${name} is handing over to ${standby.name}`);
   if (report?.isServing === true && !report.holdsWrites) return undefined;
-  const isIntact = standby.report?.disk === 'UpToDate' && pair?.isInSync && !pair.isDoubted;
-  if (isIntact && !standby.report.isConnected && report?.isServing !== true)
+  const isIntact = mayTakeOver(view, row);
+  if (isIntact && standby.report?.isConnected === false && report?.isServing !== true)
     return passing(`${standby.name} is taking over from ${name}`);
   if (fault !== undefined) {
     const isWhole = ['UpToDate', 'Consistent', 'Outdated'].includes(standby.report?.disk ?? '');

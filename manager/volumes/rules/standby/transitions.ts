@@ -1,6 +1,7 @@
 // The changes of a pair's row. Each raises the epoch, so of two requests for one epoch only one commits.
 import type { Op } from '../../../../proto/gen/changeset.ts';
 import {
+  newStandbyCheck,
   VolumeOperationKind,
   type VolumeHome,
   type VolumeStandby,
@@ -11,10 +12,11 @@ import type { NodeRow } from '../../../store/rows.ts';
 import type { VolumeRow } from '../../../store/tables/volumes.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { activeOperation, failOperation, putHome, readVolume } from '../changes.ts';
-import { nodeName } from '../copies.ts';
+import { homeNode, nodeName } from '../copies.ts';
 import { volumeRow } from '../users.ts';
-import { activeStandby, standbyGroup } from './pairs.ts';
+import { activeStandby, standbyGroup, standbyNode } from './pairs.ts';
 import { givenUpMax } from './stray.ts';
+import { checkOfNew, isDifferent, whyUntrusted } from './trust.ts';
 
 export const staleCopiesMax = 16;
 
@@ -85,11 +87,16 @@ function refusalOf(
   if (change === PairChange.pairRejoin) return '';
   if (change === PairChange.pairSettled) return pair.isDoubted ? unknownCopy(view, row) : '';
   if (pair.isDoubted) return `the copies of volume ${row.id} have not been compared`;
+  if (change === PairChange.pairInSync && isDifferent(row))
+    return `the copies of volume ${row.id} differ`;
   if (!ofWholeGroup.has(change)) return '';
   if (activeStandby(row) === undefined || !pair.isInSync)
     return `the standby of volume ${row.id} is not in sync`;
   if (change === PairChange.pairHandedOver && !pair.isHandingOver)
     return `volume ${row.id} is to stay on its home`;
+  // An admin may have asked for a swap.
+  const doubt = change === PairChange.pairHandedOver ? undefined : whyUntrusted(view, row);
+  if (doubt !== undefined) return doubt.why;
   const apart = standbyGroup(view, row).find(
     ({ id, home }) =>
       home.standby?.nodeId !== pair.nodeId || !pairs.some(({ name }) => name === id),
@@ -175,24 +182,37 @@ function interrupt(view: StoreView, row: VolumeRow, clusterMs: number): readonly
   return failOperation(view, row, { code: 'failed', error }, clusterMs).slice(0, 1);
 }
 
+/** The home after a comparison has found a difference. The standby then disconnects, and keeps its image as it is. */
+export function withDifference(home: VolumeHome, atBytes: number, clusterMs: number): VolumeHome {
+  if (home.standby === undefined) return home;
+  const found = { isDifferent: true, isTrusted: false, isRunning: false, comparedBytes: atBytes };
+  const check = newStandbyCheck({ ...home.standby.check, ...found, error: '' });
+  const fields = { isInSync: false, isHandingOver: false, check };
+  return { ...home, standby: raised(home.standby, fields, clusterMs) };
+}
+
 /**
- * The home with a new, empty standby on `node`. The former standby's copy becomes stale, so the
+ * The home with a new, empty standby on `node`. The former standby's copy becomes stale, or diverged if it was not verified, so the
  * caller first checks that the pair is not doubted, and that the home serves from an `UpToDate` disk.
  */
 export function replaceStandby(
-  home: VolumeHome,
-  node: NodeRow,
-  copyId: string,
+  view: StoreView,
+  row: VolumeRow,
+  { node, copyId }: { readonly node: NodeRow; readonly copyId: string },
   clusterMs: number,
 ): VolumeHome {
+  const { home } = row;
   const pair = home.standby;
   if (pair === undefined) return home;
   const place = { nodeId: node.id, nodeName: nodeName(node), standbyCopyId: copyId };
-  const state = { isInSync: false, isHandingOver: false, sinceMs: clusterMs };
+  const check = checkOfNew(view, [homeNode(view, row), node], clusterMs);
+  const state = { isInSync: false, isHandingOver: false, sinceMs: clusterMs, check };
   return {
     ...home,
     standby: raised(pair, { ...place, ...state }, clusterMs),
-    staleCopyIds: [...home.staleCopyIds, pair.standbyCopyId].slice(-staleCopiesMax),
+    ...(pair.check?.isTrusted === true
+      ? { staleCopyIds: [...home.staleCopyIds, pair.standbyCopyId].slice(-staleCopiesMax) }
+      : { givenUpCopyIds: [...home.givenUpCopyIds, pair.standbyCopyId].slice(-givenUpMax) }),
   };
 }
 
@@ -209,7 +229,8 @@ export function forcePromotion(
   const { home } = row;
   if (home.standby === undefined) return [];
   const flags = { isInSync: false, isHandingOver: false, isDoubted: false, isForced: true };
-  const pair = raised(home.standby, { ...flags, sinceMs: clusterMs }, clusterMs);
+  const check = checkOfNew(view, [homeNode(view, row), standbyNode(view, row)], clusterMs);
+  const pair = raised(home.standby, { ...flags, check, sinceMs: clusterMs }, clusterMs);
   const next =
     nodeId === home.nodeId
       ? { ...home, generation: home.generation + 1, standby: { ...pair, standbyCopyId: copyId } }

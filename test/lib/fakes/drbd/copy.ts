@@ -10,12 +10,19 @@ const cacheMs = 300;
  */
 export class ModelCopy {
   data = new Set<number>();
+  /** The writes in which the peer may differ. A resync copies only these, and clears them at once. */
+  readonly bitmap = new Set<number>();
+  /** What a resync has written and no flush has made durable: for each write, whether the disk had it before. */
+  readonly volatile = new Map<number, boolean>();
+  /** The file that the handler creates before a resync. */
+  isUnflushed = false;
   /** `ids` are the current generation, the bitmap's and two former ones. */
   meta = {
     disk: 'Inconsistent',
     isPeerOutdated: false,
     wasPrimary: false,
     wasLinked: false,
+    needsFullSync: false,
     ids: [justCreated, 0, 0, 0],
   };
   isFormatted = false;
@@ -75,7 +82,37 @@ export class ModelCopy {
   powerOff(): void {
     for (const { id, atMs } of this.kernel?.cached ?? [])
       if (this.nowMs - atMs < cacheMs) this.data.delete(id);
+    this.loseVolatile();
     this.stop();
+  }
+
+  loseVolatile(): void {
+    for (const [id, had] of this.volatile) this.data[had ? 'add' : 'delete'](id);
+    this.volatile.clear();
+  }
+
+  /** `flush_image` of the host's script. */
+  flush(): void {
+    if (this.host.network.flaw !== 'no flush') this.volatile.clear();
+    this.isUnflushed = false;
+    this.host.notify();
+  }
+
+  /** Copies the marked writes from the source, or `count` of them. */
+  resync(count = Infinity): void {
+    const source = this.peer;
+    for (const id of [...this.bitmap.union(source.bitmap)].slice(0, count)) {
+      if (!this.volatile.has(id)) this.volatile.set(id, this.data.has(id));
+      this.data[source.data.has(id) ? 'add' : 'delete'](id);
+      for (const end of [this, source]) end.bitmap.delete(id);
+    }
+  }
+
+  /** The write ends an epoch, which flushes the disk. It stays marked until the next one is on both disks. */
+  #store(id: number): void {
+    this.volatile.clear();
+    this.data.add(id);
+    this.bitmap.add(id);
   }
 
   /** Changes the state, writes the metadata, and tells the peer. */
@@ -149,12 +186,14 @@ export class ModelCopy {
   write(write: { id: number; writer: object; done: () => void; isLocal?: boolean }): void {
     const { kernel, peer } = this;
     if (!kernel.isSuspended && kernel.disk === 'UpToDate') {
-      this.data.add(write.id);
+      this.#store(write.id);
       write.isLocal = true;
     }
     if (kernel.isSuspended || (kernel.session && !peer)) return void kernel.held.push(write);
     if (peer?.hasDisk) {
-      peer.data.add(write.id);
+      peer.#store(write.id);
+      for (const { id } of write.isLocal ? peer.kernel.cached : [])
+        if (id !== write.id) for (const end of [this, peer]) end.bitmap.delete(id);
       if (write.isLocal) peer.kernel.cached = [{ id: write.id, atMs: this.nowMs }];
     }
     if (write.isLocal || peer?.kernel.disk === 'UpToDate') {

@@ -61,10 +61,17 @@ export function handshake(one: ModelCopy, other: ModelCopy, resyncMs: number): b
   }
   if (source !== 'equal') {
     const [current, bitmap, ...former] = source.meta.ids;
+    const target = source.peer;
+    const isFar =
+      ![current, bitmap].includes(target.meta.ids[0]) &&
+      !(bitmap !== 0 && bitmap === target.meta.ids[1]);
+    if (isFar || ends.some(({ meta }) => meta.needsFullSync))
+      for (const id of source.data.union(target.data)) source.bitmap.add(id);
+    for (const { meta } of ends) meta.needsFullSync = false;
+    target.isUnflushed = one.host.network.flaw !== 'no handler';
     const syncId = one.host.network.newId();
     source.meta.ids = [current, syncId, ...(bitmap === 0 ? former : [bitmap, former[0]])];
     source.peer.meta.ids = [syncId, 0, ...source.peer.meta.ids.slice(2)];
-    source.peer.data = new Set();
   }
   for (const end of ends) end.set({ peerDisk: end.peer.kernel.disk });
   // A copy that meets a primary without a disk begins a generation (`after_state_ch` in the kernel).
@@ -84,7 +91,7 @@ export function finishResync(source: ModelCopy, isSourceTold: boolean): void {
     peerDisk: 'UpToDate',
     hasCrashed: false,
   };
-  target.data = new Set(source.data);
+  target.resync();
   target.fileSystemBytes = source.fileSystemBytes;
   for (const end of isSourceTold ? [target, source] : [target]) {
     end.meta.ids = [current, 0, bitmap, former];

@@ -66,6 +66,10 @@ export class ModelHost implements StandbyHost {
     return Promise.resolve(`${ids.join(':').toUpperCase()}:1:1:0:0:0:0:0`);
   }
 
+  checksums(): Promise<Uint8Array> {
+    return Promise.reject(new ShoalError('notImplemented', 'the model has no blocks'));
+  }
+
   paths(copyId: string) {
     return Promise.resolve({
       image: `/standby/${copyId}/image`,
@@ -91,6 +95,7 @@ function readingOf({
   spec,
   kernel,
   isFormatted,
+  isUnflushed,
   deviceBytes,
   fileSystemBytes,
 }: ModelCopy): LocalCopy {
@@ -99,6 +104,8 @@ function readingOf({
   return {
     ...spec,
     isFormatted,
+    isUnflushed: isUnflushed && disk === 'UpToDate',
+    hasOldHandlers: false,
     mayWriteAlone: kernel?.hasPermit === true,
     resource: kernel && { ...state, deviceBytes, resyncPercent: 0 },
     mount: kernel?.mount && { ...kernel.mount, sizeBytes: fileSystemBytes, usedPercent: 1 },

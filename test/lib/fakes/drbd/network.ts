@@ -13,6 +13,8 @@ export class DrbdNetwork {
   readonly cuts = new Set<string | number>();
   /** Called at the last moment of a resync, when a cut does the most harm. */
   beforeResyncEnds: (source: ModelCopy) => void = () => undefined;
+  /** A planted defect of the host's script. */
+  flaw: 'no flush' | 'no handler' | undefined;
   readonly clock: VirtualClock;
   readonly random: Random;
   #lastId = 100;
@@ -58,6 +60,9 @@ export class DrbdNetwork {
       copy.set({ peerDisk: 'Outdated' });
       copy.release();
     }
+    if (kernel.connection === 'SyncTarget' && copy.peer) copy.resync(4);
+    // The handler after a resync is late, or has died.
+    if (kernel.disk === 'UpToDate' && copy.isUnflushed && this.random.below(40) === 0) copy.flush();
     if (kernel.connection === 'SyncSource' && copy.peer && nowMs >= session.resyncedAtMs) {
       this.beforeResyncEnds(copy);
       finishResync(copy, !this.#isCut(copy));

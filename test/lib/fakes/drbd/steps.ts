@@ -16,6 +16,10 @@ function up(copy: ModelCopy): void {
   demand(peer || !(kernel.session || kernel.isPrimary), 'can only attach to current data');
   // See `CopyFiles.doubtResync`.
   if (meta.wasLinked) meta.isPeerOutdated = false;
+  if (copy.isUnflushed) {
+    meta.needsFullSync = true;
+    if (meta.ids[1] === 0) meta.disk = 'Inconsistent';
+  }
   Object.assign(kernel, { disk: meta.disk, hasCrashed: meta.wasPrimary });
   if (peer) {
     if (!copy.host.network.meet(copy, peer)) kernel.disk = 'Diskless';
@@ -55,6 +59,7 @@ function disconnect(copy: ModelCopy): void {
 export function failDisk(copy: ModelCopy): void {
   copy.isBroken = true;
   if (!copy.hasDisk) return;
+  copy.loseVolatile();
   copy.detach();
   if (copy.kernel.isSuspended) disconnect(copy);
 }
@@ -79,6 +84,7 @@ export const steps = {
   primary,
   disconnect,
   grow: growFileSystem,
+  flush: (copy) => copy.kernel.disk === 'UpToDate' && copy.flush(),
   detach: (copy) => copy.detach(),
   'resume-io': (copy) => copy.release(),
   'kill-users': (copy) => copy.kernel.writers.clear(),
@@ -128,6 +134,7 @@ export const steps = {
     demand(!copy.kernel.mount, 'the device is held open');
     copy.set({ isPrimary: false });
     disconnectPolitely(copy);
+    if (copy.hasDisk) copy.flush();
     copy.stop();
   },
 };

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { BlockingSteps } from '../../../../worker/standby/platform/blocking-steps.ts';
+import { doubtedFields } from '../../../../worker/standby/platform/copy-files.ts';
 import {
   configuredLink,
   drbdConfig,
@@ -101,4 +102,14 @@ test('a step returns while writes are held, and its repetition joins it', async 
   const second = steps.run(copy, 'unmount', () => Promise.reject(new Error('ran twice')), signal);
   unmount.resolve();
   await expect(second).resolves.toBeUndefined();
+});
+
+test.each([
+  ['a flushed copy', '0000:1:1:0:1:0:0:0', false, ''],
+  ['the source of a resync', '00B0:1:1:1:1:0:1:0', false, ':::::::::0'],
+  ['an unflushed target', '0000:1:1:0:1:0:0:0', true, '::::0:0:::1'],
+  ['an unflushed copy with later writes', '00B0:1:1:1:0:0:1:0', true, '::::::::1'],
+])('the metadata of %s is corrected', (_, text, isUnflushed, changes) => {
+  const ids = `00A0:${text.replace(':', ':00C0:00D0:')}`;
+  expect(doubtedFields(ids, isUnflushed)).toBe(changes);
 });

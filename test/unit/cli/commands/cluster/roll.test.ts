@@ -196,6 +196,15 @@ describe('cluster reboot', () => {
     expect(rig.log).toEqual(['drain m2 (reboot)', 'active m2']);
   });
 
+  test('refuses a node whose next kernel lacks DRBD', async () => {
+    const rig = new RollRig();
+    const Subject = { ID: rig.nodes[1].name };
+    rig.problems = [
+      { Kind: 'next-kernel-lacks-drbd', Subject, Cause: 'no drbd', Remedy: 'install it' },
+    ];
+    expect(await rig.run(reboot)).toContain('no drbd: install it');
+  });
+
   test('refuses older managers, and the machine that it runs on', async () => {
     expect(await old().run(reboot)).toContain('Run "shoal cluster upgrade" first');
     expect(await new RollRig().run(reboot, { ownBootId: 'm1-1\n' })).toContain(

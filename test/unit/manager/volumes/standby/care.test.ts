@@ -5,7 +5,7 @@ import { keepVolumesLabel } from '../../../../../common/pure/labels.ts';
 import { leavingVolumes } from '../../../../../manager/controlapi/nodes/leaving-volumes.ts';
 import { removeNodeChange } from '../../../../../manager/controlapi/nodes/node.ts';
 import { VolumeMoveControl } from '../../../../../manager/controlapi/volumes/volume-move-control.ts';
-import { takeoverObstacles } from '../../../../../manager/reports/problems/takeover.ts';
+import { takeoverObstacle } from '../../../../../manager/volumes/placement/takeover.ts';
 import { careForPairs } from '../../../../../manager/volumes/standby/care-job.ts';
 import { keepStandbyImages } from '../../../../../manager/volumes/standby/image-job.ts';
 import { withSwaps } from '../../../../../manager/volumes/standby/swap-runner.ts';
@@ -169,7 +169,7 @@ test("the standby's node fetches each new image, and one that it lacks is named"
   const gapWith = async (image) => {
     rig.change('db', { image });
     await pass(6000);
-    return takeoverObstacles(rig.view, rig.volume(), { state: 'in-sync' })[0]?.cause;
+    return takeoverObstacle(rig.view, rig.volume())?.why;
   };
   await pass();
   expect(await gapWith('db:gone')).toContain('cannot get the image of service db: No such image');

@@ -1,3 +1,4 @@
+// What keeps a standby that is in sync from taking over.
 import { canonicalTag, digestOf } from '../../../common/pure/image-reference.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { NodeAvailability, NodeRole } from '../../../proto/gen/specs.ts';
@@ -6,36 +7,30 @@ import { whyNotTogether } from '../../scheduler/fit-together.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { followersOf, whyOtherOwners } from '../../volumes/placement/standby-node.ts';
-import { homeName, homeNode, isDown, nodeName } from '../../volumes/rules/copies.ts';
-import { standbyGroup, standbyName, standbyNode } from '../../volumes/rules/standby/pairs.ts';
-import type { StandbyState } from '../../volumes/rules/standby/state.ts';
-import type { Finding } from './finding.ts';
-import { volumeGroup } from '../../volumes/rules/users.ts';
-import { whyNoCopy } from '../../volumes/rules/standby/room.ts';
-import { managersMin } from '../../volumes/placement/pair-offer.ts';
+import { followersOf, whyOtherOwners } from './standby-node.ts';
+import { homeName, homeNode, isDown, nodeName } from '../rules/copies.ts';
+import { standbyGroup, standbyNode } from '../rules/standby/pairs.ts';
+import { whyUntrusted, type Obstacle } from '../rules/standby/trust.ts';
+import { volumeGroup } from '../rules/users.ts';
+import { whyNoCopy } from '../rules/standby/room.ts';
+import { managersMin } from './pair-offer.ts';
 
-interface Obstacle {
-  readonly why: string;
-  readonly remedy: string;
-}
-
-/** Why the volume's services would stay down after the loss of their home, although the standby has every write. */
-export function takeoverObstacles(
-  view: StoreView,
-  row: VolumeRow,
-  { state }: StandbyState,
-): readonly Omit<Finding, 'subject'>[] {
+/** Why the standby must not take over unasked. A takeover kills a home that is only frozen, so it has to be of use. */
+export function whyNoTakeover(view: StoreView, row: VolumeRow): Obstacle | undefined {
   const node = standbyNode(view, row);
-  if (node === undefined || state !== 'in-sync') return [];
-  const obstacle =
-    fewManagers(view) ??
+  if (node === undefined) return undefined;
+  const group = standbyGroup(view, row);
+  return (
+    group.map((one) => whyUntrusted(view, one)).find(Boolean) ??
     unfitNode(view, row, node) ??
     unequalTie(view, row) ??
-    missingImage(view, row);
-  if (obstacle === undefined) return [];
-  const cause = `the standby of volume ${row.id} on ${standbyName(view, row)} could not take over: ${obstacle.why}`;
-  return [{ kind: 'standby-unfit', cause, remedy: obstacle.remedy }];
+    group.map((one) => unfetchedImage(one)).find(Boolean)
+  );
+}
+
+/** Why the volume's services would stay down after the loss of their home. */
+export function takeoverObstacle(view: StoreView, row: VolumeRow): Obstacle | undefined {
+  return fewManagers(view) ?? whyNoTakeover(view, row) ?? onlyImageHolder(view, row);
 }
 
 function fewManagers(view: StoreView): Obstacle | undefined {
@@ -72,13 +67,16 @@ function unequalTie(view: StoreView, row: VolumeRow): Obstacle | undefined {
   return { why: `it is tied to ${other.id}, which has no standby there`, remedy };
 }
 
-/** An image that the standby's node cannot fetch, or a pushed one that would be lost with the home. */
-function missingImage(view: StoreView, row: VolumeRow): Obstacle | undefined {
-  if (row.home.standbyImageError !== '')
-    return {
-      why: `the node cannot get ${row.home.standbyImageError}`,
-      remedy: 'let the node reach the registry, or send the image with "shoal push"',
-    };
+function unfetchedImage({ home }: VolumeRow): Obstacle | undefined {
+  if (home.standbyImageError === '') return undefined;
+  return {
+    why: `the node cannot get ${home.standbyImageError}`,
+    remedy: 'let the node reach the registry, or send the image with "shoal push"',
+  };
+}
+
+/** A pushed image that would be lost with the home. */
+function onlyImageHolder(view: StoreView, row: VolumeRow): Obstacle | undefined {
   for (const { current } of followersOf(view, [row])) {
     const container = current.spec.task?.container;
     if (container?.pushedImage !== true) continue;

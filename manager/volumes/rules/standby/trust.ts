@@ -1,0 +1,72 @@
+// Whether the standby's copy can be believed to equal the home's. DRBD's own word is not enough for that.
+import { Capability } from '../../../../common/pure/capabilities.ts';
+import { shellQuote } from '../../../../common/pure/shell-quote.ts';
+import { newStandbyCheck, type StandbyCheck } from '../../../../proto/gen/objects.ts';
+import { hasFeature } from '../../../store/levels.ts';
+import type { NodeRow } from '../../../store/rows.ts';
+import type { VolumeRow } from '../../../store/tables/volumes.ts';
+import type { StoreView } from '../../../store/view.ts';
+import { homeName, homeNode, nodeName } from '../copies.ts';
+import { standbyName, standbyNode } from './pairs.ts';
+
+export interface Obstacle {
+  readonly why: string;
+  readonly remedy: string;
+}
+
+type Nodes = readonly (NodeRow | undefined)[];
+
+/** What still runs 0.4.0, which neither flushes a resync nor compares copies. Undefined if nothing does. */
+export function olderPart(view: StoreView, nodes: Nodes): string | undefined {
+  if (!hasFeature(view, 'standbyChecks')) return 'a manager';
+  const older = nodes.find(
+    (node) => node && !node.status.description?.capabilities.includes(Capability.standbyChecks),
+  );
+  return older && nodeName(older);
+}
+
+export function nodesOf(view: StoreView, row: VolumeRow): Nodes {
+  return [homeNode(view, row), standbyNode(view, row)];
+}
+
+/** The check of a pair whose standby begins empty. */
+export function checkOfNew(
+  view: StoreView,
+  nodes: Nodes,
+  startedAtMs: number,
+): StandbyCheck | undefined {
+  if (nodes.includes(undefined) || olderPart(view, nodes) !== undefined) return undefined;
+  return newStandbyCheck({ isTrusted: true, startedAtMs });
+}
+
+export function isDifferent({ home }: VolumeRow): boolean {
+  return home.standby?.check?.isDifferent === true;
+}
+
+/** Why only an admin may let the standby take over. */
+export function whyUntrusted(view: StoreView, row: VolumeRow): Obstacle | undefined {
+  const check = row.home.standby?.check;
+  if (check?.isTrusted === true) return undefined;
+  if (isDifferent(row)) {
+    const [home, standby] = [homeName(view, row), standbyName(view, row)];
+    const choose = (node: string): string =>
+      `"shoal volume standby promote ${shellQuote(row.id)} ${shellQuote(node)}"`;
+    return {
+      why: `the copies on ${home} and ${standby} differ, so one of them is damaged`,
+      remedy: `check the data that the service reads on ${home}. If it is sound, run ${choose(home)}. Otherwise restore a backup, or run ${choose(standby)}, which loses the writes since the difference was found`,
+    };
+  }
+  const older = olderPart(view, nodesOf(view, row));
+  return {
+    why: `the copy of ${row.id} on ${standbyName(view, row)} has not been verified, and may lack data`,
+    remedy:
+      older === undefined
+        ? `wait for the comparison, which "shoal volume standby verify ${shellQuote(row.id)}" follows`
+        : `run "shoal cluster upgrade", because ${older} runs an older release`,
+  };
+}
+
+/** The check with a comparison that begins now. */
+export function withComparison(check: StandbyCheck | undefined, startedAtMs: number): StandbyCheck {
+  return newStandbyCheck({ ...check, startedAtMs, isRunning: true, comparedBytes: 0, error: '' });
+}
