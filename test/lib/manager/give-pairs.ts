@@ -10,7 +10,7 @@ import {
 /** Gives volumes with one home a healthy standby on `fields.nodeId`. The copies are `NAMEa` and `NAMEb`. */
 export function givePairs(rig, names, fields) {
   const common = { epoch: 1, sizeBytes: 2 ** 30 };
-  const check = newStandbyCheck({ isTrusted: true });
+  const check = newStandbyCheck({ isTrusted: true, startedAtMs: rig.fixture.wallMs });
   for (const name of names) {
     const ids = { pairId: name, homeCopyId: `${name}a`, standbyCopyId: `${name}b` };
     const state = { phase: StandbyPhase.standbyActive, isInSync: true, nodeName: fields.nodeId };
