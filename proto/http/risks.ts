@@ -45,6 +45,10 @@ export const riskKinds = {
     when: 'A cluster has two managers, or one manager among three or more nodes.',
     until: 'the number of managers changes',
   },
+  'node-name-shared': {
+    when: 'Several ready nodes have one host name, as after a clone has joined without a new name.',
+    until: 'another node joins under that name',
+  },
   'volume-no-standby': {
     when: "A service's volume has data on one node only, and the cluster could give it a standby: it has three managers, and the home and another suitable node have DRBD.",
     until: 'the volume is removed',

@@ -1,12 +1,11 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { olderMachineId } from '../../../common/pure/machine-verdict.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { newMachine, newNodeMachines } from '../../../proto/gen/objects.ts';
 import type { Machine, NodeMachines } from '../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
 import { hasJoinedAgain, otherMachines, machinesChange } from '../../store/node-machines.ts';
 import type { NodeRow } from '../../store/rows.ts';
-import { isDown, nodeName } from '../../volumes/rules/copies.ts';
+import { isDown, nodeName, nodeRef } from '../../volumes/rules/copies.ts';
 import { findNode } from './node.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -19,10 +18,10 @@ import type { Change } from '../../proposer/submit.ts';
  */
 export function keepMachineChange(
   view: StoreView,
-  nodeRef: string,
+  ref: string,
   machine: string,
 ): Change<undefined> {
-  const node = findNode(view, nodeRef);
+  const node = findNode(view, ref);
   const { reads, ops } = machinesChange(node, keptMachine(view, node, machine));
   const role = readOf({ ...homeOf.nodeLifecycle, key: node.id }, node.lifecycleVersion);
   const reason = reasonWith('node keep', machine);
@@ -48,7 +47,7 @@ function keptMachine(view: StoreView, node: NodeRow, ref: string): NodeMachines 
   if (holder !== current && node.lifecycle.role === NodeRole.manager)
     throw new ShoalError(
       'failedPrecondition',
-      `node ${name} is a manager, which cannot change machines: run "shoal node demote ${shellQuote(name)}" first, and promote it again afterwards`,
+      `node ${name} is a manager, which cannot change machines: run "shoal node demote ${nodeRef(view, node)}" first, and promote it again afterwards`,
     );
   return newNodeMachines({ holder, refused: all.filter((one) => one !== holder) });
 }

@@ -24,6 +24,7 @@ import type { Change } from '../../proposer/submit.ts';
 import { checkSpecSize } from '../validate/spec-size.ts';
 import { isFormerNode } from '../../store/cluster-restore.ts';
 import { refuseIfCopyNeeded } from './leaving-pairs.ts';
+import { nodesNamed } from '../../volumes/rules/copies.ts';
 
 /**
  * Finds a node by id, name, hostname or id prefix. The name of a node that has joined again means its new entry.
@@ -45,10 +46,6 @@ export function findNode(view: StoreView, ref: string): NodeRow {
     },
     ref,
   );
-}
-
-function nodesNamed(view: StoreView, name: string): readonly NodeRow[] {
-  return view.nodes().filter((row) => row.spec.name === name || hostname(row) === name);
 }
 
 /** The name of a node that has joined again means its old entry here. With `force` it could mean either. */

@@ -2,7 +2,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { ScaleLabel } from '../../../common/pure/labels.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { newVolumeSettings, VolumePolicy, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { homeName } from '../../volumes/rules/copies.ts';
+import { homeName, nodeRefOf } from '../../volumes/rules/copies.ts';
 import {
   firstSlotOf,
   localMountsOf,
@@ -104,7 +104,7 @@ export function checkRunsAtHome(view: StoreView, row: ServiceRow, spec: ServiceS
       const [here, home] = [nodeNameOf(view, task.nodeId), homeName(view, volume)];
       throw new ShoalError(
         'failedPrecondition',
-        `the service runs on ${here}, but the home of ${describeVolume(name)} is ${home}: to use the copy on ${here}, first run "shoal volume adopt ${shellQuote(name)} ${here}"; to use the one on ${home}, first scale the service to 0`,
+        `the service runs on ${here}, but the home of ${describeVolume(name)} is ${home}: to use the copy on ${here}, first run "shoal volume adopt ${shellQuote(name)} ${nodeRefOf(view, task.nodeId)}"; to use the one on ${home}, first scale the service to 0`,
       );
     }
   }

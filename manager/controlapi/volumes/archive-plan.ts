@@ -14,6 +14,7 @@ import {
   isDown,
   isReporting,
   nodeName,
+  nodeRefOf,
 } from '../../volumes/rules/copies.ts';
 import { seedRefusal } from '../../volumes/rules/file-trees.ts';
 import { adoptionHold, holdText, lostHomeHold, vanishedHold } from '../../volumes/rules/holds.ts';
@@ -121,7 +122,7 @@ function checkNoInnerDatabase(view: StoreView, row: VolumeRow): void {
       const isInner = outer !== undefined && target.startsWith(`${containerPathOf(outer.target)}/`);
       if (!isInner || databaseAtPath(target) === undefined) continue;
       throw refused(
-        `volume ${row.id} lacks the files in ${target}, a VOLUME of the image: export ${name} for those, or pass --node ${homeName(view, row)} for the rest`,
+        `volume ${row.id} lacks the files in ${target}, a VOLUME of the image: export ${name} for those, or pass --node ${nodeRefOf(view, row.home.nodeId)} for the rest`,
       );
     }
   }

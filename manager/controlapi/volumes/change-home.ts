@@ -5,7 +5,7 @@ import { CopyState, Table } from '../../../proto/gen/objects.ts';
 import type { HomeChange, VolumeCopyInfo } from '../../../proto/http/volumes.ts';
 import { beginSeries } from '../../volumes/rules/backups.ts';
 import { activeOperation, failOperation, readVolume } from '../../volumes/rules/changes.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
+import { nodeName, nodeRef } from '../../volumes/rules/copies.ts';
 import { isBound } from '../../volumes/rules/mounts.ts';
 import { describeVolume, isHostPath } from '../../volumes/rules/policy.ts';
 import { getsShippedFiles, holdsOnlyShipped } from '../../volumes/rules/shipped-copies.ts';
@@ -52,7 +52,7 @@ export async function changeHome(
   refuseIfPairSurvives(parts.proposer.view, survey.row);
   if (from !== undefined && !isPairLost(parts.proposer.view, survey.row)) checkLost(survey);
   checkTarget(target);
-  checks[from ?? 'adopt'](target);
+  checks[from ?? 'adopt'](target, parts.proposer.view);
   const change = {
     Volume: volume,
     Token: checkToken(request, volume, volume.Copies),
@@ -97,15 +97,17 @@ function checkTarget({ survey, node, copy }: Target): void {
     );
 }
 
-const checks: Readonly<Record<'adopt' | 'stale' | 'empty', (target: Target) => void>> = {
+const checks: Readonly<
+  Record<'adopt' | 'stale' | 'empty', (target: Target, view: StoreView) => void>
+> = {
   adopt: checkComplete,
-  stale: (target) => {
+  stale: (target, view) => {
     checkComplete(target);
     const { survey, node, copy } = target;
     if (copy?.State === 'stale') return;
     const [name, Node] = [survey.volume.Name, nodeName(node)];
     throw refused(
-      `the copy of ${describeVolume(name)} on node ${Node} is not stale, but has writes of its own: to use it, run "shoal volume adopt ${shellQuote(name)} ${Node}"`,
+      `the copy of ${describeVolume(name)} on node ${Node} is not stale, but has writes of its own: to use it, run "shoal volume adopt ${shellQuote(name)} ${nodeRef(view, node)}"`,
     );
   },
   empty: ({ survey, node, copy }) => {

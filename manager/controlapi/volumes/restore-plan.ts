@@ -19,6 +19,7 @@ import {
   homeNode,
   isReporting,
   nodeName,
+  nodeRef,
   standingOf,
 } from '../../volumes/rules/copies.ts';
 import { isBound } from '../../volumes/rules/mounts.ts';
@@ -159,19 +160,19 @@ function recoveryConsequences(
   if (row === undefined) {
     if (copy?.empty !== false) return lines;
     refuse(
-      `node ${to} has one of several copies of volume ${name}: choose another node, or run "shoal volume adopt ${shellQuote(name)} ${to}" and then "shoal volume restore ${shellQuote(name)}"`,
+      `node ${to} has one of several copies of volume ${name}: choose another node, or run "shoal volume adopt ${shellQuote(name)} ${nodeRef(view, node)}" and then "shoal volume restore ${shellQuote(name)}"`,
     );
   }
   const from = homeName(view, row);
   const isGone = hasVanished(view, row);
   if (isReporting(homeNode(view, row)) && !isGone && !isPairLost(view, row)) {
     refuse(
-      `the home of volume ${name}, ${from}, is available: use "shoal volume restore ${shellQuote(name)}" or "shoal volume move ${shellQuote(name)} ${to}"`,
+      `the home of volume ${name}, ${from}, is available: use "shoal volume restore ${shellQuote(name)}" or "shoal volume move ${shellQuote(name)} ${nodeRef(view, node)}"`,
     );
   }
   if (copy?.empty === false && standingOf(row, copy) === 'diverged') {
     refuse(
-      `node ${to} has a diverged copy of volume ${name}, which may hold newer data than the backup: choose another node, or remove it with "shoal volume rm ${shellQuote(name)} --node ${to}"`,
+      `node ${to} has a diverged copy of volume ${name}, which may hold newer data than the backup: choose another node, or remove it with "shoal volume rm ${shellQuote(name)} --node ${nodeRef(view, node)}"`,
     );
   }
   if (copy?.empty === false)

@@ -8,7 +8,7 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { readVolume } from '../../volumes/rules/changes.ts';
-import { homeName, isReporting, nodeName } from '../../volumes/rules/copies.ts';
+import { homeName, isReporting, nodeName, nodeRef } from '../../volumes/rules/copies.ts';
 import {
   activeStandby,
   liveReports,
@@ -86,7 +86,7 @@ function checkWaits(view: StoreView, row: VolumeRow, node: NodeRow): void {
       `the standby of volume ${row.id} is being added or removed, so only the data on ${homeName(view, row)} counts`,
     );
   if (standbyGroup(view, row).some((one) => needsChoice(view, one))) return;
-  const move = `; to change its home without a loss, run "shoal volume move ${shellQuote(row.id)} ${nodeName(node)}"`;
+  const move = `; to change its home without a loss, run "shoal volume move ${shellQuote(row.id)} ${nodeRef(view, node)}"`;
   throw refused(
     `${homeName(view, row)} serves volume ${row.id}, so there is nothing to override${node.id === row.home.nodeId ? '' : move}`,
   );

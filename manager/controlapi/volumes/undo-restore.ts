@@ -15,13 +15,14 @@ import {
   readVolume,
   stopsTasks,
 } from '../../volumes/rules/changes.ts';
-import { homeNode, nodeName } from '../../volumes/rules/copies.ts';
+import { homeNode, nodeName, nodeRefOf } from '../../volumes/rules/copies.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { submitAnyway, submitChange } from '../../proposer/submit.ts';
 import { checkAnswered, checkUnchanged, refused } from './checks.ts';
 import { canUndo, checkVolumeName, planRestore, restoreOps } from './restore-plan.ts';
 import { surveyVolume, type VolumeParts } from './survey.ts';
+import type { StoreView } from '../../store/view.ts';
 
 /** Implements `VolumeApi.undoRestore`. */
 export async function undoRestore(
@@ -50,7 +51,7 @@ export async function undoRestore(
     .at(-1);
   const chosen = wanted || latest;
   const Content = kept.find(({ ID }) => ID === chosen);
-  if (Content === undefined) throw notAtHome(survey.volume, chosen);
+  if (Content === undefined) throw notAtHome(parts.proposer.view, survey.volume, chosen);
   const id = isDryRun ? '' : parts.newSetId();
   if (!isDryRun)
     await submitChange(parts, context, (view) => {
@@ -68,7 +69,11 @@ export async function undoRestore(
   return { Node: Home.Node, Content, Others, Consequences: consequences, OperationID: id };
 }
 
-function notAtHome({ Name, Copies }: ClusterVolume, id: string | undefined): ShoalError {
+function notAtHome(
+  view: StoreView,
+  { Name, Copies }: ClusterVolume,
+  id: string | undefined,
+): ShoalError {
   if (id === undefined)
     return refused(
       `volume ${Name} has no restore to undo: no available node keeps content that one has replaced`,
@@ -80,7 +85,7 @@ function notAtHome({ Name, Copies }: ClusterVolume, id: string | undefined): Sho
       `volume ${Name} has no replaced content ${id}: see "shoal volume inspect ${shellQuote(Name)}"`,
     );
   return refused(
-    `the replaced content ${id} of volume ${Name} has stayed on ${holder.Node}: first run "shoal volume move ${shellQuote(Name)} ${holder.Node}"`,
+    `the replaced content ${id} of volume ${Name} has stayed on ${holder.Node}: first run "shoal volume move ${shellQuote(Name)} ${nodeRefOf(view, holder.NodeID)}"`,
   );
 }
 

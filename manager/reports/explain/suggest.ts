@@ -1,13 +1,12 @@
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { SuggestedChange } from '../../../proto/http/explanation.ts';
 import { demandOf } from '../../scheduler/place-group.ts';
-import type { NodeRow } from '../../store/rows.ts';
-import type { StoreView } from '../../store/view.ts';
 import { nodeName } from '../timeline/names.ts';
 import type { Problem } from './problems.ts';
 import type { Remedy } from './remedies.ts';
 import { refusalsOf, type Trial } from './trial.ts';
 import { maxExplainChanges } from './limits.ts';
+import { nodeRef } from '../../volumes/rules/copies.ts';
 
 /** A node and what keeps a task off it. */
 export interface JudgedNode {
@@ -94,11 +93,4 @@ function commandsOf({ trial: { view, node, spec }, remedies }: Fix): readonly st
   return commands
     .filter((words) => words.length > 0)
     .map((words) => words.map(shellQuote).join(' '));
-}
-
-/** The node's name, or its id if a command could not use the name. */
-function nodeRef(view: StoreView, node: NodeRow): string {
-  const name = nodeName(node);
-  const isShared = view.nodes().some((other) => other.id !== node.id && nodeName(other) === name);
-  return isShared || name.startsWith('-') ? node.id : name;
 }

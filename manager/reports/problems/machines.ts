@@ -1,7 +1,7 @@
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { Machine } from '../../../proto/gen/objects.ts';
 import type { NodeRow } from '../../store/rows.ts';
-import { isDown, nodeName } from '../../volumes/rules/copies.ts';
+import type { StoreView } from '../../store/view.ts';
+import { isDown, nodeName, nodeRef } from '../../volumes/rules/copies.ts';
 import { nodeSubject, type Finding, type ProblemSources } from './finding.ts';
 import { hasJoinedAgain, otherMachines } from '../../store/node-machines.ts';
 
@@ -13,31 +13,31 @@ export function machineFindings({ view, isMachinePresent }: ProblemSources): rea
       (one) => isMachinePresent?.(node.id, one.id) === true && !hasJoinedAgain(view, node, one),
     );
     return [
-      ...undecided.map((other) => disputeOf(node, other)),
-      ...present.map((other) => cloneOf(node, other)),
+      ...undecided.map((other) => disputeOf(view, node, other)),
+      ...present.map((other) => cloneOf(view, node, other)),
     ];
   });
 }
 
-function disputeOf(node: NodeRow, other: Machine): Finding {
+function disputeOf(view: StoreView, node: NodeRow, other: Machine): Finding {
   const { address } = node.status;
   return {
     kind: 'node-disputed',
     subject: nodeSubject(node),
     cause: `two machines have run as node ${nodeName(node)}, and either may have the newer data: ${address} holds the node, and ${other.address} waits. The node gets no new task with data`,
-    remedy: `compare their data, then keep the holder with ${keep(node, address)}, or the other with ${keep(node, refOf(node, other))}`,
+    remedy: `compare their data, then keep the holder with ${keep(view, node, address)}, or the other with ${keep(view, node, refOf(node, other))}`,
   };
 }
 
-function cloneOf(node: NodeRow, other: Machine): Finding {
+function cloneOf(view: StoreView, node: NodeRow, other: Machine): Finding {
   const { address } = node.status;
   return {
     kind: 'node-cloned',
     subject: nodeSubject(node),
     cause: `a second machine, at ${other.address}, has the identity of node ${nodeName(node)} (${address}), and is refused`,
     remedy: isDown(node)
-      ? `bring back the first machine. If it is gone for good, let the second take over with ${keep(node, refOf(node, other))}`
-      : `switch the second machine off, or run "shoal leave --force" on it and join it under a host name of its own. To use it instead of the first, run ${keep(node, refOf(node, other))}`,
+      ? `bring back the first machine. If it is gone for good, let the second take over with ${keep(view, node, refOf(node, other))}`
+      : `switch the second machine off, or run "shoal leave --force" on it and join it under a host name of its own. To use it instead of the first, run ${keep(view, node, refOf(node, other))}`,
   };
 }
 
@@ -47,6 +47,6 @@ function refOf(node: NodeRow, { id, address }: Machine): string {
   return all.filter((one) => one.address === address).length === 1 ? address : id;
 }
 
-function keep(node: NodeRow, machine: string): string {
-  return `"shoal node keep ${shellQuote(nodeName(node))} ${machine}"`;
+function keep(view: StoreView, node: NodeRow, machine: string): string {
+  return `"shoal node keep ${nodeRef(view, node)} ${machine}"`;
 }

@@ -1,15 +1,15 @@
 import { boundedWarnings } from '../../../common/pure/node-warnings.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { NodeState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability, NodeRole } from '../../../proto/gen/specs.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import { engineMoveHint } from '../timeline/engine-outage.ts';
 import { reviveNode } from '../explain/remedies.ts';
-import { isDown, nodeName } from '../../volumes/rules/copies.ts';
+import { isDown, nodeName, nodeRef } from '../../volumes/rules/copies.ts';
 import { asksForReboot } from '../../volumes/rules/reboot.ts';
-import { holderId } from '../../store/node-machines.ts';
+import { hasJoinedAgain } from '../../store/node-machines.ts';
 import { shownStatus } from '../../store/node-status.ts';
 import type { NodeRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
 import { clusterSubject, nodeSubject, type Finding, type ProblemSources } from './finding.ts';
 
 /** How long a node may take to connect after it joined or was promoted. */
@@ -55,7 +55,7 @@ export function nodeFindings(sources: ProblemSources): readonly Finding[] {
   const hint = movedManagerHint(nodes);
   return nodes.flatMap((node) => [
     ...notReady(node, sources, readyNames, hint),
-    ...drainedForReboot(node),
+    ...drainedForReboot(view, node),
     // This manager knows its own warnings sooner, and also while it cannot write.
     ...warned(node, node.id === nodeId ? warnings : reportedWarnings(node)),
   ]);
@@ -72,11 +72,11 @@ function reportedWarnings({ status: { state, description } }: NodeRow): readonly
   return state === NodeState.nodeReady ? (description?.warnings ?? []) : [];
 }
 
-function drainedForReboot(node: NodeRow): readonly Finding[] {
+function drainedForReboot(view: StoreView, node: NodeRow): readonly Finding[] {
   if (!asksForReboot(node.spec)) return [];
   const name = nodeName(node);
   const cause = `node ${name} is drained for a reboot, and its tasks with local data wait for it`;
-  const remedy = `if "shoal cluster reboot" was interrupted, run it again, or run "shoal node update --availability active ${name}"`;
+  const remedy = `if "shoal cluster reboot" was interrupted, run it again, or run "shoal node update --availability active ${nodeRef(view, node)}"`;
   return [{ kind: 'reboot-unfinished', subject: nodeSubject(node), cause, remedy }];
 }
 
@@ -102,29 +102,25 @@ function notReady(
   const kind = isDrained ? 'drained-node-down' : 'node-down';
   const about = { kind, subject: nodeSubject(node), sinceMs: node.updatedAtMs } as const;
   if (isDown(node) && readyNames.has(name)) {
-    return [{ ...about, ...oldEntry(node, view.nodes()) }];
+    return [{ ...about, ...oldEntry(view, node) }];
   }
   const cause = `${isDrained ? 'drained ' : ''}node ${name} is ${what}${message === '' ? '' : `: ${message}`}`;
   const isSilent =
     node.status.state !== NodeState.nodeReady && node.lifecycle.role === NodeRole.worker;
-  const remedy = `${reviveNode(node).description}, or, if it is gone for good, replace it with "shoal cluster rm ${shellQuote(name)}" and "shoal cluster up NEW-HOST"${isSilent ? hint : engineMoveHint(view, node)}`;
+  const remedy = `${reviveNode(node).description}, or, if it is gone for good, replace it with "shoal cluster rm ${nodeRef(view, node)}" and "shoal cluster up NEW-HOST"${isSilent ? hint : engineMoveHint(view, node)}`;
   return [{ ...about, cause, remedy }];
 }
 
-/** Describes a node that is down, and whose name a ready node has. That one may be a clone. */
-function oldEntry(node: NodeRow, nodes: readonly NodeRow[]): Pick<Finding, 'cause' | 'remedy'> {
-  const name = nodeName(node);
-  const remedy =
-    node.lifecycle.role === NodeRole.worker
-      ? 'remove the old entry with "shoal node rm" and the name of the node'
-      : `remove the old entry with "shoal cluster rm ${node.id}"`;
-  const isSameMachine = (other: NodeRow): boolean =>
-    !isDown(other) && nodeName(other) === name && ['', holderId(other)].includes(holderId(node));
-  if (nodes.some(isSameMachine))
-    return { cause: `node ${name} has joined again, and its old entry ${node.id} is down`, remedy };
+/** Describes a node that is down, and whose name a ready node has. A clone can look like the same machine, so the remedy always warns. */
+function oldEntry(view: StoreView, node: NodeRow): Pick<Finding, 'cause' | 'remedy'> {
+  const [name, holder] = [nodeName(node), node.machines?.holder];
+  const labels = node.spec.labels.size > 0 ? 'give its labels to the other node, and ' : '';
   return {
-    cause: `node ${name} (${node.id}) is down, and another machine has joined under its name`,
-    remedy: `bring back the first machine, and give the second a host name of its own. If the first is gone for good, ${remedy}`,
+    cause:
+      holder !== undefined && hasJoinedAgain(view, node, holder)
+        ? `node ${name} has joined again, and its old entry ${node.id} is down`
+        : `node ${name} (${node.id}) is down, and another node has its name`,
+    remedy: `check the machine at ${node.status.address}, which may still run: if it is a separate machine, bring it back, and give one of the two another host name. Only if it has joined again or is gone for good, ${labels}run "shoal cluster rm ${node.id}"`,
   };
 }
 

@@ -9,7 +9,7 @@ import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { takeoverObstacle, whyNoTakeover } from '../../volumes/placement/takeover.ts';
 import { unmetStandbys } from '../../volumes/placement/unmet-standbys.ts';
-import { homeName, homeNode, isDown, nodeName } from '../../volumes/rules/copies.ts';
+import { homeName, homeNode, isDown, nodeName, nodeRefOf } from '../../volumes/rules/copies.ts';
 import { boundUses } from '../../volumes/rules/mounts.ts';
 import { failedPairing } from '../../volumes/rules/standby/begin.ts';
 import { pairFigures } from '../../volumes/rules/standby/figures.ts';
@@ -176,7 +176,7 @@ function ofReports(view: StoreView, row: VolumeRow, { reason }: StandbyState): P
     findings.push({
       kind: 'volume-read-only',
       cause: `the file system of volume ${row.id} on ${here} has become read-only after an error`,
-      remedy: `"dmesg" on ${here} names the error; "shoal volume move ${shellQuote(row.id)} ${there}" mounts the volume again on its standby`,
+      remedy: `"dmesg" on ${here} names the error; "shoal volume move ${shellQuote(row.id)} ${nodeRefOf(view, row.home.standby?.nodeId)}" mounts the volume again on its standby`,
     });
   for (const [name, report] of [
     [here, home],

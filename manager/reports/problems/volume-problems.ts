@@ -15,6 +15,7 @@ import {
   isDown,
   isReporting,
   nodeName,
+  nodeRef,
   standingOf,
 } from '../../volumes/rules/copies.ts';
 import { gateOf, volumeHoldOf } from '../../volumes/rules/gate.ts';
@@ -65,7 +66,7 @@ export function volumeProblems(view: StoreView, nowMs: number): readonly VolumeP
   const findings = [
     ...view.rows(Table.volumes).flatMap((row) => findingsOfVolume(view, row, nowMs)),
     ...services.flatMap((service) => findingsOfService(view, service)),
-    ...leftCopies(view).flatMap(givenUp),
+    ...leftCopies(view).flatMap((left) => givenUp(view, left)),
     ...writerFindings(view, services),
   ];
   const distinct = new Map(findings.map((finding) => [finding.Message, finding]));
@@ -153,19 +154,19 @@ function diverged(view: StoreView, row: VolumeRow): readonly Finding[] {
       Kind: 'diverged',
       Volume: id,
       Message: `${describeVolume(id)} has a diverged copy on ${nodeName(node)}, which may hold writes that its home ${homeName(view, row)} lacks`,
-      Remedy: `save what you need from it, then run "shoal volume rm ${shellQuote(id)} --node ${nodeName(node)}"${home.standby ? '' : `; to use that copy instead, run "shoal volume adopt ${shellQuote(id)} ${nodeName(node)}"`}`,
+      Remedy: `save what you need from it, then run "shoal volume rm ${shellQuote(id)} --node ${nodeRef(view, node)}"${home.standby ? '' : `; to use that copy instead, run "shoal volume adopt ${shellQuote(id)} ${nodeRef(view, node)}"`}`,
     }));
 }
 
 /** A pair's former copy with writes of its own. */
-function givenUp({ node, copy, standing }: LeftCopy): readonly Finding[] {
+function givenUp(view: StoreView, { node, copy, standing }: LeftCopy): readonly Finding[] {
   if (standing !== 'diverged' || !isReporting(node)) return [];
   const path = shellQuote(copy.path);
   const read = copy.isImage
     ? ` after "mount -o loop,ro,noload ${path} /mnt" there, unmount it`
     : '';
   const Message = `volume ${copy.name} has a diverged copy on ${nodeName(node)}, in ${copy.path}, which may hold writes that no other copy has`;
-  const Remedy = `save what you need from it${read}, then run "shoal volume rm ${shellQuote(copy.name)} --node ${nodeName(node)}"`;
+  const Remedy = `save what you need from it${read}, then run "shoal volume rm ${shellQuote(copy.name)} --node ${nodeRef(view, node)}"`;
   return [{ Kind: 'diverged', Volume: copy.name, Message, Remedy }];
 }
 

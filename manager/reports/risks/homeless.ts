@@ -1,9 +1,8 @@
 // Data that Shoal cannot back up, because it has no home.
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { belongsToSystem } from '../../../common/pure/system-paths.ts';
 import { MountType, type Mount } from '../../../proto/gen/specs.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
-import { copiesOf, nodeName } from '../../volumes/rules/copies.ts';
+import { copiesOf, nodeRef } from '../../volumes/rules/copies.ts';
 import { isBound, usesOfTask } from '../../volumes/rules/mounts.ts';
 import { storageService } from '../../volumes/rules/own-storage.ts';
 import {
@@ -64,13 +63,13 @@ function perNodeVolumes(view: StoreView, service: ServiceRow): readonly Homeless
   return [...new Set(uses.map(({ name }) => name))].flatMap((name) => {
     const nodes = copiesOf(view, name)
       .filter(({ node, copy }) => holdsData(copy) && node.id !== volumeRow(view, name)?.home.nodeId)
-      .map(({ node }) => nodeName(node))
+      .map(({ node }) => nodeRef(view, node))
       .toSorted();
     const [first] = nodes;
     if (first === undefined) return [];
     const remedy = mayBeExclusive
       ? labelRemedy(view, spec, { [policyLabel]: 'exclusive' })
-      : `save each copy yourself, as with "shoal volume export --live --node ${shellQuote(first)} ${name} ${name}.tar.gz", and accept this risk`;
+      : `save each copy yourself, as with "shoal volume export --live --node ${first} ${name} ${name}.tar.gz", and accept this risk`;
     return { name, why: `it is per-node, with data on ${shortList(nodes)}`, remedy };
   });
 }

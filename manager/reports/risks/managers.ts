@@ -1,12 +1,10 @@
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
 import { managersMin } from '../../volumes/placement/pair-offer.ts';
-import { isReporting, nodeName } from '../../volumes/rules/copies.ts';
+import { isReporting, nodeName, nodeRef } from '../../volumes/rules/copies.ts';
 import { clusterSubject } from '../problems/finding.ts';
 import { canManage } from '../../store/levels.ts';
 import { holderId } from '../../store/node-machines.ts';
 import { compareText } from '../../store/order.ts';
-import type { NodeRow } from '../../store/rows.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 
 /** A cluster with two managers, or with one although it has enough nodes for three. */
@@ -18,10 +16,6 @@ export function managerRisks({ view }: RiskSources): readonly RiskFinding[] {
   const missing = managersMin - managers.length;
   const lacksNodes = nodes.length < managersMin;
   if (missing <= 0 || managers.length < (lacksNodes ? 2 : 1)) return [];
-  const refOf = (node: NodeRow): string =>
-    nodes.some((other) => other !== node && nodeName(other) === nodeName(node))
-      ? node.id
-      : shellQuote(nodeName(node));
   const candidates = nodes
     .filter((node) => !managers.includes(node) && isReporting(node))
     .filter(({ status }) => canManage(status.description?.levelMax, view.level))
@@ -33,7 +27,7 @@ export function managerRisks({ view }: RiskSources): readonly RiskFinding[] {
       : `${names} are the only managers of ${nodes.length} nodes: without either`;
   const promote =
     candidates.length === missing
-      ? `run "shoal node promote ${candidates.map(refOf).join(' ')}"`
+      ? `run "shoal node promote ${candidates.map((node) => nodeRef(view, node)).join(' ')}"`
       : 'too few workers are ready and run this version of Shoal: see "shoal node ls", and promote workers until there are three managers';
   return [
     {

@@ -12,6 +12,7 @@ import { databaseRisks } from './databases.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 import { homelessRisks } from './homeless.ts';
 import { copiedManagerRisks, managerRisks } from './managers.ts';
+import { sharedNameRisks } from './node-names.ts';
 import { oneNodeRisks } from './one-node.ts';
 import { pauseRisks } from './pauses.ts';
 import { repositoryRisks } from './repository.ts';
@@ -30,6 +31,7 @@ const checks: readonly ((sources: RiskSources) => readonly RiskFinding[])[] = [
   clusterBackupRisks,
   copiedManagerRisks,
   managerRisks,
+  sharedNameRisks,
   oneNodeRisks,
   tiedReplicaRisks,
   pauseRisks,

@@ -4,7 +4,8 @@ import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { awaitsEngine, engineAwayMs, shownStatus } from '../../store/node-status.ts';
 import type { NodeRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { nodeName, nodeNameOf } from './names.ts';
+import { nodeNameOf } from './names.ts';
+import { nodeRef } from '../../volumes/rules/copies.ts';
 
 /** Continues a sentence about the task. */
 export function engineDoubt(view: StoreView, { nodeId }: TaskRow): string {
@@ -16,8 +17,8 @@ export function engineMoveHint(view: StoreView, node: NodeRow): string {
   if (!awaitsEngine(node.status)) return '';
   if (node.spec.availability === NodeAvailability.drain || !view.nodes().some(takesTasks))
     return '';
-  const name = nodeName(node);
-  return `. Tasks that can run elsewhere move after ${engineAwayMs / 60_000} minutes without the engine, or about a minute after "shoal node drain ${name}" (undo it with "shoal node update --availability active ${name}")`;
+  const ref = nodeRef(view, node);
+  return `. Tasks that can run elsewhere move after ${engineAwayMs / 60_000} minutes without the engine, or about a minute after "shoal node drain ${ref}" (undo it with "shoal node update --availability active ${ref}")`;
 }
 
 function takesTasks({ spec, status }: NodeRow): boolean {

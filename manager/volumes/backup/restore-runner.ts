@@ -14,6 +14,7 @@ import type { OperationRunner } from '../operation.ts';
 import { NodeJobs, type NodeJobParts } from './node-jobs.ts';
 import { snapshotsBefore, snapshotText } from './shrunk-snapshot.ts';
 import { restoredPair } from './pair-restore.ts';
+import { nodeRefOf } from '../rules/copies.ts';
 
 const stageRetryMs = 10_000;
 /** Long, because a swap whose response was lost may have happened, and only a repetition tells. */
@@ -72,7 +73,7 @@ export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): Ope
         const isActive = activeOperation(volumeRow(parts.proposer.view, name))?.id === operationId;
         if (!signal.aborted || !isActive) await discard(parts, { jobs, job }, leadership);
         if (!isShoalError(error, 'corrupt') || snapshot === '') throw error;
-        const advice = await adviceAfterDamage({ jobs, job }, node.nodeName, signal);
+        const advice = await adviceAfterDamage({ jobs, job }, nodeRefOf(view, nodeId), signal);
         throw new ShoalError('corrupt', `${error.message}. Nothing was changed. ${advice}`);
       }
     }
@@ -89,7 +90,7 @@ function dumpTarget(view: StoreView, name: string, operationId: string): Partial
 
 async function adviceAfterDamage(
   { jobs, job }: { readonly jobs: NodeJobs; readonly job: RestoreVolumeJob },
-  nodeName: string,
+  to: string,
   signal: AbortSignal,
 ): Promise<string> {
   const all = await jobs
@@ -104,7 +105,7 @@ async function adviceAfterDamage(
   const before = snapshotsBefore(all, damaged).at(-1);
   if (before === undefined) return 'The repository has no earlier snapshot';
   const verb = job.recover
-    ? `recover ${job.name} --to ${nodeName} --from backup --snapshot`
+    ? `recover ${job.name} --to ${to} --from backup --snapshot`
     : `restore ${job.name}`;
   return `Try the snapshot before, ${snapshotText(before)}, with "shoal volume ${verb} ${shellQuote(before.id.slice(0, 8))}"`;
 }

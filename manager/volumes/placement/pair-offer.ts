@@ -7,7 +7,7 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { adoptionOf } from '../rules/adoption.ts';
-import { homeName, homeNode, nodeName } from '../rules/copies.ts';
+import { homeName, homeNode, nodeName, nodeRef } from '../rules/copies.ts';
 import { groupNodeOf } from '../rules/group-node.ts';
 import { usersOf } from '../rules/group-volumes.ts';
 import { isBound } from '../rules/mounts.ts';
@@ -137,7 +137,7 @@ function moveAdvice(
         (whyNotStandby(view, rows, sizes, node) ?? whyExcluded(demand.specs, node)) === undefined,
     );
   if (target === undefined || second === undefined) return '';
-  return `; or first move the data to a node that has DRBD, with "shoal volume move ${shellQuote(first.id)} ${nodeName(target)}"`;
+  return `; or first move the data to a node that has DRBD, with "shoal volume move ${shellQuote(first.id)} ${nodeRef(view, target)}"`;
 }
 
 function bytesOf(view: StoreView, { added, grown }: Demand): number {

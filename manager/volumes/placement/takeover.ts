@@ -8,7 +8,7 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { followersOf, whyOtherOwners } from './standby-node.ts';
-import { homeName, homeNode, isDown, nodeName } from '../rules/copies.ts';
+import { homeName, homeNode, isDown, nodeName, nodeRef } from '../rules/copies.ts';
 import { standbyGroup, standbyNode } from '../rules/standby/pairs.ts';
 import { whyUntrusted, type Obstacle } from '../rules/standby/trust.ts';
 import { volumeGroup } from '../rules/users.ts';
@@ -46,7 +46,7 @@ function unfitNode(view: StoreView, row: VolumeRow, node: NodeRow): Obstacle | u
   if (availability !== NodeAvailability.active)
     return {
       why: `the node is ${availability === NodeAvailability.drain ? 'drained' : 'paused'}`,
-      remedy: `run "shoal node update --availability active ${shellQuote(name)}"`,
+      remedy: `run "shoal node update --availability active ${nodeRef(view, node)}"`,
     };
   const fault = whyNoCopy(view, node, 0) ?? whyOtherOwners(homeNode(view, row), node);
   if (fault !== undefined) return { why: fault, remedy: `repair ${name}` };

@@ -1,4 +1,5 @@
 import { asId } from '../../../common/pure/ids.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { CopyState, NodeState, Table, type VolumeCopy } from '../../../proto/gen/objects.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
@@ -61,6 +62,28 @@ export function standingOf(
 /** The name that `node ls` shows. A node that has never connected has only its id. */
 export function nodeName({ id, spec, status }: NodeRow): string {
   return (status.description?.hostname ?? '') || spec.name || id;
+}
+
+/** The nodes that a command may mean by `name`. */
+export function nodesNamed(view: StoreView, name: string): readonly NodeRow[] {
+  return view
+    .nodes()
+    .filter(
+      ({ spec, status }) => spec.name === name || (status.description?.hostname ?? '') === name,
+    );
+}
+
+/** The node as an argument of a command: its name, or its id if that name is shared or would need quotes. */
+export function nodeRef(view: StoreView, node: NodeRow): string {
+  const name = nodeName(node);
+  const isPlain = shellQuote(name) === name && !name.startsWith('-');
+  return isPlain && nodesNamed(view, name).every(({ id }) => id === node.id) ? name : node.id;
+}
+
+/** Like `nodeRef`, with the placeholder `NODE` for a node that is unknown or was removed. */
+export function nodeRefOf(view: StoreView, id: string | undefined): string {
+  const node = view.node(asId<'node'>(id ?? ''));
+  return node === undefined ? 'NODE' : nodeRef(view, node);
 }
 
 /** The name of the volume's home, also after that node was removed. */

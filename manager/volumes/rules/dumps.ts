@@ -7,7 +7,7 @@ import type { ServiceRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { backupLabel } from './backup-labels.ts';
-import { homeName, nodeName } from './copies.ts';
+import { nodeRefOf } from './copies.ts';
 import { describeVolume } from './policy.ts';
 import { successorOf } from './unrestored.ts';
 import { slotsBoundTo, volumeRow, type SlotUses } from './users.ts';
@@ -96,8 +96,8 @@ export function dumpGap(
   const successor = row && successorOf(view, row);
   const giveUp =
     load.isOwnCopy && row
-      ? `keep the data as it is with "shoal volume adopt ${shellQuote(name)} ${homeName(view, row)}"`
-      : `start without the data with "shoal volume recover ${shellQuote(name)} --to ${successor ? nodeName(successor) : 'NODE'} --from empty"`;
+      ? `keep the data as it is with "shoal volume adopt ${shellQuote(name)} ${nodeRefOf(view, row.home.nodeId)}"`
+      : `start without the data with "shoal volume recover ${shellQuote(name)} --to ${nodeRefOf(view, successor?.id)} --from empty"`;
   if (command === '') {
     const isPostgres = /\bpg_dumpall\b[^|]*$/.test(
       backupLabel(dump.service.current.spec, BackupLabel.command),

@@ -3,7 +3,7 @@ import { asId } from '../../../common/pure/ids.ts';
 import { ComposeLabel } from '../../../common/pure/labels.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { nodeName } from './copies.ts';
+import { nodeName, nodeRef } from './copies.ts';
 import { missedTarget, type Member } from './group-member.ts';
 import type { GroupPlace } from './group-node.ts';
 import { holdersOf, isHub, isRequired, sharedLinks } from './groups.ts';
@@ -47,7 +47,7 @@ export function splitsOf(
     return holders
       .filter((one) => one !== centre && idsOf(one).some((id) => id !== node?.id))
       .map((one) => {
-        const [why, remedy] = obstacleOf(one, node);
+        const [why, remedy] = obstacleOf(view, one, node);
         const other = `${centre.service.current.spec.name}${node ? ` on ${nodeName(node)}` : ''}`;
         return {
           service: one.service,
@@ -73,12 +73,13 @@ function targetSplit(
     nodeIds.some((id) => missedTarget(member, id) === name),
   );
   if (target === undefined) return undefined;
-  const [why, remedy] = obstacleOf(member, view.node(asId<'node'>(target.nodeIds[0] ?? '')));
+  const [why, remedy] = obstacleOf(view, member, view.node(asId<'node'>(target.nodeIds[0] ?? '')));
   const cause = `is apart from ${target.name}${why && `, because ${why}`}, but shares its namespaces or mounts`;
   return { service: member.service, isFatal: true, cause, remedy };
 }
 
 function obstacleOf(
+  view: StoreView,
   member: Member,
   node: NodeRow | undefined,
 ): readonly [why: string, remedy: string] {
@@ -99,7 +100,7 @@ function obstacleOf(
       : 'run "shoal volume move';
     return [
       `${describeVolume(row.id)} is on ${row.home.nodeName}`,
-      `${command} ${row.id} ${name}"`,
+      `${command} ${row.id} ${nodeRef(view, node)}"`,
     ];
   }
   if (member.pins.some((id) => id !== node.id))

@@ -24,6 +24,8 @@ import {
   isDown,
   isReporting,
   nodeName,
+  nodeRef,
+  nodeRefOf,
   standingOf,
 } from './copies.ts';
 import { describeVolume, isHostPath } from './policy.ts';
@@ -104,15 +106,15 @@ export function lostHomeHold(view: StoreView, row: VolumeRow): VolumeHold | unde
 /** Returns the hold of a home that has lost its data, with the ways out that exist. */
 export function vanishedHold(view: StoreView, row: VolumeRow): VolumeHold | undefined {
   if (!hasVanished(view, row)) return undefined;
-  const [{ id: volume }, home] = [row, homeName(view, row)];
+  const [{ id: volume }, home] = [row, nodeRefOf(view, row.home.nodeId)];
   const recover = (node: string, from: string): string =>
     `"shoal volume recover ${shellQuote(volume)} --to ${node} --from ${from}"`;
   const ofCopies = copiesOf(view, volume)
     .filter(({ copy }) => !copy.empty && standingOf(row, copy) !== 'partial')
     .map(({ node, copy }) =>
       standingOf(row, copy) === 'stale'
-        ? `use an older copy with ${recover(nodeName(node), 'stale')}`
-        : `use the files that ${nodeName(node)} has now with "shoal volume adopt ${shellQuote(volume)} ${nodeName(node)}"`,
+        ? `use an older copy with ${recover(nodeRef(view, node), 'stale')}`
+        : `use the files that ${nodeName(node)} has now with "shoal volume adopt ${shellQuote(volume)} ${nodeRef(view, node)}"`,
     );
   const hasBackup = backupRepository(view) !== undefined;
   const remedy = [
@@ -135,7 +137,8 @@ export function vanishedHold(view: StoreView, row: VolumeRow): VolumeHold | unde
 function orAdoptTwin(view: StoreView, row: VolumeRow): string {
   const [twin] = twinsOfLostHome(view, row);
   if (twin === undefined) return '';
-  const name = nodeName(twin.node) === homeName(view, row) ? twin.node.id : nodeName(twin.node);
+  const name =
+    nodeName(twin.node) === homeName(view, row) ? twin.node.id : nodeRef(view, twin.node);
   return `, or, if ${name} is that machine and not a clone of it, run "shoal volume adopt ${shellQuote(row.id)} ${name}"`;
 }
 
@@ -160,7 +163,7 @@ function clusterRestoreHold(view: StoreView, row: VolumeRow): VolumeHold | undef
       error ? `waits for another attempt (${error})` : 'waits for its restore',
     );
   const successor = successorOf(view, row);
-  const gap = restoreGap(entry, { node: successor ? nodeName(successor) : 'NODE', error });
+  const gap = restoreGap(entry, { node: nodeRefOf(view, successor?.id), error });
   return { volume: row.id, kind: 'home-unavailable', ...gap };
 }
 
@@ -199,7 +202,7 @@ export function closedHomeHold(view: StoreView, row: VolumeRow): VolumeHold | un
     volume: row.id,
     kind: 'waiting',
     reason: `${describeVolume(row.id)} is on ${name}, which is ${isPaused ? 'paused' : 'drained'}`,
-    remedy: `run "shoal node update --availability active ${name}"${orMove(row.id)}`,
+    remedy: `run "shoal node update --availability active ${nodeRef(view, node)}"${orMove(row.id)}`,
   };
 }
 
@@ -210,7 +213,7 @@ export function evictionHold(view: StoreView, row: VolumeRow): VolumeHold | unde
   const name = homeName(view, row);
   const isDrained = homeNode(view, row)?.spec.availability === NodeAvailability.drain;
   const back = isDrained
-    ? `run "shoal node update --availability active ${name}"`
+    ? `run "shoal node update --availability active ${nodeRefOf(view, row.home.nodeId)}"`
     : `let the constraints allow ${name}`;
   return {
     volume,

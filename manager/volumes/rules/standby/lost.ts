@@ -8,7 +8,7 @@ import type { NodeRow } from '../../../store/rows.ts';
 import type { VolumeRow } from '../../../store/tables/volumes.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { plainHome, putHome } from '../changes.ts';
-import { homeNode, isDown, nodeName } from '../copies.ts';
+import { homeNode, isDown, nodeName, nodeRef } from '../copies.ts';
 import { volumeRow } from '../users.ts';
 import { activeStandby, pairReportOf, standbyNode } from './pairs.ts';
 import { allGivenUp } from './stray.ts';
@@ -35,7 +35,7 @@ export function refuseIfPairSurvives(view: StoreView, row: VolumeRow | undefined
   const text =
     pairReportOf(node, row)?.isServing === true
       ? `${where} serves it: use "shoal volume restore ${shellQuote(row.id)}" or "shoal volume move", or first run "shoal volume standby rm ${name}"`
-      : `its copy on ${where} has survived: if "shoal status" says that it waits, run "shoal volume standby promote ${name} ${where}"`;
+      : `its copy on ${where} has survived: if "shoal status" says that it waits, run "shoal volume standby promote ${name} ${nodeRef(view, node)}"`;
   throw new ShoalError('failedPrecondition', `volume ${row.id} has a standby, and ${text}`);
 }
 

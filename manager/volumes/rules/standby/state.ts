@@ -4,7 +4,7 @@ import { NodeState, StandbyPhase, type PairReport } from '../../../../proto/gen/
 import type { NodeRow } from '../../../store/rows.ts';
 import type { VolumeRow } from '../../../store/tables/volumes.ts';
 import type { StoreView } from '../../../store/view.ts';
-import { homeName, homeNode, isDown } from '../copies.ts';
+import { homeName, homeNode, isDown, nodeRefOf } from '../copies.ts';
 import { isDifferent, whyUntrusted } from './trust.ts';
 import { isInSync, liveReports, standbyGroup, standbyName, standbyNode } from './pairs.ts';
 
@@ -121,8 +121,8 @@ function isSettingUp({ disk, error, isConnected, isServing, holdsWrites }: PairR
   return disk === 'Diskless' && error === '' && !isConnected && !isServing && !holdsWrites;
 }
 
-function override(row: VolumeRow, node: string): string {
-  return `accept that writes may be lost and run "shoal volume standby promote ${shellQuote(row.id)} ${node}"`;
+function override(view: StoreView, row: VolumeRow, side?: Side): string {
+  return `accept that writes may be lost and run "shoal volume standby promote ${shellQuote(row.id)} ${nodeRefOf(view, side?.node?.id)}"`;
 }
 
 function withoutHome(view: StoreView, { row, home, standby }: Sides): Fault {
@@ -144,7 +144,7 @@ function withoutHome(view: StoreView, { row, home, standby }: Sides): Fault {
       : 'may lack the latest writes';
   return {
     reason: `${reason}, and ${copy} ${lack}`,
-    remedy: `${remedy}, or ${override(row, standby.name)}`,
+    remedy: `${remedy}, or ${override(view, row, standby)}`,
   };
 }
 
@@ -169,19 +169,19 @@ function whyUnserved(view: StoreView, { row, home, standby }: Sides): Fault | un
     return passing(`${standby.name} is taking over from ${name}`);
   if (fault !== undefined) {
     const isWhole = ['UpToDate', 'Consistent', 'Outdated'].includes(standby.report?.disk ?? '');
-    const other = isWhole && !isIntact ? `, or ${override(row, standby.name)}` : '';
+    const other = isWhole && !isIntact ? `, or ${override(view, row, standby)}` : '';
     return { ...fault, remedy: fault.remedy + other };
   }
   if (report?.wait === 'split-brain') {
     const reason = `the copies on ${name} and ${standby.name} both have writes of their own`;
-    return { reason, remedy: override(row, 'NODE') };
+    return { reason, remedy: override(view, row) };
   }
   if (report?.wait === 'peer' || report?.wait === 'not-current') {
     const reason = `the copy on ${name} may lack the latest writes until it has met the one on ${standby.name}`;
     const other = faultOf(standby);
     return {
       reason: other ? `${reason}, and ${other.reason}` : reason,
-      remedy: `${other?.remedy ?? 'wait until they have connected'}, or ${override(row, name)}`,
+      remedy: `${other?.remedy ?? 'wait until they have connected'}, or ${override(view, row, home)}`,
     };
   }
   if (report?.holdsWrites === true)

@@ -4,7 +4,7 @@ import { NodeState } from '../../../../proto/gen/objects.ts';
 import { clusterRestore } from '../../../store/cluster-restore.ts';
 import type { VolumeRow } from '../../../store/tables/volumes.ts';
 import type { StoreView } from '../../../store/view.ts';
-import { homeName, isDown, nodeName } from '../copies.ts';
+import { homeName, isDown, nodeName, nodeRef, nodeRefOf } from '../copies.ts';
 import { isHostPath } from '../policy.ts';
 import { volumeRow } from '../users.ts';
 import type { VolumeHold } from '../volume-hold.ts';
@@ -24,14 +24,17 @@ export function hasSurvivingImage(view: StoreView, row: VolumeRow): boolean {
 /** The hold of a plain volume that a pair has probably replaced since the state was saved. */
 export function laterPairHold(view: StoreView, row: VolumeRow): AdoptionHold | undefined {
   const nodes = nodesOfLaterPair(view, row)
-    .map((node) => nodeName(node))
+    .map((node) => nodeRef(view, node))
     .toSorted();
   if (nodes.length === 0) return undefined;
-  const [home, adopt] = [homeName(view, row), `shoal volume adopt ${shellQuote(row.id)}`];
+  const [home, adopt] = [
+    nodeRefOf(view, row.home.nodeId),
+    `shoal volume adopt ${shellQuote(row.id)}`,
+  ];
   return {
     volume: row.id,
     kind: 'needs-adoption',
-    reason: `volume ${row.id} is on ${home}, but may have newer data on ${nodes.join(', ')}, in a standby that the cluster's state does not know`,
+    reason: `volume ${row.id} is on ${homeName(view, row)}, but may have newer data on ${nodes.join(', ')}, in a standby that the cluster's state does not know`,
     remedy: `use that data with "${adopt} ${nodes.find((one) => one !== home) ?? 'NODE'}", or give it up with "${adopt} ${home}"`,
   };
 }
@@ -62,7 +65,7 @@ export function unreportedPairHold(view: StoreView, volume: string): VolumeHold 
 /** The hold of a volume that has stray images, and no other data. */
 export function strayHold(view: StoreView, { id: volume }: VolumeRow): AdoptionHold {
   const nodes = [
-    ...new Set(strayImages(view, volume).map(({ node }) => nodeName(node))),
+    ...new Set(strayImages(view, volume).map(({ node }) => nodeRef(view, node))),
   ].toSorted();
   return {
     volume,

@@ -6,7 +6,7 @@ import { hasFeature } from '../../../store/levels.ts';
 import type { NodeRow } from '../../../store/rows.ts';
 import type { VolumeRow } from '../../../store/tables/volumes.ts';
 import type { StoreView } from '../../../store/view.ts';
-import { homeName, homeNode, nodeName } from '../copies.ts';
+import { homeName, homeNode, nodeName, nodeRefOf } from '../copies.ts';
 import { standbyName, standbyNode } from './pairs.ts';
 
 export interface Obstacle {
@@ -49,11 +49,11 @@ export function whyUntrusted(view: StoreView, row: VolumeRow): Obstacle | undefi
   if (check?.isTrusted === true) return undefined;
   if (isDifferent(row)) {
     const [home, standby] = [homeName(view, row), standbyName(view, row)];
-    const choose = (node: string): string =>
-      `"shoal volume standby promote ${shellQuote(row.id)} ${shellQuote(node)}"`;
+    const choose = (nodeId: string | undefined): string =>
+      `"shoal volume standby promote ${shellQuote(row.id)} ${nodeRefOf(view, nodeId)}"`;
     return {
       why: `the copies on ${home} and ${standby} differ, so one of them is damaged`,
-      remedy: `check the data that the service reads on ${home}. If it is sound, run ${choose(home)}. Otherwise restore a backup, or run ${choose(standby)}, which loses the writes since the difference was found`,
+      remedy: `check the data that the service reads on ${home}. If it is sound, run ${choose(row.home.nodeId)}. Otherwise restore a backup, or run ${choose(row.home.standby?.nodeId)}, which loses the writes since the difference was found`,
     };
   }
   const older = olderPart(view, nodesOf(view, row));

@@ -366,19 +366,34 @@ describe('the cluster', () => {
     expect(rig.kinds().at(-1)).toBe(`drained-node-down ${home}`);
   });
 
-  test('the old entry of a node that has joined again', () => {
+  test.each([
+    [['a', 'a'], 'node n3 has joined again, and its old entry n3 is down'],
+    [['a', 'b'], 'node n3 (n3) is down, and another node has its name'],
+    [[], 'node n3 (n3) is down, and another node has its name'],
+  ])('a node that is down beside its namesake, on the machines %j', (holders, Cause) => {
     const rig = new Rig();
     rig.nodeState('n3', NodeState.nodeDown);
+    rig.run(minuteMs);
     rig.node('new', { description: { hostname: 'n3' } });
-    expect(rig.all()).toMatchObject([
-      { Cause: 'node n3 has joined again, and its old entry n3 is down' },
-    ]);
-    for (const id of ['n3', 'new']) {
+    for (const [at, id] of holders.entries()) {
       const machines = newNodeMachines({ holder: newMachine({ id }) });
-      rig.fixture.change(machinesChange(rig.fixture.view.node(id), machines));
+      rig.fixture.change(machinesChange(rig.fixture.view.node(['n3', 'new'][at]), machines));
     }
+    const Remedy = expect.stringMatching(/may still run.* Only if .*"shoal cluster rm n3"$/);
+    expect(rig.all()).toMatchObject([{ Cause, Remedy }]);
+  });
+
+  test('a remedy names a node by its id while its name is shared', () => {
+    const rig = new Rig();
+    rig.node('original', { description: { hostname: 'web' } });
+    const machines = newNodeMachines({
+      undecided: [newMachine({ id: 'b', address: '192.0.2.2' })],
+    });
+    rig.fixture.change(machinesChange(rig.fixture.view.node('original'), machines));
+    expect(rig.all()[0].Remedy).toContain('"shoal node keep web 192.0.2.2"');
+    rig.node('clone', { description: { hostname: 'web' } });
     expect(rig.all()).toMatchObject([
-      { Cause: 'node n3 (n3) is down, and another machine has joined under its name' },
+      { Remedy: expect.stringContaining('"shoal node keep original 192.0.2.2"') },
     ]);
   });
 

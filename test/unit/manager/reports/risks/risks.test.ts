@@ -47,7 +47,7 @@ test('docs/reference/risks.md describes every kind', async () => {
 
 <!-- Generated from proto/http/risks.ts by \`vitest run test/unit/manager/reports/risks --update\`. -->
 
-The id of a [risk](../guides/risks.md) is \`KIND:NAME\` for a volume or a service, and the kind alone for the cluster. Kinds and ids do not change, and later releases add kinds.
+The id of a [risk](../guides/risks.md) is \`KIND:NAME\` for a volume, a service or a node, and the kind alone for the cluster. Kinds and ids do not change, and later releases add kinds.
 
 | kind | when | an acceptance lasts until |
 |---|---|---|
@@ -260,6 +260,16 @@ test('an only manager that has replaced a machine at another address is a risk',
     rig.fixture.change(machinesChange(node, next));
     expect(await open(rig, 'manager-copied')).toEqual(only(text));
   }
+});
+
+test('two ready nodes of one name are a risk', async () => {
+  const rig = new BackupsRig();
+  expect(await open(rig, 'node-name-shared')).toEqual([]);
+  const { status } = rig.view.node('n3');
+  const value = { ...status, description: { ...status.description, hostname: 'n2' } };
+  const op = putOp({ ...homeOf.nodeStatus, key: 'n3' }, { kind: 'nodeStatus', value });
+  rig.fixture.change({ ops: [op] });
+  expect(await open(rig, 'node-name-shared')).toEqual(only('2 nodes have the name n2 (n2 at'));
 });
 
 describe('accepting', () => {
