@@ -13,7 +13,7 @@ const cutsMax = 64;
 /** A cut can be put back for this long, or for its own length if that is more. */
 const cutKeptMs = 7 * dayMs;
 /** How far a right value of each kind can be ahead of cluster time. */
-const aheadMaxMs = { event: 2 * timeSlackMs, countdown: dayMs, retry: 30 * dayMs };
+const aheadMaxMs = { event: 2 * timeSlackMs, countdown: dayMs, retry: 30 * dayMs, due: Infinity };
 
 /** True for a time that only a wrong clock can have written. */
 export function isImpossible(timeMs: number, kind: TimeKind, nowMs: number): boolean {
@@ -54,10 +54,12 @@ export function lastStepMap({ last, fromMs, moves }: TimeRecord): TimeMap {
     // An older release has not moved this countdown forward.
     return isInherited && byMs < 0 && timeMs <= toMs ? timeMs : timeMs + byMs;
   };
-  return (timeMs, kind) => {
+  const map: TimeMap = (timeMs, kind) => {
+    if (kind === 'due') return Math.max(timeMs, map(timeMs, 'event'));
     const ms = moved(timeMs, kind);
     return isImpossible(ms, kind, toMs) ? toMs : Math.max(1, ms);
   };
+  return map;
 }
 
 /** Cuts the widest gaps that end after `toMs`, and takes the rest from the latest gap that has room for it. */

@@ -5,8 +5,9 @@
  * - `event`: when something happened. Events keep their order.
  * - `countdown`: the start or the end of a wait. It moves with every step, so a step ends no wait.
  * - `retry`: when work is due. It moves only back, so time without a leader counts.
+ * - `due`: a time of a schedule. It moves only forward, with the events, so that a clock that was behind makes nothing late.
  */
-export type TimeKind = 'event' | 'countdown' | 'retry';
+export type TimeKind = 'event' | 'countdown' | 'retry' | 'due';
 
 const names: Readonly<Record<TimeKind, string>> = {
   event: `allocatedAtMs appliedAtMs atMs changedAtMs completedAtMs createdAtMs damagedSinceMs
@@ -15,10 +16,11 @@ const names: Readonly<Record<TimeKind, string>> = {
     seriesMs sinceMs startedAtMs stoppedAtMs updatedAtMs vanishedAtMs verifiedAtMs wallMs writtenAtMs`,
   countdown: 'deployedAtMs graceUntilMs queuedAtMs untilMs unusedSinceMs wantedAtMs',
   retry: 'nextAttemptMs readDueMs',
+  due: 'dueAtMs',
 };
 
 export const timeKinds: ReadonlyMap<string, TimeKind> = new Map(
-  (['event', 'countdown', 'retry'] as const).flatMap((kind) =>
+  (['event', 'countdown', 'retry', 'due'] as const).flatMap((kind) =>
     names[kind].split(/\s+/).map((name) => [name, kind] as const),
   ),
 );

@@ -42,7 +42,10 @@ export function withoutPair(
   return withStale({ ...plain, discardedCopyIds: discarded.slice(-staleCopiesMax) }, ids);
 }
 
-/** The id of the directory that a conversion back fills. The home lists it as stale from the start. */
+/**
+ * The id of the directory that a conversion back fills. The home lists it as stale from the start.
+ * After a step of cluster time, a new leader may get another id. It fills that directory and lists it last, and the first stays stale.
+ */
 export function stagingId(pair: VolumeStandby, { startedAtMs }: VolumeOperation): string {
   return stagingPrefix(pair) + startedAtMs.toString(36);
 }

@@ -166,6 +166,18 @@ test.each([yearMs, 0])(
   },
 );
 
+test('a backup that was planned while the clocks were behind is due when they return, and not late', () => {
+  const rig = new Rig();
+  rig.step(-yearMs, { isSuspect: true });
+  rig.wallMs += 1000;
+  const volume = rig.volume(rig.wallMs);
+  rig.step(yearMs);
+  expect(volume().backups.dueAtMs).toBe(rig.wallMs);
+  const { dueAtMs } = volume().backups;
+  rig.step(5 * hourMs);
+  expect(volume().backups.dueAtMs).toBe(dueAtMs);
+});
+
 test('sets that were in flight during a step are converted, and repeat no step', () => {
   const rig = new Rig();
   rig.step(yearMs);
@@ -210,7 +222,7 @@ test('a step needs level 5', () => {
 test('every stored time has a kind in stored-times.ts, unless it is no cluster time', () => {
   const others = {
     durations: 'delay duration hold lifetime loop shortestRun timeout',
-    ofSchedules: 'dueAt lastSkippedAt nextRunAt scheduledAt',
+    ofSchedules: 'lastSkippedAt nextRunAt scheduledAt',
     ofNodes: 'heldSince timestamp',
     ofCertificates: 'notAfter notBefore renewalHint',
     ofRepositories: 'takenAt takenOverAt time',
