@@ -277,6 +277,8 @@ export interface StreamClose {
   /** The code of a `ShoalError`; empty if the stream ended normally. */
   readonly errorCode: string;
   readonly errorMessage: string;
+  /** The node's session has ended, so the same request may succeed in its next one. */
+  readonly isCutOff: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -286,6 +288,7 @@ export function newStreamClose(fields: Partial<StreamClose> = {}): StreamClose {
   const value: StreamClose = {
     errorCode: fields.errorCode ?? '',
     errorMessage: fields.errorMessage ?? '',
+    isCutOff: fields.isCutOff ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -305,15 +308,17 @@ export function decodeStreamClose(bytes: Uint8Array): StreamClose {
 export function writeStreamClose(writer: Writer, value: StreamClose): void {
   if (value.errorCode !== '') writer.string(10, value.errorCode);
   if (value.errorMessage !== '') writer.string(18, value.errorMessage);
+  if (value.isCutOff) writer.bool(24, value.isCutOff);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const streamCloseFields: readonly number[] = [1, 2];
+const streamCloseFields: readonly number[] = [1, 2, 3];
 
 export function readStreamClose(reader: Reader): StreamClose {
   const value: Draft<StreamClose> = {
     errorCode: '',
     errorMessage: '',
+    isCutOff: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -324,6 +329,9 @@ export function readStreamClose(reader: Reader): StreamClose {
         break;
       case 18:
         value.errorMessage = reader.string('errorMessage');
+        break;
+      case 24:
+        value.isCutOff = reader.bool('isCutOff');
         break;
       default:
         unknown = reader.skip(tag, streamCloseFields, unknown);

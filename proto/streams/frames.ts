@@ -30,19 +30,25 @@ export function frameOf(type: number, payload: Uint8Array): Uint8Array {
   return concatBytes([frameHeader(type, payload.length), payload]);
 }
 
-/** The last frame of a stream. Only the text of a `ShoalError` leaves the process. */
+/** The last frame of a stream. Only the text and the field `isCutOff` of a `ShoalError` leave the process. */
 export function closeFrame(error: unknown): Uint8Array {
   const known = isShoalError(error) ? error : new ShoalError('cancelled', 'the stream was aborted');
-  const fields = { errorCode: known.code, errorMessage: known.message.slice(0, 1000) };
+  const fields = {
+    errorCode: known.code,
+    errorMessage: known.message.slice(0, 1000),
+    isCutOff: known.fields['isCutOff'] === true,
+  };
   const message = newStreamClose(error === undefined ? {} : fields);
   return frameOf(FrameType.close, encodeStreamClose(message));
 }
 
 /** The error in the payload of a close frame. */
 export function closeReason(payload: Uint8Array): ShoalError {
-  const { errorCode, errorMessage } = decodeStreamClose(payload);
+  const { errorCode, errorMessage, isCutOff } = decodeStreamClose(payload);
   if (errorCode === '') return new ShoalError('cancelled', 'the other end closed the stream');
-  return new ShoalError(isErrorCode(errorCode) ? errorCode : 'internal', errorMessage);
+  return new ShoalError(isErrorCode(errorCode) ? errorCode : 'internal', errorMessage, {
+    fields: isCutOff ? { isCutOff } : {},
+  });
 }
 
 /** Reads frames from a connection. Every method throws `unavailable` if the connection ends first. */

@@ -85,7 +85,8 @@ export class StreamServer implements StreamOpener {
     group.spawn(name, async (inner) => {
       const stream = new FramedStream(connection, this.#parts.clock, new AbortController().signal);
       const onAbort = (): void => {
-        stream.close(new ShoalError('unavailable', 'the session of the node ended'));
+        const fields = { isCutOff: true };
+        stream.close(new ShoalError('unavailable', 'the session of the node ended', { fields }));
       };
       if (inner.aborted) onAbort();
       inner.addEventListener('abort', onAbort, { once: true });

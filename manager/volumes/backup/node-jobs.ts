@@ -15,6 +15,8 @@ import { NodeBackupClient } from './node-client.ts';
 import { volumeRepository } from './repositories.ts';
 
 const retryMs = 1000;
+/** How often the end of a session renews a job's time for retries. */
+const cutOffsMax = 3;
 
 export interface NodeJobParts {
   readonly proposer: Pick<ProposerPort, 'view'>;
@@ -68,7 +70,7 @@ export class NodeJobs {
 
   /**
    * @param retryForMs how long after the start a job that could not reach the node is repeated. The
-   *   node's session may be moving to another manager.
+   *   node's session may be moving to another manager. That time begins again when the end of a session cuts the job off.
    */
   async run<Result>(
     job: (client: NodeBackupClient) => Promise<Result>,
@@ -76,14 +78,16 @@ export class NodeJobs {
     retryForMs = 0,
   ): Promise<Result> {
     const { clock } = this.#parts;
-    const untilMs = clock.nowMs() + retryForMs;
-    for (; ; await clock.sleep(retryMs, signal)) {
+    let untilMs = clock.nowMs() + retryForMs;
+    for (let cutOffs = 0; ; await clock.sleep(retryMs, signal)) {
       const name = this.#requireNode();
       try {
         return await job(this.#client);
       } catch (error) {
         signal.throwIfAborted();
         if (!isShoalError(error)) throw error;
+        if (error.fields['isCutOff'] === true && cutOffs < cutOffsMax)
+          [cutOffs, untilMs] = [cutOffs + 1, clock.nowMs() + retryForMs];
         const isTransient = ['unavailable', 'timeout', 'tooBusy'].includes(error.code);
         if (isTransient && clock.nowMs() < untilMs) continue;
         const code = isTransient ? 'unavailable' : error.code;

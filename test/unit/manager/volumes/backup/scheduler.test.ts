@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { volumeSamples } from '../../../../../manager/reports/metrics/volume-samples.ts';
 import { NodeState } from '../../../../../proto/gen/objects.ts';
+import { closeFrame, closeReason } from '../../../../../proto/streams/frames.ts';
 import { admit } from '../../../../lib/manager/admission.ts';
 import { admin, BackupsRig, operator } from '../../../../lib/manager/backups-rig.ts';
 import { volumeSpec } from '../../../../lib/manager/homes-rig.ts';
@@ -162,6 +163,24 @@ describe('a requested backup', () => {
     rig.takeSteps();
     await rig.pass(hourMs);
     expect(rig.takeSteps()).toEqual([]);
+  });
+
+  test.each([
+    [1, { Failed: false }],
+    [4, { Failed: true, Error: 'node n2: the session ended' }],
+  ])('starts again when the session of its node ends, %i times', async (count, outcome) => {
+    const rig = await setUp({});
+    const error = new ShoalError('unavailable', 'the session ended', {
+      fields: { isCutOff: true },
+    });
+    let left = count;
+    rig.hooks.pause = async (signal) => {
+      await rig.clock.sleep(minuteMs, signal);
+      if (left-- > 0) throw closeReason(closeFrame(error).subarray(5));
+    };
+    await rig.backUp();
+    await rig.pass(5 * minuteMs);
+    expect(await rig.backups.status(operator, 'data')).toMatchObject({ Served: 1, ...outcome });
   });
 
   test('is not served by one that began before the request', async () => {
