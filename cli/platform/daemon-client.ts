@@ -4,6 +4,7 @@ import type { Readable } from 'node:stream';
 import { errorCodeHeader } from '../../proto/http/error-codes.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { parseExactJson } from '../../common/pure/json.ts';
+import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
 import {
   type ApiRequest,
   CliError,
@@ -237,6 +238,8 @@ function sendArchive(
 
 function remoteHint(code: string): string {
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return ". Add the name to the daemon's --api-names";
+  if (code === 'CERT_NOT_YET_VALID' || code === 'CERT_HAS_EXPIRED')
+    return `. The clock of this computer says ${formatRfc3339(systemClock.wallMs()).replace(/\.\d+/, '')}: check it, and the clock of the server`;
   if (/CERT|SIGNATURE/.test(code))
     return '. Give the root CA that "shoal ca" prints, with "context create --ca" or SHOAL_CA_FILE';
   if (code === 'ECONNREFUSED' || code === 'ECONNRESET')

@@ -4,7 +4,7 @@ import { NodeAvailability, NodeRole } from '../../../proto/gen/specs.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import { engineMoveHint } from '../timeline/engine-outage.ts';
 import { reviveNode } from '../explain/remedies.ts';
-import { isDown, nodeName, nodeRef } from '../../volumes/rules/copies.ts';
+import { bringBack, isDown, nodeName, nodeRef } from '../../volumes/rules/copies.ts';
 import { asksForReboot } from '../../volumes/rules/reboot.ts';
 import { hasJoinedAgain } from '../../store/node-machines.ts';
 import { shownStatus } from '../../store/node-status.ts';
@@ -39,7 +39,7 @@ export function quorumFindings(sources: ProblemSources): readonly Finding[] {
       kind: 'quorum-at-risk',
       subject: clusterSubject,
       cause: `${lost.length} of ${managers.length} managers cannot be reached (${names}), and the cluster ${risk}`,
-      remedy: `bring back ${names}, or replace a lost machine with "shoal cluster rm NODE" and "shoal cluster up NEW-HOST"`,
+      remedy: `${bringBack(names)}, or replace a lost machine with "shoal cluster rm NODE" and "shoal cluster up NEW-HOST"`,
       sinceMs: down[0]?.updatedAtMs,
     },
   ];
@@ -105,9 +105,9 @@ function notReady(
     return [{ ...about, ...oldEntry(view, node) }];
   }
   const cause = `${isDrained ? 'drained ' : ''}node ${name} is ${what}${message === '' ? '' : `: ${message}`}`;
-  const isSilent =
-    node.status.state !== NodeState.nodeReady && node.lifecycle.role === NodeRole.worker;
-  const remedy = `${reviveNode(node).description}, or, if it is gone for good, replace it with "shoal cluster rm ${nodeRef(view, node)}" and "shoal cluster up NEW-HOST"${isSilent ? hint : engineMoveHint(view, node)}`;
+  const isConnected = node.status.state === NodeState.nodeReady;
+  const isSilent = !isConnected && node.lifecycle.role === NodeRole.worker;
+  const remedy = `${isConnected ? reviveNode(node).description : bringBack(name)}, or, if it is gone for good, replace it with "shoal cluster rm ${nodeRef(view, node)}" and "shoal cluster up NEW-HOST"${isSilent ? hint : engineMoveHint(view, node)}`;
   return [{ ...about, cause, remedy }];
 }
 

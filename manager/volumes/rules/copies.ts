@@ -86,6 +86,11 @@ export function nodeRefOf(view: StoreView, id: string | undefined): string {
   return node === undefined ? 'NODE' : nodeRef(view, node);
 }
 
+/** The first remedy for a node without a session. Only that node knows of a cause such as a wrong clock. */
+export function bringBack(name: string): string {
+  return `bring back ${name} (if it runs, "shoal status" there says why it cannot connect)`;
+}
+
 /** The name of the volume's home, also after that node was removed. */
 export function homeName(view: StoreView, volume: VolumeRow): string {
   const node = homeNode(view, volume);

@@ -17,6 +17,7 @@ import type { StoreView } from '../../store/view.ts';
 import { newerCopy, twinsOfLostHome, type Adoption } from './adoption.ts';
 import { activeOperation } from './changes.ts';
 import {
+  bringBack,
   copiesOf,
   copyOn,
   homeName,
@@ -94,7 +95,7 @@ export function lostHomeHold(view: StoreView, row: VolumeRow): VolumeHold | unde
   if (isPaired(row)) return pairHold(view, row);
   if (node === undefined) return hold('which was removed', `join ${name} again`);
   if (node.status.state !== NodeState.nodeReady) {
-    return hold(isDown(node) ? 'which is down' : 'which is not connected', `bring back ${name}`);
+    return hold(isDown(node) ? 'which is down' : 'which is not connected', bringBack(name));
   }
   if (node.status.description?.engineAvailable !== true)
     return hold('whose Docker Engine does not respond', 'start the engine');

@@ -362,6 +362,9 @@ describe('the cluster', () => {
       `node-down ${home}`,
     ]);
     expect(rig.all().map((problem) => problem.Since.slice(0, 19))).toEqual([Since, Since, Since]);
+    const [ofVolume, , ofNode] = rig.all();
+    expect(ofVolume.Remedy).toMatch(/"shoal status" there.*volume recover/);
+    expect(ofNode.Remedy).toMatch(/"shoal status" there.*cluster rm/);
     rig.nodeSpec(home, { availability: specs.NodeAvailability.drain });
     expect(rig.kinds().at(-1)).toBe(`drained-node-down ${home}`);
   });
