@@ -22,9 +22,13 @@ const firstUserPort = 1024;
 const answerMs = 5000;
 
 export function portRefusals(limit: Limit, spec: ServiceSpec): Refusal[] {
+  return storedRefusals(limit, newPorts(limit, spec));
+}
+
+function storedRefusals(limit: Limit, ports: readonly PortConfig[]): Refusal[] {
   const { httpPort, httpsPort } = routeSettingsOf(limit.view);
   const taken = foreignSpecs(limit).flatMap(({ endpoint }) => endpoint?.ports ?? []);
-  return newPorts(limit, spec).flatMap((wanted) => {
+  return ports.flatMap((wanted) => {
     const port = wanted.publishedPort;
     if (taken.some((one) => isSamePort(one, wanted)))
       return { key, text: `port ${port} is taken: choose another one` };
@@ -33,7 +37,7 @@ export function portRefusals(limit: Limit, spec: ServiceSpec): Refusal[] {
       port === httpPort ||
       port === httpsPort ||
       isShoalPort(limit.view, wanted);
-    const text = `port ${port} is reserved for the servers and for HTTP routes`;
+    const text = `port ${port} is reserved for the servers and for HTTP routes (choose another port, unless it is to serve in their place)`;
     return isReserved ? { key, text, grant: `port:${port}` } : [];
   });
 }
@@ -44,7 +48,7 @@ export async function listenerRefusals(
   nodes: Nodes,
   spec: ServiceSpec,
 ): Promise<Refusal[]> {
-  const wanted = newPorts(limit, spec);
+  const wanted = newPorts(limit, spec).filter((one) => storedRefusals(limit, [one]).length === 0);
   if (wanted.length === 0) return [];
   const hosts = await Promise.all(
     limit.view.nodes().map(async (node) => ({

@@ -12,6 +12,7 @@ import { fileTables } from '../stacks/plan-objects.ts';
 import type { ServicePlan } from '../stacks/plan-service.ts';
 import { subnetRefusals } from './addresses.ts';
 import { isNameOfStack, serviceNameRefusals } from './names.ts';
+import { listenerRefusals } from './ports.ts';
 import { fileRefusals, networkOf, networkRefusals, type RequestLimit } from './references.ts';
 import type { Limit, Refusal } from './refusal.ts';
 import { engineRefusals, specRefusals } from './spec.ts';
@@ -50,6 +51,17 @@ export function projectRefusals(given: Limit, project: Project): readonly Refusa
     ...ofServices,
     ...others.filter(({ text }) => !ofServices.some((one) => one.text === text)),
   ];
+}
+
+/** The ports of a refused project that programs hold. Its plan would find them, but only at the next attempt. */
+export async function heldPortRefusals(
+  limit: Limit,
+  nodes: Nodes,
+  { services }: Project,
+): Promise<readonly Refusal[]> {
+  const check = async ({ name: service, spec }: ProjectService): Promise<Refusal[]> =>
+    (await listenerRefusals(limit, nodes, spec)).map((one) => ({ ...one, service }));
+  return (await Promise.all(services.map(check))).flat();
 }
 
 function newParts(

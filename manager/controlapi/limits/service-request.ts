@@ -32,8 +32,7 @@ export async function submitInScope(
       `a stack token cannot move a service out of the stack ${stack}`,
     );
   const limit = { view, scope, stack };
-  refuseAll(scope, specRefusals(limit, spec));
-  refuseAll(scope, await engineRefusals(limit, nodes, spec));
+  refuseAll(scope, [...specRefusals(limit, spec), ...(await engineRefusals(limit, nodes, spec))]);
   const mask = foreignNameMask(limit);
   try {
     return (await submit()).map(mask);

@@ -2,7 +2,12 @@
 import type { PlanNote, StackPlan } from '../../../proto/http/stacks.ts';
 import type { Project, ReleaseCaller } from '../../../proto/ports/stack-api.ts';
 import { maskedPlan } from '../limits/masks.ts';
-import { plannedRefusals, projectRefusals, type LookedUpProject } from '../limits/project.ts';
+import {
+  heldPortRefusals,
+  plannedRefusals,
+  projectRefusals,
+  type LookedUpProject,
+} from '../limits/project.ts';
 import { refusalNotes } from '../limits/refusal.ts';
 import { authorizePlan, authorizeUnplanned } from './authorize.ts';
 import type { Nodes } from './local-images.ts';
@@ -10,14 +15,20 @@ import type { Planned } from './plan.ts';
 
 /** A plan of nothing but refusals, if a stack token's project names what it may not use. */
 export async function refusedProject(
-  { view }: Nodes,
+  nodes: Nodes,
   caller: ReleaseCaller,
   stack: string,
   project: Project,
 ): Promise<Planned | undefined> {
-  const { scope } = caller.context;
-  const notes = scope ? refusalNotes(scope, projectRefusals({ view, scope, stack }, project)) : [];
-  if (notes.length === 0) return undefined;
+  const [{ view }, { scope }] = [nodes, caller.context];
+  if (scope === undefined) return undefined;
+  const limit = { view, scope, stack };
+  const refusals = projectRefusals(limit, project);
+  if (refusals.length === 0) return undefined;
+  const notes = refusalNotes(scope, [
+    ...refusals,
+    ...(await heldPortRefusals(limit, nodes, project)),
+  ]);
   const denials = await authorizeUnplanned(view, caller, stack, project.services);
   return refusedPlan(stack, [...project.errors, ...denials, ...notes]);
 }
@@ -46,10 +57,12 @@ export async function checkedPlan(
       ? planned
       : { ...planned, plan: { ...withErrors(planned.plan, denials), Denied: true } };
   const limit = { view, scope, stack };
-  const notes = [
-    ...denials,
-    ...refusalNotes(scope, await plannedRefusals(limit, nodes, services, project)),
-  ];
+  // A plan leaves out a network that has an error, which looks like a use of the default bridge. The project itself has passed that check.
+  const mayLackNetworks = project !== undefined && planned.plan.Errors.length > 0;
+  const refusals = (await plannedRefusals(limit, nodes, services, project)).filter(
+    ({ grant }) => !mayLackNetworks || grant !== 'network:bridge',
+  );
+  const notes = [...denials, ...refusalNotes(scope, refusals)];
   return notes.length > 0
     ? refusedPlan(stack, notes)
     : { ...planned, plan: maskedPlan(limit, planned) };

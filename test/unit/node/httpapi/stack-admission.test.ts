@@ -21,6 +21,7 @@ import { uploadChange } from '../../../../manager/trees/tree-changes.ts';
 import { authorizeSpec } from '../../../../node/httpapi/access/operator-services.ts';
 import {
   newHostListener,
+  newHostNetwork,
   newImageVersion,
   newTaskStatus,
   TaskState,
@@ -450,6 +451,31 @@ describe('what the host shares', () => {
     expect(() => checkScope('operator', { stacks: ['shop'], grants: ['subnet:172.*'] })).toThrow(
       'give an IPv4 range',
     );
+  });
+
+  test("a granted subnet that hides a node's route gets the admin's error", async () => {
+    const rig = new Rig();
+    const route = newHostNetwork({ subnet: '172.20.0.0/24', description: 'route 172.20.0.0/24' });
+    rig.describe({ hostNetworks: [route] });
+    const errors = () =>
+      rig.errors({ web: fixed('172.20.5.5'), db: { networks: { n: null } } }, lan);
+    const ofAdmin = await errors();
+    expect(ofAdmin).toContain('route 172.20.0.0/24');
+    rig.as('shop', 'subnet:172.20.0.0/16');
+    expect(await errors()).toBe(ofAdmin);
+  });
+
+  test('one refusal names the subnet and each port, once', async () => {
+    const rig = new Rig().as('shop');
+    rig.report({ port: 2377 }, { port: 8123 });
+    const ports = [...port('2377').ports, ...port('8123').ports];
+    const errors = await rig.errors({ web: { ...joining(), ports } }, lan);
+    expect(errors.match(/(?<=the grant )\S+/g).toSorted()).toEqual([
+      'port:2377',
+      'port:8123',
+      'subnet:172.20.0.0/16',
+    ]);
+    expect(errors).toMatch(/choose another port.*the grant port:2377/);
   });
 
   test.each([
