@@ -63,6 +63,49 @@ export function databaseOfDump(command: string): string | undefined {
   return dumpPrograms.find(([, program]) => program.test(command))?.[0];
 }
 
+const postgresUser = `-U \${POSTGRES_USER:-postgres}`;
+/** Reads the output of `pg_dumpall`. */
+export const postgresLoad: string = `psql ${postgresUser} postgres`;
+
+/** What reads the output of each dump program in an official image. The first match counts. */
+const loadPrograms: readonly (readonly [dump: RegExp, load: string])[] = [
+  [/\bpg_dumpall\b/, postgresLoad],
+  [/\bpg_dump\b.*\s(?:-F\s*|--format[= ])[ct]/, `pg_restore ${postgresUser} -d DATABASE`],
+  [/\bpg_dump\b/, `psql ${postgresUser} DATABASE`],
+  [/\bmysql[dp]ump\b/, 'mysql -uroot --password="$MYSQL_ROOT_PASSWORD"'],
+  [
+    /\bmariadb-dump\b/,
+    'mariadb -uroot --password="${MARIADB_ROOT_PASSWORD:-$MYSQL_ROOT_PASSWORD}"',
+  ],
+  [/\bmongodump\b.*--gzip/, 'mongorestore --archive --gzip'],
+  [/\bmongodump\b/, 'mongorestore --archive'],
+];
+
+/** These programs continue after an error unless they get the option. The clients of MySQL stop by themselves. */
+const stopOptions: Readonly<Record<string, string>> = {
+  psql: '-v ON_ERROR_STOP=1',
+  pg_restore: '--exit-on-error',
+  mongorestore: '--stopOnError',
+  sqlite3: '-bail',
+};
+
+/** `pg_dumpall` creates every role, and with `--clean` drops it first. Both fail for the role that loads the dump. */
+const keepRoles = String.raw`sed -E "1,/^.connect /s/^(CREATE|DROP) ROLE .*/DO \$\$BEGIN & EXCEPTION WHEN duplicate_object OR object_in_use THEN END\$\$;/"`;
+
+/**
+ * A shell command that loads the output of `dump` from standard input, and stops at the first error. Undefined if it is unknown.
+ * @param own the service's load command, or empty
+ */
+export function strictLoad(dump: string, own: string): string | undefined {
+  const usual = dump.includes('|') ? undefined : loadPrograms.find(([one]) => one.test(dump))?.[1];
+  const load = (own || usual)?.replace(
+    /(?<=^|[\s/])(?:psql|pg_restore|mongorestore|sqlite3)(?=\s|$)/,
+    (program) => `${program} ${stopOptions[program] ?? ''}`,
+  );
+  if (load === undefined || !/\bpg_dumpall\b/.test(dump)) return load;
+  return load.replace(/[^|;&\s][^|;&]*\bpsql\b|\bpsql\b/, (stage) => `${keepRoles} | ${stage}`);
+}
+
 /** The images whose data directory is not `/var/lib/NAME`. */
 const imageDirectories: readonly (readonly [image: RegExp, directory: string])[] = [
   [/^postgres:(?:1[89]|[2-9]\d|[a-z])/, '/var/lib/postgresql'],

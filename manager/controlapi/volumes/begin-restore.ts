@@ -23,6 +23,7 @@ import { refuseDamagedNewest } from './damaged-snapshot.ts';
 import { restoredPair } from '../../volumes/backup/pair-restore.ts';
 import { pairReportOf } from '../../volumes/rules/standby/pairs.ts';
 import { requirePairSpace } from '../../../common/pure/pair-space.ts';
+import { manualLoadSteps } from '../../volumes/rules/dumps.ts';
 
 /** How long the listing of a dry run serves the request that follows it. */
 const listingKeepMs = 60_000;
@@ -56,7 +57,8 @@ export class RestoreStarter {
     const { node, consequences } = planRestore(proposer.view, target);
     const snapshots = await this.#snapshots(node, request, context.signal);
     const note = lostBackupNote(proposer.view, volumeRow(proposer.view, name));
-    const snapshot = findSnapshot(snapshots, { name, ref, content: 'files', note });
+    const loadSteps = (id: string): string => manualLoadSteps(proposer.view, name, id);
+    const snapshot = findSnapshot(snapshots, { name, ref, content: 'files', note, loadSteps });
     refuseDamagedNewest(proposer.view, { name, ref }, snapshot, snapshots);
     // A host path may be on another disk than the volumes.
     if (!isHostPath(name)) await this.#checkSpace(node, name, snapshot, context.signal);

@@ -1,7 +1,6 @@
 import { BackupLabel, dumpPathsLabel } from '../../../common/pure/labels.ts';
 import { PauseMethod } from '../../../proto/gen/objects.ts';
 import { backupLabel } from '../../volumes/rules/backup-labels.ts';
-import { postgresLoad } from '../../volumes/rules/dumps.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
 import type { Coverage } from '../../volumes/rules/backup-coverage.ts';
 import { dataDirectoryOf } from '../../volumes/rules/dump-scope.ts';
@@ -9,6 +8,7 @@ import { slotsBoundTo } from '../../volumes/rules/users.ts';
 import type { StoreView } from '../../store/view.ts';
 import { aboutVolume, type RiskFinding, type RiskSources } from './finding.ts';
 import { labelRemedy } from './remedies.ts';
+import { postgresLoad } from '../../../common/pure/databases.ts';
 
 /** Clients and health checks commonly time out after this long. */
 const longPauseMs = 5000;

@@ -12,10 +12,10 @@ import { describeVolume } from './policy.ts';
 import { successorOf } from './unrestored.ts';
 import { slotsBoundTo, volumeRow, type SlotUses } from './users.ts';
 import { errorWithOutput } from './command-output.ts';
+import { postgresLoad, strictLoad } from '../../../common/pure/databases.ts';
+import { backupMethod } from './backup-method.ts';
 
 export const loadAttemptsMax = 3;
-/** Reads the output of `pg_dumpall`. */
-export const postgresLoad = `psql -U \${POSTGRES_USER:-postgres} postgres`;
 
 /** The volumes of a task that have dumps have the output of the same command, so they share one load. */
 export interface PendingDump extends SlotUses {
@@ -112,4 +112,14 @@ export function dumpGap(
     reason: `the dump of ${describeVolume(name)} was not loaded: ${errorWithOutput(load)}`,
     remedy: `to load it again into an empty volume, correct the label ${BackupLabel.load} or run "shoal service update --detach --force ${service}"; or ${giveUp}`,
   };
+}
+
+/** How to restore a dump by hand. The dump goes through a file, because a pipe would hide a download that broke off. */
+export function manualLoadSteps(view: StoreView, name: string, snapshotId: string): string {
+  const { spec } = backupMethod(view, name).source?.service.current ?? {};
+  const load =
+    spec && strictLoad(backupLabel(spec, BackupLabel.command), backupLabel(spec, BackupLabel.load));
+  const id = snapshotId.slice(0, 8);
+  const command = load === undefined ? 'LOAD_COMMAND' : `sh -c ${shellQuote(load)}`;
+  return `First save it with "shoal volume dump ${shellQuote(name)} ${id} > ${id}.dump". Then stop the database's clients and drop its databases or tables: it must be EMPTY, or the load is incomplete. Then run: shoal exec -i ${spec?.name ?? 'SERVICE'} ${command} < ${id}.dump`;
 }
