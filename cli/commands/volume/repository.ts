@@ -26,6 +26,13 @@ export interface RepositoryFlags {
 const unseenPassword =
   'If this is the first location and "shoal volume repository show" lists it, its generated master password was never shown. Then set another location with --password-file and --replace-password.\n';
 
+/** True unless the daemon itself has responded that it stored nothing. */
+function mayBeStored(error: unknown): boolean {
+  if (!(error instanceof DaemonError)) return isOutage(error);
+  if (error.code !== undefined) return error.code === 'unknownOutcome';
+  return isOutage(error) && error.status !== 500;
+}
+
 /** `volume repository set` */
 export async function runRepositorySet(
   context: CommandContext,
@@ -61,8 +68,7 @@ export async function runRepositorySet(
     signal,
   ).catch((error: unknown) => {
     const mayGenerate = location !== undefined && passwordFile === undefined;
-    const isUnanswered = isOutage(error) && !(error instanceof DaemonError && error.status === 500);
-    if (mayGenerate && (signal.aborted || isUnanswered)) context.err(unseenPassword);
+    if (mayGenerate && (signal.aborted || mayBeStored(error))) context.err(unseenPassword);
     throw error;
   });
   const { Location, GeneratedPassword, Warnings, Default } = response;

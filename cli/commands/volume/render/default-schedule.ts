@@ -21,7 +21,7 @@ export function renderDefaultSchedule(given: DefaultSchedule): string {
     ...covered.slice(0, volumesMax).map((volume) => `  ${volume.Name}${effectOf(volume)}`),
     ...(hidden > 0 ? [`  … and ${hidden} more: see "shoal volume repository show --json"`] : []),
     '  each later volume that has no schedule of its own',
-    ...(leftOut.size > 0 ? ['It leaves out:'] : []),
+    ...(leftOut.size > 0 ? ['It leaves out for now, by the last reports of the nodes:'] : []),
     ...Array.from(leftOut, ([why, all]) => `  ${shortList(all.map(({ Name }) => Name))}: ${why}`),
     Keep === 'all'
       ? 'It keeps every snapshot. To limit that, run "shoal volume repository set --keep 7d,4w,6m".'

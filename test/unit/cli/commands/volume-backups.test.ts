@@ -79,6 +79,8 @@ describe('repository set', () => {
   test.each([
     [new ConnectionError('the connection was reset'), true],
     [new DaemonError(400, 'bad location'), false],
+    [new DaemonError(503, 'the directory does not exist', 'unavailable'), false],
+    [new DaemonError(500, 'the change may have been made', 'unknownOutcome'), true],
   ])('says when a generated password may be lost with the response: %s', async (error, says) => {
     const api = { call: () => Promise.reject(error) };
     const seen = await run(
