@@ -104,6 +104,29 @@ function operatorSteps(servers: SharedServers): void {
     await expect.poll(() => route(servers, server), { timeout: limitMs }).toMatch(/^s\d/);
   });
 
+  test("let containers reach routes through a port that only admits the nodes' network", async () => {
+    const { bed } = servers;
+    const lan = bed.server(1).address.replace(/\d+$/, '0/24');
+    const rule = `allow from ${lan} to any port 80`;
+    await bed.server(2).must(`ufw ${rule}`);
+    const labels = ['host=staff.test', 'port=80', `allow=${lan}`];
+    await startApp(servers, 'staff', labels.map((one) => `--label shoal.http.${one}`).join(' '));
+    const status = (server: Server, host: string) =>
+      inTask(
+        server,
+        name,
+        `(printf 'GET / HTTP/1.0\\r\\nHost: ${host}\\r\\n\\r\\n'; sleep 1) | timeout 5 nc ${bed.server(1).address} 80 | head -n 1`,
+      );
+    for (const server of bed.all.slice(1)) {
+      await expect.poll(() => status(server, 'staff.test'), { timeout: limitMs }).toContain(' 403');
+      await expect
+        .poll(() => status(server, 'walled.test'), { timeout: limitMs })
+        .toContain(' 200');
+    }
+    await bed.server(1).must('shoal service rm staff');
+    await bed.server(2).must(`ufw delete ${rule}`);
+  });
+
   test('are reported when they reject translated traffic', async () => {
     const server = servers.bed.server(3);
     const strict = (value: string): string =>
