@@ -117,7 +117,8 @@ function comparisonOf(name: string, { State, Reason, Size, Check }: VolumeStandb
   const fail = (text: string): never => {
     throw new CliError(printable(`cannot verify ${name}: ${text}; see "shoal status"`));
   };
-  if (Check?.State === 'different') fail('its two copies differ');
+  if (Check?.State === 'different')
+    throw new CliError(printable(`the two copies of ${name} differ; see "shoal status"`));
   if (Check?.Error !== undefined) fail(Check.Error);
   if (Check?.ComparedBytes === undefined)
     return Check?.VerifiedAt === undefined

@@ -15,7 +15,6 @@ import { homeName, homeNode } from '../../volumes/rules/copies.ts';
 import { beginPairs } from '../../volumes/rules/standby/begin.ts';
 import { liveReports, standbyName } from '../../volumes/rules/standby/pairs.ts';
 import { standbyState } from '../../volumes/rules/standby/state.ts';
-import { isDifferent } from '../../volumes/rules/standby/trust.ts';
 import { reservedBytes, tiedNames } from '../../volumes/rules/standby/wanted.ts';
 import { possibleUsers, volumeRow } from '../../volumes/rules/users.ts';
 import { findNode } from '../nodes/node.ts';
@@ -119,8 +118,6 @@ function whyKept(view: StoreView, row: VolumeRow, all: readonly VolumeRow[]): st
   );
   if (others.length > 0)
     return `it fails over together with ${others.join(', ')}, so name all of them`;
-  if (isDifferent(row))
-    return 'its two copies differ; first choose one, as "shoal status" describes';
   const { state, reason = '' } = standbyState(view, row) ?? {};
   const node = homeNode(view, row);
   if (state === 'waiting' || node === undefined)

@@ -16,6 +16,7 @@ import { checkDataFits } from './standby-fit.ts';
 import { overrideChange } from './standby-override.ts';
 import { verifyChange } from './standby-verify.ts';
 import type { VolumeParts } from './survey.ts';
+import { isDifferent } from '../../volumes/rules/standby/trust.ts';
 
 interface StandbyParts extends VolumeParts {
   readonly newServiceId: () => string;
@@ -60,6 +61,10 @@ function findVolume(view: StoreView, name: string, verb: StandbyOrder['verb']): 
   if (isHostPath(name))
     throw refused(`the host path ${name} can have no standby: put its files into a volume`);
   const row = volumeRow(view, name);
+  if (row !== undefined && verb !== 'promote' && isDifferent(row))
+    throw refused(
+      `the two copies of volume ${name} differ; first choose one, as "shoal status" describes`,
+    );
   if (row !== undefined && (verb === 'add' || row.home.standby !== undefined)) return row;
   if (view.nodes().some(({ status }) => status.description?.volumes?.deviceVolumes.includes(name)))
     throw refused(`volume ${name} has a device, and only a plain local volume can have a standby`);

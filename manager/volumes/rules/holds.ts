@@ -43,6 +43,7 @@ import { isPaired } from './standby/pairs.ts';
 import { survivorOf } from './standby/lost.ts';
 import { isOnlyInImages } from './standby/stray.ts';
 import { hasSurvivingImage, laterPairHold, strayHold } from './standby/stray-hold.ts';
+import { isDifferent } from './standby/trust.ts';
 import type { VolumeHold } from './volume-hold.ts';
 import { isDisputed } from '../../store/node-machines.ts';
 
@@ -220,7 +221,7 @@ export function evictionHold(view: StoreView, row: VolumeRow): VolumeHold | unde
     volume,
     kind: 'waiting',
     reason: `${describeVolume(volume)} cannot leave ${name} (${operation.error})`,
-    remedy: `${back}${orMove(volume)}`,
+    remedy: `${back}${isDifferent(row) ? '' : orMove(volume)}`,
   };
 }
 

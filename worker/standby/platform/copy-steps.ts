@@ -119,7 +119,9 @@ async function up(context: StepContext): Promise<void> {
     if (config !== runFiles(owner).config || (await files.mayExist(owner)))
       throw new ShoalError(
         'failedPrecondition',
-        `another DRBD resource uses /dev/drbd${minor}${config === '' ? '' : ` (see ${config})`}`,
+        config === runFiles(owner).config
+          ? `the node has not yet released its former copy ${owner} from /dev/drbd${minor}, and tries again`
+          : `another DRBD resource uses /dev/drbd${minor}${config === '' ? '' : ` (see ${config})`}`,
       );
     // The device of a deleted copy. DRBD refuses this while the device is open.
     await runTool('drbdsetup', ['down', copyDeviceName(owner)], signal);

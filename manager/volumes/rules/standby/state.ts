@@ -138,14 +138,18 @@ function withoutHome(view: StoreView, { row, home, standby }: Sides): Fault {
   const copy = `the copy ${blocker === row ? '' : `of ${blocker.id} `}on ${standby.name}`;
   if (liveReports(view, blocker).standby?.disk === 'Inconsistent')
     return { reason: `${reason}, and ${copy} is incomplete`, remedy };
-  const lack =
-    blocker.home.standby?.isInSync === true && whyUntrusted(view, blocker)
-      ? 'has not been verified'
-      : 'may lack the latest writes';
   return {
-    reason: `${reason}, and ${copy} ${lack}`,
+    reason: `${reason}, and ${copy} ${doubtAbout(view, blocker)}`,
     remedy: `${remedy}, or ${override(view, row, standby)}`,
   };
+}
+
+function doubtAbout(view: StoreView, row: VolumeRow): string {
+  if (isDifferent(row))
+    return 'may be damaged, and lacks the writes since the copies were found to differ';
+  return row.home.standby?.isInSync === true && whyUntrusted(view, row)
+    ? 'has not been verified'
+    : 'may lack the latest writes';
 }
 
 /** True when the standby's copy is provably current. */

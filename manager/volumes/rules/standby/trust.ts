@@ -53,7 +53,7 @@ export function whyUntrusted(view: StoreView, row: VolumeRow): Obstacle | undefi
       `"shoal volume standby promote ${shellQuote(row.id)} ${nodeRefOf(view, nodeId)}"`;
     return {
       why: `the copies on ${home} and ${standby} differ, so one of them is damaged`,
-      remedy: `check the data that the service reads on ${home}. If it is sound, run ${choose(row.home.nodeId)}. Otherwise restore a backup, or run ${choose(row.home.standby?.nodeId)}, which loses the writes since the difference was found`,
+      remedy: `caches can hide the damage, so stop the service, run "sync; echo 3 >/proc/sys/vm/drop_caches" on ${home}, start the service and check all data, as with a full dump. If it is sound, run ${choose(row.home.nodeId)}. Otherwise restore a backup, or run ${choose(row.home.standby?.nodeId)}, which loses the writes since the difference was found`,
     };
   }
   const older = olderPart(view, nodesOf(view, row));

@@ -161,6 +161,8 @@ test('a home that joins again under a new id keeps its copy, which is doubted', 
   rig.nodeDescription('n3', { hostname: 'n1' });
   await pass();
   expect(rig.volume().home).toMatchObject({ nodeId: 'n3', standby: { isDoubted: true } });
+  // The disk may be an old clone, so the copies are compared again.
+  expect(rig.volume().home.standby.check?.isTrusted).not.toBe(true);
 });
 
 test("the standby's node fetches each new image, and one that it lacks is named", async () => {

@@ -15,6 +15,7 @@ import {
   readyStandby,
   whyStandbyNeeded,
 } from '../../../../../manager/volumes/placement/standby-swap.ts';
+import { standbyState } from '../../../../../manager/volumes/rules/standby/state.ts';
 import { PairServer } from '../../../../../manager/volumes/standby/pair-server.ts';
 import { verifyPairs } from '../../../../../manager/volumes/standby/verify-job.ts';
 import { NodeState } from '../../../../../proto/gen/objects.ts';
@@ -162,7 +163,10 @@ test('a difference keeps both copies until an admin has chosen', async () => {
   expect(whyStandbyNeeded(rig.view, [rig.volume()])).toBeDefined();
   expect(() => rig.sync()).toThrow('differ');
   await expect(move('admin')).rejects.toThrow('differ');
-  await expect(order('remove')).rejects.toThrow('differ');
+  for (const verb of ['remove', 'add', 'grow']) await expect(order(verb)).rejects.toThrow('differ');
+  rig.nodeState('n1', NodeState.nodeDown);
+  expect(standbyState(rig.view, rig.volume()).reason).toContain('the copy on n2 may be damaged');
+  rig.nodeState('n1', NodeState.nodeReady);
 
   await order('promote', 'n1');
   expect(rig.volume().home.givenUpCopyIds).toEqual(['b']);
