@@ -44,7 +44,10 @@ export async function* followOneOff(
       }
       if (isDue) {
         renewedAtMs = clock.nowMs();
-        await attempt(submitAnyway(parts, context, (view) => renewal(view, id)));
+        await attempt(
+          submitAnyway(parts, context, (view) => renewal(view, id)),
+          'unavailable',
+        );
       }
       const pauseMs = Math.ceil((clock.nowMs() - changedAtMs) / 20);
       await clock.sleep(Math.min(pollMsMax, Math.max(pollMsMin, pauseMs)), context.signal);
@@ -57,12 +60,15 @@ export async function* followOneOff(
   }
 }
 
-/** A renewal is repeated, and the lease stands in for a removal. */
-async function attempt(write: Promise<void>): Promise<void> {
+/**
+ * A renewal is repeated, and the lease stands in for a removal.
+ * @param final the code of a manager that has stopped, as after a demotion, and whose store no longer changes
+ */
+async function attempt(write: Promise<void>, final?: 'unavailable'): Promise<void> {
   try {
     await write;
   } catch (error) {
-    if (!isShoalError(error)) throw error;
+    if (!isShoalError(error) || error.code === final) throw error;
   }
 }
 
@@ -70,7 +76,14 @@ async function attempt(write: Promise<void>): Promise<void> {
 function renewal(view: StoreView, id: string): Change<void> {
   const service = findService(view, id);
   const ops = service.job === undefined ? [] : [putJob(service, service.job)];
-  return { reason, reads: readJob(service), claims: [], ops, result: undefined };
+  return {
+    reason,
+    reads: readJob(service),
+    claims: [],
+    ops,
+    result: undefined,
+    needsFreshView: true,
+  };
 }
 
 /** @throws ShoalError `conflict` unless the task is a one-off's that waits for its client */

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { JsonFields } from '../../../../common/pure/json-fields.ts';
 import { overlaySetOf } from '../../../../manager/agents/dispatcher/overlay-set.ts';
 import { runJobChange } from '../../../../manager/controlapi/services/job.ts';
+import { ShoalError } from '../../../../common/pure/errors.ts';
 import { followOneOff } from '../../../../manager/controlapi/stacks/one-off-client.ts';
 import { oneOffLeaseMs } from '../../../../manager/specs/job.ts';
 import { isPlaced, taskError } from '../../../../manager/store/task-state.ts';
@@ -150,6 +151,19 @@ test('a one-off lasts while its client is followed, and a new leader grants a wh
   expect(rig.view.service(ID)).toBeDefined();
   rig.run(2000);
   expect(rig.view.service(ID)).toBeUndefined();
+});
+
+test('a manager that has stopped ends the statuses of a one-off', async () => {
+  const rig = new ReleasesRig();
+  const { ID, spec } = await run(rig, { web });
+  const clock = { nowMs: () => rig.nowMs, sleep: async () => rig.run(1000) };
+  const barrier = () => Promise.reject(new ShoalError('unavailable', 'the manager is stopping'));
+  const parts = { proposer: { view: rig.view, barrier }, newSetId: rig.proposer.newSetId, clock };
+  const statuses = followOneOff(parts, rig.caller.context, ID, {
+    ...spec.oneOff,
+    isAttached: false,
+  });
+  await expect(Array.fromAsync(statuses)).rejects.toThrow('the manager is stopping');
 });
 
 test.each(
