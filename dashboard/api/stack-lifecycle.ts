@@ -55,6 +55,7 @@ export async function changeStack(run: Run, name: string, verb: StackVerb): Prom
       await stop(
         run,
         wave.filter(({ ID }) => verb === 'restart' || exited.has(ID)),
+        (id) => edit(run, id, startedSpec),
       );
     } finally {
       await start(run, wave);
@@ -64,17 +65,28 @@ export async function changeStack(run: Run, name: string, verb: StackVerb): Prom
   await awaitStart(run, services, 'ready');
 }
 
-async function stop(run: Run, services: Services): Promise<void> {
+/** @param stopped is called for each service once its containers have ended, so that it need not wait for the others */
+async function stop(
+  run: Run,
+  services: Services,
+  stopped?: (id: string) => Promise<void>,
+): Promise<void> {
   if (services.length === 0) return;
   run.signal.throwIfAborted();
   for (const { ID } of services) await edit(run, ID, stoppedSpec);
-  const path = `/tasks?${filters({ service: services.map(({ ID }) => ID) })}`;
+  const pending = new Set(services.map(({ ID }) => ID));
   await waitFor(run, async () => {
+    const path = `/tasks?${filters({ service: [...pending] })}`;
     const tasks = (await read<readonly Task[]>(run, path)).filter(
       ({ Status, DesiredState }) =>
         !isKeptStopped({ state: Status.State, desiredState: DesiredState }),
     );
     if (tasks.length === 0) return [];
+    for (const id of pending) {
+      if (tasks.some(({ ServiceID }) => ServiceID === id)) continue;
+      await stopped?.(id);
+      pending.delete(id);
+    }
     const down = (await read<ClusterSummary>(run, '/shoal/summary')).Nodes.filter(
       ({ ID, State }) => State === 'down' && tasks.some(({ NodeID }) => NodeID === ID),
     );

@@ -51,33 +51,43 @@ export async function runComposeStop(
 
 /**
  * Leaves jobs alone. Ends when the services have only tasks whose container is stopped and kept.
+ * `stopped` is called for each service as soon as that is so for it.
  * @throws CliError if a `pre_stop` command has failed in this stop
  */
 export async function stopServices(
   context: CommandContext,
   services: readonly StackService[],
-  { timeout }: StopFlags,
+  { timeout, stopped }: StopFlags & { readonly stopped?: (id: string) => Promise<void> },
   signal: AbortSignal,
 ): Promise<void> {
-  const service: string[] = [];
+  const pending = new Set<string>();
   const hooked = new Map<string, string>();
   for (const { ID, Name } of services) {
     const edit = (Spec: Sparse<ServiceSpec>): object | undefined => {
       if (readService({ Spec }).mode.endsWith('job')) return undefined;
-      service.push(ID);
-      const stopped = stoppedSpec(Spec, timeout);
-      if (stopped && Spec?.Labels?.[HookLabel.pre_stop]) hooked.set(ID, Name);
-      return stopped;
+      pending.add(ID);
+      const spec = stoppedSpec(Spec, timeout);
+      if (spec && Spec?.Labels?.[HookLabel.pre_stop]) hooked.set(ID, Name);
+      return spec;
     };
     await editService(context, ID, edit, signal);
   }
-  const remaining = async (): Promise<readonly TaskView[]> =>
-    (await listTasks(context, { service }, signal)).filter((task) => !isKeptStopped(task));
-  if (service.length > 0) await awaitStop(context, remaining, signal);
-  if (hooked.size === 0) return;
-  const faults = (await listTasks(context, { service: [...hooked.keys()] }, signal))
-    .filter((task) => isKeptStopped(task) && task.error !== '')
-    .map(({ serviceId, error }) => printable(`${hooked.get(serviceId)}: ${error}`));
+  const errors = new Map<string, string>();
+  const remaining = async (): Promise<readonly TaskView[]> => {
+    const tasks =
+      pending.size > 0 ? await listTasks(context, { service: [...pending] }, signal) : [];
+    for (const { id, serviceId, error } of tasks.filter(isKeptStopped))
+      if (error !== '' && hooked.has(serviceId))
+        errors.set(id, printable(`${hooked.get(serviceId)}: ${error}`));
+    const live = tasks.filter((task) => !isKeptStopped(task));
+    for (const id of pending.difference(new Set(live.map(({ serviceId }) => serviceId)))) {
+      await stopped?.(id);
+      pending.delete(id);
+    }
+    return live;
+  };
+  await awaitStop(context, remaining, signal);
+  const faults = [...errors.values()];
   if (faults.length > 0)
     throw new CliError(
       `${faults.join('\n')}\nThe command has ended early: see "shoal compose ps -a".`,
@@ -214,19 +224,22 @@ async function bringUp(
   signal: AbortSignal,
 ): Promise<void> {
   let untilMs = context.clock.nowMs() + 1000 * (options.waitTimeout || startSeconds);
+  // Ctrl-C during a restart must not leave a service stopped.
+  const start = (id: string): Promise<void> =>
+    editService(context, id, startedSpec, new AbortController().signal);
   for (const services of waves) {
     const stopMs = context.clock.nowMs();
     try {
       await stopServices(
         context,
         services.filter((one) => options.stopFirst.includes(one)),
-        options,
+        // No service stays down while another takes long to stop.
+        { ...options, stopped: start },
         signal,
       );
     } finally {
-      // Ctrl-C during a restart must not leave a service stopped.
       for (const { ID } of services)
-        await editService(context, ID, startedSpec, new AbortController().signal).catch(
+        await start(ID).catch(
           adviseOnOutage('A service may still be stopped: run "shoal compose start".'),
         );
     }
