@@ -2,10 +2,12 @@ import { closeSync, openSync, writeFileSync, writeSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 
 import { runBatches, seedsPerProcess } from './runner/batches.ts';
+import { knownFailures } from '../walk/known-failures.ts';
 import { describePlan } from './clients/plan.ts';
+import { firstComposeSeed } from './runner/options.ts';
 import { optionsOf, parseReplay, replayCommand, type Replay } from './runner/replay.ts';
 import { failureReport, successLine } from './runner/report.ts';
-import { runSeed, type RunResult } from './runner/run-seed.ts';
+import { planOf, runSeed, type RunResult } from './runner/run-seed.ts';
 import { shrink } from './runner/shrink.ts';
 import { addTallies, emptyTally, tallyOf, tallyReport, type Tally } from './runner/tally.ts';
 
@@ -14,6 +16,8 @@ const usage = `usage: npm run sim -- [--seed N | --seeds A..B | --count N] [OPTI
   --seed N      runs one seed
   --seeds A..B  runs the seeds from A to B
   --count N     runs N fresh seeds
+  --compose     takes the fresh seeds from those with a Compose user
+  --known CAUSE runs the stored walk of a known failure
   --minutes M   ends after about M minutes of real time
   --jobs N      runs N processes at the same time
   --keep LIST   with --seed: only these items of its plan happen (o1,o2,f7)
@@ -33,6 +37,8 @@ const flags = {
   seed: { type: 'string' },
   seeds: { type: 'string' },
   count: { type: 'string' },
+  compose: { type: 'boolean' },
+  known: { type: 'string' },
   minutes: { type: 'string' },
   jobs: { type: 'string' },
   keep: { type: 'string' },
@@ -53,14 +59,14 @@ interface Seeds {
   readonly untilMs: number;
 }
 
-function seedsOf({ seed, seeds, count, minutes }: Values): Seeds {
+function seedsOf({ seed, seeds, count, minutes, compose }: Values): Seeds {
   const untilMs = minutes === undefined ? Infinity : Date.now() + Number(minutes) * 60_000;
   if (seed !== undefined) return { first: Number(seed), count: 1, untilMs };
   if (seeds !== undefined) {
     const [first = 0, last = 0] = seeds.split('..').map(Number);
     return { first, count: last - first + 1, untilMs };
   }
-  const fresh = Date.now() % 1_000_000_000;
+  const fresh = (Date.now() % firstComposeSeed) + (compose === true ? firstComposeSeed : 0);
   if (count !== undefined) return { first: fresh, count: Number(count), untilMs };
   if (minutes !== undefined) return { first: fresh, count: Infinity, untilMs };
   return { first: fresh, count: Infinity, untilMs: Date.now() + 60_000 };
@@ -72,14 +78,15 @@ async function main(): Promise<number> {
     process.stdout.write(usage);
     return 0;
   }
-  const seeds = seedsOf(values);
-  const replay = parseReplay(seeds.first, values);
-  if (values.plan === true) return await printPlan(replay);
+  const known = values.known === undefined ? undefined : findKnown(values.known);
+  const seeds = seedsOf(known === undefined ? values : { seed: String(known.seed) });
+  const replay = known ?? parseReplay(seeds.first, values);
+  if (values.plan === true) return printPlan(replay);
   const jobs = Number(values.jobs ?? 1);
   const isLong = seeds.count > seedsPerProcess || jobs > 1;
   if (isLong && values.trace === undefined && values.tally === undefined) {
     const tally = await runBatches({ main: import.meta.filename, jobs, ...seeds });
-    process.stdout.write(tallyReport(tally));
+    process.stdout.write(tallyReport(tally, seeds.first >= firstComposeSeed));
     return tally.findings.length === 0 ? 0 : 1;
   }
   const tally = await runAll(seeds, replay, values);
@@ -87,8 +94,14 @@ async function main(): Promise<number> {
   return tally.findings.length === 0 ? 0 : 1;
 }
 
-async function printPlan(replay: Replay): Promise<number> {
-  const { plan } = await runReplay({ ...replay, changes: { ...replay.changes, chaosMs: 0 } }, {});
+function findKnown(cause: string): Replay {
+  const known = knownFailures.find((one) => one.cause === cause);
+  if (known !== undefined) return known;
+  throw new Error(`the known causes are: ${knownFailures.map((one) => one.cause).join('; ')}`);
+}
+
+function printPlan(replay: Replay): number {
+  const plan = planOf(replay, optionsOf(replay));
   process.stdout.write(`${describePlan(plan).join('\n')}\n`);
   return 0;
 }
@@ -96,9 +109,7 @@ async function printPlan(replay: Replay): Promise<number> {
 type Sink = { readonly traceSink?: (line: string) => void };
 
 async function runReplay(replay: Replay, sink: Sink): Promise<RunResult> {
-  const { seed, keep } = replay;
-  const kept = keep === undefined ? {} : { keep };
-  return await runSeed({ seed, options: optionsOf(replay), ...kept, ...sink });
+  return await runSeed({ ...replay, options: optionsOf(replay), ...sink });
 }
 
 /** Runs the simulation for each seed in this process, without child processes. */
@@ -126,13 +137,16 @@ async function runAll(seeds: Seeds, given: Replay, values: Values): Promise<Tall
 
 async function printShrunk(replay: Replay, result: RunResult): Promise<void> {
   const shrunk = await shrink(replay, result, { triesMax: shrinkTries });
-  const { invariant, detail } = shrunk.result.violation ?? {};
+  const { invariant, detail, cause } = shrunk.result.violation ?? {};
+  const { seed, changes } = shrunk.replay;
+  const entry = { invariant, cause, seed, changes, walk: shrunk.result.plan.walk };
   process.stdout.write(
     [
       ...shrunk.result.tail,
       `options ${JSON.stringify(shrunk.result.options)}`,
       `what is left after ${shrunk.tries} tries:`,
       ...describePlan(shrunk.result.plan),
+      ...(cause === undefined ? [] : [`as a known failure: ${JSON.stringify(entry)}`]),
       `SHRUNK invariant=${invariant} detail=${detail}`,
       `replay: ${replayCommand(shrunk.replay)}`,
       '',

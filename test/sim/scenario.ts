@@ -5,6 +5,8 @@ import { findOldUnlockKeys } from './checks/final-unlock-keys.ts';
 import { findUnsettled, hasBadTask } from './checks/final.ts';
 import { findLeftovers } from './checks/leftovers.ts';
 import { CliClient } from './clients/cli-client.ts';
+import { stopSecondsMax } from '../walk/plan.ts';
+import { ComposeClient } from './compose/client.ts';
 import { loseMajority } from './faults/disaster.ts';
 import { JobClient } from './clients/job-client.ts';
 import { Nemesis } from './faults/nemesis.ts';
@@ -35,6 +37,7 @@ const finalVisits = 3;
 /** One simulation run: traffic and faults, then healing and the final checks. */
 export class Scenario {
   readonly nemesis: Nemesis;
+  readonly compose: ComposeClient | undefined;
   isOver = false;
   readonly #world: World;
   readonly #clients: readonly CliClient[];
@@ -51,8 +54,9 @@ export class Scenario {
 
   constructor(world: World, plan: Plan, convergenceMs: number) {
     this.#world = world;
-    this.#convergenceMs = convergenceMs;
+    this.#convergenceMs = convergenceMs + (plan.walk ? 1000 * stopSecondsMax : 0);
     this.nemesis = new Nemesis(world, plan.faults);
+    this.compose = plan.walk && new ComposeClient(world, plan.walk, this.nemesis);
     this.#visitor = new Visitor(world);
     this.#shared = new SharedClients(world, plan.shared);
     const { clients, stackClients, volumeClients } = world.options;
@@ -71,6 +75,7 @@ export class Scenario {
     const world = this.#world;
     await world.found();
     world.seen.add(`managers at first: ${world.serving.length}`);
+    if (this.compose !== undefined) return await this.#walk(this.compose);
     const startMs = world.clock.nowMs();
     const untilMs = startMs + world.options.chaosMs;
     world.spawn('nemesis', () => this.nemesis.run(startMs, untilMs));
@@ -90,6 +95,17 @@ export class Scenario {
     const isLost = isWell && world.options.disasters > 0 && (await loseMajority(world));
     if (isWell && (!isLost || (await this.#converge()))) await this.#lastLook();
     if (world.violation === undefined) await this.#removeEverything();
+    this.isOver = true;
+  }
+
+  /** The walk checks its own invariants, and removes its stacks. */
+  async #walk(compose: ComposeClient): Promise<void> {
+    await compose.run(() => this.#converge());
+    if (await this.#converge()) {
+      const [left] = findLeftovers(this.#world);
+      if (left !== undefined) this.#world.fail('C9', left, 'row');
+      this.#compareManagers();
+    }
     this.isOver = true;
   }
 
@@ -201,8 +217,8 @@ export class Scenario {
     const visit = await this.#visitor.visit(node.address, port);
     const serving = [...before, ...this.#servingTasks(service)];
     if (visit.kind === 'answered') {
-      if (serving.includes(visit.taskId)) world.seen.add('published port answered in the end');
-      else world.fail('N2', `port ${port} on ${node.name} leads to task ${visit.taskId}`);
+      if (serving.includes(visit.text)) world.seen.add('published port answered in the end');
+      else world.fail('N2', `port ${port} on ${node.name} leads to task ${visit.text}`);
       return;
     }
     const able = this.#servingTasks(service, port).filter((id) => before.includes(id));
@@ -243,7 +259,7 @@ export class Scenario {
       const node = oneOf(random, world.nodes);
       const port = 8000 + random.below(6);
       const visit = await this.#visitor.visit(node.address, port);
-      if (visit.kind === 'answered') this.#judge(visit.taskId, port);
+      if (visit.kind === 'answered') this.#judge(visit.text, port);
     }
   }
 

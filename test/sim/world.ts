@@ -11,6 +11,7 @@ import type { FakeContainer } from '../lib/fakes/engine/container.ts';
 import { MemoryNetwork } from '../lib/fakes/memory-net.ts';
 import { Autolock } from './faults/autolock.ts';
 import { registryAuth, revealsSecret } from './clients/confidential.ts';
+import { Programs } from './compose/programs.ts';
 import { Connections } from './network/connections.ts';
 import { ContainerHosts } from './machines/container-hosts.ts';
 import { Daemon, identityFolder } from './machines/daemon.ts';
@@ -33,12 +34,19 @@ import { Ways } from './network/ways.ts';
 export interface Violation {
   readonly invariant: string;
   readonly detail: string;
+  /** Tells the faults apart that break one invariant of the Compose user. */
+  readonly cause?: string;
 }
+
+/** No run can go on after these. */
+const fatal = ['crash', 'livelock', 'liveness', 'determinism'];
 
 export interface WorldParts {
   readonly options: SimOptions;
   readonly traceSink: ((line: string) => void) | undefined;
   readonly planted: PlantedParts | undefined;
+  /** True if the run goes on after this violation. */
+  readonly tolerates: (violation: Violation) => boolean;
   /** Called with each new manager before it applies any entry. */
   readonly managerCreated: (node: SimNode, manager: Manager) => void;
   /**
@@ -71,9 +79,13 @@ export class World {
   readonly counts = new Map<string, number>();
   /** The id of every network that the cluster has ever had. */
   readonly networkIds = new Set<string>();
+  /** Every name and alias that a service has ever had. */
+  readonly serviceNames = new Set<string>();
   readonly autolock: Autolock = new Autolock(this);
   readonly volumeWatch: VolumeWatch = new VolumeWatch(this);
   violation: Violation | undefined;
+  /** The programs in the containers of the Compose user. */
+  readonly programs: Programs | undefined;
   readonly ways: Ways;
   readonly peers: PeerNetwork;
   readonly #parts: WorldParts;
@@ -129,6 +141,7 @@ export class World {
       },
     });
     for (const node of this.nodes) this.#traceContainers(node);
+    this.programs = options.composeSteps > 0 ? new Programs(this) : undefined;
   }
 
   /** The nodes that currently run a serving manager. */
@@ -179,8 +192,12 @@ export class World {
    * Records an invariant violation, unless there already is one. The simulation ends after the
    * current step.
    */
-  fail(invariant: string, detail: string): void {
-    this.violation ??= { invariant, detail };
+  fail(invariant: string, detail: string, cause?: string): void {
+    const violation = { invariant, detail, ...(cause !== undefined && { cause }) };
+    if (!fatal.includes(invariant) && this.#parts.tolerates(violation)) {
+      this.trace.add('world', `known failure ${invariant} (${cause}): ${detail}`);
+      this.seen.add(`known failure ${invariant}: ${cause}`);
+    } else this.violation ??= violation;
   }
 
   /** Checks invariant K3: secret data and registry credentials are never written in clear. */
@@ -330,6 +347,7 @@ export class World {
       network,
       peers,
       peerSockets: options.probes > 0 ? probeSockets(this, node) : undefined,
+      taskSockets: this.programs?.socketsOf(node),
       autolock: this.autolock,
       backupStorage: this.#backupStorage,
       raftWatch: (incarnation) => this.#raftWatch(incarnation),

@@ -37,6 +37,8 @@ export interface MemoryDiskOptions {
   readonly clock?: Clock;
   /** Returns the latency of a disk call, in milliseconds; default 0. */
   readonly latencyMs?: (operation: DiskOperation, path: string) => number;
+  /** Returns a promise while the device hangs. Unlike `hang`, this outlasts a crash. */
+  readonly stalled?: () => Promise<void> | undefined;
   /**
    * The disk's capacity in bytes; unlimited by default. A write beyond it fails with "disk is
    * full".
@@ -264,7 +266,8 @@ export class MemoryDisk implements Disk {
     if (this.#mutations >= this.#stopAt) this.#die();
     if (this.#isDead) await never();
     await this.#delay(operation, path);
-    if (this.#hanging !== undefined) await this.#hanging.promise;
+    const hanging = this.#hanging?.promise ?? this.#options.stalled?.();
+    if (hanging !== undefined) await hanging;
     if (this.#isDead) await never();
     this.#failIfPlanned(operation, path);
   }

@@ -53,7 +53,9 @@ export class CauseRule {
     if (task.reportedState !== TaskState.running || !isWanted(task) || isWanted(after)) return;
     const service = this.#services.get(task.serviceId);
     if (service === undefined || !mayStay(task, this.#nodes.get(task.nodeId))) return;
-    if (isDisplaced(task, this.#volumes)) return;
+    // A sidecar follows its target.
+    if (isDisplaced(task, this.#volumes) || task.revision.spec.task?.container?.shares.length)
+      return;
     if (service.job !== undefined && !isInActiveRun(service, task)) return;
     const tasks = [...this.#tasks.values()].filter(({ serviceId }) => serviceId === service.id);
     const hasCause =

@@ -5,10 +5,12 @@ import { homedVolumes, mountedVolumes } from '../volumes/services.ts';
 
 /** True if a placed task must stop because an operation needs its copy at rest, or its home is another node. */
 export function isDisplaced(task: TaskRow, volumes: ReadonlyMap<string, VolumeRow>): boolean {
-  return mountedVolumes(task).some((name) => {
+  const ofSlot = `${task.revision.spec.name}.${task.slot}_`;
+  const ofImage = [...volumes.keys()].filter((name) => name.startsWith(ofSlot));
+  return [...mountedVolumes(task), ...ofImage].some((name) => {
     const { home, operation } = volumes.get(name) ?? {};
     return home?.nodeId === task.nodeId
       ? operation?.state === VolumeOperationState.operationStopping
-      : home !== undefined && homedVolumes(task).includes(name);
+      : home !== undefined && [...homedVolumes(task), ...ofImage].includes(name);
   });
 }

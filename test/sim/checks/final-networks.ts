@@ -10,8 +10,6 @@ import { TaskState } from '../../../proto/gen/objects.ts';
 import { EndpointMode } from '../../../proto/gen/specs.ts';
 import { networkIdLabel } from '../../../common/pure/network-kinds.ts';
 import type { SimNode } from '../machines/sim-node.ts';
-import { aliasOf } from '../clients/stack-json.ts';
-import { stackServiceNames } from '../clients/stack-plan.ts';
 import { withoutPrefix } from './holders.ts';
 import { topologyOf } from '../../../manager/agents/dispatcher/topology.ts';
 
@@ -19,12 +17,13 @@ import { topologyOf } from '../../../manager/agents/dispatcher/topology.ts';
  * Lists the differences between the store and a node's routes, load balancing rules and DNS
  * records.
  * @param changing ids of the networks with crash-looping tasks, which are not compared
+ * @param names every name that a service has ever had
  */
 export function unsettledNetworks(
   node: SimNode,
   view: StoreView,
   changing: ReadonlySet<string>,
-  stopped: readonly string[],
+  { stopped, names }: { readonly stopped: readonly string[]; readonly names: ReadonlySet<string> },
 ): string[] {
   const bridged = bridgedIds(node);
   const steady = view.networks().filter(({ id }) => !changing.has(id));
@@ -73,7 +72,7 @@ export function unsettledNetworks(
       .flatMap((one) =>
         differences(
           `N7: ${node.name}`,
-          zoneLines(node, view, one).filter(isCertain),
+          zoneLines(node, view, one, names).filter(isCertain),
           nameLines(view, one).filter(isCertain),
         ),
       ),
@@ -150,14 +149,19 @@ function routeLines(node: SimNode, view: StoreView, network: NetworkRow): string
  * The answers that a node's DNS zone gives a container on `network`, for every name that the
  * simulation uses.
  */
-function zoneLines(node: SimNode, view: StoreView, network: NetworkRow): string[] {
+function zoneLines(
+  node: SimNode,
+  view: StoreView,
+  network: NetworkRow,
+  known: ReadonlySet<string>,
+): string[] {
   const zone = node.proxy.names?.zone;
   if (zone === undefined) return ['no proxy'];
   const { id } = network;
   const asked = { id, suffix: '.', subnet: undefined, isIngress: false, isInternal: false };
   const client = { networks: [asked], mayForward: false, nameservers: [] };
   const names = [
-    ...stackServiceNames.flatMap((name) => [name, aliasOf(name), `tasks.${name}`]),
+    ...[...known].flatMap((name) => [name, `tasks.${name}`]),
     ...view.attachments().map(({ spec }) => spec.containerName),
   ];
   const unanswered = servedOn(node, view, network).filter(
@@ -182,16 +186,15 @@ function servedOn(node: SimNode, view: StoreView, network: NetworkRow): string[]
 
 function nameLines(view: StoreView, network: NetworkRow): string[] {
   const ofServices = servicesOn(view, network).flatMap((service) => {
-    const { name, endpoint } = service.current.spec;
+    const { endpoint } = service.current.spec;
     const tasks = servingAddresses(view, service, network);
     const addresses = endpoint?.mode === EndpointMode.dnsrr ? tasks : vipsOf(service, network);
     // A service that still waits for its virtual IP has no DNS records.
     if (addresses.length === 0) return [];
-    return [
+    return namesOf(service, network.id).flatMap((name) => [
       ...recordLines(name, addresses),
-      ...recordLines(aliasOf(name), addresses),
       ...recordLines(`tasks.${name}`, tasks),
-    ];
+    ]);
   });
   const ofContainers = view
     .attachments()
@@ -199,6 +202,12 @@ function nameLines(view: StoreView, network: NetworkRow): string[] {
       recordLines(spec.containerName, addressesOn(network, address ? [address] : [])),
     );
   return [...ofServices, ...ofContainers];
+}
+
+/** A service's name, and its aliases on one network or on all. */
+export function namesOf({ current: { spec } }: ServiceRow, networkId?: string): string[] {
+  const joined = spec.task?.networks.filter(({ target }) => target === (networkId ?? target)) ?? [];
+  return [spec.name, ...joined.flatMap(({ aliases }) => aliases)];
 }
 
 function recordLines(name: string, addresses: readonly string[]): string[] {

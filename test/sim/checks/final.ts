@@ -53,7 +53,7 @@ export function findUnsettled(world: World): readonly string[] {
   const problems = [
     ...unsettledGroup(world, view),
     ...unsettledNodes(world, view),
-    ...view.services().flatMap((service) => unsettledService(view, service)),
+    ...view.services().flatMap((service) => (service.job ? [] : unsettledService(view, service))),
     ...leftTasks(view),
     ...unsettledContainers(world, view),
     ...leftAddresses(view),
@@ -67,7 +67,7 @@ export function findUnsettled(world: World): readonly string[] {
     ...world.nodes.flatMap((node) => [
       ...unsettledFiles(node, view),
       ...unsettledAttachments(node, view),
-      ...unsettledNetworks(node, view, changing, stopped),
+      ...unsettledNetworks(node, view, changing, { stopped, names: world.serviceNames }),
     ]),
   ];
 }

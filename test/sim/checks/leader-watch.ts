@@ -6,6 +6,8 @@ import type { World } from '../world.ts';
  * failed elections.
  */
 const leaderlessMsMax = 10_000;
+/** The durable writes in a row that those elections may take. */
+const syncsMax = 15;
 /** Above this loss rate of Raft messages, the election time is not checked. */
 const lostMax = 0.1;
 /** The interval between checks for a Raft leader, in virtual milliseconds. */
@@ -28,11 +30,17 @@ export class LeaderWatch {
    */
   async run(): Promise<void> {
     const { clock } = this.#world;
-    let fineMs = clock.nowMs();
+    let [fineMs, lastSyncMs] = [clock.nowMs(), 0];
     for (;;) {
       if (!this.#lacksLeader()) fineMs = clock.nowMs();
-      if (clock.nowMs() - fineMs > leaderlessMsMax)
-        this.#world.fail('L1', 'most managers run and reach each other, and nobody leads');
+      const syncMs = Math.max(...this.#world.nodes.map((node) => node.syncMs));
+      if (syncMs < lastSyncMs) fineMs = clock.nowMs();
+      lastSyncMs = syncMs;
+      if (clock.nowMs() - fineMs > leaderlessMsMax + syncsMax * syncMs) {
+        const detail = 'most managers run and reach each other, and nobody leads';
+        this.#world.fail('L1', detail, syncMs > 0 ? 'slow durable writes' : undefined);
+        fineMs = clock.nowMs();
+      }
       await this.#world.sleep(lookMs);
     }
   }
@@ -47,7 +55,7 @@ export class LeaderWatch {
     const running = nodes.filter(runs);
     if (running.some(({ daemon }) => daemon?.consensus?.leadership.self === true)) return false;
     // A member with a slow disk may be leader, but its vote may come too late for others.
-    const able = running.filter(({ diskSlowMs }) => diskSlowMs === 0);
+    const able = running.filter(({ diskSlowMs, storage }) => diskSlowMs === 0 && !storage.isPaused);
     const configurations = able.flatMap(({ daemon }) => daemon?.consensus?.confState ?? []);
     return (
       configurations.length > 0 &&

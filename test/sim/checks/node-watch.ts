@@ -48,6 +48,8 @@ export class NodeWatch {
     const nowMs = clock.nowMs();
     if (node?.daemon === undefined || nowMs - node.bootedAtMs < wellMs) return;
     if (nowMs - this.#troubledMs < wellMs) return;
+    // A node whose engine stays away for minutes counts as down.
+    if ((after as NodeRow).status.description?.engineAvailable === false) return;
     this.#world.fail('D2', `${node.name} was taken for gone, and was there all the time`);
   }
 
@@ -58,8 +60,8 @@ export class NodeWatch {
   }
 }
 
-function isStill({ daemon, link }: SimNode): boolean {
-  return link.isCut || daemon?.life.isPaused === true;
+function isStill({ daemon, link, storage }: SimNode): boolean {
+  return link.isCut || storage.isPaused || daemon?.life.isPaused === true;
 }
 
 function isReady(row: StoreEvent['after']): boolean {

@@ -81,7 +81,11 @@ export function needlessWait(view: StoreView, service: ServiceRow): string[] {
   const { spec } = service.current;
   const texts = [
     service.lifecycle?.message ?? '',
-    ...view.tasksOfService(service.id).map((task) => taskError(task, view)),
+    // A sidecar's task that has ended keeps its last error.
+    ...view
+      .tasksOfService(service.id)
+      .filter((task) => isLive(task) || !spec.task?.container?.shares.length)
+      .map((task) => taskError(task, view)),
   ];
   const isExplained = (text: string): boolean =>
     text.includes('address') && lacksAddresses(view, service);

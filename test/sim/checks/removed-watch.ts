@@ -5,6 +5,7 @@ import type { Complain } from './task-rules.ts';
 
 /** How long a removed node's earlier reports may be in flight, in virtual milliseconds. */
 const lateMs = 20_000;
+const keyedByName: ReadonlySet<Table> = new Set([Table.stacks, Table.volumes, Table.slots]);
 
 /**
  * Checks invariant T6: removed objects have no further effect. No id is reused, no task is placed
@@ -22,6 +23,7 @@ export class RemovedWatch {
   }
 
   note({ table, key, before, after }: StoreEvent): void {
+    if (keyedByName.has(table)) return;
     if (after === undefined) this.#gone.set(key, this.#nowMs());
     else if (before === undefined && this.#gone.has(key)) {
       this.#complain('T6', `${key} was removed, and is there again`);

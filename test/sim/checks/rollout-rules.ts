@@ -19,7 +19,7 @@ import {
   type UpdateConfig,
 } from '../../../proto/gen/specs.ts';
 import { deadImages } from '../machines/images.ts';
-import { hasVolumes } from '../volumes/services.ts';
+import { isOnlyWriter, hasVolumes } from '../volumes/services.ts';
 import { mayLackAddresses } from './allocation-state.ts';
 import { isDisplaced } from './displaced.ts';
 import { type DependencyRows, mustUpdateWait } from './dependency-state.ts';
@@ -113,7 +113,7 @@ export class RolloutRules {
     const specs = this.#specs.get(serviceId);
     // The service was removed before the check began, so its update order is unknown.
     if (specs === undefined) return true;
-    if ([...specs.values()].some(hasVolumes)) return false;
+    if ([...specs.values()].every(mountsAlone)) return false;
     return [...specs.values()].some(
       ({ update, rollback }) =>
         update?.order === UpdateOrder.startFirst || rollback?.order === UpdateOrder.startFirst,
@@ -305,7 +305,7 @@ export class RolloutRules {
     const wasServing = isWanted(before) && before.reportedState === TaskState.running;
     const isStopped = wasServing && after.reportedState === TaskState.running;
     if (!isStopped || !this.#mayStay(service, before) || service.lifecycle === undefined) return;
-    if (orderOf(service) !== UpdateOrder.startFirst) return;
+    if (orderOf(service) !== UpdateOrder.startFirst || isOnlyWriter(before.revision.spec)) return;
     const other = rows.find(
       (task) => task.id !== after.id && isWanted(task) && task.reportedState === TaskState.running,
     );
@@ -346,7 +346,7 @@ export class RolloutRules {
       (task) =>
         task.move && task.updatedAtMs === after.updatedAtMs && (isWanted(task) || !isPlaced(task)),
     );
-    const isFirst = isMove || (after.byUpdate && orderOf(service) === UpdateOrder.startFirst);
+    const isFirst = isMove || (after.byUpdate && orderOf(service) !== UpdateOrder.stopFirst);
     const old = rows.find((task) => task.id !== after.id && this.#isStopping(task));
     if (old === undefined) return;
     if (hasWaited) this.#seen('restart did not wait for a task that does not stop');
@@ -587,10 +587,15 @@ function configOf({ current, lifecycle }: ServiceRow): UpdateConfig | undefined 
   return isBack ? current.spec.rollback : current.spec.update;
 }
 
-/** A service with an exclusive volume stops first, whatever its settings say. */
-function orderOf(service: ServiceRow): UpdateOrder {
-  if (hasVolumes(service.current.spec)) return UpdateOrder.stopFirst;
+/** A service with an exclusive volume stops first, whatever its settings say. An image's volume counts only once a node has reported it. */
+function orderOf(service: ServiceRow): UpdateOrder | undefined {
+  if (mountsAlone(service.current.spec)) return UpdateOrder.stopFirst;
+  if (isOnlyWriter(service.current.spec)) return undefined;
   return configOf(service)?.order ?? UpdateOrder.stopFirst;
+}
+
+function mountsAlone(spec: ServiceSpec): boolean {
+  return isOnlyWriter(spec) && spec.task?.container?.mounts.length !== 0;
 }
 
 /**

@@ -227,7 +227,9 @@ class Follower {
     add(Table.secrets, view.secrets());
     add(Table.configs, view.configs());
     add(Table.attachments, view.attachments());
-    add(Table.volumes, view.rows(Table.volumes));
+    for (const table of [Table.volumes, Table.stacks, Table.releaseParts, Table.slots])
+      add(table, view.rows(table));
+    add(Table.backupRepositories, view.rows(Table.backupRepositories));
     this.#parts.restarted(view.revision);
     this.#resumed.replaced(view.revision);
   }
@@ -278,18 +280,9 @@ class Follower {
   }
 }
 
-const tableNames = [
-  '',
-  'cluster',
-  'node',
-  'service',
-  'task',
-  'network',
-  'authority',
-  'secret',
-  'config',
-  'attachment',
-];
+const tableNames = new Map(
+  Object.entries(Table).map(([name, table]) => [table, name.slice(0, -1)]),
+);
 
 /**
  * Summarises one store event for the trace. For a task it adds the desired state, reported state
@@ -301,7 +294,7 @@ function describe({ table, key, kind, facets, before, after }: StoreEvent): stri
     const work = op && ` ${op.kind}/${op.state}@${op.toNodeId.slice(0, 4)} ${op.error}`;
     return `${kind} volume ${key} at ${home.nodeName} g${home.generation}${work ?? ''}`;
   }
-  const what = `${kind} ${tableNames[table]} ${key.slice(0, 6)} [${facets.join()}]`;
+  const what = `${kind} ${tableNames.get(table)} ${key.slice(0, 6)} [${facets.join()}]`;
   if (table === Table.services) {
     const { lifecycle } = (after ?? before) as ServiceRow;
     return lifecycle === undefined ? what : `${what} "${lifecycle.message}"`;

@@ -100,11 +100,11 @@ function isRefused({ text }: Answer): boolean {
   return text.includes('not a swarm manager');
 }
 
-function requestOf(
+export function requestOf(
   method: string,
   target: string,
   body: unknown,
-  registryAuth: string | undefined,
+  registryAuth?: string,
 ): Request {
   const bytes = body === undefined ? undefined : new TextEncoder().encode(JSON.stringify(body));
   const headers = new Map<string, string>();

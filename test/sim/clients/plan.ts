@@ -6,6 +6,8 @@ import {
   type FaultKind,
   type SimOptions,
 } from '../runner/options.ts';
+import { describeStep, type Walk } from '../../walk/plan.ts';
+import { drawComposeWalk } from '../compose/plan.ts';
 import { drawShared, type SharedOperation } from './shared-plan.ts';
 import { drawChange, drawShape, scaled, type ServiceShape } from './service-shape.ts';
 import { drawStacks, type StackOperation } from './stack-plan.ts';
@@ -57,6 +59,7 @@ export interface Plan {
   readonly shared: readonly SharedOperation[];
   readonly stacks: readonly StackOperation[];
   readonly volumes: readonly VolumeOperation[];
+  readonly walk: Walk | undefined;
   readonly faults: readonly Fault[];
 }
 
@@ -74,6 +77,7 @@ export function drawPlan(options: SimOptions): Plan {
     shared: drawShared(random.fork('shared'), options),
     stacks: drawStacks(random.fork('stacks'), options),
     volumes: drawVolumes(random.fork('volumes'), options),
+    walk: drawComposeWalk(random.fork('walk'), options),
     faults: [
       ...faultsOf(random.fork('faults'), options, 'f'),
       ...faultsOf(random.fork('membership'), options, 'm'),
@@ -90,11 +94,20 @@ export function keepOnly(plan: Plan, ids: ReadonlySet<string>): Plan {
     shared: plan.shared.filter(({ id }) => ids.has(id)),
     stacks: plan.stacks.filter(({ id }) => ids.has(id)),
     volumes: plan.volumes.filter(({ id }) => ids.has(id)),
+    walk: plan.walk && { ...plan.walk, steps: plan.walk.steps.filter(({ id }) => ids.has(id)) },
     faults: plan.faults.filter(({ id }) => ids.has(id)),
   };
 }
 
-export function idsOf({ operations, shared, stacks, volumes, faults }: Plan): readonly string[] {
+export function idsOf({
+  operations,
+  shared,
+  stacks,
+  volumes,
+  walk,
+  faults,
+}: Plan): readonly string[] {
+  if (walk !== undefined) return walk.steps.map(({ id }) => id);
   return [...operations, ...shared, ...stacks, ...volumes, ...faults]
     .toSorted((left, right) => left.atMs - right.atMs)
     .map(({ id }) => id);
@@ -102,7 +115,8 @@ export function idsOf({ operations, shared, stacks, volumes, faults }: Plan): re
 
 /** Formats a simulation plan as text, with one line for each operation or fault. */
 export function describePlan(plan: Plan): readonly string[] {
-  const { operations, shared, stacks, volumes, faults } = plan;
+  const { operations, shared, stacks, volumes, walk, faults } = plan;
+  if (walk !== undefined) return [JSON.stringify(walk.project), ...walk.steps.map(describeStep)];
   const items = [
     ...operations.map(({ id, atMs, client, service, action }) => ({
       atMs,

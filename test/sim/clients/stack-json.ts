@@ -51,7 +51,7 @@ export function stackServiceBody(
   };
 }
 
-export function aliasOf(service: string): string {
+function aliasOf(service: string): string {
   return `${service}-alias`;
 }
 

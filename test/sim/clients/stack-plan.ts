@@ -60,7 +60,7 @@ export const askedSubnets: Readonly<Record<string, string>> = {
 };
 
 /** The names of the services that stack clients deploy, two for each client. */
-export const stackServiceNames: readonly string[] = ['api', 'db', 'queue', 'cache'];
+const stackServiceNames: readonly string[] = ['api', 'db', 'queue', 'cache'];
 
 const networks = resources('network', ['front', 'back', 'small', 'small', 'overlap']);
 const files = [...resources('secret', ['key', 'token']), ...resources('config', ['settings'])];

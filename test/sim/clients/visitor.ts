@@ -9,10 +9,10 @@ import type { World } from '../world.ts';
 const visitMs = 10_000;
 
 /**
- * The result of connecting to a published port: the id of the task that responded, or a failure.
+ * The result of connecting to a published port: the response, which for most containers is their task id, or a failure.
  */
 export type Visit =
-  | { readonly kind: 'answered'; readonly taskId: string }
+  | { readonly kind: 'answered'; readonly text: string }
   | { readonly kind: 'refused' }
   | { readonly kind: 'broken' };
 
@@ -26,14 +26,14 @@ export class Visitor {
     this.#net = world.network.host('visitor', ['203.0.113.1']);
   }
 
-  /** Connects to `port` of the machine at `address` and reads the answer. */
-  async visit(address: string, port: number): Promise<Visit> {
+  /** Connects to `port` of the machine at `address`, sends `request` and reads the answer. */
+  async visit(address: string, port: number, request = ''): Promise<Visit> {
     const { clock } = this.#world;
     const signal = new AbortController().signal;
     try {
       return await withDeadline({ clock, durationMs: visitMs, signal }, async (inner) => {
         const stream = await this.#net.dial({ kind: 'tcp', host: address, port }, inner);
-        return await readAnswer(stream, inner);
+        return await exchange(stream, request, inner);
       });
     } catch (error) {
       if (!isShoalError(error)) throw error;
@@ -42,14 +42,15 @@ export class Visitor {
   }
 }
 
-async function readAnswer(
+async function exchange(
   stream: Awaited<ReturnType<Net['dial']>>,
+  request: string,
   signal: AbortSignal,
 ): Promise<Visit> {
   const { promise, resolve } = Promise.withResolvers<Visit>();
-  let taskId = '';
+  let text = '';
   const give = (): void => {
-    resolve(taskId === '' ? { kind: 'broken' } : { kind: 'answered', taskId });
+    resolve(text === '' ? { kind: 'broken' } : { kind: 'answered', text });
   };
   const onAbort = (): void => {
     stream.destroy();
@@ -58,12 +59,13 @@ async function readAnswer(
   signal.addEventListener('abort', onAbort, { once: true });
   stream.start({
     data: (chunk) => {
-      taskId += new TextDecoder().decode(chunk);
+      text += new TextDecoder().decode(chunk);
     },
     end: give,
     drained: () => undefined,
     closed: give,
   });
+  if (request !== '') stream.write(new TextEncoder().encode(request));
   try {
     return await promise;
   } finally {

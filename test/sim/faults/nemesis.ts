@@ -6,6 +6,7 @@ import { noEnd, type Begin, type End } from './fault.ts';
 import { machineFaults } from './machine.ts';
 import { managerFaults } from './managers.ts';
 import { membershipFaults } from './membership.ts';
+import { slowMachines } from './slow.ts';
 import { intrude } from '../clients/intruder.ts';
 import { Owner } from '../clients/owner.ts';
 import { oneOf, type FaultKind } from '../runner/options.ts';
@@ -19,11 +20,23 @@ import { bootClone } from '../clients/clone.ts';
  */
 const calmLinkMs = 5;
 
+/** A fault that has begun. */
+export interface Struck {
+  readonly kind: FaultKind;
+  readonly node: SimNode;
+  readonly beganMs: number;
+  /** Infinity while it lasts. */
+  endedMs: number;
+}
+
 /** Injects the plan's faults, which may overlap, and heals all of them at the end. */
 export class Nemesis {
   readonly #world: World;
   readonly #faults: readonly Fault[];
   readonly #ends = new Set<End>();
+  /** The ends of the faults that last through the final checks. */
+  readonly #lasting = new Set<End>();
+  readonly #struck: Struck[] = [];
   readonly #rejoining = new Set<SimNode>();
   readonly #admin: Admin;
   readonly #begins: Readonly<Record<FaultKind, Begin>>;
@@ -39,6 +52,7 @@ export class Nemesis {
       ...machineFaults(world),
       ...engineFaults(world),
       ...diskFaults(world),
+      ...slowMachines(world),
       ...managerFaults(world, this.#admin),
       ...membershipFaults({ world, admin: this.#admin, owner: new Owner(world) }, this.#rejoining),
       drain: (node, random) => this.#drain(node, random),
@@ -62,21 +76,32 @@ export class Nemesis {
 
   /** Injects each planned fault at its time after `startMs`, and stops at `untilMs`. */
   async run(startMs: number, untilMs: number): Promise<void> {
-    const { clock, nodes } = this.#world;
+    const { clock } = this.#world;
     for (const fault of this.#faults) {
       const waitMs = startMs + fault.atMs - clock.nowMs();
       if (waitMs > 0) await this.#world.sleep(waitMs);
       if (this.#isOver || clock.nowMs() >= untilMs) return;
-      const at = nodes[fault.node % nodes.length];
-      const node = isOfManager(fault.kind) ? this.#aManager(fault.node) : at;
-      if (node !== undefined) this.#begin(node, fault);
+      this.inject(fault);
     }
   }
 
-  /** Heals all faults, and restarts every machine and daemon that is down. */
-  heal(): void {
+  /** Injects a fault now, unless the faults have been healed. */
+  inject(fault: Omit<Fault, 'atMs'>): void {
+    const { nodes } = this.#world;
+    const at = nodes[fault.node % nodes.length];
+    const node = isOfManager(fault.kind) ? this.#aManager(fault.node) : at;
+    if (node !== undefined && !this.#isOver) this.#begin(node, fault);
+  }
+
+  /** The faults that have been active at any time since then. */
+  faultsSince(sinceMs: number): readonly Struck[] {
+    return this.#struck.filter(({ endedMs }) => endedMs >= sinceMs);
+  }
+
+  /** Heals all faults, and restarts every machine and daemon that is down. Slowness without an end stays, unless `isTotal`. */
+  heal({ isTotal = false } = {}): void {
     this.#isOver = true;
-    for (const end of this.#ends) end();
+    for (const end of this.#ends) if (isTotal || !this.#lasting.has(end)) end();
     for (const node of this.#world.nodes) {
       node.killAt = undefined;
       node.engine.setFaults({ refusedCalls: 0, lostAnswers: 0 });
@@ -87,7 +112,7 @@ export class Nemesis {
     }
     this.#world.ways.freed();
     this.#world.peers.calm(calmLinkMs);
-    this.#calmSinceMs = this.#world.clock.nowMs();
+    if (this.#ends.size === 0) this.#calmSinceMs = this.#world.clock.nowMs();
   }
 
   /** Injects a fault that a client aims at `node`, unless the faults have been healed. */
@@ -96,20 +121,24 @@ export class Nemesis {
   }
 
   #begin(node: SimNode, { id, kind, lastsMs, pick }: Omit<Fault, 'atMs' | 'node'>): void {
-    const { trace } = this.#world;
+    const { trace, clock } = this.#world;
     const end = this.#begins[kind](node, seededRandom(pick));
     if (end === undefined) return;
     this.#world.seen.add(`fault ${kind}`);
     this.#world.count(`fault ${kind}`);
     trace.add(node.name, `fault ${id} ${kind}`);
+    const struck = { kind, node, beganMs: clock.nowMs(), endedMs: Infinity };
+    this.#struck.push(struck);
     const once = (): void => {
       if (!this.#ends.delete(once)) return;
+      struck.endedMs = clock.nowMs();
       trace.add(node.name, `fault ${id} ${kind} ends`);
       end();
       if (this.#ends.size === 0) this.#calmSinceMs = this.#world.clock.nowMs();
     };
     this.#ends.add(once);
     this.#calmSinceMs = undefined;
+    if (lastsMs === Infinity) return void this.#lasting.add(once);
     this.#world.spawn('fault', async () => {
       await this.#world.sleep(lastsMs);
       once();

@@ -1,4 +1,5 @@
 import type { ByteStream, Net } from '../../../common/ports/net.ts';
+import type { TaskSockets } from '../../../common/ports/task-sockets.ts';
 import type { Commands } from '../../../common/ports/commands.ts';
 import type { EngineApi } from '../../../common/ports/engine-api.ts';
 import type { PeerIdentity } from '../../../common/ports/identity.ts';
@@ -31,7 +32,8 @@ import type { PeerSockets } from '../../../worker/probes/port.ts';
 import { ProxyClient } from '../../../worker/proxy/client.ts';
 import type { PublishedPorts, ServiceNames } from '../../../worker/proxy/port.ts';
 import { startWorker } from '../../../worker/worker.ts';
-import { FakeEngineHttp, productInfo } from '../../lib/api-fixture.ts';
+import { productInfo } from '../../lib/api-fixture.ts';
+import { noPushedImages, registryEngine } from '../compose/images.ts';
 import type { MemoryNetwork } from '../../lib/fakes/memory-net.ts';
 import type { Autolock } from '../faults/autolock.ts';
 import type { SimConsensus } from './consensus.ts';
@@ -89,6 +91,8 @@ export interface DaemonParts {
   readonly network: MemoryNetwork;
   readonly peers: PeerNetwork;
   readonly peerSockets: PeerSockets | undefined;
+  /** Present in runs with a Compose user. */
+  readonly taskSockets: TaskSockets | undefined;
   /**
    * Returns the Raft invariant checker for a cluster incarnation. A forced recovery starts a new
    * incarnation.
@@ -120,12 +124,12 @@ export interface StartOptions {
 /** One run of a node's daemon: production code over simulated ports, wired like the real daemon. */
 export class Daemon {
   /** The daemon's simulated main thread, which faults can pause or kill. */
-  readonly life = new Incarnation();
+  readonly life: Incarnation = new Incarnation(() => this.#parts.node.wokeUp?.(this));
   /**
    * The consensus thread. It ends with the process, but keeps running while the main thread is
    * paused.
    */
-  readonly thread = new Incarnation();
+  readonly thread: Incarnation = new Incarnation(() => this.#parts.node.wokeUp?.(this));
   readonly name: string;
   readonly handler: Handler;
   readonly clock: ProcessClock;
@@ -480,6 +484,8 @@ export class Daemon {
       engine: this.#engine,
       commands: this.#commands,
       peerSockets: this.#parts.peerSockets,
+      taskSockets: this.#parts.taskSockets,
+      engineImages: this.#parts.taskSockets && noPushedImages,
       publishedPorts: this.#proxy,
       serviceNames: this.#serviceNames,
       disk: this.#disk,
@@ -553,7 +559,7 @@ export class Daemon {
         const shown = api === undefined ? undefined : this.#planted.api(api);
         return { identity: this.identity, api: shown };
       }),
-      engine: new FakeEngineHttp(),
+      engine: registryEngine(),
       clock: this.clock,
       log: this.#log,
       random: this.#parts.random.fork('api'),

@@ -16,6 +16,12 @@ export class Incarnation {
   /** The number of `pause` calls that have not had their `resume` yet. */
   #pauses = 0;
   #isDead = false;
+  readonly #wokeUp: (() => void) | undefined;
+
+  /** @param wokeUp called whenever a wait of the process ends */
+  constructor(wokeUp?: () => void) {
+    this.#wokeUp = wokeUp;
+  }
 
   get isDead(): boolean {
     return this.#isDead;
@@ -58,6 +64,7 @@ export class Incarnation {
   async pass(): Promise<void> {
     while (this.#paused !== undefined) await this.#paused.promise;
     if (this.#isDead) await never();
+    this.#wokeUp?.();
   }
 
   /**

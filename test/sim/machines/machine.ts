@@ -1,8 +1,10 @@
+import type { FakeEngine } from '../../lib/fakes/engine/fake-engine.ts';
 import type { FakeKernel } from '../../lib/fakes/kernel/fake-kernel.ts';
 import type { MemoryDisk } from '../../lib/fakes/memory-disk.ts';
 import type { VirtualProxyProcess } from '../../lib/worker/virtual-proxy.ts';
 import type { NodeLink } from '../network/links.ts';
 import type { MemoryFiles } from '../../lib/fakes/memory-files.ts';
+import type { Incarnation } from './incarnation.ts';
 import type { NodeCopies } from '../volumes/node-copies.ts';
 
 /** The parts of a simulated machine that its daemon and the network use. */
@@ -12,6 +14,7 @@ export interface Machine {
   readonly address: string;
   readonly link: NodeLink;
   readonly proxy: VirtualProxyProcess;
+  readonly engine: FakeEngine;
   readonly kernel: FakeKernel;
   readonly disk: MemoryDisk;
   /** The tmpfs that holds secrets and configs. */
@@ -19,6 +22,10 @@ export interface Machine {
   readonly volumes: NodeCopies;
   /** Extra latency of each disk call, at most, in virtual milliseconds. */
   readonly diskSlowMs: number;
+  /** Paused while the machine's disk hangs. */
+  readonly storage: Incarnation;
+  /** Set while the machine is short of CPU time. It may pause the daemon that has woken up. */
+  readonly wokeUp: ((daemon: { pause(): void; resume(): void }) => void) | undefined;
   /** The offset of the machine's wall clock from the true time, in milliseconds. */
   readonly skewMs: number;
   /** How often the machine has lost power. */

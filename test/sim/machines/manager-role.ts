@@ -1,3 +1,5 @@
+import { createHash } from 'node:crypto';
+
 import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { Disk } from '../../../common/ports/disk.ts';
@@ -180,7 +182,7 @@ function newManager(
     dialer,
     entropy,
     recoversAs: identity.recoversAs,
-    signer: noSigner,
+    signer: options.composeSteps > 0 ? { ...noSigner, sha256 } : noSigner,
     calendar: minuteCalendar,
     keyFile: parts.keyFile,
     knownManagers: identity.managers,
@@ -196,4 +198,8 @@ function newManager(
     failed,
     ...parts.planted.managerParts,
   });
+}
+
+function sha256(bytes: Uint8Array): Uint8Array {
+  return createHash('sha256').update(bytes).digest();
 }

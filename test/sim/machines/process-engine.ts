@@ -90,6 +90,11 @@ export class ProcessEngine implements EngineApi {
     );
   }
 
+  /** Every simulated image has the program of its health check. */
+  missingCheckProgram(): Promise<string> {
+    return this.#life.hold(Promise.resolve(''));
+  }
+
   startContainer(container: string, signal: AbortSignal): Promise<void> {
     return this.#change('start', container, () => this.#engine.startContainer(container, signal));
   }

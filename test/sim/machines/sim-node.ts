@@ -7,6 +7,8 @@ import type { MemoryNetwork } from '../../lib/fakes/memory-net.ts';
 import { VirtualProxyProcess } from '../../lib/worker/virtual-proxy.ts';
 import type { ContainerHosts } from './container-hosts.ts';
 import type { Daemon } from './daemon.ts';
+import { composeImages } from '../compose/images.ts';
+import { Incarnation } from './incarnation.ts';
 import { simImages } from './images.ts';
 import { NodeLink } from '../network/links.ts';
 import type { Machine } from './machine.ts';
@@ -64,6 +66,12 @@ export class SimNode implements Machine {
    * milliseconds.
    */
   diskSlowMs = 0;
+  /** The time that each durable write takes in addition. */
+  syncMs = 0;
+  /** Paused while the machine's containers stand still. */
+  readonly processes: Incarnation = new Incarnation();
+  readonly storage: Incarnation = new Incarnation();
+  wokeUp: Machine['wokeUp'];
   /** The virtual time at which this machine's daemon last started. */
   bootedAtMs = 0;
   /** The ids of all dispatcher sessions that this machine's daemons have had, oldest first. */
@@ -86,12 +94,12 @@ export class SimNode implements Machine {
       clock,
       random: this.random.fork('engine'),
       hostname: this.name,
-      images: simImages,
+      images: options.composeSteps > 0 ? composeImages : simImages,
       faults: engineFaults(options),
     });
     this.kernel = new FakeKernel({ engine: this.engine, address: this.address });
     this.volumes = new NodeCopies(this.engine, clock);
-    parts.hosts.follow(this.engine);
+    if (options.composeSteps === 0) parts.hosts.follow(this.engine);
     const diskRandom = this.random.fork('disk');
     const latency = this.random.fork('disk latency');
     const written = (path: string, bytes: Uint8Array): void => {
@@ -102,7 +110,10 @@ export class SimNode implements Machine {
         random: diskRandom,
         clock,
         written,
-        latencyMs: () => latency.unit() * (options.diskMs + this.diskSlowMs),
+        latencyMs: (operation) =>
+          latency.unit() * (options.diskMs + this.diskSlowMs) +
+          (operation.startsWith('sync') ? this.syncMs : 0),
+        stalled: () => (this.storage.isPaused ? this.storage.pass() : undefined),
       });
     this.disk = this.#newDisk();
     const proxyDisk = new MemoryDisk({ random: diskRandom.fork('proxy'), clock, written });

@@ -111,7 +111,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...plantedManagers,
 ];
 
-function losesStops(engine: EngineApi): EngineApi {
+export function losesStops(engine: EngineApi): EngineApi {
   return override(engine, {
     stopContainer: () => Promise.resolve(),
     removeContainer: () => Promise.resolve(),
@@ -190,7 +190,7 @@ function remakes(decider: Decider): Decider {
   });
 }
 
-function withDecider(name: string, change: (decider: Decider) => Decider): PlantedParts {
+export function withDecider(name: string, change: (decider: Decider) => Decider): PlantedParts {
   const deciders = (): readonly Decider[] =>
     standardDeciders().map((decider) => (decider.name === name ? change(decider) : decider));
   return { ...noPlantedParts, managerParts: { deciders } };

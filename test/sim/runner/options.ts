@@ -13,6 +13,12 @@ export const membershipFaults = [
  */
 export const threadFaults = ['consensusStall', 'consensusLate'] as const;
 
+/** Faults of slow machines. Only runs with a Compose user have them. */
+export const slowFaults = ['hostPause', 'starved', 'slowSyncs', 'hungDisk', 'hungEngine'] as const;
+
+/** The seeds from this one on have a Compose user instead of the other clients. */
+export const firstComposeSeed = 1_000_000_000;
+
 const otherFaults = [
   'daemonKill',
   'managerKill',
@@ -55,7 +61,12 @@ const otherFaults = [
 ] as const;
 
 /** All kinds of fault that the simulator can inject. */
-export const faultKinds = [...otherFaults, ...membershipFaults, ...threadFaults] as const;
+export const faultKinds = [
+  ...otherFaults,
+  ...membershipFaults,
+  ...threadFaults,
+  ...slowFaults,
+] as const;
 
 export type FaultKind = (typeof faultKinds)[number];
 
@@ -78,6 +89,8 @@ export interface SimOptions {
   readonly jobClients: number;
   /** If 1, nodes have volumes and serve calls and streams, and a client keeps data in volumes. */
   readonly volumeClients: number;
+  /** The number of commands of the Compose user. Its faults are steps of its walk. */
+  readonly composeSteps: number;
   /** The duration of the phase with faults and client traffic, in virtual milliseconds. */
   readonly chaosMs: number;
   readonly faults: readonly FaultKind[];
@@ -133,6 +146,31 @@ export interface SimOptions {
  * whole run, so that runs differ in their mix of faults and not only in order.
  */
 export function drawOptions(seed: number): SimOptions {
+  const options = drawCluster(seed);
+  return seed < firstComposeSeed ? options : withComposeUser(options);
+}
+
+/** A walk takes many virtual minutes, so its cluster is small. The user drains its nodes. */
+function withComposeUser(options: SimOptions): SimOptions {
+  const random = seededRandom(options.seed).fork('compose');
+  const others = { clients: 0, sharedClients: 0, stackClients: 0, jobClients: 0, volumeClients: 0 };
+  const managers = oneOf(random, [1, 1, 3]);
+  const slow = slowFaults.filter(() => options.faults.length > 0 && random.below(2) === 0);
+  return {
+    ...options,
+    ...others,
+    managers,
+    workers: managers === 1 ? 1 + random.below(2) : 0,
+    composeSteps: oneOf(random, [6, 8, 12, 16]),
+    faults: [...options.faults.filter((kind) => kind !== 'drain'), ...slow],
+    probes: oneOf(random, [0, 1, 1]),
+    chaosMs: 0,
+    maintenance: 0,
+    disasters: 0,
+  };
+}
+
+function drawCluster(seed: number): SimOptions {
   const random = seededRandom(seed).fork('options');
   const isCalm = random.below(10) === 0;
   const membership = random.fork('membership');
@@ -180,6 +218,7 @@ export function drawOptions(seed: number): SimOptions {
     // without them.
     jobClients: seed > 1000 ? seededRandom(seed).fork('jobs').below(2) : 0,
     volumeClients: seed > 1000 ? oneOf(seededRandom(seed).fork('volumes'), [0, 0, 1]) : 0,
+    composeSteps: 0,
     maintenance: seed > 1000 ? oneOf(seededRandom(seed).fork('maintenance'), [0, 0, 1]) : 0,
     autolock: oneOf(seededRandom(seed).fork('autolock'), [0, 0, 0, 1]),
     probes: oneOf(seededRandom(seed).fork('probes'), [0, 0, 1]),

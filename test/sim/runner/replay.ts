@@ -1,3 +1,4 @@
+import type { Walk } from '../../walk/plan.ts';
 import { drawOptions, type SimOptions } from './options.ts';
 
 /** Identifies one reproducible simulation, as given on the command line or in `seeds.txt`. */
@@ -7,6 +8,8 @@ export interface Replay {
   readonly keep?: ReadonlySet<string>;
   /** Overrides of the simulation options that the seed draws. */
   readonly changes: Partial<SimOptions>;
+  /** The stored walk of a known failure. */
+  readonly walk?: Walk;
 }
 
 /**

@@ -12,7 +12,7 @@ export function failureReport(result: RunResult, replay: Replay): string {
     ...tail,
     `options ${JSON.stringify(options)}`,
     `trace ${digest}`,
-    `SIM FAIL ${where} invariant=${violation?.invariant} detail=${violation?.detail}`,
+    `SIM FAIL ${where} invariant=${violation?.invariant}${violation?.cause ? ` (${violation.cause})` : ''} detail=${violation?.detail}`,
     `replay: ${replayCommand(replay)}`,
     '',
   ].join('\n');

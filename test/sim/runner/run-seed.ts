@@ -1,6 +1,7 @@
 import { Table } from '../../../proto/gen/objects.ts';
 import { checkStop } from '../checks/drain-rule.ts';
 import { FileWatch } from '../checks/file-watch.ts';
+import { namesOf } from '../checks/final-networks.ts';
 import { LeaderWatch } from '../checks/leader-watch.ts';
 import { NodeWatch } from '../checks/node-watch.ts';
 import { RemovedWatch } from '../checks/removed-watch.ts';
@@ -13,7 +14,8 @@ import type { PlantedParts } from '../planted/planted-parts.ts';
 import { drawPlan, keepOnly, type Plan } from '../clients/plan.ts';
 import { convergenceMsDefault, Scenario } from '../scenario.ts';
 import { armTripwires } from './tripwires.ts';
-import { World, type Violation } from '../world.ts';
+import { isKnownFailure } from '../../walk/known-failures.ts';
+import { World, type Violation, type WorldParts } from '../world.ts';
 
 /**
  * The number of simulation steps between full checks of the store. The real event loop also runs at
@@ -31,7 +33,11 @@ export interface RunRequest {
   readonly options?: SimOptions;
   /** The ids of the planned operations and faults to run; all of them if absent. */
   readonly keep?: ReadonlySet<string>;
+  /** The Compose user's walk, instead of the one that the seed draws. */
+  readonly walk?: Plan['walk'];
   readonly planted?: PlantedParts;
+  /** By default, the run goes on after a known failure. */
+  readonly tolerates?: WorldParts['tolerates'];
   /**
    * How long the cluster may take to converge after the faults are healed, in virtual milliseconds.
    */
@@ -63,13 +69,23 @@ export interface RunResult {
   readonly plan: Plan;
 }
 
+export function planOf({ seed, keep, walk }: RunRequest, options: SimOptions): Plan {
+  const { faults, stackClients, volumeClients, maintenance } = options;
+  const whole = drawPlan({
+    ...drawOptions(seed),
+    faults,
+    stackClients,
+    volumeClients,
+    maintenance,
+  });
+  if (walk !== undefined) return { ...whole, walk };
+  return keep === undefined ? whole : keepOnly(whole, keep);
+}
+
 /** Runs one seed to its end or to the first violation. */
 export async function runSeed(request: RunRequest): Promise<RunResult> {
   const options = request.options ?? drawOptions(request.seed);
-  const { faults, stackClients, volumeClients, maintenance } = options;
-  const chosen = { faults, stackClients, volumeClients, maintenance };
-  const whole = drawPlan({ ...drawOptions(request.seed), ...chosen });
-  const plan = request.keep === undefined ? whole : keepOnly(whole, request.keep);
+  const plan = planOf(request, options);
   const world = newWorld(request, options);
   const scenario = new Scenario(world, plan, request.convergenceMs ?? convergenceMsDefault);
   scenarios.set(world, scenario);
@@ -116,6 +132,7 @@ function newWorld(request: RunRequest, options: SimOptions): World {
     options,
     traceSink: request.traceSink,
     planted: request.planted,
+    tolerates: request.tolerates ?? isKnownFailure,
     managerCreated: (node, manager) => {
       histories.get(world)?.follow(node.name, manager);
     },
@@ -124,6 +141,8 @@ function newWorld(request: RunRequest, options: SimOptions): World {
     },
     callAsked: (node, call, container) => {
       if (call === 'stop' || call === 'remove') stops.asked(node, call, container);
+      if (['stop', 'kill', 'remove'].includes(call))
+        scenarios.get(world)?.compose?.stops.asked(node, container);
       if (call !== 'stop') return;
       const calmMs = scenarios.get(world)?.nemesis.calmMs ?? 0;
       checkStop(world, node, container, calmMs);
@@ -165,6 +184,8 @@ function newWorld(request: RunRequest, options: SimOptions): World {
         files.note(event);
         world.volumeWatch.note(event);
         if (event.table === Table.networks) world.networkIds.add(event.key);
+        if (event.table === Table.services && event.after?.current.spec.task?.networks.length)
+          for (const name of namesOf(event.after)) world.serviceNames.add(name);
       },
     }),
   );

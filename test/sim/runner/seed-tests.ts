@@ -7,9 +7,7 @@ import { failureReport } from './report.ts';
 import { runSeed, type RunResult } from './run-seed.ts';
 
 export async function runWell(replay: Replay): Promise<RunResult> {
-  const { seed, keep } = replay;
-  const kept = keep === undefined ? {} : { keep };
-  const result = await runSeed({ seed, options: optionsOf(replay), ...kept });
+  const result = await runSeed({ ...replay, options: optionsOf(replay) });
   if (result.violation !== undefined) process.stderr.write(failureReport(result, replay));
   expect(result.violation, `replay: ${replayCommand(replay)}`).toBeUndefined();
   return result;

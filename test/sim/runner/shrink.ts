@@ -1,7 +1,7 @@
 import { idsOf } from '../clients/plan.ts';
 import type { PlantedParts } from '../planted/planted-parts.ts';
 import { optionsOf, type Replay } from './replay.ts';
-import { runSeed, type RunResult } from './run-seed.ts';
+import { runSeed, type RunRequest, type RunResult } from './run-seed.ts';
 import type { SimOptions } from './options.ts';
 
 /**
@@ -47,6 +47,7 @@ export interface ShrinkOptions {
   readonly triesMax: number;
   /** Creates the planted bug that each simulation runs with. */
   readonly planted?: () => PlantedParts;
+  readonly tolerates?: RunRequest['tolerates'];
 }
 
 export interface Shrunk {
@@ -129,7 +130,8 @@ class Shrinker {
       const before = optionsOf(this.#replay);
       const isSame = Reflect.get(before, name) === value;
       const isMore = name === 'workers' && Number(value) >= before.workers;
-      if (isSame || isMore || this.isOver) continue;
+      const isMoreManagers = name === 'managers' && before.composeSteps > 0 && value === 3;
+      if (isSame || isMoreManagers || isMore || this.isOver) continue;
       await this.#try({ ...this.#replay, changes: { ...this.#replay.changes, ...change } });
     }
   }
@@ -137,11 +139,12 @@ class Shrinker {
   async #try(replay: Replay): Promise<boolean> {
     this.#tries += 1;
     const { seed, keep } = replay;
-    const { planted } = this.#options;
+    const { planted, tolerates } = this.#options;
     const result = await runSeed({
       seed,
       options: optionsOf(replay),
       convergenceMs: shortConvergenceMs,
+      tolerates,
       ...(keep === undefined ? {} : { keep }),
       ...(planted === undefined ? {} : { planted: planted() }),
     });
@@ -153,9 +156,9 @@ class Shrinker {
 }
 
 /**
- * Identifies a failure by its invariant and, for a convergence failure, the first unsettled item.
+ * Identifies a failure by its invariant and its cause, which for a convergence failure is the first unsettled item.
  */
 function failureOf({ violation }: RunResult): string {
-  const { invariant = '', detail = '' } = violation ?? {};
-  return invariant === 'liveness' ? `${invariant} ${detail.split(':')[0]}` : invariant;
+  const { invariant = '', detail = '', cause = '' } = violation ?? {};
+  return `${invariant} ${invariant === 'liveness' ? detail.split(':')[0] : cause}`;
 }

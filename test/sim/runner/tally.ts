@@ -1,5 +1,6 @@
 import type { RunResult } from './run-seed.ts';
-import { sometimes } from './sometimes.ts';
+import { ofCompose } from '../compose/rare.ts';
+import { sometimes as ofOtherClients } from './sometimes.ts';
 
 export interface Finding {
   readonly seed: number;
@@ -68,7 +69,8 @@ function addCounts(
  * Formats the totals of many simulations as tables: run counts, operations and faults, rare events
  * reached, and failures.
  */
-export function tallyReport(tally: Tally): string {
+export function tallyReport(tally: Tally, isCompose: boolean): string {
+  const sometimes = isCompose ? ofCompose : ofOtherClients;
   const { seeds, steps, virtualMs, cpuMs, counts, seen, findings } = tally;
   const cpuHours = cpuMs / 3_600_000;
   const missed = sometimes.filter((name) => seen[name] === undefined);
@@ -90,6 +92,10 @@ export function tallyReport(tally: Tally): string {
     '',
     `${sometimes.length - missed.length} of ${sometimes.length} rare things were reached`,
     ...missed.map((name) => `not reached: ${name}`),
+    ...Object.keys(seen)
+      .filter((name) => name.startsWith('known failure'))
+      .toSorted()
+      .map((name) => `${name}, in ${seen[name]} seeds`),
     ...findings.map(({ seed, invariant, detail }) => `FOUND ${invariant} seed ${seed}: ${detail}`),
     '',
   ].join('\n');

@@ -8,6 +8,8 @@ import type {
   StoredSnapshot,
 } from '../../../worker/volumes/backup/port.ts';
 import type { ShadowCopies } from '../../../worker/volumes/backup/shadow-port.ts';
+import type { FakeEngine } from '../../lib/fakes/engine/fake-engine.ts';
+import type { Incarnation } from '../machines/incarnation.ts';
 import type { NodeCopies, Staged } from './node-copies.ts';
 import type { RepositoryChecker } from '../../../worker/volumes/backup/check-port.ts';
 
@@ -87,15 +89,26 @@ export function simChecker(storage: BackupStorage, location: string): Repository
   };
 }
 
-/** Simulated services back up in the mode `stop`, because the fake engine cannot pause a container. */
-export const simContainers: BackupContainers = {
-  pause: notSimulated,
-  output: notSimulated,
-  resumeLeftovers: async () => undefined,
-  wasMounted: async () => false,
-};
+/** Pauses the containers of one daemon's backups. They resume when the daemon ends. */
+export function simContainers(engine: FakeEngine, life: Incarnation): BackupContainers {
+  return {
+    pause: async (ids) => {
+      const paused = engine.containers().filter(({ id }) => ids.includes(id));
+      const set = (isPaused: boolean): void => {
+        for (const one of paused)
+          Object.assign(one, { isPaused: isPaused && one.status === 'running' });
+      };
+      set(true);
+      const forget = life.onEnd(() => set(false));
+      return { [Symbol.asyncDispose]: async () => void [set(false), forget()] };
+    },
+    output: notSimulated,
+    resumeLeftovers: async () => undefined,
+    wasMounted: async () => false,
+  };
+}
 
-/** A volume that no service uses is backed up in the mode `pause`, which surveys it but needs no copy. */
+/** Simulated volumes are too small to need a copy. */
 export const simShadows: ShadowCopies = {
   survey: async () => ({ entries: 0, sizeBytes: 0, changedBytes: 0 }),
   open: notSimulated,

@@ -1,4 +1,4 @@
-import type { HostVolume, StoredRecord } from '../../../proto/ports/volume-host.ts';
+import type { HostVolume, StoredRecord, VolumeHost } from '../../../proto/ports/volume-host.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';
 import type { StagedRestore } from '../../../worker/volumes/backup/port.ts';
 import { MemoryVolumeHost } from '../../lib/fakes/memory-volume-host.ts';
@@ -22,6 +22,8 @@ export class NodeCopies extends MemoryVolumeHost {
   destroyed: (name: string, lost: readonly number[]) => void = () => undefined;
   /** Called after a restore has replaced a copy's content. */
   restored: (name: string, operationId: string, lost: readonly number[]) => void = () => undefined;
+  /** Present in runs whose programs write the files of a known database. */
+  contents: VolumeHost['contents'];
   readonly staged = new Map<string, Staged>();
   readonly #unflushed = new Map<string, ReadonlySet<number>>();
   readonly #leftByMove = new Set<string>();

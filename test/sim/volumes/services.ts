@@ -1,6 +1,7 @@
 import type { TaskRow } from '../../../manager/store/rows.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { FakeContainer } from '../../lib/fakes/engine/container.ts';
+import { databases } from '../../walk/project.ts';
 
 export const slotTemplate = '{{.Task.Slot}}';
 
@@ -50,9 +51,15 @@ export function isExclusive(container: Readonly<FakeContainer>): boolean {
   return volumesOf(container).length > 0 && isPerNode !== true;
 }
 
-/** True for the services of this file, which are all `exclusive`. No other simulated service has mounts. */
+/** True if the service mounts a volume, or its image declares one. */
 export function hasVolumes({ task }: ServiceSpec): boolean {
-  return (task?.container?.mounts.length ?? 0) > 0;
+  const { mounts = [], image = '' } = task?.container ?? {};
+  return mounts.length > 0 || databases[image.split('@')[0]]?.volume !== undefined;
+}
+
+/** True if two tasks of a slot must never overlap. The replicas of a Compose site share their uploads. */
+export function isOnlyWriter(spec: ServiceSpec): boolean {
+  return hasVolumes(spec) && spec.task?.container?.image.startsWith('site:') !== true;
 }
 
 /** The volumes at whose home a task must run. */

@@ -33,11 +33,13 @@ export function volumeParts(
   { life, clock }: { readonly life: Incarnation; readonly clock: Clock },
 ): Partial<WorkerParts> {
   const { node, options, random, backupStorage: storage } = parts;
-  if (options.volumeClients === 0) return {};
+  if (options.volumeClients + options.composeSteps === 0) return {};
   const latency = random.fork('volumes');
   const { signal } = new AbortController();
-  const delay = (): Promise<void> =>
-    clock.sleep(latency.unit() * (options.diskMs + node.diskSlowMs), signal);
+  const delay = async (): Promise<void> => {
+    await clock.sleep(latency.unit() * (options.diskMs + node.diskSlowMs), signal);
+    if (node.storage.isPaused) await life.hold(node.storage.pass());
+  };
   const watch: VolumeHost['watch'] = (changed, inner) =>
     node.volumes.watch(() => void life.pass().then(changed), inner);
   const work = (inner = signal): Promise<void> => clock.sleep(latency.unit() * resticMsMax, inner);
@@ -57,7 +59,7 @@ export function volumeParts(
       checker: ({ location }) => held(simChecker(storage, location), life, delay),
       clearScratch: async () => undefined,
       storageHostOf: async () => '',
-      containers: simContainers,
+      containers: simContainers(node.engine, life),
       shadows: simShadows,
       files: held(files, life, delay),
     },
@@ -72,7 +74,7 @@ function held<Port extends object>(
 ): Port {
   return new Proxy(port, {
     get: (target, name) =>
-      !(name in target)
+      Reflect.get(target, name) === undefined
         ? undefined
         : async (...args: unknown[]): Promise<unknown> => {
             await delay();

@@ -20,9 +20,13 @@ export interface FakeContainer {
    * gave.
    */
   readonly networks: Map<string, EndpointSettings>;
+  /** The paths that its image declares as volumes. */
+  imageVolumes: readonly string[];
   /** The container's position in the engine's order of creation. */
   readonly sequence: number;
   status: ContainerStatus;
+  /** True while a backup has frozen it. Its status stays `running`. */
+  isPaused: boolean;
   pid: number;
   exitCode: number;
   error: string;
@@ -52,7 +56,9 @@ export function newContainer(
   return {
     ...given,
     networks: new Map([[named, endpoints[named] ?? {}]]),
+    imageVolumes: [],
     status: 'created',
+    isPaused: false,
     pid: 0,
     exitCode: 0,
     error: '',
@@ -77,7 +83,7 @@ export function containerDetails(container: FakeContainer): ContainerDetails {
     Name: `/${container.name}`,
     Image: container.body.Image,
     State: {
-      Status: container.status,
+      Status: container.isPaused ? 'paused' : container.status,
       Pid: container.pid,
       ExitCode: container.exitCode,
       Error: container.error,
@@ -89,8 +95,18 @@ export function containerDetails(container: FakeContainer): ContainerDetails {
     },
     Labels: container.body.Labels ?? {},
     LogConfig: container.body.HostConfig?.LogConfig ?? { Type: 'json-file', Config: {} },
+    ...sharedParts(container),
     Ports: container.ports,
     Networks: { ...joinedNetworks(container), ...container.endpoints },
+  };
+}
+
+function sharedParts({ body, imageVolumes: Volumes }: FakeContainer): Partial<ContainerDetails> {
+  const { Mounts = [], NetworkMode = '' } = body.HostConfig ?? {};
+  const names = Mounts.map(({ Target, Source = '' }) => [Target, Source]);
+  return {
+    ...(Volumes.length > 0 && { Volumes, VolumeNames: Object.fromEntries(names) }),
+    ...(NetworkMode.startsWith('container:') && { Joined: [NetworkMode.split(':')[1]] }),
   };
 }
 

@@ -119,6 +119,7 @@ export class FakeContainers {
     if (container.status !== 'running') return;
     container.run.abort(new Error('container is over'));
     container.status = 'exited';
+    container.isPaused = false;
     container.exitCode = exitCode;
     container.oomKilled = isOutOfMemory;
     container.pid = 0;
@@ -213,6 +214,11 @@ export class FakeContainers {
   }
 
   #attach(container: FakeContainer, name: string, address: string | undefined): void {
+    if (name.startsWith('container:')) {
+      const { id, status } = this.find(name.slice('container:'.length));
+      if (status === 'running') return;
+      throw engineFailure(409, `cannot join network of a non running container: ${id}`);
+    }
     const network = this.#options.networks.find(name);
     if (network.driver !== 'bridge') return;
     const endpoint = this.#options.networks.attach(network, container, address);

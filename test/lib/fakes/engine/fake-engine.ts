@@ -257,7 +257,9 @@ export class FakeEngine implements EngineApi {
     return await this.#work('create', signal, () => {
       const held = this.#localImage(body.Image);
       if (held === undefined) throw engineFailure(404, `No such image: ${body.Image}`);
-      return { Id: this.#containers.create(name, withImageHealth(body, held)).id, Warnings: [] };
+      const container = this.#containers.create(name, withImageHealth(body, held));
+      container.imageVolumes = held.image.volumes ?? [];
+      return { Id: container.id, Warnings: [] };
     });
   }
 
@@ -365,6 +367,7 @@ export class FakeEngine implements EngineApi {
         Os: 'linux',
         RepoTags: [familiarReference(held.image.reference)],
         RepoDigests: held.image.repoDigests ?? [],
+        ...(held.image.volumes?.length ? { Volumes: held.image.volumes } : {}),
       };
     });
   }
@@ -468,14 +471,22 @@ export class FakeEngine implements EngineApi {
     return await this.#gate.pass(name, limits.engineWorkMs, signal, action);
   }
 
+  /** Finds an image by its tag, or by one of its `repoDigests`. */
+  #image(reference: string): HeldImage | undefined {
+    const familiar = familiarReference(reference);
+    const untagged = familiar.replace(/:[^:/@]+@/, '@');
+    const hasDigest = ({ image }: HeldImage) => image.repoDigests?.includes(untagged);
+    return this.#images.get(familiar) ?? this.#images.values().find(hasDigest);
+  }
+
   #localImage(reference: string): HeldImage | undefined {
-    const held = this.#images.get(familiarReference(reference));
+    const held = this.#image(reference);
     if (held?.isLocal === true) return held;
     return [...this.#images.values()].find((item) => item.isLocal && item.id === reference);
   }
 
   #pullable(familiar: string): HeldImage {
-    const held = this.#images.get(familiar);
+    const held = this.#image(familiar);
     const broken = this.#registryFailure;
     if (broken !== undefined) throw engineFailure(broken.statusCode, broken.message);
     if (held === undefined) {
@@ -489,7 +500,7 @@ export class FakeEngine implements EngineApi {
   }
 
   #programOf(container: FakeContainer): FakeProgram {
-    const program = this.#images.get(familiarReference(container.body.Image))?.image.program ?? {};
+    const program = this.#image(container.body.Image)?.image.program ?? {};
     if (typeof program !== 'function') return program;
     return program({
       name: container.name,

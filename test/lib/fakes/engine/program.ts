@@ -63,6 +63,8 @@ export interface FakeImage {
   readonly pullError?: { readonly statusCode: number; readonly message: string };
   /** True if the image defines its own health check. */
   readonly hasHealthcheck?: boolean;
+  /** The paths that the image declares as volumes. */
+  readonly volumes?: readonly string[];
   readonly program?: FakeProgram | ((input: FakeProgramInput) => FakeProgram);
 }
 

@@ -4,7 +4,9 @@
  */
 import { expect, test } from 'vitest';
 
-import { calmOptions } from './runner/options.ts';
+import { isKnownFailure } from '../walk/known-failures.ts';
+import { plantedReleaseBugs } from './planted/planted-releases.ts';
+import { calmOptions, firstComposeSeed } from './runner/options.ts';
 import { plantedBugs } from './planted/planted.ts';
 import { runSeed } from './runner/run-seed.ts';
 import type { Violation } from './world.ts';
@@ -30,6 +32,19 @@ test.each(plantedBugs)('it finds $name', async (bug) => {
   }
   expect(found).toBeDefined();
   expect(invariants).toContain(found?.invariant);
+});
+
+test.each(plantedReleaseBugs)('$invariant finds $name', async ({ parts, invariant, cause }) => {
+  const tolerates = (one: Violation): boolean =>
+    isKnownFailure(one) || one.invariant !== invariant || one.cause !== (cause ?? one.cause);
+  let found: Violation | undefined;
+  for (const seed of seeds.map((one) => firstComposeSeed + one)) {
+    const options = { ...calmOptions(seed), managers: 1, workers: 1 };
+    const planted = parts();
+    found = (await runSeed({ seed, options, convergenceMs, planted, tolerates })).violation;
+    if (found?.invariant === invariant) break;
+  }
+  expect(found?.invariant).toBe(invariant);
 });
 
 test('without a planted part the same worlds hold', async () => {

@@ -1,0 +1,36 @@
+import { endWalk } from '../../walk/ending.ts';
+import { describeStep, type Walk } from '../../walk/plan.ts';
+import { User } from '../../walk/user.ts';
+import type { Nemesis } from '../faults/nemesis.ts';
+import type { World } from '../world.ts';
+import { SimWalkCluster } from './cluster.ts';
+import { StopRules } from './stop-rules.ts';
+
+/** Takes the Compose user's walk through a simulated cluster. It ends with the faults healed and the stacks removed. */
+export class ComposeClient {
+  readonly stops: StopRules;
+  readonly #world: World;
+  readonly #cluster: SimWalkCluster;
+  readonly #user: User;
+  readonly #walk: Walk;
+
+  constructor(world: World, walk: Walk, nemesis: Nemesis) {
+    this.#world = world;
+    this.#walk = walk;
+    this.#cluster = new SimWalkCluster(world, nemesis);
+    this.#user = new User(this.#cluster, walk);
+    this.stops = new StopRules(world, nemesis, this.#user);
+  }
+
+  /** @param inspect runs once the faults are healed and the stack serves */
+  async run(inspect: () => Promise<unknown>): Promise<void> {
+    const world = this.#world;
+    while (!world.nodes.every(({ daemon }) => daemon?.agent?.hasSession)) await world.sleep(500);
+    await world.sleep(3000);
+    for (const step of this.#walk.steps) {
+      world.trace.add('user', describeStep(step));
+      await this.#user.take(step);
+    }
+    await endWalk(this.#cluster, this.#user, inspect);
+  }
+}

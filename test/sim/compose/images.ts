@@ -1,0 +1,51 @@
+// The images of a walk's projects, and the registry that has them.
+import { createHash } from 'node:crypto';
+
+import type { EngineImages } from '../../../common/ports/engine-images.ts';
+import { FakeEngineHttp } from '../../lib/api-fixture.ts';
+import type { FakeImage, FakeProgram, FakeProgramInput } from '../../lib/fakes/engine/program.ts';
+import { databases } from '../../walk/project.ts';
+
+const others = ['site:1', 'site:2', 'migrate:1', 'worker:1', 'sidecar:1'];
+
+export const composeImages: readonly FakeImage[] = [...others, ...Object.keys(databases)].map(
+  (reference) => ({
+    reference,
+    repoDigests: [`${reference.split(':')[0]}@${digestOf(reference)}`],
+    isLocal: false,
+    pullMs: reference === 'site:2' ? 12_000 : 1500,
+    volumes: [databases[reference]?.volume ?? []].flat(),
+    program,
+  }),
+);
+
+/** A node fetches images before a release only if it has this port. No simulated user pushes an image. */
+export const noPushedImages = {
+  list: async () => [],
+  find: async () => undefined,
+  usesContainerdStore: async () => false,
+} as unknown as EngineImages;
+
+export function variableOf(env: readonly string[] | undefined, name: string): string {
+  return env?.find((entry) => entry.startsWith(`${name}=`))?.slice(name.length + 1) ?? '';
+}
+
+/** An engine's HTTP API that looks these images up. */
+export function registryEngine(): FakeEngineHttp {
+  const engine = new FakeEngineHttp();
+  for (const { reference } of composeImages) {
+    const Descriptor = { digest: digestOf(reference) };
+    engine.json(`/distribution/${reference}/json`, { Descriptor, Platforms: [] });
+  }
+  engine.json('/distribution/site:0/json', { message: 'manifest unknown' }, 404);
+  return engine;
+}
+
+/** `programs.ts` has the rest of what they do. */
+function program({ env }: FakeProgramInput): FakeProgram {
+  return { stopMs: 1000 * Number(variableOf(env, 'STOP_SECONDS')) };
+}
+
+function digestOf(reference: string): string {
+  return `sha256:${createHash('sha256').update(reference).digest('hex')}`;
+}

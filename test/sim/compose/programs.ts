@@ -1,0 +1,275 @@
+import type { ByteStream, StreamListener } from '../../../common/ports/net.ts';
+import type { TaskSockets } from '../../../common/ports/task-sockets.ts';
+import type { HostVolume, VolumeContents } from '../../../proto/ports/volume-host.ts';
+import type { FakeContainer } from '../../lib/fakes/engine/container.ts';
+import type { MemoryNetwork } from '../../lib/fakes/memory-net.ts';
+import type { Receipt } from '../../walk/cluster.ts';
+import { databases } from '../../walk/project.ts';
+import type { SimNode } from '../machines/sim-node.ts';
+import type { SimClock } from '../runner/sim-clock.ts';
+import { variableOf } from './images.ts';
+
+/** The parts of the simulated world that the programs use. */
+interface World {
+  readonly nodes: readonly SimNode[];
+  readonly network: MemoryNetwork;
+  readonly clock: SimClock;
+  sleep(durationMs: number): Promise<void>;
+  spawn(name: string, job: () => Promise<void>): void;
+  fail(invariant: string, detail: string, cause: string): void;
+}
+
+export type Role = 'web' | 'db' | 'migrate' | 'worker' | 'other';
+
+/** One run of a container's program. */
+export interface Process {
+  readonly node: SimNode;
+  readonly container: FakeContainer;
+  readonly stack: string;
+  readonly role: Role;
+  /** The volume that holds a database's files, or empty. */
+  readonly volume: string;
+  readonly ports: number[];
+  /** It has started, and has no defect. */
+  isServing: boolean;
+}
+
+const roles: Readonly<Record<string, Role>> = { site: 'web', migrate: 'migrate', worker: 'worker' };
+const pollMs = 500;
+/** How long a migration waits for its database. */
+const connectMs = 30_000;
+const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
+
+/** Runs the programs of a walk's containers: sites, databases, migrations and workers. Checks invariant C10. */
+export class Programs {
+  /** Called when a program has started. */
+  started: (process: Process) => void = () => undefined;
+  readonly #world: World;
+  readonly #running = new Map<FakeContainer, Process>();
+  /** The rows of the databases that have no volume. */
+  readonly #layers = new WeakMap<FakeContainer, number[]>();
+  /** The database whose files each volume has, and one of them. */
+  readonly #files = new Map<string, readonly [string, string]>();
+  readonly #listeners = new Map<Process, { address: string; listener: StreamListener }>();
+
+  constructor(world: World) {
+    this.#world = world;
+    for (const node of world.nodes) {
+      node.volumes.contents = async (volume) => this.#contents(volume);
+      node.engine.observe(({ kind, container }) => {
+        if (kind === 'started') this.#start(node, container);
+        else this.#end(container);
+      });
+    }
+  }
+
+  get running(): readonly Process[] {
+    return [...this.#running.values()];
+  }
+
+  /** What a node's agent sees of its containers' sockets. */
+  socketsOf(node: SimNode): TaskSockets {
+    const here = () => this.running.filter((one) => one.node === node);
+    return {
+      listeners: async (pid) =>
+        here()
+          .flatMap(({ container, ports }) => (container.pid === pid ? ports : []))
+          .map((port) => ({ port, scope: 'any', isIpv6: false, queued: 0 })),
+      accepts: async (host, port) =>
+        here().some(
+          ({ container, ports }) => addressesOf(container).includes(host) && ports.includes(port),
+        ),
+    };
+  }
+
+  #contents({ name, isEmpty }: HostVolume): VolumeContents {
+    const [database = '', databaseFile = ''] = (!isEmpty && this.#files.get(name)) || [];
+    return {
+      database,
+      databaseFile,
+      hasOwnFiles: !isEmpty,
+      isOnlyShipped: false,
+      isReplaceable: false,
+    };
+  }
+
+  #start(node: SimNode, container: FakeContainer): void {
+    const image = imageOf(container);
+    const isOneOff = container.body.Cmd?.includes('report') === true;
+    const role = image in databases ? 'db' : (roles[image.split(':')[0]] ?? 'other');
+    const process: Process = {
+      node,
+      container,
+      stack: container.body.Labels?.['com.docker.stack.namespace'] ?? '',
+      role: isOneOff ? 'other' : role,
+      volume: role === 'db' ? volumeOf(container, databases[image].directory) : '',
+      ports: [],
+      isServing: false,
+    };
+    if (process.volume !== '') {
+      this.#checkOneServer(process);
+      const isPostgres = image.startsWith('postgres');
+      this.#files.set(
+        process.volume,
+        isPostgres ? ['PostgreSQL', 'PG_VERSION'] : ['Redis', 'dump.rdb'],
+      );
+    }
+    this.#running.set(container, process);
+    this.started(process);
+    const { signal } = container.run;
+    const sleep = async (durationMs: number): Promise<void> => {
+      await this.#world.clock.sleep(durationMs, signal);
+      await node.processes.pass();
+      signal.throwIfAborted();
+    };
+    const main = isOneOff ? this.#report(process, sleep) : this.#main(process, sleep);
+    this.#world.spawn('program', () =>
+      main.catch((error: unknown) => signal.aborted || Promise.reject(error)),
+    );
+  }
+
+  #end(container: FakeContainer): void {
+    const process = this.#running.get(container);
+    if (process === undefined) return;
+    this.#running.delete(container);
+    const open = this.#listeners.get(process);
+    if (open === undefined) return;
+    this.#listeners.delete(process);
+    void open.listener.close();
+    this.#world.network.killProcesses(`at ${open.address}`);
+  }
+
+  #checkOneServer({ node, volume, stack, container }: Process): void {
+    const other = this.running.find((one) => one.node === node && one.volume === volume);
+    if (other === undefined) return;
+    const cause = other.stack === stack ? 'in one stack' : 'in two stacks';
+    const detail = `${container.name} starts on ${volume} of ${node.name}, beside ${other.container.name}`;
+    this.#world.fail('C10', detail, cause);
+  }
+
+  async #report({ node, container }: Process, sleep): Promise<void> {
+    await sleep(3000);
+    node.engine.exitContainer(container.id, 0);
+  }
+
+  async #main(process: Process, sleep): Promise<void> {
+    const { role, node, container } = process;
+    const variable = (name: string) => variableOf(container.body.Env, name);
+    const exit = (code: number) => node.engine.exitContainer(container.id, code);
+    await sleep(role === 'db' ? 2000 : 200);
+    if (role === 'migrate') return exit(await this.#migrate(process, sleep));
+    if (variable('DEFECT') === 'crashes') return exit(1);
+    if (variable('SINGLETON') && this.#servers(process.stack, 'worker').length > 0) return exit(9);
+    if (variable('EARLY_PORT')) process.ports.push(Number(variable('EARLY_PORT')));
+    await sleep(1000 * Number(variable('START_SECONDS')));
+    if (role === 'db') await this.#listen(process, 5432, (text) => this.#insert(process, text));
+    if (role === 'web' && variable('DEFECT') !== 'deaf')
+      await this.#listen(process, 80, async () => this.#page(process));
+    process.isServing = variable('DEFECT') === '';
+    if (container.health === 'none') return;
+    await sleep(1000);
+    const isSick = ['unhealthy', 'deaf'].includes(variable('DEFECT'));
+    node.engine.setHealth(container.id, isSick ? 'unhealthy' : 'healthy');
+  }
+
+  /** A schema is a row with a negative number. @returns the exit code */
+  async #migrate({ stack, container }: Process, sleep): Promise<number> {
+    await sleep(2000);
+    if (variableOf(container.body.Env, 'DEFECT') !== '') return 1;
+    for (let waitedMs = 0; waitedMs < connectMs; waitedMs += pollMs) {
+      const [server] = this.#servers(stack, 'db');
+      if (server === undefined) await sleep(pollMs);
+      else {
+        this.#append(server, -Number(variableOf(container.body.Env, 'SCHEMA')));
+        return 0;
+      }
+    }
+    return 1;
+  }
+
+  #page({ stack, container }: Process): string {
+    const variable = (name: string) => variableOf(container.body.Env, name);
+    if (variable('DEFECT') === 'errors') return response(500, 'defect');
+    if (variable('DATABASE') !== '') {
+      const server = this.#servers(stack, 'db').find(({ node }) => !node.processes.isPaused);
+      if (server === undefined) return response(503, 'no database');
+      if (
+        variable('SCHEMA') &&
+        !this.#rowsOf(server).some((row) => -row >= Number(variable('SCHEMA')))
+      )
+        return response(500, 'no schema');
+    }
+    return response(200, `version ${variable('VERSION')}`);
+  }
+
+  async #insert(process: Process, text: string): Promise<string> {
+    const { node, volume, container } = process;
+    await node.storage.pass();
+    while (container.isPaused) await this.#world.sleep(100);
+    if (!this.#running.has(container)) return '';
+    const rows = this.#rowsOf(process);
+    this.#append(process, Number(text));
+    const receipt: Receipt = { rows, node: node.name, volume, image: imageOf(container) };
+    return JSON.stringify(receipt);
+  }
+
+  #servers(stack: string, role: Role): readonly Process[] {
+    return this.running.filter((one) => one.stack === stack && one.role === role && one.isServing);
+  }
+
+  #rowsOf({ node, volume, container }: Process): readonly number[] {
+    return volume === '' ? (this.#layers.get(container) ?? []) : node.volumes.writesOf(volume);
+  }
+
+  #append(process: Process, row: number): void {
+    const { node, volume, container } = process;
+    if (volume === '') this.#layers.set(container, [...this.#rowsOf(process), row]);
+    else node.volumes.append(volume, row);
+  }
+
+  /** Answers one request on each connection to the container's address in the ingress network. */
+  async #listen(process: Process, port: number, answer: (text: string) => Promise<string>) {
+    const { node, container } = process;
+    process.ports.push(port);
+    const address = container.endpoints['shoal_ingress']?.IPAddress;
+    if (address === undefined) return;
+    const serve = async (stream: ByteStream, request: Uint8Array): Promise<void> => {
+      await node.processes.pass();
+      stream.write(encoder.encode(await answer(decoder.decode(request))));
+      stream.end();
+    };
+    const accept = (stream: ByteStream): void =>
+      stream.start({
+        data: (request) => this.#world.spawn('request', () => serve(stream, request)),
+        end: ignore,
+        drained: ignore,
+        closed: ignore,
+      });
+    const host = this.#world.network.host(`at ${address}`, [address]);
+    // A removed node keeps its containers, whose addresses may be in use again.
+    const listener = await host.listen({ kind: 'tcp', host: address, port }, accept).catch(ignore);
+    if (listener !== undefined) this.#listeners.set(process, { address, listener });
+  }
+}
+
+function imageOf({ body }: FakeContainer): string {
+  return body.Image.split('@')[0];
+}
+
+function addressesOf({ endpoints }: FakeContainer): readonly string[] {
+  return Object.values(endpoints).map(({ IPAddress }) => IPAddress);
+}
+
+/** The named volume whose mount is closest above `directory`. */
+function volumeOf(container: FakeContainer, directory: string): string {
+  const mounts = (container.body.HostConfig?.Mounts ?? [])
+    .filter(({ Target }) => `${directory}/`.startsWith(`${Target}/`))
+    .toSorted((left, right) => right.Target.length - left.Target.length);
+  return mounts[0]?.Source ?? '';
+}
+
+function response(status: number, body: string): string {
+  return `HTTP/1.1 ${status} X\r\nConnection: close\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
+}
+
+function ignore(): undefined {}

@@ -1,0 +1,181 @@
+// Runs the commands of the real CLI on virtual time. Its parser loads code on demand, which would take real time, so this file has its own.
+import { createHash } from 'node:crypto';
+import { parseArgs } from 'node:util';
+
+import { runComposeDown } from '../../../cli/commands/compose/down.ts';
+import * as lifecycle from '../../../cli/commands/compose/lifecycle.ts';
+import { runOneOff } from '../../../cli/commands/compose/run.ts';
+import { CliError, type CommandContext, type DaemonApi } from '../../../cli/commands/context.ts';
+import { runNodeDrain } from '../../../cli/commands/node/drain.ts';
+import { runNodeUpdate } from '../../../cli/commands/node/update.ts';
+import { runDeploy } from '../../../cli/commands/stack/deploy.ts';
+import { runStackRm } from '../../../cli/commands/stack/remove.ts';
+import { runStackRollback } from '../../../cli/commands/stack/stacks.ts';
+import { runVolumeBackup } from '../../../cli/commands/volume/backups.ts';
+import { runVolumeAdopt, runVolumeRecover } from '../../../cli/commands/volume/home.ts';
+import { runVolumeMove } from '../../../cli/commands/volume/move.ts';
+import { runVolumePrune, runVolumeRm } from '../../../cli/commands/volume/remove.ts';
+import { runRepositorySet } from '../../../cli/commands/volume/repository.ts';
+import { runVolumeRestore } from '../../../cli/commands/volume/restore.ts';
+import { releaseMs, type Outcome, type Session } from '../../walk/cluster.ts';
+import type { World } from '../world.ts';
+
+/** A shorter pause between two polls would cost steps, and show nothing more. */
+const pauseMsMin = 700;
+const { signal } = new AbortController();
+
+const options = Object.fromEntries([
+  ...['prune', 'volumes', 'rm', 'overwrite', 'detach'].map((name) => [name, { type: 'boolean' }]),
+  ...['expires', 'availability', 'schedule', 'to', 'from', 'node'].map((name) => [
+    name,
+    { type: 'string' },
+  ]),
+]);
+
+/** Each verb gets the context, its arguments, and the flags with the ports of the project. */
+const verbs: Record<string, (context: CommandContext, words: string[], args) => Promise<unknown>> =
+  {
+    deploy: (context, [stack], args) => runDeploy(context, { ...args, stack }, signal),
+    'stack rollback': (context, [name, to], args) =>
+      runStackRollback(context, { ...args, name, to }, signal),
+    'stack rm': (context, [name], args) => runStackRm(context, { ...args, name }, signal),
+    'compose down': (context, services, args) =>
+      runComposeDown(context, { ...args, services }, signal),
+    'compose stop': (context, services, args) =>
+      lifecycle.runComposeStop(context, { ...args, services }, signal),
+    'compose start': (context, services, args) =>
+      lifecycle.runComposeStart(context, { ...args, services }, signal),
+    'compose restart': (context, services, args) =>
+      lifecycle.runComposeRestart(context, { ...args, services, flags: { deps: true } }, signal),
+    'compose run': (context, [service, ...command], args) =>
+      runOneOff(
+        context,
+        { ...args, service, command, flags: { ...args.flags, deps: true } },
+        signal,
+      ),
+    'node drain': (context, [node], args) => runNodeDrain(context, { ...args, node }, signal),
+    'node update': (context, [node], args) => runNodeUpdate(context, { ...args, node }, signal),
+    'volume move': (context, [name, node], args) =>
+      runVolumeMove(context, { ...args, name, node }, signal),
+    'volume adopt': (context, [name, node], args) =>
+      runVolumeAdopt(context, { ...args, name, node }, signal),
+    'volume recover': (context, [name], args) =>
+      runVolumeRecover(context, { ...args, name }, signal),
+    'volume rm': (context, [name], args) => runVolumeRm(context, { ...args, name }, signal),
+    'volume prune': (context) => runVolumePrune(context, {}, signal),
+    'volume backup': (context, [name], args) => runVolumeBackup(context, { ...args, name }, signal),
+    'volume restore': (context, [name, snapshot], args) =>
+      runVolumeRestore(context, { ...args, name, snapshot }, signal),
+    'volume repository set': (context, [location], args) =>
+      runRepositorySet(context, { ...args, location }, signal),
+  };
+
+export async function runShoal(
+  world: World,
+  api: DaemonApi,
+  words: readonly string[],
+  session: Session,
+): Promise<Outcome> {
+  const { values, positionals } = parseArgs({ args: [...words], options, allowPositionals: true });
+  const verb = Object.keys(verbs).find((one) => `${positionals.join(' ')} `.startsWith(`${one} `));
+  if (verb === undefined) throw new Error(`the simulator lacks "shoal ${words.join(' ')}"`);
+  world.trace.add('user', `$ shoal ${words.join(' ')}`);
+  world.count(`shoal ${verb}`);
+  const terminal = new Terminal(world, api, session);
+  const args = { ...projectPorts(session.file ?? ''), options: {}, flags: { ...values } };
+  const running = verbs[verb](
+    terminal.context,
+    positionals.slice(verb.split(' ').length),
+    args,
+  ).then(
+    () => 0,
+    (error: unknown) => {
+      if (!(error instanceof CliError)) throw error;
+      terminal.print(`${error.message}\n`);
+      return error.exitCode;
+    },
+  );
+  const beganMs = world.clock.nowMs();
+  const cancel = world.clock.schedule(releaseMs, () => terminal.close());
+  const code = await Promise.race([running, terminal.closed.promise]).finally(cancel);
+  world.trace.add('user', code === undefined ? 'vanishes' : `exit code ${code}`);
+  return { code, text: terminal.text, isStuck: world.clock.nowMs() >= beganMs + releaseMs };
+}
+
+/** The terminal of one command. Once it has closed, the command's requests never leave. */
+class Terminal {
+  text = '';
+  readonly closed = Promise.withResolvers<undefined>();
+  readonly context: CommandContext;
+  readonly #world: World;
+  #isClosed = false;
+
+  constructor(world: World, api: DaemonApi, { answer, vanishesAfter = Infinity }: Session) {
+    this.#world = world;
+    const { clock } = world;
+    let [writes, questionAt] = [0, 0];
+    const send = (how: 'call' | 'stream') => async (request, inner) => {
+      if (writes >= vanishesAfter) {
+        world.seen.add('a client vanished');
+        this.close();
+      }
+      if (this.#isClosed) await new Promise(() => undefined);
+      if (request.method !== 'GET') writes += 1;
+      return await api[how](request, inner);
+    };
+    const sink = { isTerminal: false, write: async () => undefined };
+    // The plan is on standard output, and the consequences of a yes are on standard error.
+    const out = (printed: string): void => {
+      this.print(printed);
+      questionAt = this.text.length;
+    };
+    this.context = {
+      api: { call: send('call'), stream: send('stream') },
+      clock: {
+        nowMs: () => clock.nowMs(),
+        wallMs: () => clock.wallMs(),
+        sleep: (durationMs, inner) => clock.sleep(Math.max(durationMs, pauseMsMin), inner),
+      },
+      out,
+      err: (printed) => this.print(printed),
+      sinks: { out: sink, err: sink },
+      openScreen: () => undefined,
+      terminal: { isInteractive: () => true },
+      variable: () => undefined,
+      readLine: async () => {
+        const reply = answer?.(this.text.slice(questionAt)) === true ? 'y' : 'n';
+        out(`${reply}\n`);
+        return reply;
+      },
+    } as CommandContext;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.closed.resolve(undefined);
+  }
+
+  print(printed: string): void {
+    this.text += printed;
+    for (const line of printed.split('\n')) if (line !== '') this.#world.trace.add('user', line);
+  }
+}
+
+/** A directory with only `compose.yaml`, outside git, on a laptop without an engine. */
+function projectPorts(file: string): object {
+  const isFile = (path: string) => path === '/project/compose.yaml';
+  const read = () => Buffer.from(file);
+  return {
+    host: { directory: '/project', variable: () => undefined, isFile, read },
+    disk: {
+      status: () => undefined,
+      realPath: (path) => path,
+      git: () => ({ tracked: [], ignored: [] }),
+      origin: () => undefined,
+      umask: () => 0o022,
+      sha256: (bytes) => createHash('sha256').update(bytes).digest('hex'),
+    },
+    docker: { openEngine: async () => undefined, login: async () => undefined },
+    archives: {},
+  };
+}

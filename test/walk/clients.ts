@@ -1,0 +1,104 @@
+import type { Problem } from '../../proto/http/problems.ts';
+import type { WalkCluster } from './cluster.ts';
+import { Ledger, type Loss } from './ledger.ts';
+
+export type Role = 'web' | 'db';
+
+const insertMs = 2000;
+/** An outage of a minute must be in `status`. The rest is the time that a manager gets to notice. */
+const outageMs = 75_000;
+/** These problems say nothing about an outage. */
+const unrelated = /^(?:release-failed|backup-|volume-(?:unprotected|anonymous|diverged))/;
+
+interface Watch {
+  /** The user expects it to serve. */
+  isExpected: boolean;
+  servedAtMs: number;
+  downSinceMs: number | undefined;
+}
+
+export interface ClientParts {
+  readonly cluster: WalkCluster;
+  readonly stack: string;
+  readonly visitMs: number;
+  /** Rows differ between the stacks, which may share a volume. */
+  readonly nextRow: () => number;
+  readonly lost: (loss: Loss) => void;
+  /** What the user knows about the cause of an outage. */
+  readonly explain: () => string;
+}
+
+/** The visitors of one stack's site, and the client of its database. They check invariant C6: an outage is in `status`. */
+export class StackClients {
+  readonly ledger: Ledger;
+  /** When a visitor last found the site without its schema. */
+  lackedSchemaAtMs = -Infinity;
+  readonly #parts: ClientParts;
+  readonly #watches: Record<Role, Watch> = {
+    web: { isExpected: false, servedAtMs: -1, downSinceMs: undefined },
+    db: { isExpected: false, servedAtMs: -1, downSinceMs: undefined },
+  };
+  #isOver = false;
+
+  constructor(parts: ClientParts) {
+    this.#parts = parts;
+    this.ledger = new Ledger(parts.cluster, parts.stack);
+    this.#repeat(parts.visitMs, async () => this.#note('web', (await this.page()) !== undefined));
+    this.#repeat(insertMs, () => this.#insert());
+  }
+
+  end(): void {
+    this.#isOver = true;
+  }
+
+  isExpected(role: Role): boolean {
+    return this.#watches[role].isExpected;
+  }
+
+  expect(role: Role, isExpected: boolean): void {
+    const watch = this.#watches[role];
+    if (watch.isExpected !== isExpected) watch.downSinceMs = undefined;
+    watch.isExpected = isExpected;
+  }
+
+  hasServedSince(role: Role, sinceMs: number): boolean {
+    return this.#watches[role].servedAtMs >= sinceMs;
+  }
+
+  /** The site's page; undefined if it fails. */
+  async page(): Promise<string | undefined> {
+    const { cluster, stack } = this.#parts;
+    const page = await cluster.visit(stack);
+    if (page?.body === 'no schema') this.lackedSchemaAtMs = cluster.nowMs();
+    return page?.status === 200 ? page.body : undefined;
+  }
+
+  #repeat(pauseMs: number, act: () => Promise<void>): void {
+    const { cluster } = this.#parts;
+    cluster.spawn('a client', async () => {
+      for (; !this.#isOver; await cluster.sleep(pauseMs)) await act();
+    });
+  }
+
+  async #insert(): Promise<void> {
+    const result = await this.ledger.insert(this.#parts.nextRow());
+    if (typeof result === 'object') this.#parts.lost(result);
+    await this.#note('db', result !== undefined);
+  }
+
+  async #note(role: Role, hasServed: boolean): Promise<void> {
+    const { cluster, stack, explain } = this.#parts;
+    const [watch, nowMs] = [this.#watches[role], cluster.nowMs()];
+    if (hasServed) watch.servedAtMs = nowMs;
+    watch.downSinceMs = hasServed || !watch.isExpected ? undefined : (watch.downSinceMs ?? nowMs);
+    if (watch.downSinceMs === undefined || nowMs - watch.downSinceMs < outageMs) return;
+    const problems: readonly Problem[] | undefined = await cluster.get('/shoal/problems');
+    const isDown = role === 'web' ? (await this.page()) === undefined : true;
+    if (!isDown || watch.downSinceMs === undefined) return;
+    watch.downSinceMs = undefined;
+    // A cluster that does not answer shows that too.
+    if (problems === undefined || problems.some(({ Kind }) => !unrelated.test(Kind)))
+      cluster.reached('an outage was in status');
+    else cluster.fail('C6', explain(), `${role} of ${stack} is down, and status does not say so`);
+  }
+}

@@ -1,0 +1,149 @@
+// The end of a walk: the user repairs what is broken, and then removes everything.
+import type { Problem } from '../../proto/http/problems.ts';
+import { splitWords } from '../../cli/commands/service/spec/shell-words.ts';
+import { releaseMs, type WalkCluster } from './cluster.ts';
+import { edited, stacks } from './project.ts';
+import type { User } from './user.ts';
+
+const { production, preview } = stacks;
+const agreeing = { saysYes: true };
+/** How long a healthy cluster may take to start what it lacks, or to notice that a problem is over. */
+const settleMs = 180_000;
+/** The commands of remedies that change something. The user skips the others. */
+const repairs = /^(?:volume (?:adopt|recover|move|backup|prune|rm)|node update|compose start)\b/;
+
+/**
+ * Checks invariants C2 and C7 to C9.
+ * @param inspect runs while the repaired stack serves, and no fault is left
+ */
+export async function endWalk(
+  cluster: WalkCluster,
+  user: User,
+  inspect: () => Promise<unknown>,
+): Promise<void> {
+  cluster.heal();
+  const answers = async () => (await cluster.get('/nodes')) !== undefined;
+  if (!(await until(cluster, settleMs, answers))) {
+    cluster.fail('C2', slownessOf(cluster) ?? 'no answer', 'no manager answers');
+    cluster.heal({ isTotal: true });
+  }
+  if (!(await until(cluster, releaseMs, () => user.isIdleSince(cluster.nowMs())))) {
+    const detail = JSON.stringify(await cluster.get('/shoal/stacks')) ?? 'no manager answers';
+    cluster.fail('C2', slownessOf(cluster) ?? 'unexplained', detail);
+  }
+  await until(cluster, settleMs, () => user.activate(agreeing).then(() => !user.drained));
+  // A database that is stopped every minute would keep its site failing.
+  if (user.project.db?.backupMode !== 'pause') await user.schedule('none');
+  if (user.clients.has(preview)) await remove(cluster, user, preview);
+  const isServing = await repair(cluster, user);
+  if (isServing) await checkNoProblem(cluster, user);
+  cluster.heal({ isTotal: true });
+  await user.schedule('none');
+  if (isServing) await inspect();
+  await remove(cluster, user, production);
+  for (const clients of user.clients.values()) clients.end();
+  await checkNothingLeft(cluster);
+}
+
+/** Checks invariant C8. Returns true if the stack serves. */
+async function repair(cluster: WalkCluster, user: User): Promise<boolean> {
+  const [change, beganMs] = [{ stack: production, flags: ['--prune'] }, cluster.nowMs()];
+  for (let round = 1; round <= 3; round += 1) {
+    if (round > 1) await followRemedies(cluster, user);
+    if (await user.deploy(change, agreeing)) {
+      // C4 has judged that failure. The user gets around it.
+      user.giveUp(production);
+      await user.run(['compose', 'down'], agreeing);
+      user.project = edited(user.project, { change: { web: { hasEarlyPort: false } } });
+    } else if (await until(cluster, settleMs / 3, () => serves(cluster, user))) return true;
+  }
+  const lacksSchema = (user.clients.get(production)?.lackedSchemaAtMs ?? -1) >= beganMs;
+  const cause = lacksSchema ? 'no schema' : (slownessOf(cluster) ?? 'unexplained');
+  cluster.fail('C8', cause, `${production} does not serve; ${textOf(await problemsOf(cluster))}`);
+  return false;
+}
+
+async function serves(cluster: WalkCluster, { clients, project }: User): Promise<boolean> {
+  const ofStack = clients.get(production);
+  if (project.db && !ofStack?.hasServedSince('db', cluster.nowMs() - 5000)) return false;
+  return (await ofStack?.page()) === `version ${project.web.version}`;
+}
+
+/** Checks invariant C7. */
+async function checkNoProblem(cluster: WalkCluster, user: User): Promise<void> {
+  const isClean = async () => (await problemsOf(cluster))?.length === 0;
+  for (let round = 1; round <= 3; round += 1) {
+    if (await until(cluster, settleMs / 3, isClean)) return cluster.reached('status was clean');
+    await followRemedies(cluster, user);
+    const problems = await problemsOf(cluster);
+    // The deploy that it asks for has been made.
+    if (problems?.length === 1 && problems[0].Kind === 'release-failed') break;
+  }
+  const problems = await problemsOf(cluster);
+  if (problems === undefined) cluster.fail('C7', slownessOf(cluster) ?? 'no answer', 'no answer');
+  for (const problem of problems ?? []) cluster.fail('C7', problem.Kind, textOf([problem]));
+}
+
+async function followRemedies(cluster: WalkCluster, user: User): Promise<void> {
+  for (const problem of (await problemsOf(cluster)) ?? []) {
+    const command = commandOf(problem);
+    if (command === undefined) continue;
+    const node = /copy[^:]* on (n\d+)/.exec(problem.Cause)?.[1] ?? cluster.nodeNames[0];
+    cluster.reached('a remedy was followed');
+    await user.run(splitWords('a remedy', command.replace('NODE', node)), agreeing);
+  }
+}
+
+/** The first repair that a remedy names. Two remedies have only words. */
+function commandOf({ Remedy, Cause }: Problem): string | undefined {
+  const volume = /\bvolume ([^\s,]+)/.exec(Cause)?.[1];
+  if (Remedy === 'repeat the restore') return `volume restore ${volume}`;
+  if (Remedy.includes('remove the volume')) return `volume rm ${volume}`;
+  const commands = [...Remedy.matchAll(/"shoal ([^"]+)"/g)].map(([, command]) => command);
+  return commands.find((one) => repairs.test(one));
+}
+
+async function remove(cluster: WalkCluster, user: User, stack: string): Promise<void> {
+  user.giveUp(stack);
+  await until(cluster, releaseMs / 2, async () => {
+    const { code, text } = await user.run(['stack', 'rm', '--volumes', stack], agreeing, { stack });
+    // Two stacks that share a volume each leave it to the other.
+    const shared = /^the volume (\S+) stays: it also belongs/m.exec(text)?.[1];
+    if (shared !== undefined && stack !== production) return true;
+    if (shared !== undefined) await user.run(['volume', 'rm', shared], agreeing);
+    return code === 0 || /no stack|not found/.test(text);
+  });
+}
+
+/** Checks invariant C9. */
+async function checkNothingLeft(cluster: WalkCluster): Promise<void> {
+  const hasOnlyVolumes = async () =>
+    (await cluster.leftovers()).every((one) => one.startsWith('volume'));
+  await until(cluster, releaseMs / 2, hasOnlyVolumes);
+  if (await until(cluster, settleMs / 3, async () => (await cluster.leftovers()).length === 0))
+    return cluster.reached('nothing was left');
+  const left = await cluster.leftovers();
+  cluster.fail('C9', left[0].split(' ')[0], left.join(', '));
+}
+
+function problemsOf(cluster: WalkCluster): Promise<readonly Problem[] | undefined> {
+  return cluster.get('/shoal/problems');
+}
+
+function textOf(problems: readonly Problem[] | undefined): string {
+  return problems?.map(({ Cause, Remedy }) => `${Cause} (${Remedy})`).join('; ') ?? 'no answer';
+}
+
+function slownessOf(cluster: WalkCluster): string | undefined {
+  return cluster.faultsSince(cluster.nowMs()).length > 0 ? 'lasting slowness' : undefined;
+}
+
+async function until(
+  cluster: WalkCluster,
+  limitMs: number,
+  isSo: () => boolean | Promise<boolean>,
+): Promise<boolean> {
+  const endMs = cluster.nowMs() + limitMs;
+  for (; !(await isSo()); await cluster.sleep(5000)) if (cluster.nowMs() >= endMs) return false;
+  return true;
+}

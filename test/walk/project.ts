@@ -1,0 +1,166 @@
+// The Compose projects of a walk. Their programs read what they are to do from their variables.
+
+/** What is wrong with a bad version. */
+export type Defect = 'crashes' | 'errors' | 'deaf' | 'unhealthy' | 'noImage' | 'badMigration';
+
+export interface Web {
+  readonly image: string;
+  readonly version: number;
+  readonly replicas: number;
+  readonly isChecked: boolean;
+  readonly startSeconds: number;
+  /** It listens on port 22 while it starts. */
+  readonly hasEarlyPort: boolean;
+  /** The key of a volume for its uploads, or empty. */
+  readonly volume: string;
+}
+
+export interface Database {
+  readonly name: string;
+  readonly image: string;
+  readonly version: number;
+  readonly isChecked: boolean;
+  /** The key of its volume. Without one, it has only those of its image. */
+  readonly volume: string;
+  /** The volume has a `name`, so all stacks of the project mean the same one. */
+  readonly isFixedName: boolean;
+  readonly backupMode: 'pause' | 'stop';
+}
+
+export interface Worker {
+  readonly version: number;
+  readonly stopSeconds: number;
+  /** It exits if another instance runs. */
+  readonly isSingleton: boolean;
+}
+
+export interface Project {
+  readonly web: Web;
+  readonly db?: Database | undefined;
+  /** Only with a database. The site fails without the schema of its migration. */
+  readonly migrate?: { readonly version: number } | undefined;
+  readonly worker?: Worker | undefined;
+  readonly sidecar?: { readonly version: number } | undefined;
+}
+
+/** Changes the services that the project has, then adds and removes some. An edit fits every project, so a plan can lose any step. */
+export interface Edit {
+  readonly change?: { readonly [Role in keyof Project]?: Partial<Project[Role]> };
+  readonly add?: Partial<Project>;
+  readonly remove?: Exclude<keyof Project, 'web'>;
+}
+
+/** Where each database keeps its files, and the `VOLUME` that its image declares. */
+export const databases: Readonly<Record<string, { directory: string; volume?: string }>> = {
+  'postgres:16': { directory: '/var/lib/postgresql/data', volume: '/var/lib/postgresql/data' },
+  'postgres:17': { directory: '/var/lib/postgresql/data', volume: '/var/lib/postgresql/data' },
+  'postgres:18': { directory: '/var/lib/postgresql/18/docker', volume: '/var/lib/postgresql' },
+  'store:1': { directory: '/data', volume: '/data' },
+  'store:2': { directory: '/data', volume: '/data' },
+  'store:3': { directory: '/srv/store', volume: '/srv/store' },
+  'store:bare': { directory: '/data' },
+};
+
+export const stacks = { production: 'shop', preview: 'pr-1' } as const;
+
+export function databasePort(stack: string): number {
+  return stack === stacks.production ? 5432 : 5433;
+}
+
+export function edited(project: Project, { change = {}, add, remove }: Edit): Project {
+  const services = Object.entries(project).map(([role, one]) => [
+    role,
+    { ...one, ...change[role] },
+  ]);
+  const all = { ...add, ...Object.fromEntries(services) };
+  if (remove !== undefined) delete all[remove];
+  return all;
+}
+
+export function composeFile(project: Project, stack: string, defect?: Defect): string {
+  const { web, db, worker, sidecar } = project;
+  const migrate = db && project.migrate;
+  const afterDatabase = db && {
+    [db.name]: { condition: db.isChecked ? 'service_healthy' : 'service_started' },
+  };
+  const afterMigration = migrate && { migrate: { condition: 'service_completed_successfully' } };
+  const services = {
+    web: {
+      ...webService(project, stack, defect),
+      depends_on: { ...afterDatabase, ...afterMigration },
+    },
+    ...(db && { [db.name]: databaseService(db, stack) }),
+    migrate: migrate && {
+      image: 'migrate:1',
+      environment: {
+        DATABASE: db.name,
+        SCHEMA: migrate.version,
+        DEFECT: defect === 'badMigration' ? defect : '',
+      },
+      depends_on: afterDatabase,
+    },
+    worker: worker && workerService(worker),
+    sidecar: sidecar && {
+      image: 'sidecar:1',
+      restart: 'always',
+      network_mode: 'service:web',
+      environment: { VERSION: sidecar.version },
+    },
+  };
+  const volumes = {
+    ...(web.volume && { [web.volume]: {} }),
+    ...(db?.volume && { [db.volume]: db.isFixedName ? { name: `orders-${db.volume}` } : {} }),
+  };
+  return JSON.stringify({ name: stack, services, volumes }, undefined, 2);
+}
+
+/** False if the project has no service that could have the defect. */
+export function canHave({ web, db, migrate }: Project, defect: Defect): boolean {
+  if (defect === 'badMigration') return db !== undefined && migrate !== undefined;
+  return defect !== 'unhealthy' || web.isChecked;
+}
+
+function webService({ web, db, migrate }: Project, stack: string, defect?: Defect): object {
+  return {
+    image: defect === 'noImage' ? 'site:0' : web.image,
+    restart: 'always',
+    environment: {
+      VERSION: web.version,
+      START_SECONDS: web.startSeconds,
+      EARLY_PORT: web.hasEarlyPort ? 22 : '',
+      DATABASE: db?.name ?? '',
+      SCHEMA: (db && migrate?.version) ?? '',
+      DEFECT: defect === undefined || defect === 'badMigration' ? '' : defect,
+    },
+    healthcheck: web.isChecked ? healthcheck(web.startSeconds) : undefined,
+    volumes: web.volume ? [`${web.volume}:/srv/uploads`] : [],
+    deploy: { replicas: web.replicas },
+    'x-shoal': { route: { host: `${stack}.test`, port: 80, tls: 'off' } },
+  };
+}
+
+function databaseService(db: Database, stack: string): object {
+  const path = db.image.startsWith('postgres') ? '/var/lib/postgresql/data' : '/data';
+  return {
+    image: db.image,
+    restart: 'always',
+    environment: { VERSION: db.version },
+    ports: [`${databasePort(stack)}:5432`],
+    healthcheck: db.isChecked ? healthcheck(5) : undefined,
+    volumes: db.volume ? [`${db.volume}:${path}`] : [],
+    deploy: { labels: { 'shoal.backup.mode': db.backupMode } },
+  };
+}
+
+function workerService({ version, stopSeconds, isSingleton }: Worker): object {
+  return {
+    image: 'worker:1',
+    restart: 'always',
+    environment: { VERSION: version, STOP_SECONDS: stopSeconds, SINGLETON: isSingleton ? 1 : '' },
+    stop_grace_period: stopSeconds > 5 ? '2h' : undefined,
+  };
+}
+
+function healthcheck(startSeconds: number): object {
+  return { test: ['CMD', '/health'], interval: '2s', start_period: `${startSeconds + 10}s` };
+}

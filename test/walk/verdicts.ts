@@ -1,0 +1,104 @@
+// Judges the verdict of a deploy by what the stack's clients see.
+import type { StackClients } from './clients.ts';
+import type { Outcome, WalkCluster } from './cluster.ts';
+import type { Defect, Project } from './project.ts';
+
+export interface Deploy {
+  readonly stack: string;
+  readonly project: Project;
+  readonly defect: Defect | undefined;
+  readonly beganMs: number;
+  /** A worker of this or an earlier version takes longer to stop than a release may take. */
+  readonly hadLongStop: boolean;
+  /** The result of `specsOf` before it. */
+  readonly specs: string | undefined;
+}
+
+/** How long a fault still has effects after its end. */
+export const aftermathMs = 60_000;
+const serveMs = 20_000;
+/** Shoal cannot tell these faults from a program that fails. */
+const likeCrashes = /^(?:containerExit|containerRemoved|unhealthy|exitWhileAway)$/;
+
+/** What the services of a stack are to run; undefined without an answer. */
+export async function specsOf(cluster: WalkCluster, stack: string): Promise<string | undefined> {
+  const services = await cluster.get('/services');
+  return services
+    ?.map(({ Spec }) => Spec)
+    .filter(({ Name }) => Name.startsWith(`${stack}_`) && !Name.includes('-run-'))
+    .map(({ Name, Mode, TaskTemplate }) => JSON.stringify([Name, Mode, TaskTemplate.ContainerSpec]))
+    .toSorted()
+    .join('\n');
+}
+
+/** The line in which a command reports the end of a release, or no text. */
+export function verdictOf({ text }: Outcome): string {
+  return /^release \d+ of \S+ (?:succeeded|was rolled|failed|could not).*/m.exec(text)?.[0] ?? '';
+}
+
+/** Checks invariants C3 and C4. Returns true if a good version was blamed. */
+export async function judgeVerdict(
+  cluster: WalkCluster,
+  clients: StackClients,
+  deploy: Deploy,
+  verdict: string,
+): Promise<boolean> {
+  if (verdict === '') return false;
+  if (/^\S+ \d+ of \S+ succeeded/.test(verdict)) {
+    await checkServes(cluster, clients, deploy);
+    return false;
+  }
+  if (verdict.includes('was rolled back')) await checkRestored(cluster, deploy);
+  if (deploy.defect !== undefined || clients.lackedSchemaAtMs >= deploy.beganMs) {
+    cluster.reached('a bad version failed');
+    return false;
+  }
+  const cause = blameOf(deploy, verdict, cluster.faultsSince(deploy.beganMs - aftermathMs));
+  if (cause === undefined) cluster.reached('a verdict named a machine');
+  else cluster.fail('C4', cause, verdict);
+  return cause !== undefined;
+}
+
+async function checkServes(
+  cluster: WalkCluster,
+  clients: StackClients,
+  { stack, project, defect, beganMs }: Deploy,
+): Promise<void> {
+  const [endedMs, wanted] = [cluster.nowMs(), `version ${project.web.version}`];
+  let page: string | undefined;
+  for (; cluster.nowMs() < endedMs + serveMs; await cluster.sleep(2000)) {
+    page = await clients.page();
+    if (page === wanted && (!project.db || clients.hasServedSince('db', endedMs)))
+      return cluster.reached('a release succeeded and served');
+  }
+  if (defect === undefined && cluster.faultsSince(endedMs - aftermathMs).length > 0) return;
+  const schema = clients.lackedSchemaAtMs >= beganMs ? 'no schema' : 'unexplained';
+  const what = page === wanted ? 'its database is down' : `its site gives ${page ?? 'errors'}`;
+  cluster.fail('C3', `succeeded: ${defect ?? schema}`, `${stack} has succeeded, but ${what}`);
+}
+
+async function checkRestored(cluster: WalkCluster, { stack, specs }: Deploy): Promise<void> {
+  const now = await specsOf(cluster, stack);
+  if (specs === undefined || now === undefined) return;
+  if (now === specs) cluster.reached('a rollback restored the specs');
+  else cluster.fail('C3', 'rolled back: other specs', `${stack} had\n${specs}\nand has\n${now}`);
+}
+
+/** Why a good version has failed; undefined if the verdict does not blame the version. */
+function blameOf(
+  { project, hadLongStop }: Deploy,
+  verdict: string,
+  faults: readonly string[],
+): string | undefined {
+  if (verdict.includes('listens on port 22')) return 'another port opens first';
+  if (project.worker?.isSingleton && /worker failed.*code 9\b/.test(verdict))
+    return 'the program allows one instance';
+  if (project.sidecar && project.web.startSeconds > 0 && /web failed: the new tasks/.test(verdict))
+    return 'a slow starter has a sidecar';
+  // The figures of the traffic may name nodes too.
+  const [reason] = verdict.split(/; \d+ requests? served/);
+  if (/\b(?:n\d+|nodes?|engine|registry|pull(?:ed)?|fetch(?:ed)?)\b/.test(reason)) return undefined;
+  if (hadLongStop && reason.includes('is not ready after')) return 'a long stop';
+  if (faults.some((kind) => likeCrashes.test(kind))) return undefined;
+  return faults.length > 0 ? 'the fault of a machine' : 'unexplained';
+}
