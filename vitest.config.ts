@@ -32,7 +32,7 @@ function projectConfig(project: Project): TestProjectInlineConfiguration {
       setupFiles: ['unit', 'sim'].includes(project.name) ? ['test/fixed-seed.ts'] : [],
       tags: [
         { name: 'long', description: 'Only `npm run test:long` runs it.' },
-        { name: 'shared', description: 'Needs ../shared/reference and is skipped without it.' },
+        { name: 'shared', description: 'Needs a file in SHOAL_TEST_REFERENCE.' },
       ],
       pool: 'forks',
       testTimeout: project.testTimeoutMs,

@@ -11,7 +11,7 @@ export interface FileReport {
   readonly failed: number;
   /** The number of skipped tests, including those in `withoutShared`. */
   readonly skipped: number;
-  /** Tests that were skipped because ../shared/reference is absent. */
+  /** Tests that were skipped because SHOAL_TEST_REFERENCE lacks their files. */
   readonly withoutShared: number;
   readonly failures: readonly string[];
 }

@@ -22,7 +22,7 @@ interface Part extends Counts {
 const failureChars = 1500;
 const slowestFiles = 10;
 
-/** In these projects a skipped test counts as failed, unless it lacks only ../shared. */
+/** In these projects a skipped test counts as failed, unless it lacks only third-party files. */
 const strictProjects = new Set(
   ['integration', 'e2e', 'smoke'].flatMap((name) => [name, `${name}:current-engine`]),
 );
@@ -67,7 +67,7 @@ function describeSkipped({ name, files }: Part): string[] {
   const verdict = strictProjects.has(name) ? ', which counts as failed' : '';
   return files.flatMap(({ file, skipped, withoutShared }) => [
     ...(withoutShared > 0
-      ? [`SKIPPED ${withoutShared} in ${file}: ../shared/reference is absent`]
+      ? [`SKIPPED ${withoutShared} in ${file}: SHOAL_TEST_REFERENCE lacks its files`]
       : []),
     ...(skipped > withoutShared ? [`SKIPPED ${skipped - withoutShared} in ${file}${verdict}`] : []),
   ]);

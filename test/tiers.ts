@@ -7,28 +7,6 @@ const root = join(import.meta.dirname, '..');
 /** The files of `npm test`. `npm run test:hosts` runs the others. */
 const quick = ['test/{tidy,unit,conformance}/**', 'test/e2e/main-job.test.ts'];
 
-/** Files that only `npm run test:long` runs. Give a new file the suffix instead of adding it here. */
-const longOnly = [
-  'test/**/*.long.test.ts',
-  'test/bench/**',
-  // Tests of test tools.
-  'test/tidy/enforcers.test.ts',
-  'test/unit/{lib,soak}/**',
-  'test/sim/{planted,shrink,determinism,raft-watch,resumed-watch,run-watch}.test.ts',
-  'test/integration/testbed/**',
-  // Slow tests that search exhaustively or try every fault.
-  'test/integration/consensus/kill.test.ts',
-  'test/integration/node/managers.test.ts',
-  'test/sim/raft/search.test.ts',
-  // Tests that start engines of their own.
-  'test/integration/common/platform/engine/client.test.ts',
-  'test/integration/httpapi/docker-engine.test.ts',
-  'test/integration/worker/executor/docker-executor.test.ts',
-  'test/e2e/{api-answers,drain,full-disk,images,one-node,quickstart,service-logs,survival}.test.ts',
-  'test/e2e/{lost-managers,several-managers,several-managers-logs}.test.ts',
-  'test/e2e/{pass-through,pass-through-streams}.test.ts',
-];
-
 /** Files that need the engine that SHOAL_TEST_ENGINE names. The long tier runs them in its second run only. */
 const currentEngineOnly = ['test/e2e/image-stores.long.test.ts'];
 
@@ -51,6 +29,6 @@ export function testFiles(project: string, tier: string | undefined): string[] {
 
 function tierOf(file: string): 'quick' | 'hosts' | 'long' {
   const matches = (glob: string) => matchesGlob(file, glob);
-  if (longOnly.some(matches)) return 'long';
+  if (file.endsWith('.long.test.ts') || file.startsWith('test/bench/')) return 'long';
   return quick.some(matches) ? 'quick' : 'hosts';
 }

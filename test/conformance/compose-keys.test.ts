@@ -1,11 +1,11 @@
 // Compares the loader's table of keys with the schema of the Compose specification, which is outside the repository.
-import { existsSync, readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { readFileSync } from 'node:fs';
 
 import { expect, test } from 'vitest';
 
 import { project } from '../../cli/compose/load/project-keys.ts';
 import type { Shape } from '../../cli/compose/load/shape.ts';
+import { referencePath } from '../lib/reference-files.ts';
 
 interface Schema {
   readonly $ref?: string;
@@ -19,10 +19,7 @@ interface Schema {
   readonly patternProperties?: Record<string, Schema>;
 }
 
-const schemaPath = resolve(
-  import.meta.dirname,
-  '../../../shared/reference/compose/compose-spec.json',
-);
+const schemaPath = referencePath('compose/compose-spec.json');
 
 /** Lists the keys, forms and words in which `shape` differs from `schema`. */
 function differences(root: Schema, schema: Schema, shape: Shape, path: string): string[] {
@@ -74,7 +71,7 @@ function acceptsWord({ scalar }: Shape, word: string): boolean {
   }
 }
 
-test.skipIf(!existsSync(schemaPath))(
+test.skipIf(schemaPath === undefined)(
   'the table has the keys and forms of the specification',
   { tags: ['shared'] },
   () => {

@@ -27,7 +27,9 @@ function isReplayed(root: string, path: string): boolean {
 
 const given = process.argv[2] ?? vectorsDirectory();
 if (given === undefined)
-  console.log('the scripts of etcd raft are not there: set SHOAL_RAFT_VECTORS');
+  console.log(
+    'the scripts of etcd raft are not there: put them in $SHOAL_TEST_REFERENCE/raft-vectors',
+  );
 const roots = process.argv[2] === undefined ? [given, ownScripts] : [given];
 const scripts = roots
   .filter((root) => root !== undefined)

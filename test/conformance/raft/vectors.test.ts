@@ -22,8 +22,7 @@ function rendered(
   return { expected, actual: renderDirectives(expected, interpreterOf(path)) };
 }
 
-const absent =
-  'LEFT OUT: the scripts of etcd raft are not there; SHOAL_RAFT_VECTORS may name their directory';
+const absent = 'LEFT OUT: the scripts of etcd raft are not in $SHOAL_TEST_REFERENCE/raft-vectors';
 if (directory === undefined) console.warn(absent);
 
 describe.skipIf(directory === undefined)(
@@ -33,8 +32,7 @@ describe.skipIf(directory === undefined)(
     const root = directory ?? '';
     const scripts = directory === undefined ? [] : scriptsUnder(directory);
 
-    it('SHOAL_RAFT_VECTORS, or the directory beside the repository, holds some', () =>
-      expect(scripts).not.toHaveLength(0));
+    it('their directory holds some', () => expect(scripts).not.toHaveLength(0));
 
     it.each(scripts)('%s', (path) => {
       const { expected, actual } = rendered(root, path);

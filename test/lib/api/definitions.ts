@@ -1,21 +1,15 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { readFileSync } from 'node:fs';
 
 import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv';
 import { parse } from 'yaml';
 
 import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { isJsonObject, type JsonObject, type JsonValue } from '../../../common/pure/json.ts';
+import { referencePath } from '../reference-files.ts';
 import { definitionsId, mapSchemas, resolved, strictSchema } from './strict-schema.ts';
 
-/**
- * Path of Docker's published Engine API definition. The file is outside the repository and may be
- * absent.
- */
-const definitionsPath = resolve(
-  import.meta.dirname,
-  '../../../../shared/reference/docker-engine-api.yaml',
-);
+/** Docker's published Engine API definition. */
+const definitionsPath = referencePath('docker-engine-api.yaml');
 
 /** A mismatch between an API response and its definition. */
 export interface Problem {
@@ -75,10 +69,10 @@ export class ApiDefinitions {
 
   /** Loads Docker's API definition. Returns undefined and prints a notice if the file is absent. */
   static load(): ApiDefinitions | undefined {
-    if (existsSync(definitionsPath)) {
+    if (definitionsPath !== undefined) {
       return new ApiDefinitions(parse(readFileSync(definitionsPath, 'utf8')) as JsonObject);
     }
-    process.stderr.write(`SKIPPED: the API's definitions are not there: ${definitionsPath}\n`);
+    process.stderr.write('SKIPPED: SHOAL_TEST_REFERENCE has no docker-engine-api.yaml\n');
     return undefined;
   }
 

@@ -1,13 +1,8 @@
-import { existsSync } from 'node:fs';
+import { referencePath } from '../reference-files.ts';
 
-/**
- * The directory of etcd raft's test scripts: `SHOAL_RAFT_VECTORS`, or a default beside the
- * repository. Undefined if it does not exist.
- */
+/** The directory of etcd raft's test scripts; undefined if it is absent. */
 export function vectorsDirectory(): string | undefined {
-  const beside = new URL('../../../../shared/reference/raft-vectors', import.meta.url).pathname;
-  const directory = process.env['SHOAL_RAFT_VECTORS'] ?? beside;
-  return existsSync(directory) ? directory : undefined;
+  return referencePath('raft-vectors');
 }
 
 /** The directory of Shoal's own Raft test scripts, which cover cases that etcd's scripts miss. */
