@@ -70,7 +70,9 @@ export class StackClients {
     const { cluster, stack } = this.#parts;
     const page = await cluster.visit(stack);
     if (page?.body === 'no schema') this.lackedSchemaAtMs = cluster.nowMs();
-    return page?.status === 200 ? page.body : undefined;
+    if (page?.status !== 200) return undefined;
+    this.#watches.web.downSinceMs = undefined;
+    return page.body;
   }
 
   #repeat(pauseMs: number, act: () => Promise<void>): void {

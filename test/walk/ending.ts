@@ -88,16 +88,20 @@ async function followRemedies(cluster: WalkCluster, user: User): Promise<void> {
   for (const problem of (await problemsOf(cluster)) ?? []) {
     const command = commandOf(problem);
     if (command === undefined) continue;
-    const node = /copy[^:]* on (n\d+)/.exec(problem.Cause)?.[1] ?? cluster.nodeNames[0];
     cluster.reached('a remedy was followed');
-    await user.run(splitWords('a remedy', command.replace('NODE', node)), agreeing);
+    const named = /copy[^:]* on (n\d+)/.exec(problem.Cause)?.slice(1);
+    for (const node of named ?? cluster.nodeNames) {
+      const words = splitWords('a remedy', command.replace('NODE', node));
+      if ((await user.run(words, agreeing)).code === 0 || !command.includes('NODE')) break;
+    }
   }
 }
 
-/** The first repair that a remedy names. Two remedies have only words. */
+/** The first repair that a remedy names. Three remedies have only words. */
 function commandOf({ Remedy, Cause }: Problem): string | undefined {
   const volume = /\bvolume ([^\s,]+)/.exec(Cause)?.[1];
   if (Remedy === 'repeat the restore') return `volume restore ${volume}`;
+  if (Remedy === 'repeat the move') return `volume move ${volume} NODE`;
   if (Remedy.includes('remove the volume')) return `volume rm ${volume}`;
   const commands = [...Remedy.matchAll(/"shoal ([^"]+)"/g)].map(([, command]) => command);
   return commands.find((one) => repairs.test(one));

@@ -13,9 +13,13 @@ export interface KnownFailure {
 }
 
 /** A run goes on after one of these. Remove an entry together with its fault: its test fails once the run no longer shows it. */
-export const knownFailures: readonly KnownFailure[] = JSON.parse(
-  readFileSync(new URL('known-failures.json', import.meta.url), 'utf8'),
-);
+export const knownFailures: readonly KnownFailure[] = readFileSync(
+  new URL('known-failures.jsonl', import.meta.url),
+  'utf8',
+)
+  .split('\n')
+  .filter(Boolean)
+  .map((line) => JSON.parse(line));
 
 export function isKnownFailure({ invariant, cause }: Partial<KnownFailure>): boolean {
   return knownFailures.some((one) => one.invariant === invariant && one.cause === cause);

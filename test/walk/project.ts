@@ -145,6 +145,7 @@ function databaseService(db: Database, stack: string): object {
     image: db.image,
     restart: 'always',
     environment: { VERSION: db.version },
+    stop_signal: 'SIGINT',
     ports: [`${databasePort(stack)}:5432`],
     healthcheck: db.isChecked ? healthcheck(5) : undefined,
     volumes: db.volume ? [`${db.volume}:${path}`] : [],

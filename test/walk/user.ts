@@ -23,13 +23,14 @@ export class User {
   readonly clients = new Map<string, StackClients>();
   /** The node that the user has drained. */
   drained: string | undefined;
+  /** What the user has done that would explain an outage. */
+  suspicion = 'unexplained';
   readonly #cluster: WalkCluster;
   readonly #walk: Walk;
   /** The commands whose changes may still go on in the cluster. */
   readonly #open = new Set<{ readonly defect: Defect | undefined }>();
   #idleSinceMs = 0;
   #command: Promise<Outcome> = Promise.resolve({ code: 0, text: '' });
-  #suspicion = 'unexplained';
   #rows = 0;
   #hasRepository = false;
   #hadLongStop = false;
@@ -74,7 +75,7 @@ export class User {
     const known = { ...deploy, specs: isAlone ? specs : undefined };
     const hasFailed = await judgeVerdict(cluster, clients, known, verdictOf(outcome));
     if (outcome.code !== 0) return hasFailed;
-    this.#suspicion = defect === undefined ? 'unexplained' : `a version that ${defect}`;
+    this.suspicion = defect === undefined ? 'unexplained' : `a version that ${defect}`;
     clients.expect('web', true);
     clients.expect('db', project.db !== undefined);
     return hasFailed;
@@ -187,7 +188,7 @@ export class User {
     const { code, text } = await this.run(['compose', verb], manner);
     if (code === 0 && /^web: (?:re)?started/m.test(text))
       this.clients.get(production)?.expect('web', true);
-    else if (code !== 0 && verb === 'restart') this.#suspicion = 'a restart that did not end';
+    else if (code !== 0 && verb === 'restart') this.suspicion = 'a restart that did not end';
   }
 
   /** One node is drained at a time, so that the services have a place. */
@@ -236,7 +237,7 @@ export class User {
   #explainOutage({ lackedSchemaAtMs }: StackClients): string {
     const sinceMs = this.#cluster.nowMs() - 60_000;
     if (lackedSchemaAtMs >= sinceMs) return 'no schema';
-    if (this.#suspicion !== 'unexplained') return this.#suspicion;
+    if (this.suspicion !== 'unexplained') return this.suspicion;
     if (this.#cluster.faultsSince(sinceMs).includes('hungDisk')) return 'a hung disk';
     return this.isIdleSince(sinceMs) ? 'unexplained' : 'a change in progress';
   }

@@ -15,7 +15,7 @@ export interface Deploy {
 }
 
 /** How long a fault still has effects after its end. */
-export const aftermathMs = 60_000;
+const aftermathMs = 60_000;
 const serveMs = 20_000;
 /** Shoal cannot tell these faults from a program that fails. */
 const likeCrashes = /^(?:containerExit|containerRemoved|unhealthy|exitWhileAway)$/;

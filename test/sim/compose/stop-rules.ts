@@ -6,6 +6,7 @@ import type { Process, Programs } from './programs.ts';
 
 /** How long after the stop of a last replica its successor must have started. */
 const successorMs = 60_000;
+const slowSuccessorMs = 180_000;
 /** A manager can know of a fault that has lasted this long. */
 const noticeMs = 30_000;
 /** A host that returns within this time keeps its containers. */
@@ -69,14 +70,17 @@ export class StopRules {
     const isFaulty = this.#nemesis.faultsSince(stoppedMs).length > 0;
     const byFault = isFaulty ? 'the successor is on a faulty machine' : 'no successor';
     const cause = this.#user.drained === process.node.name ? 'a drain' : byFault;
-    await this.#world.sleep(successorMs);
+    const isSlow = this.#world.nodes.some(({ syncMs, wokeUp }) => syncMs > 0 || wokeUp);
+    const limitMs = isSlow ? slowSuccessorMs : successorMs;
+    await this.#world.sleep(limitMs);
     if ((this.#startedAtMs.get(keyOf(process)) ?? -1) >= stoppedMs)
       return void this.#world.seen.add('a last replica was stopped for a successor');
     const faults = this.#nemesis.faultsSince(stoppedMs - noticeMs);
     if (!this.#isWanted(process) || faults.some(({ beganMs }) => beganMs > stoppedMs - noticeMs))
       return;
-    const detail = `${process.container.name} was the last replica, and has no successor ${successorMs} ms after its stop`;
-    this.#world.fail('C5', detail, cause);
+    const { suspicion } = this.#user;
+    const detail = `${process.container.name} was the last replica, and has no successor ${limitMs} ms after its stop`;
+    this.#world.fail('C5', detail, suspicion.includes('restart') ? suspicion : cause);
   }
 }
 
