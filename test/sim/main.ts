@@ -17,7 +17,7 @@ const usage = `usage: npm run sim -- [--seed N | --seeds A..B | --count N] [OPTI
   --seeds A..B  runs the seeds from A to B
   --count N     runs N fresh seeds
   --compose     takes the fresh seeds from those with a Compose user
-  --known CAUSE runs the stored walk of a known failure
+  --known NAME  runs the stored walk of a known failure, named by its invariant and cause
   --minutes M   ends after about M minutes of real time
   --jobs N      runs N processes at the same time
   --keep LIST   with --seed: only these items of its plan happen (o1,o2,f7)
@@ -94,10 +94,12 @@ async function main(): Promise<number> {
   return tally.findings.length === 0 ? 0 : 1;
 }
 
-function findKnown(cause: string): Replay {
-  const known = knownFailures.find((one) => one.cause === cause);
+function findKnown(name: string): Replay {
+  const known = knownFailures.find((one) => `${one.invariant} ${one.cause}` === name);
   if (known !== undefined) return known;
-  throw new Error(`the known causes are: ${knownFailures.map((one) => one.cause).join('; ')}`);
+  throw new Error(
+    `the known failures are: ${knownFailures.map((one) => `${one.invariant} ${one.cause}`).join('; ')}`,
+  );
 }
 
 function printPlan(replay: Replay): number {

@@ -8,14 +8,14 @@ import { limits } from '../../common/pure/limits.ts';
 import { setBackupRepository } from '../e2e/lib/backup-repository.ts';
 import type { Host } from '../integration/testbed/host.ts';
 import type { SoakCluster } from './cluster.ts';
-import { office, preview, shop, type Project } from './projects.ts';
+import { office, preview, site, type Project } from './projects.ts';
 import type { Attempt } from './results.ts';
 import { warmUpRounds } from './verdict.ts';
 
 export async function setUp(cluster: SoakCluster): Promise<void> {
   await setBackupRepository(cluster.entry);
   await deploy(cluster, 'office', office(cluster));
-  await deploy(cluster, 'shop', shop(cluster, 0));
+  await deploy(cluster, 'site', site(cluster, 0));
   await writeFile(cluster.path('ca.pem'), await cluster.shoal('route ca'));
 }
 
@@ -28,27 +28,22 @@ export async function playRound(
   const visitors = cluster.watched.map((host) =>
     attempt(`visit ${host.name}`, () => visit(cluster, host, ended.signal)),
   );
-  const before = await shopVersion(cluster).catch(String);
+  const before = await siteVersion(cluster).catch(String);
   await Promise.all([
     attempt('deploy', async () => {
-      await deploy(cluster, 'shop', shop(cluster, round));
-      assert.equal(await shopVersion(cluster), String(round));
+      await deploy(cluster, 'site', site(cluster, round));
+      assert.equal(await siteVersion(cluster), String(round));
     }),
     attempt('preview', () => tryPreview(cluster, round)),
     attempt('small writes', () => writeOften(cluster.entry, round)),
     operate(cluster, round, attempt),
   ]);
   await attempt('follow logs', () => followLogs(cluster, round));
-  if (round % 3 === 1) {
-    await attempt('broken deploy', async () => {
-      await assert.rejects(deploy(cluster, 'shop', shop(cluster, round, true)), /rolled back/);
-      assert.equal(await shopVersion(cluster), String(round));
-    });
-  } else if (round % 3 === 2) {
+  if (round % 3 === 2) {
     await Promise.all([
       attempt('rollback', async () => {
-        await cluster.shoal('stack rollback --yes shop');
-        assert.equal(await shopVersion(cluster), before);
+        await cluster.shoal('stack rollback --yes site');
+        assert.equal(await siteVersion(cluster), before);
       }),
       attempt('kill', async () => {
         // Each kill meets the rollback at another step.
@@ -76,7 +71,7 @@ async function operate(cluster: SoakCluster, round: number, attempt: Attempt): P
   });
   await attempt('backup', () => cluster.shoal(`volume backup office_${host.name}`));
   await attempt('reports', async () => {
-    for (const line of ['status', 'top --no-stream', 'timeline shop_web'])
+    for (const line of ['status', 'top --no-stream', 'timeline site_web'])
       await cluster.shoal(line);
   });
   await attempt('cron', () =>
@@ -92,9 +87,9 @@ async function operate(cluster: SoakCluster, round: number, attempt: Attempt): P
 /** Sends ten requests a second until `signal` aborts, to the route and to the published port. */
 async function visit(cluster: SoakCluster, host: Host, signal: AbortSignal): Promise<void> {
   const ways = [
-    ['https://shop.test', '--http2'],
-    ['https://shop.test', '--http1.1'],
-    ['http://shop.test:8080', '-HConnection: close'],
+    ['https://site.test', '--http2'],
+    ['https://site.test', '--http1.1'],
+    ['http://site.test:8080', '-HConnection: close'],
   ] as const;
   for (;;) {
     for (const [origin, flag] of ways) {
@@ -105,7 +100,7 @@ async function visit(cluster: SoakCluster, host: Host, signal: AbortSignal): Pro
 }
 
 async function tryPreview(cluster: SoakCluster, round: number): Promise<void> {
-  const name = `pr-${round}`;
+  const name = `try-${round}`;
   try {
     await deploy(cluster, name, preview(cluster, round), ' --expires 2m');
     for (const host of cluster.watched) await cluster.curl(host, `https://${name}.test/`);
@@ -115,9 +110,9 @@ async function tryPreview(cluster: SoakCluster, round: number): Promise<void> {
 }
 
 async function followLogs(cluster: SoakCluster, round: number): Promise<void> {
-  await using logs = cluster.follow('service logs --follow --tail 0 shop_web');
+  await using logs = cluster.follow('service logs --follow --tail 0 site_web');
   await cluster.until('the follower gets a new line', async () => {
-    await cluster.curl(cluster.entry, `https://shop.test/say?round_${round}`);
+    await cluster.curl(cluster.entry, `https://site.test/say?round_${round}`);
     return logs.text().includes(`round_${round}`);
   });
 }
@@ -150,8 +145,8 @@ async function deploy(
   await cluster.shoal(`deploy --yes --timeout 2m -f ${name}/compose.yaml${flags}`);
 }
 
-function shopVersion(cluster: SoakCluster): Promise<string> {
-  return cluster.curl(cluster.entry, 'https://shop.test/env?VERSION');
+function siteVersion(cluster: SoakCluster): Promise<string> {
+  return cluster.curl(cluster.entry, 'https://site.test/env?VERSION');
 }
 
 function tasksOf(cluster: SoakCluster, service: string) {

@@ -9,8 +9,10 @@ import { outputOf } from '../e2e/lib/clients.ts';
 import { eventually } from '../e2e/lib/shoal-node.ts';
 import { busyboxImage, loadBusyboxImage } from '../integration/lib/busybox-image.ts';
 import type { Host } from '../integration/testbed/host.ts';
+import { prepareSlowSyncs } from '../integration/testbed/slow-host.ts';
 import { shoalSwarm, Swarm } from '../integration/testbed/swarm.ts';
 import type { Testbed } from '../integration/testbed/testbed.ts';
+import { pushWalkImages } from './walk-images.ts';
 
 const daemonFlags = { '--log-level': 'info' };
 const commandLimitMs = 180_000;
@@ -22,7 +24,10 @@ export class SoakCluster {
   readonly entry: Host;
   /** Busybox, in the testbed's registry. */
   readonly shellImage: string;
-  readonly #signal: AbortSignal;
+  readonly registry: string;
+  readonly signal: AbortSignal;
+  /** The bundled `shoal`. */
+  program = '';
   #swarm: Swarm | undefined;
 
   /** @param signal ends the commands and waits in progress */
@@ -30,18 +35,20 @@ export class SoakCluster {
     this.bed = bed;
     this.watched = [1, 2, 4].map((number) => bed.host(number));
     this.entry = bed.host(2);
-    this.shellImage = `${bed.image.split('/')[0]}/${busyboxImage}`;
-    this.#signal = signal;
+    this.registry = bed.image.split('/')[0];
+    this.shellImage = `${this.registry}/${busyboxImage}`;
+    this.signal = signal;
   }
 
   async form(logFolder: string): Promise<void> {
     const { bed, entry } = this;
-    const program = await installClient(this.path('.'));
+    this.program = await installClient(this.path('.'));
     await loadBusyboxImage(entry.engine.socketPath);
     outputOf(await entry.dockerOfEngine('tag', busyboxImage, this.shellImage));
     outputOf(await entry.dockerOfEngine('push', this.shellImage));
+    await pushWalkImages(entry, this.registry);
     for (const host of bed.hosts) {
-      host.node.program = program;
+      prepareSlowSyncs(host, this.program);
       await symlink(join(logFolder, `${host.name}.log`), host.node.logPath);
       await host.startDaemon(daemonFlags);
     }
@@ -90,7 +97,7 @@ export class SoakCluster {
   /** Polls until `isSo` returns true. An error counts as false. */
   async until(what: string, isSo: () => Promise<boolean>): Promise<void> {
     const poll = async () => {
-      this.#signal.throwIfAborted();
+      this.signal.throwIfAborted();
       return (await isSo().catch(() => false)) || undefined;
     };
     await eventually(what, poll, 90_000);
@@ -116,11 +123,11 @@ export class SoakCluster {
       `HOME=${this.path('.')}`,
     ];
     const env = ['env', '-C', this.path('.'), ...variables];
-    return [...engine.inside, ...env, node.program, ...line.split(' ')];
+    return [...engine.inside, ...env, this.program, ...line.split(' ')];
   }
 
   async #run([program = '', ...args]: readonly string[]): Promise<string> {
-    const options = { signal: this.#signal, timeout: commandLimitMs };
+    const options = { signal: this.signal, timeout: commandLimitMs };
     const running = promisify(execFile)(program, args, options);
     running.child.stdin?.end();
     try {

@@ -1,4 +1,4 @@
-/** Uses a cluster for an hour, and checks that its nodes do not grow. docs/development/soak.md describes the run and its files. */
+/** Takes walks of a Compose user on real hosts, and checks that their nodes do not grow. docs/development/soak.md describes the run and its files. */
 import { mkdir, mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -10,10 +10,12 @@ import { SoakCluster } from './cluster.ts';
 import { Results } from './results.ts';
 import { sampleNode, writeHeapSnapshots } from './samples.ts';
 import { roundsMin, warmUpRounds } from './verdict.ts';
+import { takeWalk } from './walk.ts';
 
 const { values } = parseArgs({
   options: {
     minutes: { type: 'string' },
+    seed: { type: 'string', default: String(Date.now() % 1_000_000_000) },
     out: { type: 'string' },
     snapshots: { type: 'boolean', default: false },
     judge: { type: 'string' },
@@ -23,14 +25,17 @@ const { values } = parseArgs({
 async function soak(results: Results, minutes: number): Promise<void> {
   const interrupted = new AbortController();
   for (const name of ['SIGINT', 'SIGTERM']) process.on(name, () => interrupted.abort());
-  await using bed = await Testbed.start({ hosts: 4, withDaemons: false });
+  await using bed = await Testbed.start({ hosts: 4, withDaemons: false, diskBytes: 2 ** 32 });
   const cluster = new SoakCluster(bed, interrupted.signal);
   await cluster.form(results.folder);
   await setUp(cluster);
-  await using _logs = cluster.follow('stack logs --follow shop');
+  await using _logs = cluster.follow('stack logs --follow site');
   const endMs = performance.now() + minutes * 60_000;
   for (let round = 1, isLast = false; !isLast; round += 1) {
     const attempt = results.attemptIn(round, interrupted.signal);
+    const seed = Number(values.seed) + round - 1;
+    console.log(`walk ${seed}; replay it with: npm run soak -- --seed ${seed} --minutes 1`);
+    await attempt('walk', () => takeWalk(cluster, seed, join(results.folder, 'walks.log')));
     await playRound(cluster, round, attempt);
     const mayEnd = values.minutes !== undefined || round >= roundsMin;
     isLast = interrupted.signal.aborted || (mayEnd && performance.now() > endMs);

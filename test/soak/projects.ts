@@ -15,22 +15,21 @@ function on(hostname: string): object {
   return { placement: { constraints: [`node.hostname==${hostname}`] } };
 }
 
-/** A site with a new image and a new secret in each round. A broken version exits at once. */
-export function shop({ bed }: SoakCluster, round: number, isBroken = false): Project {
+/** A site with a new image and a new secret in each round. */
+export function site({ bed }: SoakCluster, round: number): Project {
   const web = {
     build: 'app',
     restart: 'always',
     healthcheck,
     environment: {
       GRACEFUL: '1',
-      ...(isBroken && { EXIT_AFTER_MS: '0', EXIT_CODE: '1' }),
     },
     ports: ['8080:80'],
     secrets: ['key'],
     volumes: ['./static:/static:ro'],
     deploy: {
       replicas: 4,
-      labels: route('shop'),
+      labels: route('site'),
       update_config: { parallelism: 2 },
       rollback_config: { parallelism: 2 },
     },
@@ -75,7 +74,7 @@ export function preview({ bed }: SoakCluster, round: number): Project {
     healthcheck,
     ports: [`${10_000 + round}:80`],
     volumes: ['data:/data'],
-    deploy: { ...on(round % 2 === 0 ? 'n1' : 'n4'), labels: route(`pr-${round}`) },
+    deploy: { ...on(round % 2 === 0 ? 'n1' : 'n4'), labels: route(`try-${round}`) },
   };
   return { 'compose.yaml': JSON.stringify({ services: { web }, volumes: { data: {} } }) };
 }

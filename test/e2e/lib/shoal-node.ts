@@ -62,7 +62,10 @@ export class ShoalNode implements AsyncDisposable {
 
   /** The proxy's pid; fails when no proxy was started. */
   async proxyPid(): Promise<number> {
-    return Number(await readFile(join(this.dataRoot, 'proxy', 'pid'), 'utf8'));
+    const path = join(this.dataRoot, 'proxy', 'pid');
+    // A data root with a file system of its own is mounted only in the host's namespaces.
+    const inside = () => `/proc/${/\d+/.exec(this.engine.netns)?.[0]}/root${path}`;
+    return Number(await readFile(path, 'utf8').catch(() => readFile(inside(), 'utf8')));
   }
 
   /**

@@ -1,6 +1,6 @@
 import { readdir } from 'node:fs/promises';
 
-import { loadDebianImage } from './debian-image.ts';
+import { loadDebianImage, type ImageFiles } from './debian-image.ts';
 
 /** The data directory of the image that `loadPostgresImage` makes. */
 export const postgresData = '/var/lib/postgresql/data';
@@ -24,6 +24,7 @@ export async function loadPostgresImage(
   socketPath: string,
   reference: string,
   changes: readonly string[] = [],
+  files: ImageFiles = {},
 ): Promise<void> {
   const version = String(Math.max(...(await readdir('/usr/lib/postgresql')).map(Number)));
   const home = `/usr/lib/postgresql/${version}`;
@@ -39,7 +40,11 @@ export async function loadPostgresImage(
       '/usr/share/zoneinfo/UTC',
       '/usr/share/zoneinfo/Etc',
     ],
-    files: { '/entrypoint': entrypoint, '/etc/passwd': 'postgres:x:999:999::/tmp:/bin/sh\n' },
+    files: {
+      '/entrypoint': entrypoint,
+      '/etc/passwd': 'postgres:x:999:999::/tmp:/bin/sh\n',
+      ...files,
+    },
     setup: `mkdir -p .${postgresData}; chmod 700 .${postgresData}; chown 999:999 .${postgresData}`,
     changes: [
       `ENV PATH=${home}/bin:/bin PGDATA=${postgresData} PGHOST=/tmp`,

@@ -54,9 +54,10 @@ export class Host {
   address: string;
   readonly engine: Dockerd;
   readonly node: ShoalNode;
+  /** The parent control group of the host's containers. */
+  readonly cgroup: string;
   readonly #network: Network;
   readonly #client: DockerClient;
-  readonly #cgroup: string;
   #isPaused = false;
 
   private constructor(place: HostPlace, engine: Dockerd, node: ShoalNode) {
@@ -67,7 +68,7 @@ export class Host {
     this.node = node;
     this.#network = place.network;
     this.#client = place.client;
-    this.#cgroup = place.cgroup;
+    this.cgroup = place.cgroup;
   }
 
   /** Starts the engine and waits until it answers; the Shoal daemon is not started. */
@@ -108,7 +109,7 @@ export class Host {
   /** Holds the Shoal daemon, and the commands that it starts, to `cores` until the result is disposed of. */
   limitCpu(cores: number): CpuLimit {
     if (this.node.pid === 0) throw new Error(`${this.name} has no daemon to limit`);
-    return limitCpu(this.node.pid, `${this.#cgroup}-daemon`, cores);
+    return limitCpu(this.node.pid, `${this.cgroup}-daemon`, cores);
   }
 
   /** Freezes the Shoal daemon, as heavy swapping or a paused virtual machine would. */

@@ -1,0 +1,227 @@
+import { execFile } from 'node:child_process';
+import { appendFileSync } from 'node:fs';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import { seededRandom } from '../../common/pure/random.ts';
+import type { Task } from '../../proto/http/docker-objects.ts';
+import { runCommand } from '../e2e/lib/clients.ts';
+import { releaseMs } from '../walk/cluster.ts';
+import type { Outcome, Page, Receipt, Session, WalkCluster } from '../walk/cluster.ts';
+import { endWalk } from '../walk/ending.ts';
+import { isKnownFailure } from '../walk/known-failures.ts';
+import { describeStep, drawWalk, type WalkFault } from '../walk/plan.ts';
+import { databasePort, stacks } from '../walk/project.ts';
+import { User } from '../walk/user.ts';
+import type { SoakCluster } from './cluster.ts';
+import { drawFault, WalkFaults } from './walk-faults.ts';
+
+const stepsPerWalk = 6;
+/** About the time between two writes of a command. */
+const writeMs = 400;
+const isOfWalk = new RegExp(`^(?:${Object.values(stacks).join('|')})_|^orders-`);
+
+/** Takes the walk of `seed` on real hosts, and appends what happens to the file `log`. @throws with its violations */
+export async function takeWalk(soak: SoakCluster, seed: number, log: string): Promise<void> {
+  const walk = drawWalk(seededRandom(seed), { steps: stepsPerWalk, fault: drawFault });
+  const cluster = new RealWalkCluster(soak, log);
+  const user = new User(cluster, walk);
+  cluster.say(`walk ${seed}: ${JSON.stringify(walk.project)}`);
+  try {
+    for (const step of walk.steps) {
+      cluster.say(describeStep(step));
+      await user.take(step);
+      await cluster.checkOneServer();
+    }
+    await endWalk(cluster, user, () => soak.settled());
+  } finally {
+    for (const clients of user.clients.values()) clients.end();
+    await cluster.end();
+  }
+  if (cluster.violations.length > 0) throw new Error(cluster.violations.join('\n'));
+}
+
+/** The soak test's hosts, as the user of a walk sees them. */
+class RealWalkCluster implements WalkCluster {
+  readonly nodeNames: readonly string[];
+  readonly repository: string;
+  readonly violations: string[] = [];
+  readonly #soak: SoakCluster;
+  readonly #log: string;
+  readonly #faults: WalkFaults;
+  readonly #ended = new AbortController();
+  #turn = 0;
+  /** Two servers have run on one database, so nothing that follows says anything. */
+  #isDamaged = false;
+
+  constructor(soak: SoakCluster, log: string) {
+    this.#soak = soak;
+    this.#log = log;
+    this.#faults = new WalkFaults(soak.bed.hosts);
+    this.nodeNames = soak.bed.hosts.map(({ name }) => name);
+    this.repository = soak.path('backups');
+  }
+
+  say(text: string): void {
+    appendFileSync(this.#log, text.replace(/^/gm, `${new Date().toISOString()} `) + '\n');
+  }
+
+  nowMs(): number {
+    return performance.now();
+  }
+
+  sleep(durationMs: number): Promise<void> {
+    const signal = AbortSignal.any([this.#soak.signal, this.#ended.signal]);
+    return sleep(durationMs, undefined, { signal });
+  }
+
+  spawn(name: string, job: () => Promise<void>): void {
+    job().catch(
+      (error: unknown) =>
+        (error as Error).name === 'AbortError' || this.violations.push(`${name}: ${String(error)}`),
+    );
+  }
+
+  /** Without a terminal, a command prints its question and changes nothing. A yes repeats it with `--yes`. */
+  async shoal(words: readonly string[], { file = '', answer, vanishesAfter }: Session = {}) {
+    await mkdir(this.#soak.path('walk'), { recursive: true });
+    const text = file.replaceAll('"image": "', `"image": "${this.#soak.registry}/`);
+    await writeFile(this.#soak.path('walk/compose.yaml'), text);
+    // A version that never listens would take the whole default timeout.
+    const all =
+      words[0] === 'deploy' && file.includes('"deaf"') ? [...words, '--timeout=2m'] : words;
+    const limitMs = vanishesAfter === undefined ? releaseMs : 1000 + vanishesAfter * writeMs;
+    const first = await this.#run(all, limitMs);
+    if (!first.text.includes('confirm with --yes') || answer?.(first.errors) !== true) return first;
+    return await this.#run([...all, '--yes'], limitMs);
+  }
+
+  async get(path: string): Promise<unknown> {
+    for (const host of this.#managers()) {
+      const answer = await host.api('GET', path, undefined, 10_000).catch(() => undefined);
+      if (answer?.status === 200) return JSON.parse(answer.text);
+    }
+    return undefined;
+  }
+
+  async visit(stack: string): Promise<Page | undefined> {
+    const flags = ['-s', '-m', '10', '-w', '\n%{http_code}', '-H', `Host: ${stack}.test`];
+    const text = await this.#outside('curl', ...flags, `http://${this.#nextAddress()}/`);
+    const [, body, status] = /^(.*)\n(\d+)$/s.exec(text ?? '') ?? [];
+    return status === undefined ? undefined : { status: Number(status), body };
+  }
+
+  async insert(stack: string, row: number): Promise<Receipt | undefined> {
+    const target = `host=${this.#nextAddress()} port=${databasePort(stack)} user=postgres`;
+    const query = `with new as (insert into inserted values (${row})) select json_build_array(
+      (select coalesce(json_agg(id), '[]') from inserted), current_setting('walk.mount'), current_setting('walk.image'))`;
+    const text = await this.#outside('timeout', '10', 'psql', target, '-qAtc', query);
+    if (text === undefined) return undefined;
+    const [rows, mount, image] = JSON.parse(text);
+    const [, node = '', volume = ''] = /\/(n\d+)\/engine\/data\/volumes\/([^/]+)/.exec(mount) ?? [];
+    return { rows, node, image, volume: isOfWalk.test(volume) ? volume : '' };
+  }
+
+  strike(fault: WalkFault): void {
+    this.#faults.strike(fault, (line) => this.say(line));
+  }
+
+  faultsSince(sinceMs: number): readonly string[] {
+    return this.#faults.since(sinceMs);
+  }
+
+  heal(): void {
+    this.spawn('healing', () => this.#faults.heal());
+  }
+
+  async leftovers(): Promise<readonly string[]> {
+    const left: string[] = [];
+    for (const host of this.#soak.bed.hosts) {
+      const containers = (await host.containers()).map(({ name }) => name);
+      const volumes = (await host.dockerOfEngine('volume', 'ls', '-q')).stdout.split('\n');
+      for (const [kind, names] of Object.entries({ container: containers, volume: volumes }))
+        for (const name of names)
+          if (isOfWalk.test(name)) left.push(`${kind} ${name} on ${host.name}`);
+    }
+    return left;
+  }
+
+  /** Checks invariant C10. */
+  async checkOneServer(): Promise<void> {
+    const tasks = ((await this.get('/tasks')) ?? []) as readonly Task[];
+    const places = tasks
+      .filter(
+        ({ Status, Spec }) =>
+          Status.State === 'running' && /\/(?:postgres|store):/.test(Spec.ContainerSpec.Image),
+      )
+      .flatMap(
+        ({ NodeID, Spec }) =>
+          Spec.ContainerSpec.Mounts?.map(({ Source }) => `${Source} on ${NodeID}`) ?? [],
+      );
+    const twice = places.find((one, index) => places.indexOf(one) !== index);
+    if (twice === undefined) return;
+    this.fail('C10', twice.startsWith('orders-') ? 'in two stacks' : 'in one stack', twice);
+    this.#isDamaged = true;
+  }
+
+  fail(invariant: string, cause: string, detail: string): void {
+    const isKnown = this.#isDamaged || isKnownFailure({ invariant, cause });
+    const text = `${invariant} (${cause}): ${detail}`;
+    this.say(`${isKnown ? 'known failure' : 'VIOLATION'} ${text}`);
+    if (!isKnown) this.violations.push(text);
+  }
+
+  reached(event: string): void {
+    this.say(`reached: ${event}`);
+  }
+
+  async end(): Promise<void> {
+    this.#ended.abort();
+    await this.#faults.heal();
+  }
+
+  #managers() {
+    return this.#soak.bed.hosts.slice(0, 3).filter((host) => this.#faults.answers(host));
+  }
+
+  #nextAddress(): string {
+    const hosts = this.#soak.bed.hosts.filter((host) => this.#faults.answers(host));
+    return hosts[(this.#turn += 1) % hosts.length].address;
+  }
+
+  async #outside(...command: readonly string[]): Promise<string | undefined> {
+    const { code, stdout } = await runCommand([...this.#soak.bed.outside, ...command], {});
+    return code === 0 ? stdout.trim() : undefined;
+  }
+
+  #run(words: readonly string[], limitMs: number): Promise<Outcome & { errors: string }> {
+    const { program, signal } = this.#soak;
+    const [manager = this.#soak.entry] = this.#managers();
+    const env = {
+      PATH: process.env['PATH'],
+      HOME: this.#soak.path('.'),
+      SHOAL_HOST: `unix://${manager.node.socketPath}`,
+    };
+    const options = {
+      cwd: this.#soak.path('walk'),
+      env,
+      signal,
+      timeout: limitMs,
+      killSignal: 'SIGKILL',
+    } as const;
+    this.say(`$ shoal ${words.join(' ')}`);
+    return new Promise((resolve) => {
+      const child = execFile(program, words, options, (_, out, errors) => {
+        const code = child.exitCode ?? undefined;
+        this.say(`${out}${errors}${code === undefined ? 'vanishes' : `exit code ${code}`}`);
+        resolve({
+          code,
+          text: out + errors,
+          errors,
+          isStuck: code === undefined && limitMs === releaseMs,
+        });
+      });
+      child.stdin?.end();
+    });
+  }
+}
