@@ -238,15 +238,23 @@ async function bringUp(
         signal,
       );
     } finally {
-      for (const { ID } of services)
-        await start(ID).catch(
-          adviseOnOutage('A service may still be stopped: run "shoal compose start".'),
-        );
+      await startAll(services, start);
     }
     untilMs += context.clock.nowMs() - stopMs;
     await awaitServices(context, { services, goal: 'up', untilMs }, signal);
   }
   await awaitServices(context, { services: waves.flat(), goal: 'ready', untilMs }, signal);
+}
+
+/** Tries every service, also after another's error, such as its removal by a release. */
+async function startAll(
+  services: readonly StackService[],
+  start: (id: string) => Promise<void>,
+): Promise<void> {
+  const errors: unknown[] = [];
+  for (const { ID } of services) await start(ID).catch((error: unknown) => errors.push(error));
+  if (errors.length > 0)
+    adviseOnOutage('A service may still be stopped: run "shoal compose start".')(errors[0]);
 }
 
 function report(context: CommandContext, services: readonly StackService[], outcome: string): void {
