@@ -1,7 +1,7 @@
 /** Simulates a user who runs a Compose project, under faults. */
 import { describe, expect, test } from 'vitest';
 
-import { knownFailures } from '../walk/known-failures.ts';
+import { fixedFailures, knownFailures } from '../walk/known-failures.ts';
 import { ofCompose } from './compose/rare.ts';
 import { firstComposeSeed } from './runner/options.ts';
 import { parseReplay } from './runner/replay.ts';
@@ -20,6 +20,13 @@ describe('a simulated cluster does no harm to a Compose project', () => {
   test.each(knownFailures)('still fails $invariant: $cause', async (known) => {
     const { seen } = await runWell(known);
     expect([...seen]).toContain(`known failure ${known.invariant}: ${known.cause}`);
+  });
+
+  test.each(fixedFailures)('no longer fails $invariant: $cause', async (fixed) => {
+    const { seen } = await runWell(fixed);
+    expect(
+      [...seen].filter((name) => name.startsWith(`known failure ${fixed.invariant}:`)),
+    ).toEqual([]);
   });
 
   test(`${freshSeeds} fresh seeds`, { tags: ['long'] }, async () => {

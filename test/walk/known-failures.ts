@@ -12,15 +12,17 @@ export interface KnownFailure {
   readonly walk: Walk;
 }
 
-/** A run goes on after one of these. Remove an entry together with its fault: its test fails once the run no longer shows it. */
-export const knownFailures: readonly KnownFailure[] = readFileSync(
-  new URL('known-failures.jsonl', import.meta.url),
-  'utf8',
-)
-  .split('\n')
-  .filter(Boolean)
-  .map((line) => JSON.parse(line));
+/** A run goes on after one of these. An entry's test fails once its run no longer shows it. */
+export const knownFailures: readonly KnownFailure[] = read('known-failures.jsonl');
+
+/** Walks that once failed, and must pass. */
+export const fixedFailures: readonly KnownFailure[] = read('fixed-failures.jsonl');
 
 export function isKnownFailure({ invariant, cause }: Partial<KnownFailure>): boolean {
   return knownFailures.some((one) => one.invariant === invariant && one.cause === cause);
+}
+
+function read(name: string): readonly KnownFailure[] {
+  const lines = readFileSync(new URL(name, import.meta.url), 'utf8').split('\n');
+  return lines.filter(Boolean).map((line) => JSON.parse(line));
 }
