@@ -17,11 +17,14 @@ async function tracesOf(seeds: string): Promise<string> {
   return stdout.replaceAll(/^\d+ seeds,.*$/gm, '');
 }
 
-test('two processes that run the same seeds have the same traces', async () => {
-  const [one, other] = await Promise.all([tracesOf('1..4'), tracesOf('1..4')]);
-  expect(one).toMatch(/^(?:seed \d+: .* trace [0-9a-f]{16}\n){4}/);
-  expect(other).toBe(one);
-});
+test.each(['1..4', '1000002011..1000002014'])(
+  'two processes that run the seeds %s have the same traces',
+  async (seeds) => {
+    const [one, other] = await Promise.all([tracesOf(seeds), tracesOf(seeds)]);
+    expect(one).toMatch(/^(?:seed \d+: .* trace [0-9a-f]{16}\n){4}/);
+    expect(other).toBe(one);
+  },
+);
 
 test('simulated code that reads the present or draws from the process is found out', () => {
   const touched: string[] = [];
