@@ -51,7 +51,7 @@ export async function sweepNode(
   const containers = await containersOf(engine, nodeId, signal);
   await Promise.all(containers.map((container) => removeContainer(engine, container, log, signal)));
   // Before the tunnels go, through which the unmount writes.
-  await releaseCopies(signal);
+  if (engine.volumes !== undefined) await releaseCopies(signal);
   await removeCachedTrees(parts, signal);
   await new Bridges(engine, nodeId).removeAll(signal);
   try {
