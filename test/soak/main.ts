@@ -16,6 +16,7 @@ const { values } = parseArgs({
   options: {
     minutes: { type: 'string' },
     seed: { type: 'string', default: String(Date.now() % 1_000_000_000) },
+    steps: { type: 'string', default: '6' },
     out: { type: 'string' },
     snapshots: { type: 'boolean', default: false },
     judge: { type: 'string' },
@@ -34,8 +35,10 @@ async function soak(results: Results, minutes: number): Promise<void> {
   for (let round = 1, isLast = false; !isLast; round += 1) {
     const attempt = results.attemptIn(round, interrupted.signal);
     const seed = Number(values.seed) + round - 1;
-    console.log(`walk ${seed}; replay it with: npm run soak -- --seed ${seed} --minutes 1`);
-    await attempt('walk', () => takeWalk(cluster, seed, join(results.folder, 'walks.log')));
+    const steps = Number(values.steps);
+    console.log(`replay: npm run soak -- --seed ${seed} --steps ${steps} --minutes 1`);
+    const log = join(results.folder, 'walks.log');
+    await attempt('walk', () => takeWalk(cluster, { seed, steps }, log));
     await playRound(cluster, round, attempt);
     const mayEnd = values.minutes !== undefined || round >= roundsMin;
     isLast = interrupted.signal.aborted || (mayEnd && performance.now() > endMs);
@@ -61,6 +64,7 @@ const results = new Results(folder);
 if (values.judge === undefined) {
   const minutes = Number(values.minutes ?? 60);
   if (!(minutes > 0)) throw new Error('--minutes must be a number above 0');
+  if (!/^[1-9]\d*$/.test(values.steps)) throw new Error('--steps must be a whole number above 0');
   await mkdir(folder, { recursive: true });
   results.begin();
   await soak(results, minutes);

@@ -16,14 +16,17 @@ import { User } from '../walk/user.ts';
 import type { SoakCluster } from './cluster.ts';
 import { drawFault, WalkFaults } from './walk-faults.ts';
 
-const stepsPerWalk = 6;
 /** About the time between two writes of a command. */
 const writeMs = 400;
 const isOfWalk = new RegExp(`^(?:${Object.values(stacks).join('|')})_|^orders-`);
 
 /** Takes the walk of `seed` on real hosts, and appends what happens to the file `log`. @throws with its violations */
-export async function takeWalk(soak: SoakCluster, seed: number, log: string): Promise<void> {
-  const walk = drawWalk(seededRandom(seed), { steps: stepsPerWalk, fault: drawFault });
+export async function takeWalk(
+  soak: SoakCluster,
+  { seed, steps }: { readonly seed: number; readonly steps: number },
+  log: string,
+): Promise<void> {
+  const walk = drawWalk(seededRandom(seed), { steps, fault: drawFault });
   const cluster = new RealWalkCluster(soak, log);
   const user = new User(cluster, walk);
   cluster.say(`walk ${seed}: ${JSON.stringify(walk.project)}`);
