@@ -45,7 +45,8 @@ const shapes = ['common/pure', 'proto/gen', 'proto/http'];
 const common = ['common/pure', 'common/ports', 'common/run'];
 const shared = [...common, 'proto/gen', 'proto/http', 'proto/rpc', 'proto/ports', 'proto/streams'];
 const deciders = ['manager/scheduler', 'manager/orchestrator', 'manager/allocator'];
-const model = ['manager/store', 'manager/specs', 'manager/volumes/rules', 'manager/traffic'];
+const rules = ['manager/store', 'manager/specs', 'manager/volumes/rules'];
+const model = [...rules, 'manager/lifecycle', 'manager/traffic'];
 const reports = [
   'manager/reports/explain',
   'manager/reports/timeline',
@@ -172,6 +173,7 @@ function pureManager(): Folder[] {
     folder('pure', 'manager/agents/liveness', shapes),
     folder('pure', 'manager/specs', [...shapes, 'manager/store']),
     folder('pure', 'manager/volumes/rules', [...shapes, 'manager/store', 'manager/specs']),
+    folder('pure', 'manager/lifecycle', [...shapes, ...rules]),
     folder('pure', 'manager/traffic', [...shapes, 'manager/store', 'manager/specs']),
     folder('pure', 'manager/scheduler', [...shapes, ...model]),
     folder('pure', 'manager/allocator', [...shapes, ...model]),
