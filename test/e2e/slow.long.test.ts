@@ -1,0 +1,16 @@
+/**
+ * Hosts that pause, starve or hang. The steps share one cluster and run in order, and each leaves it healthy and without services.
+ * To add steps, write a module in slow/ and call it here.
+ */
+import { describe, expect, test } from 'vitest';
+
+import { slowCluster } from './slow/cluster.ts';
+
+describe('three managers and a worker', { timeout: 600_000 }, () => {
+  const cluster = slowCluster();
+
+  test('have no problem at first', async () => {
+    const status = async () => (await cluster.bed.host(1).shoal('status')).stdout;
+    await expect.poll(status, { timeout: 60_000, interval: 2000 }).toContain('No problems');
+  });
+});
