@@ -121,6 +121,8 @@ export const limits = {
   suspectGraceMs: 3000,
   /** Grace period of a silent node that answers probes, or that is one of many silent nodes. */
   nodeGraceMs: 30_000,
+  /** How long a node is awaited after its silence was noticed: a pause of 20 s, and a reconnect. */
+  nodePauseMs: 21_000,
   /** How many peers a node reports on. */
   reportedPeers: 4,
   /**

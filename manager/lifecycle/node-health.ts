@@ -9,6 +9,7 @@ import type { NodeRow } from '../store/rows.ts';
 export type NodeHealth = 'healthy' | 'suspect' | 'impaired' | 'down';
 
 export function healthOf(node: NodeRow | undefined): NodeHealth {
-  if (node === undefined || node.status.state === NodeState.nodeDown) return 'down';
+  if (node === undefined) return 'down';
+  if (node.status.state === NodeState.nodeDown) return node.status.mayReturn ? 'suspect' : 'down';
   return node.status.description?.engineAvailable === false ? 'impaired' : 'healthy';
 }

@@ -42,7 +42,7 @@ const levels: readonly Level[] = [
     level: 5,
     release: '0.5.0',
     story:
-      'The machine that holds a node; the ports on which hosts listen; a host process that takes the memory; what a backup holds, and whether it is read back; steps of cluster time.',
+      'The machine that holds a node; the ports on which hosts listen; a host process that takes the memory; what a backup holds, and whether it is read back; steps of cluster time; suspect and impaired nodes.',
   },
 ];
 
@@ -173,6 +173,8 @@ export const featureLevel = {
   timeSteps: 5,
   /** One machine holds a node, and others with its identity are refused. */
   nodeMachines: 5,
+  /** A silent node is suspect before it is given up, and a node reports what impairs it. */
+  nodeHealth: 5,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

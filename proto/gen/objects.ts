@@ -1661,6 +1661,8 @@ export interface NodeStatus {
   /** Address from which the node's session came. */
   readonly address: string;
   readonly description: NodeDescription | undefined;
+  /** The node is down, but has been silent so briefly that its host may only have paused. Level 5. */
+  readonly mayReturn: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1672,6 +1674,7 @@ export function newNodeStatus(fields: Partial<NodeStatus> = {}): NodeStatus {
     message: fields.message ?? '',
     address: fields.address ?? '',
     description: fields.description,
+    mayReturn: fields.mayReturn ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1697,10 +1700,11 @@ export function writeNodeStatus(writer: Writer, value: NodeStatus): void {
     writeNodeDescription(writer, value.description);
     writer.finish(mark);
   }
+  if (value.mayReturn) writer.bool(4560, value.mayReturn);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const nodeStatusFields: readonly number[] = [1, 2, 3, 4];
+const nodeStatusFields: readonly number[] = [1, 2, 3, 4, 570];
 
 export function readNodeStatus(reader: Reader): NodeStatus {
   const value: Draft<NodeStatus> = {
@@ -1708,6 +1712,7 @@ export function readNodeStatus(reader: Reader): NodeStatus {
     message: '',
     address: '',
     description: undefined,
+    mayReturn: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1728,6 +1733,9 @@ export function readNodeStatus(reader: Reader): NodeStatus {
         reader.leave(outerEnd);
         break;
       }
+      case 4560:
+        value.mayReturn = reader.bool('mayReturn');
+        break;
       default:
         unknown = reader.skip(tag, nodeStatusFields, unknown);
     }

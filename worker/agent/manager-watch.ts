@@ -1,9 +1,15 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import { limits } from '../../common/pure/limits.ts';
-import { sleepAwake } from '../../common/run/awake-sleep.ts';
 
 /** The least time that a manager gets to answer, in milliseconds. */
 export const leastPatienceMs = 1500;
+/**
+ * The patience after a pause of this node. The manager may have ended the session meanwhile, and TCP
+ * would repeat that news only after its backoff.
+ */
+const afterPauseMs = 200;
+/** The longest time for which one stall of this process counts against the manager. */
+const stepMs = 500;
 /** The time after which a slow answer counts half, in milliseconds. */
 const halfLifeMs = 60_000;
 
@@ -57,17 +63,18 @@ export class ManagerWatch {
    * Waits for `answer`. It is overdue after twice the time of the slowest recent one, and at the
    * latest after one heartbeat period, which leaves one of the node's three for the move.
    * @param hasChoice false if the cluster has one manager. Only a new connection can help then.
+   * @param lateMs how much later than planned the node has asked
    */
   async wait<Answer>(
     answer: Promise<Answer>,
-    { periodMs, hasChoice }: { readonly periodMs: number; readonly hasChoice: boolean },
+    { periodMs, hasChoice, lateMs = 0 }: { periodMs: number; hasChoice: boolean; lateMs?: number },
   ): Promise<Answer> {
     const { clock } = this.#parts;
     const askedAtMs = clock.nowMs();
     const usualMs = hasChoice ? Math.max(leastPatienceMs, 2 * this.#slowestMs()) : Infinity;
     const patienceMs = Math.min(usualMs, periodMs, limits.heartbeatPeriodMs);
     const answered = new AbortController();
-    const replacing = this.#replaceAfter(patienceMs, answered.signal);
+    const replacing = this.#replaceAfter(afterStall(patienceMs, lateMs), answered.signal);
     try {
       const result = await Promise.race([answer, replacing.then(() => answer)]);
       const atMs = clock.nowMs();
@@ -90,13 +97,22 @@ export class ManagerWatch {
   }
 
   async #replaceAfter(patienceMs: number, signal: AbortSignal): Promise<void> {
+    const { clock } = this.#parts;
     try {
-      await sleepAwake(this.#parts.clock, patienceMs, signal);
+      for (let leftMs = patienceMs; leftMs > 0;) {
+        const [startMs, sleepMs] = [clock.nowMs(), Math.min(leftMs, stepMs)];
+        await clock.sleep(sleepMs, signal);
+        leftMs = afterStall(leftMs - sleepMs, clock.nowMs() - startMs - sleepMs);
+      }
       await this.#parts.replaceManager?.(signal);
     } catch (error) {
       if (!signal.aborted) throw error;
     }
   }
+}
+
+function afterStall(patienceMs: number, lateMs: number): number {
+  return lateMs < limits.suspectGraceMs ? patienceMs : Math.min(patienceMs, afterPauseMs);
 }
 
 const waitIsOver = new Error('the wait for the answer is over');

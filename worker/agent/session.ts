@@ -249,25 +249,29 @@ export class Session {
     if (probes() !== undefined) this.beatNow();
     let beatAtMs = clock.nowMs();
     while (!signal.aborted) {
-      const ping = await this.#untilDue(beatAtMs, signal);
-      await this.#send({ ...this.#heartbeat(), ping }, signal);
+      const { ping, lateMs } = await this.#untilDue(beatAtMs, signal);
+      await this.#send({ ...this.#heartbeat(), ping }, signal, lateMs);
       if (!ping) beatAtMs = clock.nowMs();
     }
   }
 
-  /** Waits until the heartbeat after that of `beatAtMs` is due. Returns true if a ping is due first. */
-  async #untilDue(beatAtMs: number, signal: AbortSignal): Promise<boolean> {
+  /** Waits until the heartbeat after that of `beatAtMs` is due. `ping` is true if a ping is due first. */
+  async #untilDue(
+    beatAtMs: number,
+    signal: AbortSignal,
+  ): Promise<{ ping: boolean; lateMs: number }> {
     const { clock } = this.#parts;
     const limitMs = this.#isSuspected ? limits.suspectHeartbeatMs : Infinity;
     const leftMs = beatAtMs + Math.min(this.#heartbeatPeriodMs, limitMs) - clock.nowMs();
     const isPingFirst = this.#hasChoice && leftMs > pingMs;
     const deadline = { clock, durationMs: isPingFirst ? pingMs : Math.max(0, leftMs), signal };
+    const dueAtMs = clock.nowMs() + deadline.durationMs;
     const isAsked = await withDeadline(deadline, async (inner) => {
       await this.#beatDue.wait(inner);
       return !inner.aborted;
     });
     signal.throwIfAborted();
-    return isPingFirst && !isAsked;
+    return { ping: isPingFirst && !isAsked, lateMs: clock.nowMs() - dueAtMs };
   }
 
   #heartbeat(): HeartbeatRequest {
@@ -280,9 +284,9 @@ export class Session {
     });
   }
 
-  async #send(request: HeartbeatRequest, signal: AbortSignal): Promise<void> {
+  async #send(request: HeartbeatRequest, signal: AbortSignal, lateMs = 0): Promise<void> {
     const answer = this.#client[this.#servesPulse ? 'pulse' : 'heartbeat'](request, { signal });
-    const wait = { periodMs: this.#heartbeatPeriodMs, hasChoice: this.#hasChoice };
+    const wait = { periodMs: this.#heartbeatPeriodMs, hasChoice: this.#hasChoice, lateMs };
     const { watch } = this.#parts;
     watch.expectContact();
     try {

@@ -9,6 +9,7 @@ import type { HeartbeatRequest, ProbeReport } from '../../../proto/gen/dispatche
 import type { ObservedNode } from '../../../proto/gen/managers.ts';
 import { NodeState } from '../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
+import { Suspects } from '../liveness/suspects.ts';
 import type { Rule } from '../liveness/verdict.ts';
 import type { LivenessPort, NodeTraits } from '../observed/port.ts';
 import type { ProposerPort } from '../../proposer/port.ts';
@@ -23,7 +24,7 @@ const checkPeriodMs = 500;
 const nodeIdLengthMax = 64;
 const heartbeatTimeout = 'no heartbeat came in time';
 
-type Reason = Rule | 'engine';
+type Reason = Rule | 'engine' | 'notBack';
 
 export interface FailureDetectorParts {
   readonly proposer: ProposerPort;
@@ -38,7 +39,8 @@ export interface FailureDetectorParts {
 
 /**
  * Marks a node down when its grace period without heartbeats has ended (see `judgeNodes`), or when
- * its Docker Engine has been unavailable for `engineAwayMs`.
+ * its Docker Engine has been unavailable for `engineAwayMs`. A silent node is only suspect until
+ * `limits.nodePauseMs` have passed.
  *
  * Every manager tracks the heartbeats and probe reports of all nodes, so that a new leader starts
  * with current data, and asks the suspected nodes among its own sessions for extra heartbeats. Only
@@ -47,6 +49,7 @@ export interface FailureDetectorParts {
 export class FailureDetector {
   readonly #parts: FailureDetectorParts;
   readonly #engineOutages = new EngineOutages();
+  readonly #suspects = new Suspects();
 
   constructor(parts: FailureDetectorParts) {
     this.#parts = parts;
@@ -88,8 +91,10 @@ export class FailureDetector {
   noteNode(before: NodeRow | undefined, after: NodeRow): void {
     const { clock, liveness } = this.#parts;
     this.#engineOutages.note(after, clock.nowMs());
-    if (isReady(after) && !isReady(before))
+    if (isReady(after) && !isReady(before)) {
       liveness.grant(after.id, clock.nowMs(), this.heartbeatPeriodMs);
+      this.#suspects.delete(after.id);
+    }
     if (isReady(before) && !isReady(after)) this.#recordProbes(after.id, newProbeReport());
   }
 
@@ -97,6 +102,7 @@ export class FailureDetector {
   forget(nodeId: NodeId): void {
     this.#parts.liveness.forget(nodeId);
     this.#engineOutages.forget(nodeId);
+    this.#suspects.delete(nodeId);
   }
 
   /** Ends a local session if the leader marked its node down and its heartbeat is overdue here too. */
@@ -113,7 +119,9 @@ export class FailureDetector {
    */
   async lead(term: number, signal: AbortSignal): Promise<void> {
     const { clock, liveness, proposer } = this.#parts;
+    this.#suspects.clear();
     for (const node of proposer.view.nodes()) {
+      if (node.status.mayReturn) this.#suspects.add(node.id, clock.nowMs(), clock.nowMs());
       if (node.status.state === NodeState.nodeDown) liveness.forget(node.id);
       else liveness.grant(node.id, clock.nowMs(), this.heartbeatPeriodMs, this.#reconnectMs(node));
       this.#engineOutages.note(node, clock.nowMs());
@@ -125,7 +133,7 @@ export class FailureDetector {
       // so that delay extends all heartbeat deadlines.
       await proposer.barrier(signal).catch(() => undefined);
       const lateMs = clock.nowMs() - beforeMs - checkPeriodMs;
-      if (lateMs > checkPeriodMs) liveness.forgive(lateMs);
+      if (lateMs > checkPeriodMs) for (const one of [liveness, this.#suspects]) one.forgive(lateMs);
       if (!signal.aborted) await this.#markFailedDown(term, signal);
     }
   }
@@ -166,12 +174,19 @@ export class FailureDetector {
   async #markFailedDown(term: number, signal: AbortSignal): Promise<void> {
     const { clock, liveness, proposer, sessions } = this.#parts;
     const nowMs = clock.nowMs();
+    this.#suspects.deleteHeard((nodeId, sinceMs) => liveness.hasBeatSince(nodeId, sinceMs));
     const expired = liveness.takeExpired(nowMs, (nodeId) => traitsOf(proposer.view.node(nodeId)));
-    for (const { nodeId } of expired) sessions.end(nodeId, heartbeatTimeout);
+    for (const { nodeId, rule, silentAtMs } of expired) {
+      sessions.end(nodeId, heartbeatTimeout);
+      const row = proposer.view.node(nodeId);
+      if (rule !== 'left' && (isReady(row) || row?.status.mayReturn === true))
+        this.#suspects.add(nodeId, nowMs, silentAtMs);
+    }
     // A node that lost only its engine keeps its session, so that the agent can stop the remaining
     // containers when the engine is back.
     const lost = this.#engineOutages.lost(nowMs);
     const reasons = new Map<NodeId, Reason>([
+      ...this.#suspects.overdue(nowMs).map((nodeId) => [nodeId, 'notBack'] as const),
       ...lost.map((nodeId) => [nodeId, 'engine'] as const),
       ...expired.map(({ nodeId, rule }) => [nodeId, rule] as const),
     ]);
@@ -187,15 +202,24 @@ export class FailureDetector {
   ): Promise<void> {
     const { clock, liveness, log, nodeRemoved, proposer, writer } = this.#parts;
     // A node whose removal arrived inside a Raft snapshot produced no store event.
-    if (proposer.view.node(nodeId) === undefined) {
+    const row = proposer.view.node(nodeId);
+    if (row === undefined) {
       nodeRemoved(nodeId);
       return;
     }
-    const message = reason === 'engine' ? '' : silenceMessage(proposer.view.node(nodeId));
-    const down = { state: NodeState.nodeDown, message, description: undefined };
+    if (reason === 'notBack' && !row.status.mayReturn) {
+      this.#suspects.delete(nodeId);
+      return;
+    }
+    const mayReturn = this.#suspects.isAwaited(nodeId, clock.nowMs());
+    const message = reason === 'engine' ? '' : silenceMessage(row);
+    const down = { state: NodeState.nodeDown, message, description: undefined, mayReturn };
     try {
       await writer.setStatus(nodeId, down, signal, term);
-      log.at('warn', 'node is down', { nodeId, reason });
+      log.at('warn', reason === 'notBack' ? 'node is given up' : 'node is down', {
+        nodeId,
+        reason,
+      });
     } catch (error) {
       if (signal.aborted) return;
       if (!isShoalError(error)) throw error;
@@ -206,8 +230,9 @@ export class FailureDetector {
   }
 }
 
-function silenceMessage(row: NodeRow | undefined): string {
-  const wasShort = row?.status.description?.memoryPressure !== undefined;
+function silenceMessage({ status }: NodeRow): string {
+  if (status.mayReturn) return status.message;
+  const wasShort = status.description?.memoryPressure !== undefined;
   return wasShort ? 'heartbeat failure after it ran short of memory' : 'heartbeat failure';
 }
 

@@ -140,11 +140,12 @@ export interface SeenStatus {
   readonly state: NodeState;
   readonly message: string;
   readonly description: NodeDescription | undefined;
+  readonly mayReturn?: boolean;
 }
 
 /**
  * Returns the operation that sets a node's status; undefined if the status is unchanged or the node
- * is unknown. A node that is down stays down while its engine is unavailable.
+ * is unknown. A node that was given up stays down while its engine is unavailable.
  */
 export function nodeStatusOp(view: StoreView, nodeId: NodeId, seen: SeenStatus): Op | undefined {
   const before = view.node(nodeId)?.status;
@@ -158,9 +159,11 @@ export function nodeStatusOp(view: StoreView, nodeId: NodeId, seen: SeenStatus):
         memoryPressure: storedPressure(view, seen.description),
       }
     : before.description;
-  const isLost = before.state === NodeState.nodeDown && description?.engineAvailable === false;
+  const isGivenUp = before.state === NodeState.nodeDown && !before.mayReturn;
+  const isLost = isGivenUp && description?.engineAvailable === false;
   const state = isLost ? before.state : seen.state;
-  const value = newNodeStatus({ ...before, state, message: seen.message, description });
+  const mayReturn = seen.mayReturn === true && hasFeature(view, 'nodeHealth');
+  const value = newNodeStatus({ ...before, state, message: seen.message, description, mayReturn });
   if (equalBytes(encodeNodeStatus(before), encodeNodeStatus(value))) return undefined;
   return putOp({ ...homeOf.nodeStatus, key: nodeId }, { kind: 'nodeStatus', value });
 }

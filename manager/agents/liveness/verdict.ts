@@ -49,6 +49,11 @@ export interface Verdict {
   readonly downAtMs: number;
 }
 
+export interface NodeVerdict extends Verdict {
+  /** When the node's silence was noticed, which is at least a moment after it began. */
+  readonly silentAtMs: number;
+}
+
 /** The nodes that report on one node. */
 interface Witnesses {
   readonly answering: NodeEvidence[];
@@ -62,7 +67,10 @@ interface Witnesses {
  * and only if the node then misses the extra heartbeats that it is asked for. A report that a node
  * answers extends its grace period to `limits.nodeGraceMs`, and no further.
  */
-export function judgeNodes(nodes: readonly NodeEvidence[], nowMs: number): Map<NodeId, Verdict> {
+export function judgeNodes(
+  nodes: readonly NodeEvidence[],
+  nowMs: number,
+): Map<NodeId, NodeVerdict> {
   const witnesses = witnessesOf(nodes.filter((node) => !isLate(node, nowMs)));
   const of = ({ nodeId }: NodeEvidence): Witnesses =>
     witnesses.get(nodeId) ?? { answering: [], silent: [] };
@@ -84,7 +92,11 @@ export function judgeNodes(nodes: readonly NodeEvidence[], nowMs: number): Map<N
       const { rule, downAtMs } = isOneOfMany
         ? { rule: 'manySilent' as const, downAtMs: longGraceEndMs(node) }
         : judgeAlone(node, of(node), isAnswering(node));
-      return [node.nodeId, { rule, downAtMs: Math.max(downAtMs, node.notBeforeMs) }];
+      const silentAtMs = Math.min(
+        reportedSilentAtMs(node, of(node)),
+        node.heardAtMs + node.periodMs + limits.suspectHeartbeatMs,
+      );
+      return [node.nodeId, { rule, downAtMs: Math.max(downAtMs, node.notBeforeMs), silentAtMs }];
     }),
   );
 }
@@ -122,11 +134,15 @@ function judgeUnconfirmed(node: NodeEvidence, { silent }: Witnesses): Verdict {
  * When the node will have ignored both its peers' probes and the request for extra heartbeats for
  * `limits.suspectGraceMs`. Infinity unless a manager or two workers report it as silent.
  */
-function unreachableAtMs({ heardAtMs }: NodeEvidence, { silent }: Witnesses): number {
+function unreachableAtMs(node: NodeEvidence, witnesses: Witnesses): number {
+  return reportedSilentAtMs(node, witnesses) + limits.suspectGraceMs;
+}
+
+function reportedSilentAtMs({ heardAtMs }: NodeEvidence, { silent }: Witnesses): number {
   const sorted = silent.toSorted((one, other) => one.sinceMs - other.sinceMs);
   const reportedAtMs = sorted.find(({ isManager }, index) => isManager || index > 0)?.sinceMs;
   const missedAtMs = heardAtMs + limits.suspectHeartbeatMs;
-  return Math.max(reportedAtMs ?? Infinity, missedAtMs) + limits.suspectGraceMs;
+  return Math.max(reportedAtMs ?? Infinity, missedAtMs);
 }
 
 function longGraceEndMs(node: NodeEvidence): number {

@@ -94,9 +94,9 @@ export class LivenessTable implements LivenessPort {
   takeExpired(nowMs: number, traitsOf: (nodeId: NodeId) => NodeTraits): ExpiredNode[] {
     const nodes = [...this.#entries].map(([nodeId, entry]) => ({ ...entry, ...traitsOf(nodeId) }));
     const expired: ExpiredNode[] = [];
-    for (const [nodeId, { rule, downAtMs }] of judgeNodes(nodes, nowMs)) {
+    for (const [nodeId, { rule, downAtMs, silentAtMs }] of judgeNodes(nodes, nowMs)) {
       const entry = this.#entries.get(nodeId);
-      if (downAtMs <= nowMs) expired.push({ nodeId, rule });
+      if (downAtMs <= nowMs) expired.push({ nodeId, rule, silentAtMs });
       else if (entry && entry.rule !== rule) this.#entries.set(nodeId, { ...entry, rule });
     }
     for (const { nodeId } of expired) this.forget(nodeId);

@@ -1,6 +1,6 @@
 import type { NodeId } from '../../../common/pure/ids.ts';
 import type { ProbeReport } from '../../../proto/gen/dispatcher.ts';
-import type { NodeEvidence, Rule } from '../liveness/verdict.ts';
+import type { NodeEvidence, NodeVerdict } from '../liveness/verdict.ts';
 
 /** A heartbeat or a new session of a node, on this manager or on a peer. */
 export interface Heartbeat extends Pick<NodeEvidence, 'periodMs' | 'canBeAsked' | 'isLeaving'> {
@@ -11,9 +11,8 @@ export interface Heartbeat extends Pick<NodeEvidence, 'periodMs' | 'canBeAsked' 
 /** The part of a node's evidence that comes from the store. */
 export type NodeTraits = Pick<NodeEvidence, 'isManager' | 'reportsProbes'>;
 
-export interface ExpiredNode {
+export interface ExpiredNode extends Pick<NodeVerdict, 'rule' | 'silentAtMs'> {
   readonly nodeId: NodeId;
-  readonly rule: Rule;
 }
 
 /**

@@ -19,6 +19,8 @@ import {
 } from '../../../proto/gen/standby.ts';
 import type { StandbysServer } from '../../../proto/rpc/standby.ts';
 import { hasQuorum, type Subscribe } from '../../leader/jobs.ts';
+import { healthOf } from '../../lifecycle/node-health.ts';
+import type { NodeRow } from '../../store/rows.ts';
 import type { ProposerPort } from '../../proposer/port.ts';
 import { submitAnyway } from '../../proposer/submit.ts';
 import type { StoreEvent } from '../../store/events.ts';
@@ -46,6 +48,7 @@ export interface PairServerParts {
 /** The time during which a node was down and this manager had a quorum. */
 interface Absence {
   readonly statusVersion: number;
+  readonly wasSuspect: boolean;
   readonly sinceMs: number;
   readonly untilMs: number;
 }
@@ -124,7 +127,7 @@ export class PairServer implements StandbysServer {
     const { view } = this.#parts.proposer;
     const pairs = pairsOn(view, nodeId).map((row) => {
       const [home, isHome] = [homeNode(view, row), row.home.nodeId === nodeId];
-      const absence = this.#absenceOf(row.home.nodeId, home?.statusVersion);
+      const absence = this.#absenceOf(row.home.nodeId, home);
       return newPair({
         name: row.id,
         home: row.home,
@@ -138,9 +141,11 @@ export class PairServer implements StandbysServer {
   }
 
   /** Undefined if the node has reported since, or if the quorum was in doubt. */
-  #absenceOf(nodeId: string, statusVersion = 0): Absence | undefined {
+  #absenceOf(nodeId: string, node: NodeRow | undefined): Absence | undefined {
     const absence = this.#absences.get(nodeId);
-    if (absence?.statusVersion !== statusVersion) return undefined;
+    if (absence === undefined) return undefined;
+    const wasGivenUp = absence.wasSuspect && healthOf(node) === 'down';
+    if (absence.statusVersion !== (node?.statusVersion ?? 0) && !wasGivenUp) return undefined;
     return this.#parts.clock.nowMs() - absence.untilMs <= quorumGapMs ? absence : undefined;
   }
 
@@ -153,8 +158,13 @@ export class PairServer implements StandbysServer {
     const untilMs = clock.nowMs();
     for (const { id, node } of lost) {
       const statusVersion = node?.statusVersion ?? 0;
-      const sinceMs = this.#absenceOf(id, statusVersion)?.sinceMs ?? untilMs;
-      this.#absences.set(id, { statusVersion, sinceMs, untilMs });
+      const sinceMs = this.#absenceOf(id, node)?.sinceMs ?? untilMs;
+      this.#absences.set(id, {
+        statusVersion,
+        wasSuspect: healthOf(node) === 'suspect',
+        sinceMs,
+        untilMs,
+      });
     }
   }
 }

@@ -22,9 +22,9 @@ function newRig(stallMs = 0) {
     },
   });
   /** Returns true if an answer that takes `tookMs` starts a search. */
-  const isOverdue = async (tookMs: number, hasChoice = true): Promise<boolean> => {
+  const isOverdue = async (tookMs: number, hasChoice = true, lateMs = 0): Promise<boolean> => {
     const before = searches;
-    const waiting = watch.wait(clock.sleep(tookMs, never), { periodMs: 5000, hasChoice });
+    const waiting = watch.wait(clock.sleep(tookMs, never), { periodMs: 5000, hasChoice, lateMs });
     await clock.advance(tookMs);
     await waiting;
     return searches > before;
@@ -49,6 +49,11 @@ test('a sole manager gets a whole heartbeat period', async () => {
 
 test('a stall of the node itself does not count against the manager', async () => {
   expect(await newRig(10_000).isOverdue(10_600)).toBe(false);
+});
+
+test('after a pause of the node, it soon tries a new connection, also to a sole manager', async () => {
+  expect(await newRig(10_000).isOverdue(10_800, false)).toBe(true);
+  expect(await newRig().isOverdue(300, false, 10_000)).toBe(true);
 });
 
 test('a node has no manager after 20 s of waiting for one, however often it tries', async () => {
