@@ -42,9 +42,8 @@ import type { LeaderWriter, Write } from '../leader/leader-writer.ts';
 import { changeRestore, destinationOf } from './restore-steps.ts';
 import { storedError, type ReportedError } from '../volumes/rules/command-output.ts';
 import { hasSurvivingImage } from '../volumes/rules/standby/stray-hold.ts';
+import { deadlines } from '../deadlines.ts';
 
-/** How long a database may take to start, with the pull of its image. */
-const startMs = 600_000;
 /** The wait between a server's start and the load, by the failures so far. */
 const delaysMs = [2000, 10_000, 30_000];
 
@@ -109,9 +108,12 @@ export class DumpLoader {
       this.#attempts.set(operationId, false);
       return update('dump load', { isRunning: true });
     }
-    if (isHeldByRestore(view, dump.service.id) || nowMs < restore.changedAtMs + startMs)
+    if (
+      isHeldByRestore(view, dump.service.id) ||
+      nowMs < restore.changedAtMs + deadlines.dumpStartMs
+    )
       return undefined;
-    const error = `${dump.service.current.spec.name} did not start within ${startMs / 60_000} minutes`;
+    const error = `${dump.service.current.spec.name} did not start within ${deadlines.dumpStartMs / 60_000} minutes`;
     return update('dump load failed', {
       operationId: '',
       failures: loadAttemptsMax,

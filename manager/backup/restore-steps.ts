@@ -38,12 +38,9 @@ import type { Write } from '../leader/leader-writer.ts';
 import { chooseSuccessors, inheritedSpec } from './successors.ts';
 import { tiedVolumes } from '../volumes/rules/group-volumes.ts';
 import { setPlainHome } from '../volumes/rules/standby/lost.ts';
+import { deadlines } from '../deadlines.ts';
 
 const retryBackoff = { firstMs: 5000, maxMs: 60_000 };
-/** How long the services may take to start, counted from the last one that was let go. */
-const startMs = 300_000;
-/** How long a volume waits for its node, which allows for a reboot. No backup runs meanwhile. */
-const outageMs = 300_000;
 /** A service counts as failed only after this time, because the scheduler may not have seen it yet. */
 const settleMs = 5000;
 
@@ -126,7 +123,7 @@ function beginVolume(scope: RestoreScope, newId: () => string): Write | undefine
       continue;
     const node = destinationOf(view, row);
     if (!isReporting(node)) {
-      if (nowMs < Math.max(failedAtMs, restore.changedAtMs) + outageMs) continue;
+      if (nowMs < Math.max(failedAtMs, restore.changedAtMs) + deadlines.restoreNodeMs) continue;
       const volumes = restore.volumes.map((one) =>
         one === entry ? { ...one, attempts: attemptsMax } : one,
       );
@@ -253,7 +250,7 @@ function endStage(scope: RestoreScope): Write | undefined {
   const states = new Set(restoreProgress(scope).Steps.map(({ State }) => State));
   const waitedMs = nowMs - restore.changedAtMs;
   if (
-    (states.has('working') && waitedMs < startMs) ||
+    (states.has('working') && waitedMs < deadlines.restoreStartStallMs) ||
     (states.has('failed') && waitedMs < settleMs)
   )
     return undefined;

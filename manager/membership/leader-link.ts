@@ -2,12 +2,7 @@ import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { managersClient } from '../../proto/rpc/managers.ts';
 import type { LeaderLink } from '../proposer/port.ts';
 import type { ManagerLinks } from './manager-links.ts';
-
-/**
- * Deadline for forwarding a batch of change sets. It is longer than any set's own timeout on the
- * leader.
- */
-const submitMs = 25_000;
+import { deadlines } from '../deadlines.ts';
 
 /**
  * Creates the client that forwards change sets to the leader, over the channels to the other
@@ -21,7 +16,7 @@ export function leaderLink(links: ManagerLinks): LeaderLink {
         throw new ShoalError('unavailable', 'the address of the leader is unknown', {
           fields: { leader, unsent: true },
         });
-      const options = { signal, deadlineMs: submitMs };
+      const options = { signal, deadlineMs: deadlines.forwardMs };
       try {
         return await managersClient(link.channel).submit(request, options);
       } catch (error) {

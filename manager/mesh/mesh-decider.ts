@@ -13,10 +13,10 @@ import {
   nextStage,
   nodesBehind,
   participants,
-  stageMs,
   turn,
 } from './stages.ts';
 import { stepText } from './status.ts';
+import { deadlines } from '../deadlines.ts';
 
 const scope: readonly string[] = ['cluster'];
 
@@ -53,7 +53,7 @@ export class MeshDecider implements Decider {
     const step = (isTest(mesh) ? afterTest : afterStage)(view, mesh, clusterMs);
     if (step) return { ...noDecision, sets: [meshWrite(cluster, step.reason, step.mesh)] };
     const ageMs = clusterMs - mesh.sinceMs;
-    const dueMs = [retryMs, stageMs].find((limitMs) => limitMs > ageMs);
+    const dueMs = [retryMs, deadlines.meshStageMs].find((limitMs) => limitMs > ageMs);
     return { ...noDecision, wakeAtMs: dueMs === undefined ? undefined : nowMs + dueMs - ageMs };
   }
 }
@@ -79,7 +79,7 @@ function afterTest(view: StoreView, mesh: MeshState, nowMs: number): Step | unde
   const verdict = behind.length === 0 ? judge(view, nodes) : undefined;
   if (verdict?.failure) return back(mesh, verdict.failure, nowMs);
   if (verdict) return forward({ ...mesh, unconnected: verdict.unconnected }, nowMs);
-  if (ageMs < stageMs) return undefined;
+  if (ageMs < deadlines.meshStageMs) return undefined;
   const late = behind.length > 0 ? behind : nodes.filter((node) => !hasTested(node));
   const delay = summarize(late.map(delayOf));
   return delay && back(mesh, delay, nowMs);

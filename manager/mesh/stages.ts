@@ -7,9 +7,6 @@ import type { ClusterRow, NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { hasArrived, isDown, obstacleOf } from './obstacles.ts';
 
-/** How long one stage may take. Then a test fails, and any other stage is a problem. */
-export const stageMs = 60_000;
-
 const stages = [
   MeshStage.meshClear,
   MeshStage.meshTesting,

@@ -11,7 +11,8 @@ import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { nodeName } from '../volumes/rules/copies.ts';
 import { delayOf, faultOf, hasArrived, isDown, summarize, type Obstacle } from './obstacles.ts';
-import { isTest, nodesBehind, stageMs } from './stages.ts';
+import { isTest, nodesBehind } from './stages.ts';
+import { deadlines } from '../deadlines.ts';
 
 /** How long a node that has joined or restarted may take to report its tunnels. */
 const startMs = 30_000;
@@ -30,7 +31,7 @@ export function stepText(mesh: MeshState): string {
 export function holdOf(view: StoreView, nowMs: number): Obstacle | undefined {
   const mesh = meshOf(view);
   if (!mesh.switching || isTest(mesh)) return undefined;
-  const isLate = nowMs - mesh.sinceMs >= stageMs;
+  const isLate = nowMs - mesh.sinceMs >= deadlines.meshStageMs;
   const holding = nodesBehind(view, mesh).filter((node) => isLate || isDown(node));
   return summarize(holding.map(delayOf));
 }

@@ -2,9 +2,6 @@ import { JobRunState, TaskState, type JobRun } from '../../proto/gen/objects.ts'
 import { isActiveRun, isJobSpec } from '../store/job.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 
-/** An attached one-off is removed when the manager of its client has not renewed it for this long. */
-export const oneOffLeaseMs = 60_000;
-
 /** The newest run. Undefined for a service that is not a job, and for a cron job that has not run yet. */
 export function latestRun({ job }: ServiceRow): JobRun | undefined {
   return job?.runs.at(-1);

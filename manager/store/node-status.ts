@@ -1,12 +1,6 @@
 import { newNodeStatus, NodeState } from '../../proto/gen/objects.ts';
 import type { NodeStatus } from '../../proto/gen/objects.ts';
 
-/**
- * How long a node's Docker Engine may be unavailable before its tasks are rescheduled. Longer
- * than an engine restart or upgrade.
- */
-export const engineAwayMs = 300_000;
-
 /** True while a connected node keeps its tasks although its engine is unavailable. */
 export function awaitsEngine(status: NodeStatus | undefined): boolean {
   return status?.state === NodeState.nodeReady && status.description?.engineAvailable === false;

@@ -25,13 +25,18 @@ export interface Folder {
 
 type Options = Partial<Pick<Folder, 'mayImportPortOf' | 'packages' | 'flat'>>;
 
+/** Every folder of a component may import its deadlines. */
+const deadlineFiles = ['manager'].map((name) => `${name}/deadlines.ts`);
+
 function folder(
   codeClass: CodeClass,
   path: string,
   mayImport: readonly string[],
   options: Options = {},
 ): Folder {
-  return { path, codeClass, mayImport, mayImportPortOf: [], packages: [], flat: false, ...options };
+  const own = deadlineFiles.filter((file) => file.split('/')[0] === path.split('/')[0]);
+  const imports = { mayImport: [...mayImport, ...own], mayImportPortOf: [], packages: [] };
+  return { path, codeClass, ...imports, flat: false, ...options };
 }
 
 /** Declares sibling folders that may import only each other's `port.ts`. */
@@ -326,6 +331,7 @@ function nodeAndClient(): Folder[] {
  */
 export const layout: readonly Folder[] = [
   ...commonAndProto(),
+  ...deadlineFiles.map((path) => folder('pure', path, [])),
   ...manager(),
   ...worker(),
   ...nodeAndClient(),
@@ -342,7 +348,11 @@ export function globsOf(codeClass: CodeClass): { include: string[]; exclude: str
   const nested = layout.filter(
     (each) =>
       each.codeClass !== codeClass &&
-      own.some((outer) => !outer.flat && each.path.startsWith(`${outer.path}/`)),
+      own.some(
+        (outer) =>
+          each.path.startsWith(`${outer.path}/`) &&
+          (!outer.flat || deadlineFiles.includes(each.path)),
+      ),
   );
   return { include: own.map(globOf).sort(), exclude: nested.map(globOf).sort() };
 }
@@ -357,7 +367,7 @@ export function folderOf(file: string): Folder | undefined {
   const directory = file.includes('/') ? file.slice(0, file.lastIndexOf('/')) : '.';
   const holds = (candidate: Folder): boolean => {
     const { path, flat } = candidate;
-    if (path.includes('*')) return matchesGlob(file, globOf(candidate));
+    if (path.includes('*') || path.endsWith('.ts')) return matchesGlob(file, globOf(candidate));
     return flat ? directory === path : `${directory}/`.startsWith(`${path}/`);
   };
   let deepest: Folder | undefined;

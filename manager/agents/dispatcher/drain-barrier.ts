@@ -10,9 +10,7 @@ import type { StoreView } from '../../store/view.ts';
 import { hasPublishedEndpoint } from './endpoint-set.ts';
 import { isMember, namesNetworks } from './overlay-set.ts';
 import { isWell, servesTraffic } from '../../specs/serving.ts';
-
-/** How long the drain barrier waits for a node's acknowledgement, in milliseconds. */
-const slowNodeMs = 2_000;
+import { deadlines } from '../../deadlines.ts';
 
 /** A task whose stop the drain barrier withholds from its node. */
 export interface DrainingTask {
@@ -171,7 +169,7 @@ export class DrainBarrier {
   #newGate(revision: number): Gate | undefined {
     const lagging = new Set(this.#laggingAt(revision));
     if (lagging.size === 0) return undefined;
-    const deadlineMs = this.#parts.clock.nowMs() + slowNodeMs;
+    const deadlineMs = this.#parts.clock.nowMs() + deadlines.endpointRemovalMs;
     const gate = { revision, deadlineMs, tasks: new Map<TaskId, NodeId>(), lagging };
     this.#gates.push(gate);
     this.#changed.notify();

@@ -1,6 +1,6 @@
 import type { NodeId } from '../../../common/pure/ids.ts';
 import { NodeState } from '../../../proto/gen/objects.ts';
-import { engineAwayMs } from '../../store/node-status.ts';
+import { deadlines } from '../../deadlines.ts';
 import type { NodeRow } from '../../store/rows.ts';
 
 /** Tracks since when the Docker Engine of each ready node has been unavailable. Not replicated. */
@@ -18,9 +18,11 @@ export class EngineOutages {
     this.#sinceMs.delete(nodeId);
   }
 
-  /** Returns the nodes whose engine has been unavailable for `engineAwayMs` or longer. */
+  /** Returns the nodes whose engine has been unavailable for `deadlines.engineAwayMs` or longer. */
   lost(nowMs: number): NodeId[] {
     const away = [...this.#sinceMs];
-    return away.filter(([, sinceMs]) => nowMs - sinceMs >= engineAwayMs).map(([nodeId]) => nodeId);
+    return away
+      .filter(([, sinceMs]) => nowMs - sinceMs >= deadlines.engineAwayMs)
+      .map(([nodeId]) => nodeId);
   }
 }

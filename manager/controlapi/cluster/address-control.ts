@@ -34,10 +34,10 @@ import type { StoreView } from '../../store/view.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { checkFeatureLevel } from '../validate/labels.ts';
 import { requireCluster } from './cluster.ts';
+import { deadlines } from '../../deadlines.ts';
 
 /** Each address costs every node one keepalived. */
 const addressesMax = 8;
-const checkMs = 8000;
 const routerIds = 255;
 const reservedRanges = ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '224.0.0.0/3'];
 
@@ -122,7 +122,7 @@ export class AddressControl implements AddressApi {
     try {
       return await addressChecksClient(this.#channelTo(node.id)).checkAddress(request, {
         signal,
-        deadlineMs: checkMs,
+        deadlineMs: deadlines.addressCheckMs,
       });
     } catch (error) {
       if (!isShoalError(error) || signal.aborted) throw error;

@@ -55,12 +55,11 @@ import { isImageReference } from '../validate/image-reference.ts';
 import { BuildControl } from './build-control.ts';
 import { listImages } from './image-list.ts';
 import { pushedFor } from './pushed-for.ts';
+import { deadlines } from '../../deadlines.ts';
 
 /** How long the result of a search for a tag is reused, and how many searches may start in that time. */
 const tagSearchMs = 10_000;
 const maxTagSearches = 16;
-/** Time for a node to read an image that is to be pushed. */
-const describeMs = 600_000;
 
 interface ImageParts extends SubmitParts {
   readonly ca: { readonly clock: Clock };
@@ -248,7 +247,7 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
     try {
       const client = nodeImagesClient(this.#nodes.channelTo(node.id));
       const request = newDescribeImageRequest({ reference, forPush: true });
-      return await client.describeImage(request, { signal, deadlineMs: describeMs });
+      return await client.describeImage(request, { signal, deadlineMs: deadlines.imageReadMs });
     } catch (cause) {
       if (!isShoalError(cause)) throw cause;
       if (cause.code === 'corrupt')

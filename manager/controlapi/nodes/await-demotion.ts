@@ -1,9 +1,7 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
-
-/** How long removing a demoted node waits for it to leave the Raft group. */
-export const demotionMs = 5000;
+import { deadlines } from '../../deadlines.ts';
 
 /** A source of store change notifications. */
 export interface StoreChanges {
@@ -13,7 +11,7 @@ export interface StoreChanges {
 }
 
 /**
- * Waits up to `demotionMs` for a demoted node to leave the Raft group, so that a user can
+ * Waits up to `deadlines.demotionMs` for a demoted node to leave the Raft group, so that a user can
  * remove or promote it right after demoting it.
  *
  * The node's row must exist until then: it holds the manager's address, and the manager's vote may
@@ -30,7 +28,7 @@ export async function awaitDemotion(
     changed.notify();
   });
   try {
-    await withDeadline({ clock, durationMs: demotionMs, signal }, async (inner) => {
+    await withDeadline({ clock, durationMs: deadlines.demotionMs, signal }, async (inner) => {
       while (!inner.aborted && isLeaving()) await changed.wait(inner);
     });
   } finally {

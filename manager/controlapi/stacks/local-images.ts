@@ -8,10 +8,10 @@ import { nodeImagesClient } from '../../../proto/rpc/images.ts';
 import { isReporting, nodeName } from '../../volumes/rules/copies.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
+import { deadlines } from '../../deadlines.ts';
 
 /** Nodes that are asked for an image, and the time that they have to respond. */
 export const nodesAsked = 32;
-const answerMs = 2000;
 
 export interface Nodes extends Pick<ClusterApi, 'channelTo'> {
   readonly view: StoreView;
@@ -53,7 +53,7 @@ export async function nodesWithImage(
 async function hasImage(nodes: Nodes, { id }: NodeRow, reference: string): Promise<boolean> {
   const request = newDescribeImageRequest({ reference });
   try {
-    await withDeadline({ ...nodes, durationMs: answerMs }, (signal) =>
+    await withDeadline({ ...nodes, durationMs: deadlines.imageSearchMs }, (signal) =>
       nodeImagesClient(nodes.channelTo(id)).describeImage(request, { signal }),
     );
     return true;

@@ -9,7 +9,7 @@ import type { OneOffStatus } from '../../../proto/http/one-offs.ts';
 import { putJob, readJob } from '../../orchestrator/job/runs.ts';
 import { putDesired, readDesired } from '../../orchestrator/slot/drafts.ts';
 import { submitAnyway, type Change, type SubmitParts } from '../../proposer/submit.ts';
-import { oneOffLeaseMs } from '../../specs/job.ts';
+import { deadlines } from '../../deadlines.ts';
 import { nodeNameOf } from '../../reports/timeline/names.ts';
 import { reportedCode } from '../../specs/task-code.ts';
 import type { TaskRow } from '../../store/rows.ts';
@@ -20,7 +20,7 @@ import { findService, removeServiceChange } from '../services/service.ts';
 import { taskName } from '../tasks/task.ts';
 
 const reason = 'one-off progress';
-const renewalMs = oneOffLeaseMs / 4;
+const renewalMs = deadlines.oneOffLeaseMs / 4;
 /** The pause between two looks at the store grows with the time since the last change. */
 const pollMsMin = 5;
 const pollMsMax = 200;

@@ -29,9 +29,8 @@ import { checkNothingNew, isStored } from './contents.ts';
 import { errorText } from './draft.ts';
 import { busyText, putMemory, StackLock, stagingChange, type StagingParts } from './staging.ts';
 import { isExpired } from '../../releases/previews.ts';
+import { deadlines } from '../../deadlines.ts';
 
-/** How long a removal waits for the tasks to stop before it removes volumes, and how often it looks. */
-const taskStopMs = 35_000;
 const taskPollMs = 100;
 /** Marks a removal's lock, which a resumed removal takes over instead of waiting for it to expire. */
 const lockPrefix = 'rm-';
@@ -195,7 +194,7 @@ async function awaitTasks(parts: RemovalParts, stack: string, signal: AbortSigna
     clock,
     proposer: { view },
   } = parts;
-  const untilMs = clock.nowMs() + taskStopMs;
+  const untilMs = clock.nowMs() + deadlines.stackStopMs;
   while (hasStoppingTasks(view, stack) && clock.nowMs() < untilMs)
     await clock.sleep(taskPollMs, signal);
 }

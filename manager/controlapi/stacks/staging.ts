@@ -52,9 +52,8 @@ import { basisOf, type Planned } from './plan.ts';
 import { isRestoring } from '../../store/cluster-restore.ts';
 import { isExpired } from '../../releases/previews.ts';
 import { nextPreview } from '../previews/plan-preview.ts';
+import { deadlines } from '../../deadlines.ts';
 
-/** The leader takes a lock away after this time. A request that holds one ends sooner. */
-export const lockMs = 90_000;
 /** The reason of the change sets that the timeline leaves out. */
 const stagingReason = 'release staging';
 
@@ -150,7 +149,10 @@ export class StackLock {
   #take(view: StoreView, prepare: Parameters<StackLock['hold']>[0]): Change<void> {
     const stack = view.row(Table.stacks, this.#stack);
     const history = prepare(view, stack);
-    const lock = newStackLock({ id: this.id, untilMs: this.#parts.nowMs() + lockMs });
+    const lock = newStackLock({
+      id: this.id,
+      untilMs: this.#parts.nowMs() + deadlines.stackLockMs,
+    });
     if (stack !== undefined) {
       const change = stagingChange([putReleases(stack, { history, lock })]);
       return { ...change, reads: [readReleases(stack)], needsFreshView: true };

@@ -35,9 +35,7 @@ import { isInScope } from '../../../common/pure/stack-scope.ts';
 import { mayUseTree } from '../../releases/owners.ts';
 import { requireStack } from '../limits/refusal.ts';
 import { checkMayFill } from '../limits/volumes.ts';
-
-/** How long an upload waits for the other managers' copies; less than `clientAnswerMs`. */
-const majorityMs = 45_000;
+import { deadlines } from '../../deadlines.ts';
 
 interface TreeParts extends SubmitParts {
   readonly nodeId?: string;
@@ -150,7 +148,7 @@ export class TreeControl implements TreeApi, SeedsServer {
       'a majority of the managers has not stored the files yet: see their logs, and try again';
     const error = (): Error => new ShoalError('unavailable', text);
     await withDeadline(
-      { clock: ca.clock, durationMs: majorityMs, signal, error },
+      { clock: ca.clock, durationMs: deadlines.treeCopiesMs, signal, error },
       async (inner) => {
         for (; ; await keeper.changed.next(inner)) {
           const row = proposer.view.row(Table.fileTrees, hash);

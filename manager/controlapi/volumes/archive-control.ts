@@ -28,9 +28,8 @@ import { stacksOfVolume } from '../../releases/owners.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { checkMayFill } from '../limits/volumes.ts';
 import { restoredPair } from '../../volumes/backup/pair-restore.ts';
+import { deadlines } from '../../deadlines.ts';
 
-/** How long an export waits for tasks that are stopping, and how often it checks. */
-const taskStopMs = 25_000;
 const taskPollMs = 100;
 
 interface ArchiveControlParts extends SubmitParts {
@@ -120,7 +119,7 @@ export class ArchiveControl implements VolumeArchiveApi {
     const { id } = exportNode(proposer.view, query);
     const isStopping = (): boolean =>
       tasksMounting(proposer.view, query.name, id).some((task) => !isLive(task));
-    const untilMs = ca.clock.nowMs() + taskStopMs;
+    const untilMs = ca.clock.nowMs() + deadlines.exportStopMs;
     while (isStopping() && ca.clock.nowMs() < untilMs) await ca.clock.sleep(taskPollMs, signal);
   }
 

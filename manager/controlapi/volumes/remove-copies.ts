@@ -5,9 +5,7 @@ import type { ClusterVolume, CopyRemoval, ListedCopy } from '../../../proto/http
 import { nodeVolumesClient } from '../../../proto/rpc/volumes.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
 import { answeredCopy, type Survey, type VolumeParts } from './survey.ts';
-
-/** How long a manager waits for a node to remove a volume. With `volumeInspectMs` it is less than `clientAnswerMs`. */
-export const volumeRemoveMs = 45_000;
+import { deadlines } from '../../deadlines.ts';
 
 /** The copies that are volumes of an engine. */
 export function listedCopies({ Name, Copies }: ClusterVolume): readonly ListedCopy[] {
@@ -77,7 +75,7 @@ async function removeOn(
 ): Promise<ShoalError | undefined> {
   try {
     const client = nodeVolumesClient(channelTo(NodeID));
-    const options = { signal, deadlineMs: volumeRemoveMs };
+    const options = { signal, deadlineMs: deadlines.volumeRemoveMs };
     const onlyStale = condition.onlyStale !== undefined;
     if (Kept !== undefined) await client.removeKept({ name, copyId: Kept.ID, onlyStale }, options);
     else if (State === 'replaced')

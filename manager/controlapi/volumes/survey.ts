@@ -15,9 +15,7 @@ import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { SubmitParts } from '../../proposer/submit.ts';
 import { volumeViews, type NodeAnswer } from './volume-views.ts';
-
-/** How long a manager waits for a node to list and measure its volumes. */
-const volumeInspectMs = 8000;
+import { deadlines } from '../../deadlines.ts';
 
 export interface VolumeParts extends SubmitParts {
   readonly channelTo: (nodeId: string) => RpcChannel;
@@ -129,11 +127,11 @@ async function askNode(
     return 'it runs an older release of Shoal';
   try {
     const request = newInspectVolumesRequest({ names: [...names], measure, digest });
-    const options = { signal, deadlineMs: volumeInspectMs };
+    const options = { signal, deadlineMs: deadlines.volumeInspectMs };
     return (await nodeVolumesClient(channelTo(id)).inspectVolumes(request, options)).copies;
   } catch (error) {
     if (!isShoalError(error) || signal.aborted) throw error;
     if (error.code !== 'timeout') return error.message;
-    return `it did not respond within ${String(volumeInspectMs / 1000)} s`;
+    return `it did not respond within ${String(deadlines.volumeInspectMs / 1000)} s`;
   }
 }

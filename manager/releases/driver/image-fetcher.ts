@@ -21,9 +21,8 @@ import { imageOf, needsOfRelease, needsOfUpdate } from '../needed-fetches.ts';
 import { activeRelease } from '../stack.ts';
 import { fetchRequestOf } from '../../specs/image-fetch.ts';
 import { UpdatingServices } from './updating-services.ts';
+import { deadlines } from '../../deadlines.ts';
 
-/** Deadline of one call. The next call continues with the layers that the engine has kept. */
-const fetchMs = 3_600_000;
 const retryMs = 1000;
 /** Leaves room for the node's other calls. */
 const fetchesPerNode = 4;
@@ -121,7 +120,10 @@ export class ImageFetcher implements ImageFetches {
     for (; ; await clock.sleep(retryMs, signal)) {
       try {
         const client = imageFetchesClient(channelTo(nodeId));
-        await client.fetchImage(fetchRequestOf(view(), spec), { signal, deadlineMs: fetchMs });
+        await client.fetchImage(fetchRequestOf(view(), spec), {
+          signal,
+          deadlineMs: deadlines.imageFetchMs,
+        });
         return '';
       } catch (error) {
         if (signal.aborted || !isShoalError(error)) throw error;

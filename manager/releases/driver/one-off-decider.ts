@@ -2,12 +2,13 @@ import { Table } from '../../../proto/gen/objects.ts';
 import { removeServiceChange } from '../../controlapi/services/service.ts';
 import { remainingMs } from '../../orchestrator/slot/decision-time.ts';
 import { parseKey, serviceKey } from '../../orchestrator/slot/keys.ts';
-import { isEndedOneOff, latestRun, oneOffLeaseMs } from '../../specs/job.ts';
+import { isEndedOneOff, latestRun } from '../../specs/job.ts';
 import { noDecision, type DecideTime, type Decider, type Decision } from '../../store/decider.ts';
 import type { StoreEvent } from '../../store/events.ts';
 import { keyPages } from '../../store/key-pages.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
+import { deadlines } from '../../deadlines.ts';
 
 /** How long an ended one-off keeps its container and log. */
 const keptMs = 86_400_000;
@@ -54,6 +55,6 @@ export class OneOffDecider implements Decider {
     const [version, known] = [service.desiredVersion, this.#seen.get(key)];
     const seen = known?.version === version ? known : { version, atMs: now.nowMs };
     this.#seen.set(key, seen);
-    return seen.atMs + oneOffLeaseMs - now.nowMs;
+    return seen.atMs + deadlines.oneOffLeaseMs - now.nowMs;
   }
 }

@@ -1,11 +1,12 @@
 // What the reports say about the tasks of a node whose engine is unavailable.
 import { NodeState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
-import { awaitsEngine, engineAwayMs, shownStatus } from '../../store/node-status.ts';
+import { awaitsEngine, shownStatus } from '../../store/node-status.ts';
 import type { NodeRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeNameOf } from './names.ts';
 import { nodeRef } from '../../volumes/rules/copies.ts';
+import { deadlines } from '../../deadlines.ts';
 
 /** Continues a sentence about the task. */
 export function engineDoubt(view: StoreView, { nodeId }: TaskRow): string {
@@ -18,7 +19,7 @@ export function engineMoveHint(view: StoreView, node: NodeRow): string {
   if (node.spec.availability === NodeAvailability.drain || !view.nodes().some(takesTasks))
     return '';
   const ref = nodeRef(view, node);
-  return `. Tasks that can run elsewhere move after ${engineAwayMs / 60_000} minutes without the engine, or about a minute after "shoal node drain ${ref}" (undo it with "shoal node update --availability active ${ref}")`;
+  return `. Tasks that can run elsewhere move after ${deadlines.engineAwayMs / 60_000} minutes without the engine, or about a minute after "shoal node drain ${ref}" (undo it with "shoal node update --availability active ${ref}")`;
 }
 
 function takesTasks({ spec, status }: NodeRow): boolean {

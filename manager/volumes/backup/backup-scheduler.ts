@@ -42,11 +42,10 @@ import { VolumeBackups } from './volume-backups.ts';
 import { storedError } from '../rules/command-output.ts';
 import { standbyGroup } from '../rules/standby/pairs.ts';
 import { readsStandby, type Batch } from './standby-backups.ts';
+import { deadlines } from '../../deadlines.ts';
 
 /** Backups that the leader runs at once. Fewer than `maxVolumeOperations`, so that a move need not wait for them. */
 const maxVolumeBackups = 3;
-/** How long one backup may take. */
-const backupRunMs = 86_400_000;
 
 /** The longest sleep, so that a step of the wall clock delays no backup for long. */
 const sleepMaxMs = 60_000;
@@ -247,8 +246,12 @@ export class BackupScheduler {
     const { clock, log } = this.#parts;
     const error = (): Error => new ShoalError('timeout', 'the backup did not end within a day');
     try {
-      return await withDeadline({ clock, durationMs: backupRunMs, signal, error }, (inner) =>
-        volume === undefined ? this.#takeCluster(inner) : this.#volumes.take(volume, batch, inner),
+      return await withDeadline(
+        { clock, durationMs: deadlines.backupRunMs, signal, error },
+        (inner) =>
+          volume === undefined
+            ? this.#takeCluster(inner)
+            : this.#volumes.take(volume, batch, inner),
       );
     } catch (cause) {
       if (signal.aborted || !isShoalError(cause)) throw cause;

@@ -29,10 +29,10 @@ import {
   RepositoryChecks,
   type RepositoryChecksParts,
 } from './repository-checks.ts';
+import { deadlines } from '../../deadlines.ts';
 
 /** The checks, and the readings, that run at once. They take no backup's place. */
 const maxRuns = 2;
-const runMs = 86_400_000;
 
 export interface CheckSchedulerParts extends RepositoryChecksParts {
   /** This manager's node. */
@@ -211,7 +211,7 @@ export class CheckScheduler {
     const error = (): Error => new ShoalError('timeout', 'the check did not end within a day');
     try {
       await withDeadline(
-        { clock: this.#parts.clock, durationMs: runMs, signal, error },
+        { clock: this.#parts.clock, durationMs: deadlines.backupRunMs, signal, error },
         async (inner) => {
           await (work === 'check' ? checks.check({}, inner) : readNextPart(checks, inner));
         },

@@ -15,10 +15,8 @@ import { NodeJobs, type NodeJobParts } from './node-jobs.ts';
 import { snapshotsBefore, snapshotText } from './shrunk-snapshot.ts';
 import { restoredPair } from './pair-restore.ts';
 import { nodeRefOf } from '../rules/copies.ts';
+import { deadlines } from '../../deadlines.ts';
 
-const stageRetryMs = 10_000;
-/** Long, because a swap whose response was lost may have happened, and only a repetition tells. */
-const swapRetryMs = 60_000;
 const discardMs = 30_000;
 
 interface RestoreParts extends NodeJobParts {
@@ -66,9 +64,17 @@ export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): Ope
       try {
         // After the stop, an earlier leader may have swapped. A failure here would hide that.
         if (state === VolumeOperationState.operationPreparing && !isImport)
-          await jobs.run((client) => client.restore('stage', job, signal), signal, stageRetryMs);
+          await jobs.run(
+            (client) => client.restore('stage', job, signal),
+            signal,
+            deadlines.backupNodeMs,
+          );
         if (!recover) await run.stopTasks();
-        await jobs.run((client) => client.restore('swap', job, signal), signal, swapRetryMs);
+        await jobs.run(
+          (client) => client.restore('swap', job, signal),
+          signal,
+          deadlines.restoreSwapMs,
+        );
       } catch (error) {
         const isActive = activeOperation(volumeRow(parts.proposer.view, name))?.id === operationId;
         if (!signal.aborted || !isActive) await discard(parts, { jobs, job }, leadership);

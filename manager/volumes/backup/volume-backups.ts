@@ -28,11 +28,7 @@ import { pauseOf } from './pauses.ts';
 import { activeStandby } from '../rules/standby/pairs.ts';
 import { backUpPair, type Batch } from './standby-backups.ts';
 import { seriesOf } from '../../store/tables/volumes.ts';
-
-/** How long the tasks may be stopped for a backup. */
-const backupStoppedMs = 3_600_000;
-
-const retryForMs = 10_000;
+import { deadlines } from '../../deadlines.ts';
 
 type ExtraDump = Pick<NewSnapshots, 'extraDump'> & Pick<Taken, 'dumpError'>;
 
@@ -93,7 +89,12 @@ export class VolumeBackups {
     const { id, state } = run.operation;
     const error = (): Error =>
       new ShoalError('timeout', 'the tasks were stopped for too long, so the backup was given up');
-    const limit = { clock: this.#parts.clock, durationMs: backupStoppedMs, signal, error };
+    const limit = {
+      clock: this.#parts.clock,
+      durationMs: deadlines.backupStoppedMs,
+      signal,
+      error,
+    };
     for (const volume of run.volumes) {
       const { warmSnapshotId = '' } =
         state === VolumeOperationState.operationPreparing
@@ -182,7 +183,7 @@ export class VolumeBackups {
     return jobs.run(
       (client) => client.backUp({ ...job, withoutParent }, signal),
       signal,
-      node === home ? retryForMs : 0,
+      node === home ? deadlines.backupNodeMs : 0,
     );
   }
 

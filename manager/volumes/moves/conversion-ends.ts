@@ -16,8 +16,8 @@ import { copyOn, homeName, homeNode, isReporting } from '../rules/copies.ts';
 import { inPhase, isLeaving, stagingIds, withoutPair } from '../rules/standby/conversions.ts';
 import { volumeRow } from '../rules/users.ts';
 import type { VolumeKeeperParts } from '../volume-keeper.ts';
+import { deadlines } from '../../deadlines.ts';
 
-const callMs = 60_000;
 const reportMs = 10_000;
 const retryMs = 2000;
 
@@ -82,7 +82,7 @@ export class ConversionEnds {
               const client = nodeVolumesClient(channelTo(node.id));
               await client.removeKept(
                 { name, copyId, onlyStale: true },
-                { signal, deadlineMs: callMs },
+                { signal, deadlineMs: deadlines.conversionCallMs },
               );
             },
           ]),
@@ -101,7 +101,7 @@ export class ConversionEnds {
     try {
       await nodeVolumesClient(channelTo(asId(nodeId))).leavePair(request, {
         signal,
-        deadlineMs: callMs,
+        deadlineMs: deadlines.conversionCallMs,
       });
     } catch (cause) {
       if (signal.aborted || !isShoalError(cause)) throw cause;

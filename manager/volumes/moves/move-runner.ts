@@ -16,9 +16,8 @@ import type { ProposerPort } from '../../proposer/port.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { openMoveStream, runPass, type MovePair, type MoveStream } from './move-streams.ts';
 import type { OperationRun, OperationRunner } from '../operation.ts';
+import { deadlines } from '../../deadlines.ts';
 
-/** How long a move retries while a node or a stream is down, and how many such outages it survives. */
-const moveOutageMs = 60_000;
 const maxMoveOutages = 10;
 
 const retryMs = 1000;
@@ -64,7 +63,7 @@ export function retryingRunner(
         if (signal.aborted || !isTransient(error)) throw error;
         if (outages === 0 || attempt.hasConnected) {
           outages += 1;
-          giveUpMs = clock.nowMs() + moveOutageMs;
+          giveUpMs = clock.nowMs() + deadlines.moveStallMs;
         }
         if (outages > maxMoveOutages || clock.nowMs() >= giveUpMs) throw error;
         log.at('info', 'a volume move was interrupted; retrying', { error });

@@ -13,8 +13,7 @@ import { isLive } from '../../store/task-state.ts';
 import type { OperationRunner } from '../operation.ts';
 import { companionsOf } from '../rules/group-volumes.ts';
 import { placedTasks } from '../rules/groups.ts';
-
-const pullMs = 900_000;
+import { deadlines } from '../../deadlines.ts';
 
 export interface PullImagesParts {
   readonly proposer: Pick<ProposerPort, 'view'>;
@@ -46,7 +45,7 @@ export function afterPullingImages(parts: PullImagesParts, move: OperationRunner
     for (const assignment of assignments) {
       try {
         const client = nodeVolumesClient(parts.channelTo(nodeId));
-        await client.pullImage({ assignment }, { signal, deadlineMs: pullMs });
+        await client.pullImage({ assignment }, { signal, deadlineMs: deadlines.movePullMs });
       } catch (error) {
         if (signal.aborted || !isShoalError(error)) throw error;
         // The move has its own retries and messages for a node that is out of reach.

@@ -6,11 +6,9 @@ import type { StoreView } from '../../store/view.ts';
 import { homeName, homeNode, isDown } from '../rules/copies.ts';
 import { liveReports, pairReportOf, standbyName, standbyNode } from '../rules/standby/pairs.ts';
 import type { MoveRunnerParts } from './move-runner.ts';
+import { deadlines } from '../../deadlines.ts';
 
 const pollMs = 250;
-/** How long a node may be down or report an error, and how long the whole wait may take. */
-const troubleMs = 60_000;
-const mountMs = 300_000;
 
 /** Waits until the home has mounted the pair of each volume. @throws ShoalError `failedPrecondition` with the cause */
 export async function untilMounted(
@@ -25,7 +23,11 @@ export async function untilMounted(
     if (row === undefined) return;
     const trouble = troubleOf(view, row);
     if (trouble === undefined) fineMs = clock.nowMs();
-    if (clock.nowMs() - fineMs < troubleMs && clock.nowMs() - startMs < mountMs) continue;
+    if (
+      clock.nowMs() - fineMs < deadlines.conversionTroubleMs &&
+      clock.nowMs() - startMs < deadlines.conversionMountMs
+    )
+      continue;
     const cause = trouble ?? delayOf(view, row);
     throw new ShoalError('failedPrecondition', `cannot convert volume ${row.id}: ${cause}`);
   }

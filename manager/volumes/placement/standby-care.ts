@@ -21,12 +21,8 @@ import { replaceStandby } from '../rules/standby/transitions.ts';
 import { isDifferent } from '../rules/standby/trust.ts';
 import { pickStandby, whyNotStandby, whyOtherOwners } from './standby-node.ts';
 import { readyStandby, sizesOf, whyStandbyNeeded } from './standby-swap.ts';
+import { deadlines } from '../../deadlines.ts';
 
-const standbyAwayMs = 600_000;
-/** Longer than a restart of the engine. */
-const engineAwayMs = 30_000;
-/** A disk is also detached for a moment while its device is set up. */
-const diskAwayMs = 5000;
 /** A fault that follows the standby from node to node must not fill their disks with its former copies. */
 const keptCopiesMax = 2;
 
@@ -43,7 +39,8 @@ export interface CaredGroup {
 /** Returns the group's next change, if it needs one. */
 export function planCare(group: CaredGroup): Draft | undefined {
   const { view, pairs, hasLasted } = group;
-  const isLost = pairs.some((row) => isBehind(view, row)) && hasLasted('standby', standbyAwayMs);
+  const isLost =
+    pairs.some((row) => isBehind(view, row)) && hasLasted('standby', deadlines.standbyAwayMs);
   if (pairs.some((row) => activeOperation(row) !== undefined)) return undefined;
   const repair = endHandOver(group) ?? followRejoin(group) ?? leaveBrokenHome(group);
   if (repair !== undefined || isRestoring(view)) return repair;
@@ -148,8 +145,8 @@ function leaveBrokenHome(group: CaredGroup): Draft | undefined {
   if (home === undefined) return undefined;
   const lacksDisk =
     pairs.some((row) => liveReports(view, row).home?.disk === 'Diskless') &&
-    hasLasted('disk', diskAwayMs);
-  const lacksEngine = !isReporting(home) && hasLasted('engine', engineAwayMs);
+    hasLasted('disk', deadlines.homeDiskAwayMs);
+  const lacksEngine = !isReporting(home) && hasLasted('engine', deadlines.homeEngineAwayMs);
   const target = lacksDisk || lacksEngine ? readyStandby(view, pairs) : undefined;
   if (!isReporting(target)) return undefined;
   const ops = beginOperation(pairs, {

@@ -17,8 +17,8 @@ import { isReporting } from '../rules/copies.ts';
 import { placedTasks } from '../rules/groups.ts';
 import { standbyGroups, standbyNode } from '../rules/standby/pairs.ts';
 import { whilePairsExist, type PairJobParts } from './care-job.ts';
+import { deadlines } from '../../deadlines.ts';
 
-const fetchMs = 3_600_000;
 /** The pause before the next call. Disk care spares every service's images, but `docker image prune` does not. */
 const againMs = { fetched: 900_000, refused: 60_000, unanswered: 10_000 };
 
@@ -107,7 +107,7 @@ async function fetchImage(
   try {
     await imageFetchesClient(channelTo(nodeId)).fetchImage(request, {
       signal,
-      deadlineMs: fetchMs,
+      deadlineMs: deadlines.imageFetchMs,
     });
     return { dueMs: clock.nowMs() + againMs.fetched, error: '' };
   } catch (cause) {

@@ -30,9 +30,8 @@ import { homeNode, isDown } from '../rules/copies.ts';
 import { pairReportOf, standbyGroup, standbyNode } from '../rules/standby/pairs.ts';
 import { changePairs } from '../rules/standby/transitions.ts';
 import { pairsOn } from '../rules/standby/room.ts';
+import { deadlines } from '../../deadlines.ts';
 
-/** How long a home must be down, while the managers have a quorum, before its standby cuts a link that stands. */
-const abandonMs = 60_000;
 /** How often a watch reads the groups again, which also depend on tasks, and checks the quorum while a home is down. */
 const pollMs = 2000;
 /** A longer gap between two proofs of the quorum counts as an outage of the managers. */
@@ -132,7 +131,8 @@ export class PairServer implements StandbysServer {
         name: row.id,
         home: row.home,
         group: standbyGroup(view, row).map(({ id }) => id),
-        isHomeAbandoned: !isHome && !!absence && absence.untilMs - absence.sinceMs >= abandonMs,
+        isHomeAbandoned:
+          !isHome && !!absence && absence.untilMs - absence.sinceMs >= deadlines.homeDownMs,
         isTakeoverBarred: !isHome && whyNoTakeover(view, row) !== undefined,
         peer: pairReportOf(isHome ? standbyNode(view, row) : home, row),
       });

@@ -13,10 +13,8 @@ import { activeStandby } from '../rules/standby/pairs.ts';
 import { standbyState } from '../rules/standby/state.ts';
 import { replaceStandby } from '../rules/standby/transitions.ts';
 import { tasksMounting, volumeRow } from '../rules/users.ts';
+import { deadlines } from '../../deadlines.ts';
 
-/** How long a swap waits for a standby that does not catch up, and for a step during which the tasks are stopped. */
-const connectMs = 300_000;
-const stoppedMs = 60_000;
 const pollMs = 200;
 
 /** Moves volumes with a standby by a swap of roles. `move` copies the others, also those that are tied to a pair. */
@@ -117,7 +115,7 @@ class Swap {
       const isStopped = open.some(stopsTasks);
       if (!isStopped && open.some((row) => standbyState(this.#view, row)?.state === 'resyncing'))
         sinceMs = clock.nowMs();
-      if (clock.nowMs() - sinceMs >= (isStopped ? stoppedMs : connectMs))
+      if (clock.nowMs() - sinceMs >= (isStopped ? deadlines.swapStoppedMs : deadlines.swapStallMs))
         throw new ShoalError('unavailable', why);
     }
   }

@@ -34,7 +34,7 @@ import { context, ControlRig, noLogs, spec } from '../../../lib/manager/control-
 import { putValue, StoreFixture } from '../../../lib/manager/store-fixture.ts';
 import { StoreProposer } from '../../../lib/manager/store-proposer.ts';
 import { noCa } from '../../../lib/fakes/no-signer.ts';
-import { demotionMs } from '../../../../manager/controlapi/nodes/await-demotion.ts';
+import { deadlines } from '../../../../manager/deadlines.ts';
 
 const none: Filters = new Map();
 
@@ -595,7 +595,7 @@ describe('a manager that was demoted a moment ago', () => {
 
   test('is removed once it has left the group of managers', async () => {
     const removed = api.removeNode(context, 'n2', false);
-    await rig.clock.advance(demotionMs - 1);
+    await rig.clock.advance(deadlines.demotionMs - 1);
     expect(proposer.requests).toHaveLength(1);
     change('n2', { kind: 'nodeLifecycle', value: newNodeLifecycle({ role: NodeRole.worker }) });
     await removed;
@@ -608,7 +608,7 @@ describe('a manager that was demoted a moment ago', () => {
       ...spec,
       role: NodeRole.manager,
     });
-    await rig.clock.advance(demotionMs - 1);
+    await rig.clock.advance(deadlines.demotionMs - 1);
     expect((await api.getNode(context, 'n2')).spec.role).toBe(NodeRole.worker);
     change('n2', { kind: 'nodeLifecycle', value: newNodeLifecycle({ role: NodeRole.worker }) });
     await promoted;
@@ -621,7 +621,7 @@ describe('a manager that was demoted a moment ago', () => {
       const promoted = api
         .updateNode(context, 'n2', meta.version, { ...spec, role: NodeRole.manager })
         .catch((error: unknown) => error);
-      await rig.clock.advance(demotionMs);
+      await rig.clock.advance(deadlines.demotionMs);
       return await promoted;
     }
 
@@ -639,7 +639,7 @@ describe('a manager that was demoted a moment ago', () => {
 
   test('is not removed while it cannot leave the group, and nobody waits for ever', async () => {
     const refused = api.removeNode(context, 'n2', true).catch((error: unknown) => error);
-    await rig.clock.advance(demotionMs);
+    await rig.clock.advance(deadlines.demotionMs);
     expect(await refused).toMatchObject(stillMember);
   });
 

@@ -5,7 +5,7 @@ import { overlaySetOf } from '../../../../manager/agents/dispatcher/overlay-set.
 import { runJobChange } from '../../../../manager/controlapi/services/job.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { followOneOff } from '../../../../manager/controlapi/stacks/one-off-client.ts';
-import { oneOffLeaseMs } from '../../../../manager/specs/job.ts';
+import { deadlines } from '../../../../manager/deadlines.ts';
 import { isPlaced, taskError } from '../../../../manager/store/task-state.ts';
 import { readProject } from '../../../../node/httpapi/shapes/release-reader.ts';
 import { TaskState } from '../../../../proto/gen/objects.ts';
@@ -131,7 +131,7 @@ test('a failed one-off is not repeated, and stays for a day', async () => {
     { web: { image: 'web:crash', restart: 'always' } },
     { Detach: true },
   );
-  rig.run(2 * oneOffLeaseMs);
+  rig.run(2 * deadlines.oneOffLeaseMs);
   expect([rig.started.length, task().reportedState]).toEqual([1, TaskState.failed]);
   rig.advance(86_400_000);
   rig.run();
@@ -145,9 +145,10 @@ test('a one-off lasts while its client is followed, and a new leader grants a wh
   const clock = { nowMs: () => rig.nowMs, sleep: async () => rig.run(1000) };
   const parts = { proposer: rig.proposer, newSetId: rig.proposer.newSetId, clock };
   const statuses = followOneOff(parts, rig.caller.context, ID, spec.oneOff);
-  for (const untilMs = rig.nowMs + 3 * oneOffLeaseMs; rig.nowMs < untilMs;) await statuses.next();
+  for (const untilMs = rig.nowMs + 3 * deadlines.oneOffLeaseMs; rig.nowMs < untilMs;)
+    await statuses.next();
   rig.newLeader();
-  rig.run(oneOffLeaseMs - 1000);
+  rig.run(deadlines.oneOffLeaseMs - 1000);
   expect(rig.view.service(ID)).toBeDefined();
   rig.run(2000);
   expect(rig.view.service(ID)).toBeUndefined();

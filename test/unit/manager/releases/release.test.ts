@@ -7,7 +7,7 @@ import { SnapshotInstaller } from '../../../../manager/store/snapshot-installer.
 import { Store } from '../../../../manager/store/store.ts';
 import { describe, expect, it } from 'vitest';
 import { imageUsers } from '../../../../manager/releases/image-users.ts';
-import { lockMs } from '../../../../manager/controlapi/stacks/staging.ts';
+import { deadlines } from '../../../../manager/deadlines.ts';
 import { clusterSamples } from '../../../../manager/reports/metrics/cluster-samples.ts';
 import { releaseFindings } from '../../../../manager/reports/problems/releases.ts';
 import { steadyMs } from '../../../../manager/specs/serving.ts';
@@ -430,7 +430,7 @@ describe('staging', () => {
         );
       void rig.start(shop(), secrets('one'));
       await expect.poll(() => rig.proposer.requests.length).toBeGreaterThanOrEqual(writes);
-      rig.run(lockMs - 1000);
+      rig.run(deadlines.stackLockMs - 1000);
       expect(rig.view.rows(Table.stacks)).toHaveLength(1);
       rig.run(1000);
       expect(

@@ -40,7 +40,7 @@ import { putValue, StoreFixture } from '../../../../lib/manager/store-fixture.ts
 import { DispatcherRig, NodeClient } from '../../../../lib/manager/dispatcher-rig.ts';
 import { nodeId } from '../../../../lib/manager/store-proposer.ts';
 import {} from '../../../../lib/fakes/virtual-clock.ts';
-import { engineAwayMs } from '../../../../../manager/store/node-status.ts';
+import { deadlines } from '../../../../../manager/deadlines.ts';
 
 let rig: DispatcherRig;
 let one: NodeClient;
@@ -275,7 +275,7 @@ describe('liveness', () => {
   test('ends where only the engine stays away, with the session kept, until that is back', async () => {
     const session = await one.open();
     await one.describe({ engineAvailable: false });
-    await one.live(engineAwayMs - 1000);
+    await one.live(deadlines.engineAwayMs - 1000);
     expect(rig.state('one')).toBe(NodeState.nodeReady);
     await one.live(2000);
     expect(rig.state('one')).toBe(NodeState.nodeDown);
@@ -291,7 +291,7 @@ describe('liveness', () => {
     await one.open();
     for (let round = 0; round < 3; round += 1) {
       await one.describe({ engineAvailable: false });
-      await one.live(engineAwayMs / 2);
+      await one.live(deadlines.engineAwayMs / 2);
       await one.describe({ engineAvailable: true });
     }
     expect(rig.state('one')).toBe(NodeState.nodeReady);
@@ -300,7 +300,7 @@ describe('liveness', () => {
   test('goes on where the engine is back before its loss is written', async () => {
     await one.open();
     await one.describe({ engineAvailable: false });
-    await one.live(engineAwayMs - 1000);
+    await one.live(deadlines.engineAwayMs - 1000);
     const commitDown = rig.proposer.holdOnce();
     await one.live(2000);
     await one.describe({ engineAvailable: true });

@@ -34,7 +34,7 @@ import { managersHandlers } from '../../../../../proto/rpc/managers.ts';
 import { DispatcherRig, NodeClient } from '../../../../lib/manager/dispatcher-rig.ts';
 import type { Reader } from '../../../../lib/manager/dispatcher-rig.ts';
 import { nodeId } from '../../../../lib/manager/store-proposer.ts';
-import { engineAwayMs } from '../../../../../manager/store/node-status.ts';
+import { deadlines } from '../../../../../manager/deadlines.ts';
 
 const running = newTaskStatus({ state: TaskState.running });
 const slowWarning = 'node did not acknowledge endpoints in time';
@@ -487,7 +487,7 @@ describe('a new leader', () => {
     a.fixture.change({ ops: [deleteOp(Table.nodes, 'one')] });
     a.dispatcher.stateReplaced();
     await leadAt(a);
-    await a.clock.advance(engineAwayMs + 1000);
+    await a.clock.advance(deadlines.engineAwayMs + 1000);
     expect(a.log.lines.filter(({ fields }) => fields?.['nodeId'] === 'one')).toEqual([]);
   });
 

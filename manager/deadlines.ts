@@ -1,0 +1,91 @@
+/**
+ * The deadlines of a manager that stop a container, fail a command or move data. Each comment says what is awaited, and what happens
+ * on expiry. A name with `Stall` counts from the last progress. Deadlines that two components share are in `common/pure/limits.ts`.
+ */
+export const deadlines = {
+  // ---- Tasks and nodes ----
+
+  /** A node's engine is unavailable, for longer than a restart or an upgrade takes. The node's tasks are then replaced. */
+  engineAwayMs: 300_000,
+  /** A node acknowledges that a task has left its endpoint set. The task is then stopped without that node's word. */
+  endpointRemovalMs: 2_000,
+  /** The manager of an attached one-off's client renews its lease. The one-off is then removed. */
+  oneOffLeaseMs: 60_000,
+  /** A demoted node leaves the Raft group. A removal or a promotion that waits for it is then refused. */
+  demotionMs: 5000,
+  /** The leader answers forwarded change sets, whose own timeout is shorter. Their outcome is then unknown. */
+  forwardMs: 25_000,
+  /** The nodes complete a stage of a switch of encryption. A test then fails, and any other stage is a problem. */
+  meshStageMs: 60_000,
+  /** A node checks a new floating address. The node then counts as unchecked. */
+  addressCheckMs: 8000,
+
+  // ---- Deploys and images ----
+
+  /** A request that changes a stack ends. The leader then takes its lock away, and the request fails. */
+  stackLockMs: 90_000,
+  /** The tasks of a removed stack stop. The removal then keeps the volumes that are still in use. */
+  stackStopMs: 35_000,
+  /** A node says whether it has an image that no registry offers. It then counts as lacking the image. */
+  imageSearchMs: 2000,
+  /** A majority of the managers stores an uploaded file tree. The upload then fails. Less than `limits.clientAnswerMs`. */
+  treeCopiesMs: 45_000,
+  /** A node reads an image that is to be pushed. The push then fails. */
+  imageReadMs: 600_000,
+  /** A node fetches an image. The next call then continues with the layers that the engine has kept. */
+  imageFetchMs: 3_600_000,
+
+  // ---- Volumes and moves ----
+
+  /** A node lists and measures its volumes. A list then names the node as silent, and a command that needs its copy fails. */
+  volumeInspectMs: 8000,
+  /** A node removes a volume. The removal then fails. With `volumeInspectMs` it is less than `limits.clientAnswerMs`. */
+  volumeRemoveMs: 45_000,
+  /** The stopping tasks of a volume end. An export then treats the volume as in use. */
+  exportStopMs: 25_000,
+  /** The destination of a move pulls an image. The move then begins without it. */
+  movePullMs: 900_000,
+  /** A move reaches its nodes again. It then fails, and the volume stays where it was. */
+  moveStallMs: 60_000,
+
+  // ---- Standbys ----
+
+  /** A node answers a call at the start or the end of a conversion. The call then fails. */
+  conversionCallMs: 60_000,
+  /** A node that is down or reports an error recovers. The conversion then fails. */
+  conversionTroubleMs: 60_000,
+  /** The home mounts the new pair. The conversion then fails. */
+  conversionMountMs: 300_000,
+  /** A standby stays behind. Another node then gets a new standby. */
+  standbyAwayMs: 600_000,
+  /** The home's engine is unavailable, for longer than a restart takes. The standby then becomes the home. */
+  homeEngineAwayMs: 30_000,
+  /** The home's disk is detached, for longer than its setup takes. The standby then becomes the home. */
+  homeDiskAwayMs: 5000,
+  /** The home is down while the managers have a quorum. Its standby then cuts a link that still stands, and takes over. */
+  homeDownMs: 60_000,
+  /** The standby catches up before a swap. The swap then fails. */
+  swapStallMs: 300_000,
+  /** A step of a swap ends while the tasks are stopped. The swap then fails. */
+  swapStoppedMs: 60_000,
+
+  // ---- Backups and restores ----
+
+  /** A backup or a check of the repository ends. It then fails. The node ends one that stalls much sooner. */
+  backupRunMs: 86_400_000,
+  /** A backup with stopped tasks ends. It then fails, and the tasks start again. */
+  backupStoppedMs: 3_600_000,
+  /** A backup, a check or the download of a restore reaches its node. It then fails. */
+  backupNodeMs: 10_000,
+  /**
+   * The swap of a restore reaches its node. It then fails. Long, because only a repetition tells whether an unanswered swap has
+   * happened.
+   */
+  restoreSwapMs: 60_000,
+  /** The node of a volume returns during a cluster's restore, as after a reboot. That volume's restore then fails. */
+  restoreNodeMs: 300_000,
+  /** The restored services start, counted from the last one that was let go. The restore then ends without them. */
+  restoreStartStallMs: 300_000,
+  /** A database starts, with the pull of its image. The load of its dump then fails. */
+  dumpStartMs: 600_000,
+} as const;
