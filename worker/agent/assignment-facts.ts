@@ -1,9 +1,7 @@
 // What a task runner reads from its assignment.
 import type { Assignment, NodeNetwork } from '../../proto/gen/dispatcher.ts';
 import type { ContainerView } from '../executor/contract.ts';
-
-/** Stop grace period when the spec sets none, in milliseconds (swarm mode's default). */
-const defaultStopGraceMs = 10_000;
+import { deadlines } from '../deadlines.ts';
 
 export function lostAddresses(
   { addresses }: Assignment,
@@ -31,5 +29,5 @@ export function loginOf({ spec }: Assignment): string {
 
 export function stopGraceMs(assignment: Assignment): number {
   const graceNs = assignment.spec?.container?.stopGracePeriodNs;
-  return graceNs === undefined ? defaultStopGraceMs : Math.ceil(graceNs / 1e6);
+  return graceNs === undefined ? deadlines.stopGraceMs : Math.ceil(graceNs / 1e6);
 }

@@ -12,9 +12,7 @@ import type { JournalRecord } from '../../proto/gen/node.ts';
 import type { Journal } from '../journal/journal.ts';
 import { type EndpointServer, PortSink } from './port-sink.ts';
 import { type Position, SinkFeeder, type SinkFeederParts } from './sink-feeder.ts';
-
-/** How long a container waits for its routes and DNS records, milliseconds. */
-const routedDeadlineMs = 30_000;
+import { deadlines } from '../deadlines.ts';
 
 export interface EndpointApplierParts {
   readonly nodeId: string;
@@ -96,7 +94,7 @@ export class EndpointApplier {
    * @throws ShoalError `timeout` with the cause; the signal's reason when it aborts first
    */
   async whenRouted(member: MemberKey, signal: AbortSignal): Promise<void> {
-    const deadline = { clock: this.#parts.clock, durationMs: routedDeadlineMs, signal };
+    const deadline = { clock: this.#parts.clock, durationMs: deadlines.routedMs, signal };
     const isRouted = await withDeadline(deadline, async (inner) => {
       if (!(await this.#until(() => this.#missing(member) === '', inner))) return false;
       const { sequence } = this.#wanted;

@@ -17,9 +17,8 @@ import {
 import type { ContainerView } from '../executor/contract.ts';
 import { hasData, mayRestart, planRestart } from '../task/restart.ts';
 import { stepTask, type StateChange, type TaskStep, type TaskStepInput } from '../task/step.ts';
+import { deadlines } from '../deadlines.ts';
 
-/** How long after the daemon's start a task without data waits for a manager, which may have replaced it. */
-const confirmationMs = 10_000;
 /** The shortest pause before a restart, so that a policy without a delay does not spin. */
 const pauseMsMin = 100;
 
@@ -165,7 +164,7 @@ export class Restarts {
   #unconfirmedMs({ assignment, container }: Task): number {
     if (this.#isConfirmed) return 0;
     if (hasData(assignment, container?.imageVolumes)) return Infinity;
-    return this.#createdAtMs + confirmationMs - this.#clock.nowMs();
+    return this.#createdAtMs + deadlines.restartConfirmationMs - this.#clock.nowMs();
   }
 }
 

@@ -2,15 +2,10 @@ import type { Clock } from '../../common/ports/clock.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import type { Wakeup } from '../../common/run/wakeup.ts';
 import { backoffMs } from '../../common/pure/backoff.ts';
+import { deadlines } from '../deadlines.ts';
 
 /** Backoff between failed attempts to stop a container. */
 const stopBackoff = { firstMs: 1_000, maxMs: 30_000 };
-
-/**
- * How long stopping a container may take beyond its grace period before the task is reported as
- * FAILED, in milliseconds.
- */
-export const stopPatienceMs = 60_000;
 
 /** Retry backoff for one container that the engine fails to stop. */
 export class StopRetry {
@@ -36,7 +31,7 @@ export class StopRetry {
     const nowMs = this.#clock.nowMs();
     this.#nextAtMs = nowMs + backoffMs(stopBackoff, this.#retries);
     this.#retries += 1;
-    return nowMs - (this.#beganAtMs ?? nowMs) >= graceMs + stopPatienceMs;
+    return nowMs - (this.#beganAtMs ?? nowMs) >= graceMs + deadlines.engineStopMs;
   }
 
   /**

@@ -32,7 +32,7 @@ import { Readiness } from './readiness.ts';
 import { currentRun, Restarts, type RestartChange } from './restarts.ts';
 import type { ActionFailure } from '../task/step.ts';
 import type { StartGuard } from '../volumes/start-guard.ts';
-import { StopRetry, stopPatienceMs } from './stop-retry.ts';
+import { StopRetry } from './stop-retry.ts';
 import type { TaskSecrets } from './task-secrets.ts';
 import {
   anonymousVolumes,
@@ -41,6 +41,7 @@ import {
   leavesVolumes,
   type IdentitySource,
 } from '../task/image-volumes.ts';
+import { deadlines } from '../deadlines.ts';
 
 /**
  * Delay before the runner inspects a container again after an engine error or while its health is
@@ -495,7 +496,7 @@ export class TaskRunner {
     const graceMs = stopGraceMs(this.#assignment);
     await this.#hooks.preStop(this.#assignment, graceMs, signal);
     this.#stopRetry.begin();
-    const deadline = { clock, durationMs: graceMs + stopPatienceMs, signal };
+    const deadline = { clock, durationMs: graceMs + deadlines.engineStopMs, signal };
     await withDeadline(deadline, (inner) => executor.stop(this.#assignment.taskId, graceMs, inner));
   }
 

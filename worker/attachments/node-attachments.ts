@@ -13,14 +13,8 @@ import type {
   EngineOutcome,
 } from './port.ts';
 import { AttachmentReconciler, type ReconcilerParts } from './reconciler.ts';
+import { deadlines } from '../deadlines.ts';
 
-/** How long a lookup waits for a session and for the manager's response, milliseconds. */
-const managerWaitMs = 10_000;
-/**
- * Shorter lookup timeout for a network name that this node does not know, which is probably not a
- * cluster network. In milliseconds.
- */
-const unknownNameWaitMs = 2000;
 /** How long a request waits for a reconcile pass, milliseconds. */
 const syncWaitMs = 3000;
 
@@ -72,7 +66,7 @@ export class NodeAttachments implements ContainerAttachments {
     const { clock, networks } = this.#parts;
     const isKnown = networks().some(({ id, name }) => name === ref || id.startsWith(ref));
     if (!isKnown && this.#link.client === undefined) return undefined;
-    const durationMs = isKnown ? managerWaitMs : unknownNameWaitMs;
+    const durationMs = isKnown ? deadlines.attachMs : deadlines.unknownNameMs;
     try {
       const { network } = await withDeadline({ clock, durationMs, signal }, async (inner) => {
         const client = await this.#link.connected(inner);
@@ -89,7 +83,7 @@ export class NodeAttachments implements ContainerAttachments {
 
   async isStack(name: string, signal: AbortSignal): Promise<boolean | undefined> {
     try {
-      const options = { signal, deadlineMs: unknownNameWaitMs };
+      const options = { signal, deadlineMs: deadlines.unknownNameMs };
       return (await this.#link.client?.findStack({ name }, options))?.deployed;
     } catch (error) {
       if (signal.aborted || !isShoalError(error)) throw error;

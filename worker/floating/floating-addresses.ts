@@ -14,9 +14,8 @@ import type { AddressChecksServer } from '../../proto/rpc/floating.ts';
 import { addressClash } from '../dataplane/floating/placement.ts';
 import { AddressKeeper, keeperPollMs, placementOn, type KeeperParts } from './address-keeper.ts';
 import { AddressTools, removeAddresses } from './address-tools.ts';
+import { deadlines } from '../deadlines.ts';
 
-/** How long a stopping daemon waits for another node to take its addresses, and then for a provider to follow. */
-const handOverMs = 6000;
 const providerMs = 10_000;
 
 /** Keeps one `AddressKeeper` for each floating address in the journal's topology, so it needs no manager. */
@@ -85,7 +84,7 @@ export class FloatingAddresses implements AddressChecksServer {
     const { signal } = new AbortController();
     const held = (): AddressKeeper[] => shared.filter(({ report }) => report.heldSinceMs > 0);
     const isRouted = held().some(({ group }) => group.provider);
-    const endsAtMs = clock.nowMs() + handOverMs;
+    const endsAtMs = clock.nowMs() + deadlines.addressHandOverMs;
     for (const keeper of shared) keeper.stepDown();
     while (held().length > 0 && clock.nowMs() < endsAtMs) await clock.sleep(keeperPollMs, signal);
     await clock.sleep(isRouted ? providerMs : 2 * keeperPollMs, signal);

@@ -31,12 +31,9 @@ import type { ProxyStatus, PublishedPorts, RouteCertificates, ServiceNames } fro
 import { encodeCertificates, encodeEndpoints, ProxySession } from './session.ts';
 import { ProxyWatchdog, type ProxyKiller } from './watchdog.ts';
 import { maxProxyRequests } from './limits.ts';
+import { deadlines } from '../deadlines.ts';
 
-/** Timeout for a new proxy process to accept a connection, long enough for a slow machine. */
-const startMs = 20_000;
 const dialRetryMs = 25;
-/** A proxy that accepts a connection but sends no hello within this time counts as dead. */
-const helloMs = 5_000;
 const reconnectBackoff = { firstMs: 100, maxMs: 10_000 };
 /** Time allowed for the stop message to be sent before the connection to the proxy is closed. */
 const lastWordMs = 100;
@@ -44,10 +41,6 @@ const lastWordMs = 100;
 const stableMs = 5_000;
 /** Polling interval for an older proxy that does not send drain notifications. */
 const drainPollMs = 250;
-/** How long a replaced proxy of another protocol version may keep serving its open connections. */
-const replaceGraceMs = 3_600_000;
-/** How long an update of the DNS records waits for the proxy before it fails. */
-const namesMs = 5_000;
 
 /**
  * The proxy process's state. `unknown`: not checked yet. `absent`: no proxy runs. `starting`:
@@ -269,7 +262,11 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
     this.#changed.notify();
     const isDone = (): boolean => names.isApplied || (this.#phase === 'absent' && !names.isNeeded);
     if (isDone()) return;
-    const deadline = { clock: this.#dependencies.clock, durationMs: namesMs, signal };
+    const deadline = {
+      clock: this.#dependencies.clock,
+      durationMs: deadlines.proxyNamesMs,
+      signal,
+    };
     try {
       await withDeadline(deadline, async (inner) => {
         while (!isDone()) await this.#changed.next(inner);
@@ -346,13 +343,16 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
 
   async #dialNew(signal: AbortSignal): Promise<ByteStream> {
     const { clock } = this.#dependencies;
-    return await withDeadline({ clock, durationMs: startMs, signal }, async (inner) => {
-      for (;;) {
-        const stream = await this.#dial(inner);
-        if (stream !== undefined) return stream;
-        await clock.sleep(dialRetryMs, inner);
-      }
-    });
+    return await withDeadline(
+      { clock, durationMs: deadlines.proxyStartMs, signal },
+      async (inner) => {
+        for (;;) {
+          const stream = await this.#dial(inner);
+          if (stream !== undefined) return stream;
+          await clock.sleep(dialRetryMs, inner);
+        }
+      },
+    );
   }
 
   async #serve(stream: ByteStream, signal: AbortSignal): Promise<void> {
@@ -379,7 +379,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
       },
     );
     try {
-      const deadline = { clock, durationMs: helloMs, signal };
+      const deadline = { clock, durationMs: deadlines.proxyHelloMs, signal };
       const hello = await withDeadline(deadline, (inner) => awaitSignal(session.hello, inner));
       this.#watchdog.reset();
       if (hello.protocol !== proxyProtocol) {
@@ -416,7 +416,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
       pid: hello.pid,
       protocol: hello.protocol,
     });
-    session.sendStop(replaceGraceMs);
+    session.sendStop(deadlines.proxyReplacedMs);
     this.#isReplacing = true;
     await clock.sleep(lastWordMs, signal);
   }

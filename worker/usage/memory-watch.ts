@@ -10,6 +10,7 @@ import { pollDelayMs } from '../../common/run/poll-delay.ts';
 import { newMemoryPressure, type MemoryPressure } from '../../proto/gen/objects.ts';
 import { causeOf, largestOf, type Baselines, type MemoryShares } from './memory-cause.ts';
 import { TaskGauges, type TaskGaugesParts, type TaskUse } from './task-gauges.ts';
+import { deadlines } from '../deadlines.ts';
 
 const sampleMs = 2_000;
 /** How long the report outlasts a shortage, and a kill. It bridges the restarts of a leaking container. */
@@ -17,8 +18,6 @@ const shortageHoldMs = 60_000;
 const killHoldMs = 300_000;
 /** A kill and a container's exit within this time are the same event. A starved engine notices an exit late. */
 const sameEventMs = 15_000;
-/** How long the host may thrash before a task is killed, and again after that. */
-const thrashingMs = 10_000;
 /** Outside a shortage, the shares are measured when free memory has changed by `baselineStep` of all memory, within these intervals. */
 const baselineMs = { min: 10_000, max: 300_000 };
 const baselineStep = 0.02;
@@ -145,7 +144,8 @@ export class MemoryWatch implements MemoryKills {
       this.#hostKillAtMs,
       this.#victim.atMs,
     );
-    if (!reading || !isThrashing(reading) || clock.nowMs() - sinceMs < thrashingMs) return;
+    if (!reading || !isThrashing(reading) || clock.nowMs() - sinceMs < deadlines.thrashingMs)
+      return;
     const [largest] = tasks
       .flatMap((task) => (task.serviceId === serviceId ? (task.use ?? []) : []))
       .toSorted((left, right) => right.heldBytes - left.heldBytes);

@@ -3,9 +3,7 @@ import type { HostVolume, VolumeHost } from '../../proto/ports/volume-host.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import type { CopyDigest } from '../../proto/gen/volumes.ts';
-
-/** How long a node reads files for one request. */
-const durationMs = 4000;
+import { deadlines } from '../deadlines.ts';
 
 /** The digests by name. A copy that is unreadable or takes too long has none. */
 export async function digestsOf(
@@ -22,7 +20,7 @@ export async function digestsOf(
       if (signal.aborted || !isShoalError(error)) throw error;
     }
   };
-  await withDeadline({ clock, durationMs, signal }, (inner) =>
+  await withDeadline({ clock, durationMs: deadlines.digestMs, signal }, (inner) =>
     Promise.all(volumes.map((volume) => add(volume, inner))),
   );
   return digests;

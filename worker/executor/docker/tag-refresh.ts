@@ -5,12 +5,8 @@ import { registryOf } from '../../../common/pure/image-reference.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
+import { deadlines } from '../../deadlines.ts';
 
-/**
- * How long a registry may take to start the pull of a tag that the node already has, and how long
- * it is skipped after a timeout.
- */
-export const tagRefreshMs = 30_000;
 const tagRefreshPauseMs = 60_000;
 
 export interface TagRefreshParts {
@@ -47,10 +43,13 @@ export class TagRefresh {
     let hasAnswered = false;
     try {
       // Only the first line has a deadline: a download may take long.
-      let next = await withDeadline({ clock, durationMs: tagRefreshMs, signal }, (inner) => {
-        inner.addEventListener('abort', () => ending.abort(inner.reason), { once: true });
-        return lines.next();
-      });
+      let next = await withDeadline(
+        { clock, durationMs: deadlines.tagRefreshMs, signal },
+        (inner) => {
+          inner.addEventListener('abort', () => ending.abort(inner.reason), { once: true });
+          return lines.next();
+        },
+      );
       hasAnswered = true;
       for (; next.done !== true; next = await lines.next()) onLine(next.value);
       return true;

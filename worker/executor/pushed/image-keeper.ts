@@ -18,12 +18,11 @@ import { BuildLeftovers } from './build-leftovers.ts';
 import { GracePeriod } from './grace-period.ts';
 import { sendableCopies } from './held-images.ts';
 import type { PushedImages } from './pushed-images.ts';
+import { deadlines } from '../../deadlines.ts';
 
 /** The pause before a failed archive is tried again, and how long the leader hears of the failure. */
 const retryMs = 60_000;
 const failureKeptMs = 600_000;
-/** Time to write one archive. */
-const archiveMs = 3_600_000;
 /** Free space that archives leave at any threshold, because a manager's log shares the disk. */
 const reserveBytes = 4 * limits.diskFreeBytesMin;
 
@@ -144,7 +143,7 @@ export class ImageKeeper {
     };
     try {
       await admit(sizeBytes);
-      await withDeadline({ clock, durationMs: archiveMs, signal }, (inner) =>
+      await withDeadline({ clock, durationMs: deadlines.imageArchiveMs, signal }, (inner) =>
         images.copyInto(image, (archive) => archives.write(imageId, archive, admit), inner),
       );
       this.#failures.delete(imageId);

@@ -10,9 +10,8 @@ import {
   type InstancePlan,
 } from '../../dataplane/floating/keepalived-config.ts';
 import type { VrrpInstance } from '../port.ts';
+import { deadlines } from '../../deadlines.ts';
 
-/** How long the daemon may be away, as in a restart, before the node gives up the address. */
-const leaseSeconds = 15;
 /** keepalived needs this time after its start to read its configuration and install its signal handlers. */
 const startMs = 1000;
 const commandMs = 10_000;
@@ -55,7 +54,10 @@ export class Keepalived implements VrrpInstance {
   }
 
   renew(priority: number | undefined): void {
-    this.#write('lease', `${Number.parseInt(readText('/proc/uptime'), 10) + leaseSeconds}\n`);
+    this.#write(
+      'lease',
+      `${Number.parseInt(readText('/proc/uptime'), 10) + deadlines.addressLeaseSeconds}\n`,
+    );
     if (priority !== undefined) this.#write('priority', `${priority}\n`);
   }
 

@@ -7,8 +7,8 @@ import { isFloatingLabel, type HostAddress } from '../../dataplane/floating/plac
 import type { FloatingHost, VrrpInstance } from '../port.ts';
 import { runAddressProgram } from './address-program.ts';
 import { Keepalived, readText } from './keepalived.ts';
+import { deadlines } from '../../deadlines.ts';
 
-const programMs = 30_000;
 const probeMs = 2000;
 const foreignConfig = '/etc/keepalived';
 
@@ -78,7 +78,10 @@ export class NodeFloatingHost implements FloatingHost {
   }
 
   runAddressProgram(address: string, signal: AbortSignal): Promise<string> {
-    return runAddressProgram(this.#program, address, { limitMs: programMs, signal });
+    return runAddressProgram(this.#program, address, {
+      limitMs: deadlines.addressProgramMs,
+      signal,
+    });
   }
 }
 

@@ -6,9 +6,8 @@ import {
 import type { Command, CommandResult, Commands, Program } from '../../../common/ports/commands.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { Launcher } from './launcher.ts';
+import { deadlines } from '../../deadlines.ts';
 
-/** Timeout and output size of an external command such as `ip` or `nft`. */
-const commandMs = 20_000;
 const maxCommandOutputBytes = 268_435_456;
 /** The programs that run often. They leave no process behind, and get no key. */
 const launched: ReadonlySet<Program> = new Set([
@@ -46,7 +45,7 @@ export class ProcessCommands implements Commands {
       env: this.#env,
       input: command.input ?? '',
       signal,
-      timeout: commandMs,
+      timeout: deadlines.networkCommandMs,
       killSignal: 'SIGKILL',
       maxBuffer: maxCommandOutputBytes,
     } as const;

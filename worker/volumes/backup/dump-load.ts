@@ -13,10 +13,9 @@ import type { LocalCopies } from '../local-copies.ts';
 import { commandError } from './command-error.ts';
 import type { BackupPorts, Repository } from './port.ts';
 import { describeSnapshot, findSnapshot } from './snapshots.ts';
+import { deadlines } from '../../deadlines.ts';
 
 const pollMs = 500;
-/** A task that has opened no port by then is taken to have none. */
-const listenWaitMs = 120_000;
 const socketsBytesMax = 1_048_576;
 /** A listening socket in /proc/net/tcp or tcp6, unless its address is a loopback one. */
 const publicListener = /^ *\d+: (?!(?:0{16}FFFF0000)?\w{6}7F:|0{24}01000000:)\w+:\w+ \S+ 0A /m;
@@ -50,7 +49,7 @@ export async function loadDump(
   if (task === undefined)
     throw new ShoalError('failedPrecondition', 'the task for the load command does not run');
   const { containerId } = task;
-  const untilMs = parts.clock.nowMs() + listenWaitMs;
+  const untilMs = parts.clock.nowMs() + deadlines.dumpListenMs;
   while (parts.clock.nowMs() < untilMs && !(await isListening(parts, containerId, signal)))
     await parts.clock.sleep(pollMs, signal);
   await parts.clock.sleep(job.delayMs, signal);

@@ -1,4 +1,5 @@
 import type { TreeSurvey } from './shadow-port.ts';
+import { deadlines } from '../../deadlines.ts';
 
 /** A volume up to this size is copied within seconds. */
 const smallVolumeBytes = 2 ** 30;
@@ -7,8 +8,6 @@ const fewChangedBytes = 64 * 2 ** 20;
 /** A copy may be this many times larger than what it keeps out of the pause. */
 const copyFactorMax = 200;
 
-const pauseBaseMs = 120_000;
-export const pauseMaxMs = 3_600_000;
 /** A slow disk manages 20 MB, or 1,000 files, in a second. */
 const slowBytesPerMs = 20_000;
 
@@ -24,6 +23,6 @@ export function isWorthCopying({ sizeBytes, changedBytes }: TreeSurvey): boolean
  */
 export function pauseLimitMs({ entries, changedBytes }: TreeSurvey, firstPassMs = 0): number {
   const uploadMs = changedBytes > fewChangedBytes ? firstPassMs : 0;
-  const limitMs = pauseBaseMs + entries + changedBytes / slowBytesPerMs + uploadMs;
-  return Math.min(pauseMaxMs, Math.round(limitMs / 1000) * 1000);
+  const limitMs = deadlines.pauseBaseMs + entries + changedBytes / slowBytesPerMs + uploadMs;
+  return Math.min(deadlines.pauseMaxMs, Math.round(limitMs / 1000) * 1000);
 }

@@ -8,6 +8,7 @@ import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
 import type { FileSource, Repository, SavedSnapshot, StoredSnapshot } from './port.ts';
 import { orderOf, timeTags } from './snapshot-tags.ts';
+import { deadlines } from '../../deadlines.ts';
 
 export const validTag = 'shoal';
 /** Release 0.3.0 knows no markers, and removes every snapshot that has only this tag. */
@@ -16,8 +17,6 @@ export const pendingTag: string = `${barePendingTag},format=2`;
 const markerTag = 'shoal-marker';
 /** The snapshot has counted under its original id, which users and managers may still have. */
 const lateTag = 'tagged-late';
-/** How long a marker waits for an exclusive lock to go. The volume's tasks may be stopped meanwhile. */
-const markerWaitMs = 60_000;
 
 /** What a snapshot's `NAME=VALUE` tags record. `ids` is the engine's user namespace mapping. */
 type Fact = 'bytes' | 'file' | 'for' | 'ids' | 'needs' | 'series';
@@ -196,7 +195,10 @@ async function tagOrMark(
     yield encodeUtf8(`Snapshot ${id} is complete.\n`);
   };
   const tag = [markerTag, ...factTags('for', id), ...facts].join();
-  await repository.saveFile({ fileName: 'marker', tag, content, waitMaxMs: markerWaitMs }, signal);
+  await repository.saveFile(
+    { fileName: 'marker', tag, content, waitMaxMs: deadlines.markerLockMs },
+    signal,
+  );
   return false;
 }
 

@@ -9,9 +9,7 @@ import type { BackupFiles, PathFiles, Repository, StoredSnapshot } from './port.
 import { asTagValue, describeSnapshot, factOf, findSnapshot, validTag } from './snapshots.ts';
 import { RestoreSpace } from './restore-space.ts';
 import { fillWithin, requirePair } from './pair-filling.ts';
-
-/** A staged tree that no swap has claimed for this long belongs to an operation whose end the node has missed. */
-const abandonedMs = 1_800_000;
+import { deadlines } from '../../deadlines.ts';
 
 export interface VolumeRestoreParts {
   readonly copies: LocalCopies;
@@ -133,7 +131,7 @@ export class VolumeRestore {
     });
   }
 
-  /** Frees the space that interrupted restores and imports have left in use. A complete staged tree waits for its swap for `abandonedMs`. */
+  /** Frees the space that interrupted restores and imports have left in use. A complete staged tree waits for its swap for `deadlines.stagedRestoreMs`. */
   async removeLeftovers(signal: AbortSignal): Promise<void> {
     const { copies, files, clock } = this.#parts;
     const options = { activity: 'cleaning up after a restore', preempt: false };
@@ -143,7 +141,7 @@ export class VolumeRestore {
       if (staged?.isSwapped !== false) return false;
       const sinceMs = this.#stagedSince.get(staged.operationId) ?? clock.nowMs();
       since.set(staged.operationId, sinceMs);
-      return clock.nowMs() - sinceMs >= abandonedMs;
+      return clock.nowMs() - sinceMs >= deadlines.stagedRestoreMs;
     };
     for (const volume of await copies.host.list(signal)) {
       if (isHostPath(volume.name) || volume.isHidden === true) continue;

@@ -6,7 +6,7 @@ import { withDeadline } from '../../../common/run/deadline.ts';
 import { Semaphore } from '../../../common/run/semaphore.ts';
 import { usedBy, type LocalCopies } from '../local-copies.ts';
 import { isHostPath, mounts } from '../users.ts';
-import { pauseMaxMs } from './pause-plan.ts';
+import { deadlines } from '../../deadlines.ts';
 import type { BackupContainers } from './port.ts';
 
 export interface VolumeWritersParts {
@@ -43,7 +43,11 @@ export class VolumeWriters {
 
   constructor(parts: VolumeWritersParts) {
     this.#parts = parts;
-    this.#pauses = new Semaphore({ clock: parts.clock, width: 1, permitMs: 2 * pauseMaxMs });
+    this.#pauses = new Semaphore({
+      clock: parts.clock,
+      width: 1,
+      permitMs: 2 * deadlines.pauseMaxMs,
+    });
   }
 
   /** The ids of the containers that a pause would freeze. */

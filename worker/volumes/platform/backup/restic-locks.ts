@@ -8,13 +8,12 @@ import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
 import type { LockWait } from '../../backup/port.ts';
 import { parseLine } from './restic-output.ts';
 import { programOf, type ResticRuns } from './restic-runs.ts';
+import { deadlines } from '../../../deadlines.ts';
 
 /** A lock that keeps its id for this long has missed a refresh. */
 const missedRefreshMs = 360_000;
 /** restic's own limit for a lock without a refresh. */
 const expiryMs = 1_800_000;
-/** How long a backup waits for an exclusive lock to go. */
-const lockWaitMs = 3_600_000;
 const pollMs = { first: 1000, max: 30_000 };
 
 interface Lock {
@@ -67,7 +66,7 @@ export class ResticLocks {
 
   /** Waits until no exclusive lock keeps a backup out. @throws ShoalError `tooBusy` at the limit */
   async awaitShared(
-    { waiting, waitMaxMs = lockWaitMs }: LockWait,
+    { waiting, waitMaxMs = deadlines.backupLockMs }: LockWait,
     signal: AbortSignal,
   ): Promise<void> {
     const { clock } = this.#parts;

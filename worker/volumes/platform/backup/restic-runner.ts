@@ -14,13 +14,10 @@ import {
 import { ResticLocks, type SeenLocks } from './restic-locks.ts';
 import { ResticProcess, type ResticExit } from './restic-process.ts';
 import { ResticRuns } from './restic-runs.ts';
+import { deadlines } from '../../../deadlines.ts';
 
-/** How long restic may take to open or create a repository. */
-const backupOpenMs = 45_000;
-/** Together with `backupOpenMs`, less than `limits.backupQueryMs`. */
+/** Together with `deadlines.backupOpenMs`, less than `limits.backupQueryMs`. */
 const quickMs = 3000;
-/** A restic that reads and writes next to nothing for this long is stopped. */
-const backupStallMs = 900_000;
 
 /** Variables that would replace the repository or its password, or load other code. */
 const reserved = /^(?:RESTIC_(?:PASSWORD|REPOSITORY)|LD_|PATH$)/;
@@ -33,9 +30,9 @@ export interface ResticOptions {
   readonly clock?: Clock;
   /** Replaces `restic`. */
   readonly program?: string;
-  /** Replaces `backupOpenMs`. */
+  /** Replaces `deadlines.backupOpenMs`. */
   readonly openLimitMs?: number;
-  /** Replaces `backupStallMs`. */
+  /** Replaces `deadlines.backupStallMs`. */
   readonly stallMs?: number;
 }
 
@@ -78,7 +75,7 @@ export class ResticRunner {
   }
 
   runBriefly(args: readonly string[], signal: AbortSignal): Promise<Outcome> {
-    return this.run(args, signal, this.#options.openLimitMs ?? backupOpenMs);
+    return this.run(args, signal, this.#options.openLimitMs ?? deadlines.backupOpenMs);
   }
 
   /** For a command that only reads. Stops it and returns undefined after a few seconds. */
@@ -124,7 +121,7 @@ export class ResticRunner {
       RESTIC_REPOSITORY: location,
       RESTIC_PASSWORD: password,
     };
-    const { program = 'restic', stallMs = backupStallMs } = this.#options;
+    const { program = 'restic', stallMs = deadlines.backupStallMs } = this.#options;
     const all = ['--cleanup-cache', ...args];
     // A lock that is gone since it was listed does not come back.
     const readsLock = args[0] === 'cat' && args[1] === 'lock';

@@ -3,10 +3,10 @@ import { ShoalError } from '../../../../common/pure/errors.ts';
 import { withDeadline } from '../../../../common/run/deadline.ts';
 import { Lanes } from '../../../../common/run/lanes.ts';
 import type { HostVolume } from '../../../../proto/ports/volume-host.ts';
+import { deadlines } from '../../../deadlines.ts';
 
 /** How long the inventory waits for a pair, and how long other work does. */
 const glanceMs = 3_000;
-const lookMs = 60_000;
 
 type Work<Result> = (signal: AbortSignal) => Promise<Result>;
 type Place = Pick<HostVolume, 'name' | 'directory'>;
@@ -30,7 +30,7 @@ export class PairReads {
 
   /** Runs a few calls. @throws ShoalError `unavailable` if they do not end in time */
   look<Result>(place: Place, work: Work<Result>, signal: AbortSignal): Promise<Result> {
-    return this.#timed(this.#looks, lookMs, place, work, signal);
+    return this.#timed(this.#looks, deadlines.pairReadMs, place, work, signal);
   }
 
   /** Like `look`, for a caller that can do without the result. */

@@ -19,7 +19,7 @@ import { engineFailure } from '../../../../lib/fakes/engine/failure.ts';
 import { fakeWebImage, webImage } from '../../../../lib/fakes/engine/web-image.ts';
 import { engineBackoffMsMax } from '../../../../../worker/executor/docker/engine-watch.ts';
 import { enginePullSilenceMs } from '../../../../../common/platform/engine/limits.ts';
-import { tagRefreshMs } from '../../../../../worker/executor/docker/tag-refresh.ts';
+import { deadlines } from '../../../../../worker/deadlines.ts';
 import { readImage } from '../../../../../common/platform/engine/decode.ts';
 
 // Tests the executor over the fake engine: the engine calls of each operation, the failures that it
@@ -262,10 +262,10 @@ describe('an image that the engine has', () => {
   );
 
   it('waits for a long download of its tag', async () => {
-    const world = worldWith('app:1', 'app', 2 * tagRefreshMs);
+    const world = worldWith('app:1', 'app', 2 * deadlines.tagRefreshMs);
     const beganMs = world.clock.nowMs();
     await world.pull();
-    expect(world.clock.nowMs() - beganMs).toBeGreaterThanOrEqual(2 * tagRefreshMs);
+    expect(world.clock.nowMs() - beganMs).toBeGreaterThanOrEqual(2 * deadlines.tagRefreshMs);
   });
 
   it('is used when its registry refuses', async () => {
@@ -283,7 +283,7 @@ describe('an image that the engine has', () => {
     const beganMs = world.clock.nowMs();
     await world.pull();
     await world.pull();
-    expect(world.clock.nowMs() - beganMs).toBeLessThan(2 * tagRefreshMs);
+    expect(world.clock.nowMs() - beganMs).toBeLessThan(2 * deadlines.tagRefreshMs);
   });
 });
 
