@@ -22,9 +22,7 @@ import { taskLabels } from '../../common/pure/task-labels.ts';
 import { stopGraceMs } from '../../worker/agent/assignment-facts.ts';
 import { Journal } from '../../worker/journal/journal.ts';
 import { leaveCopies } from './left-copies.ts';
-
-/** The grace period of a container whose task the journal has lost. */
-const unknownGraceMs = 60_000;
+import { deadlines } from '../deadlines.ts';
 
 interface SweepParts {
   readonly engine: EngineApi & { readonly volumes?: EngineVolumeClient };
@@ -85,7 +83,7 @@ export async function standDown(
   await using journal = await Journal.open(parts.disk, `${parts.paths.worker}/journal`, parts.log);
   const stops = containers.map(({ Id, Labels }) => {
     const task = journal.content.assignments.get(Labels[taskLabels.taskId] ?? '');
-    const graceMs = task === undefined ? unknownGraceMs : stopGraceMs(task);
+    const graceMs = task === undefined ? deadlines.leaveStopMs : stopGraceMs(task);
     return engine.stopContainer(Id, Math.ceil(graceMs / 1000), signal);
   });
   await Promise.all(stops);

@@ -17,7 +17,7 @@ import type { Response } from './http.ts';
 import type { ApiParts } from './parts.ts';
 import { flagParameter } from './query.ts';
 import { encodeText, streamReply } from './reply.ts';
-import { apiRequestMs } from './limits.ts';
+import { deadlines } from '../deadlines.ts';
 
 /**
  * From this minor API version on, multiplexed logs have their own media type. Older clients check
@@ -59,7 +59,7 @@ export async function logReply(
   const { clock, control } = parts;
   const { context, minor, request } = call;
   const streams = streamParameters(request.query);
-  const deadline = { clock, durationMs: apiRequestMs, signal: context.signal };
+  const deadline = { clock, durationMs: deadlines.apiRequestMs, signal: context.signal };
   const { selector, tty } = await withDeadline(deadline, (signal) => find({ ...context, signal }));
   const options = { ...streams, ...rangeParameters(request.query), filter };
   if (options.follow && filter?.until)

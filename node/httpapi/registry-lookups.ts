@@ -12,7 +12,8 @@ import { JsonFields } from '../../common/pure/json-fields.ts';
 import type { Call } from './call.ts';
 import type { EngineAnswer, EngineCalls } from './engine-calls.ts';
 import type { ClusterLookups } from './cluster-lookups.ts';
-import { apiEngineAnswerMs, apiEnginePingMs } from './limits.ts';
+import { apiEnginePingMs } from './limits.ts';
+import { deadlines } from '../deadlines.ts';
 
 /**
  * Timeout of a registry lookup if the image is known to come from that registry, or the registry
@@ -162,7 +163,7 @@ export class RegistryLookups {
     const { signal } = new AbortController();
     const call = { ...lookup.call, context: { ...lookup.call.context, signal } };
     try {
-      const answer = await this.#engine.ask(call, apiEngineAnswerMs);
+      const answer = await this.#engine.ask(call, deadlines.engineAnswerMs);
       this.#note(registry, beganMs, answer.status < 500);
       lookup.outcome.resolve(answer);
     } catch (error) {

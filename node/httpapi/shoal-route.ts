@@ -4,7 +4,7 @@ import { shoalRoutes } from '../../proto/http/shoal-routes.ts';
 import { readJsonBody } from './body.ts';
 import type { Call, Route } from './call.ts';
 import type { Response } from './http.ts';
-import { apiRequestMs } from './limits.ts';
+import { deadlines } from '../deadlines.ts';
 import type { Query } from './query.ts';
 import { emptyReply, jsonReply } from './reply.ts';
 
@@ -36,7 +36,7 @@ export function shoalRoute<Key extends RouteKey>(
 export function rawShoalRoute<Key extends RouteKey>(
   key: Key,
   respond: (call: ShoalCall<Key>) => Promise<Response>,
-  { deadlineMs }: Deadline = { deadlineMs: apiRequestMs },
+  { deadlineMs }: Deadline = { deadlineMs: deadlines.apiRequestMs },
 ): Route {
   const [method, path] = key.split(' ') as [Route['method'], string];
   const handle = (call: Call): Promise<Response> => {

@@ -5,9 +5,7 @@ import type { Call, Route } from './call.ts';
 import { splitExecId } from './containers/exec-id.ts';
 import { containerOperations } from './containers/operations.ts';
 import type { ApiParts } from './parts.ts';
-
-/** How long after the daemon's start the API holds requests while the node resumes its swarm. */
-export const apiStartupHoldMs = 5000;
+import { deadlines } from '../deadlines.ts';
 
 /** Paths that are never held at startup: clients use them to check whether the daemon is up. */
 const promptPaths: ReadonlySet<string> = new Set(['/_ping', '/version']);
@@ -32,7 +30,7 @@ function isPrompt({ route, params }: Match): boolean {
 }
 
 /**
- * Holds requests while a restarted node resumes its swarm. The hold ends `apiStartupHoldMs` after the daemon's start at the latest,
+ * Holds requests while a restarted node resumes its swarm. The hold ends `deadlines.startupHoldMs` after the daemon's start at the latest,
  * so a node that has to wait for others soon answers at once.
  */
 export class StartupHold {
@@ -41,7 +39,7 @@ export class StartupHold {
 
   constructor(parts: ApiParts) {
     this.#parts = parts;
-    this.#untilMs = parts.clock.nowMs() + apiStartupHoldMs;
+    this.#untilMs = parts.clock.nowMs() + deadlines.startupHoldMs;
   }
 
   /**

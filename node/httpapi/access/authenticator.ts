@@ -7,9 +7,8 @@ import { withDeadline } from '../../../common/run/deadline.ts';
 import { errorReply } from '../errors.ts';
 import type { Headers, Response } from '../http.ts';
 import { messageReply, withHeaders } from '../reply.ts';
+import { deadlines } from '../../deadlines.ts';
 
-/** How long a manager may take to confirm a token with the quorum. */
-const remoteVerifyMs = 10_000;
 /** Failed logins of one client address within `remoteFailureWindowMs`. Further ones get status 429. */
 const maxRemoteFailures = 10;
 const remoteFailureWindowMs = 60_000;
@@ -80,7 +79,7 @@ export class Authenticator {
 
   #verify(credential: Credential, signal: AbortSignal): Promise<TokenView | undefined> {
     const { control, clock } = this.#parts;
-    return withDeadline({ clock, durationMs: remoteVerifyMs, signal }, (inner) =>
+    return withDeadline({ clock, durationMs: deadlines.tokenCheckMs, signal }, (inner) =>
       control.cluster().tokens.verify(credential, inner),
     );
   }

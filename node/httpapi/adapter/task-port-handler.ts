@@ -14,11 +14,10 @@ import { decodePortRequest, type PortRequest } from '../../../proto/gen/containe
 import { requireOwnTask } from '../containers/own-task.ts';
 import { type ContainerRun, portStreamName, refusal, runOf } from '../containers/task-port.ts';
 import type { EngineHttp } from '../engine-port.ts';
+import { deadlines } from '../../deadlines.ts';
 
 /** Forwarded connections that one node serves. With its log streams they must leave room for exec and images. */
 const maxNodeForwardedConnections = 112;
-/** Time for one address of a container to accept a connection. */
-const connectMs = 3000;
 /** How long a container may take to read the last bytes of a stream that is closed. */
 const lingerMs = 5000;
 /** The same time for a container that has ended its output. Its client has seen a clean end, and would not learn of a cut. */
@@ -118,7 +117,7 @@ async function connect(
   for (const host of run.addresses) {
     const socket = net.connect({ host, port, allowHalfOpen: true, noDelay: true });
     try {
-      const deadline = { clock, durationMs: connectMs, signal };
+      const deadline = { clock, durationMs: deadlines.forwardConnectMs, signal };
       await withDeadline(deadline, (inner) => once(socket, 'connect', { signal: inner }));
       return socketStream(socket);
     } catch (error) {

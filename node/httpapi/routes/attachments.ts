@@ -19,8 +19,9 @@ import {
   readEndpoints,
   readNameservers,
 } from '../shapes/container-networks.ts';
-import { apiEngineAnswerMs, maxApiBodyBytes } from '../limits.ts';
+import { maxApiBodyBytes } from '../limits.ts';
 import { checkComposeProject } from './compose-guard.ts';
+import { deadlines } from '../../deadlines.ts';
 
 interface Scope {
   readonly attachments: ContainerAttachments;
@@ -183,7 +184,7 @@ async function engineGet({ engine, call }: Scope, path: string): Promise<EngineA
     query: new URLSearchParams(),
     headers: new Map(),
   };
-  return await engine.ask({ ...call, request }, apiEngineAnswerMs);
+  return await engine.ask({ ...call, request }, deadlines.engineAnswerMs);
 }
 
 /** Tools that recreate a container from `docker inspect` send our own DNS server back. It must not forward to itself. */

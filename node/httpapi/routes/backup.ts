@@ -13,9 +13,7 @@ import type { Response } from '../http.ts';
 import type { ApiParts } from '../parts.ts';
 import { availabilityNames } from '../shapes/enum-names.ts';
 import { rawShoalRoute, type ShoalCall, shoalRoute } from '../shoal-route.ts';
-
-/** How long a manager may take to make a backup; less than `clientAnswerMs`. */
-const backupMs = 50_000;
+import { deadlines } from '../../deadlines.ts';
 
 /** `/shoal/backup` and `/shoal/restore`. Both carry the backup unencrypted: only the `shoal` command has the passphrase or the keys. */
 export function backupRoutes(parts: ApiParts): readonly Route[] {
@@ -25,7 +23,7 @@ export function backupRoutes(parts: ApiParts): readonly Route[] {
     body: await parts.control.cluster().backup(context),
   });
   return [
-    rawShoalRoute('POST /shoal/backup', backup, { deadlineMs: backupMs }),
+    rawShoalRoute('POST /shoal/backup', backup, { deadlineMs: deadlines.backupMs }),
     shoalRoute('POST /shoal/restore', (call) => restore(parts, call), { deadlineMs: undefined }),
     ...locationRoutes(parts),
   ];

@@ -9,10 +9,9 @@ import type { Call, Route } from '../call.ts';
 import { decodeJson, relayAnswer, type EngineCalls } from '../engine-calls.ts';
 import type { ApiParts } from '../parts.ts';
 import { objectAt, parseObject } from '../shapes/container-networks.ts';
+import { deadlines } from '../../deadlines.ts';
 
 const projectLabel = 'com.docker.compose.project';
-/** An engine that is busy with a container answers late, and the request itself would wait too. */
-const engineAnswerMs = 60_000;
 
 interface Scope {
   readonly attachments: ContainerAttachments;
@@ -118,6 +117,6 @@ async function engineJson(
 ): Promise<JsonValue> {
   const query = new URLSearchParams(parameters);
   const request = { ...call.request, method: 'GET', path, query, headers: new Map() };
-  const answer = await engine.ask({ ...call, request }, engineAnswerMs);
+  const answer = await engine.ask({ ...call, request }, deadlines.engineAnswerMs);
   return answer.status === 200 ? decodeJson(answer) : {};
 }

@@ -7,9 +7,7 @@ import type { RequestContext } from '../../../proto/ports/cluster-api.ts';
 import type { Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
 import { shoalRoute } from '../shoal-route.ts';
-
-/** How long a manager may take to confirm its quorum. The client then tries another. */
-const quorumMs = 2000;
+import { deadlines } from '../../deadlines.ts';
 
 const unroutedBlocks = [
   '10.0.0.0/8',
@@ -27,7 +25,11 @@ export function managersRoute(parts: ApiParts): Route {
     if (!controlAvailable)
       return { ...node, State: swarmState === 'active' ? 'worker' : swarmState };
     try {
-      const deadline = { clock: parts.clock, durationMs: quorumMs, signal: context.signal };
+      const deadline = {
+        clock: parts.clock,
+        durationMs: deadlines.quorumMs,
+        signal: context.signal,
+      };
       const Managers = await withDeadline(deadline, (signal) =>
         listManagers(parts, { ...context, signal }),
       );

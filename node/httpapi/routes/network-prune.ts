@@ -11,7 +11,7 @@ import { pruneFilter } from '../network-filters.ts';
 import type { ApiParts } from '../parts.ts';
 import { filtersParameter } from '../query.ts';
 import { jsonReply } from '../reply.ts';
-import { apiEngineAnswerMs } from '../limits.ts';
+import { deadlines } from '../../deadlines.ts';
 
 const filterKeys: ReadonlySet<string> = new Set(['label', 'label!', 'until']);
 
@@ -25,7 +25,7 @@ export async function pruneNetworks(
   const filters = filtersParameter(call.request.query, filterKeys);
   const isPruned = pruneFilter(filters, clock.wallMs());
   const bridges = await new EngineNetworks(engine, call).bridges();
-  const answer = await engine.ask(engineCall(call, filters), apiEngineAnswerMs);
+  const answer = await engine.ask(engineCall(call, filters), deadlines.engineAnswerMs);
   if (answer.status !== 200) return relayAnswer(answer);
   const hidden = new Set([...bridges.values()].map((bridge) => bridge.text('Name')));
   const local = new JsonFields(decodeJson(answer)).texts('NetworksDeleted');

@@ -15,7 +15,7 @@ import { emptyReply, jsonReply } from '../reply.ts';
 import { isSwarmScoped, readNetworkSpec } from '../shapes/network-reader.ts';
 import { shownOnWorker, type ShownNetwork, writeNetworkResource } from '../shapes/network.ts';
 import { pruneNetworks } from './network-prune.ts';
-import { apiEngineAnswerMs } from '../limits.ts';
+import { deadlines } from '../../deadlines.ts';
 
 const filterKeys: ReadonlySet<string> = new Set([
   'dangling',
@@ -49,7 +49,7 @@ export function networkRoutes(parts: ApiParts, engine: EngineCalls): readonly Ro
     role: method === 'GET' ? 'monitor' : 'operator',
     handle: async (call) =>
       await handle({ parts, engine, local: new EngineNetworks(engine, call), call }),
-    deadlineMs: apiEngineAnswerMs,
+    deadlineMs: deadlines.engineAnswerMs,
   });
   return [
     route('GET', '/networks', listNetworks),
@@ -91,7 +91,7 @@ async function listNetworks(scope: Scope): Promise<Response | undefined> {
   const scopes = filters.get('scope') ?? [];
   const isSwarmOnly = scopes.length > 0 && scopes.every((word) => word === 'swarm');
   if (isSwarmOnly || call.caller.role !== 'admin') return jsonReply(200, shown);
-  const answer = await engine.ask(call, apiEngineAnswerMs);
+  const answer = await engine.ask(call, deadlines.engineAnswerMs);
   if (answer.status !== 200) return relayAnswer(answer);
   const local = objectsOf(decodeJson(answer)).filter(
     (network) => !isBridge(network) && !isOfDockerSwarm(network),
@@ -135,7 +135,7 @@ async function createNetwork(scope: Scope): Promise<Response> {
   requireRole(call.caller, 'admin', "creating a network of the node's Docker Engine");
   if ((await swarmNetworks(scope)).some(({ spec }) => spec.name === name)) throw nameTaken(name);
   const bytes = encodeUtf8(JSON.stringify(body));
-  const answer = await engine.ask(call, apiEngineAnswerMs, bytes);
+  const answer = await engine.ask(call, deadlines.engineAnswerMs, bytes);
   // The engine leaves a driver of global scope to the managers of its own swarm.
   const isGlobal = answer.status === 503 && decodeUtf8(answer.body).includes('not a swarm manager');
   if (isGlobal && parts.control.facts().controlAvailable)

@@ -3,7 +3,7 @@ import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import { releaseOf } from '../../../manager/store/levels.ts';
 import type { NodeSpec } from '../../../proto/gen/specs.ts';
 import { JsonFields } from '../../../common/pure/json-fields.ts';
-import { apiRequestMs } from '../limits.ts';
+import { deadlines } from '../../deadlines.ts';
 import { readNodeSpec, writeNode } from '../shapes/node.ts';
 import { requireRole } from '../access/require-role.ts';
 import { readJsonBody } from '../body.ts';
@@ -35,7 +35,7 @@ export function nodeRoutes({ control }: ApiParts, lists: ListReplies): readonly 
     path,
     role: roles[method] ?? 'admin',
     handle,
-    deadlineMs: apiRequestMs,
+    deadlineMs: deadlines.apiRequestMs,
   });
   return [
     route('GET', '/nodes', async ({ request, context }) => {

@@ -1,5 +1,5 @@
 import type { Route } from '../call.ts';
-import { apiRequestMs } from '../limits.ts';
+import { deadlines } from '../../deadlines.ts';
 import type { ApiParts } from '../parts.ts';
 import { shoalRoute } from '../shoal-route.ts';
 
@@ -20,7 +20,7 @@ export function notifierRoutes({ control }: ApiParts): readonly Route[] {
       'POST /shoal/notifiers/:id/test',
       ({ params, context }) => control.cluster().notifiers.test(context, params.id),
       // The test may have to wait for a delivery that hangs.
-      { deadlineMs: 2 * apiRequestMs },
+      { deadlineMs: 2 * deadlines.apiRequestMs },
     ),
     shoalRoute('DELETE /shoal/notifiers/:id', ({ params, context }) =>
       control.cluster().notifiers.remove(context, params.id),

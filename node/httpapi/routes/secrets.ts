@@ -10,7 +10,8 @@ import { emptyReply, jsonReply } from '../reply.ts';
 import { readSecretInput, writeSecret } from '../shapes/secret.ts';
 import { secretUsage } from '../shapes/secret-usage.ts';
 import { shoalRoute } from '../shoal-route.ts';
-import { apiRequestMs, maxApiListSliceRows } from '../limits.ts';
+import { maxApiListSliceRows } from '../limits.ts';
+import { deadlines } from '../../deadlines.ts';
 
 const filterKeys: ReadonlySet<string> = new Set(['id', 'label', 'name', 'names']);
 
@@ -41,7 +42,7 @@ function routesOf({ control }: ApiParts, lists: ListReplies, kind: FileKind): re
     path: `/${kind}s${path}`,
     role: method === 'GET' ? 'read-only' : 'operator',
     handle,
-    deadlineMs: apiRequestMs,
+    deadlineMs: deadlines.apiRequestMs,
   });
   const api = (): SecretApi => control.cluster().files[kind];
   return [

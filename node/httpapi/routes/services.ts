@@ -24,7 +24,7 @@ import type { ApiParts } from '../parts.ts';
 import { booleanParameter, filtersParameter, versionParameter } from '../query.ts';
 import { emptyReply, jsonReply } from '../reply.ts';
 import { randomServiceName } from '../service-names.ts';
-import { apiRequestMs } from '../limits.ts';
+import { deadlines } from '../../deadlines.ts';
 
 const filterKeys: ReadonlySet<string> = new Set(['id', 'label', 'mode', 'name', 'runtime']);
 const authHeader = 'x-registry-auth';
@@ -43,7 +43,7 @@ export function serviceRoutes(
     path,
     role: method === 'GET' ? 'monitor' : 'operator',
     handle,
-    deadlineMs: apiRequestMs,
+    deadlineMs: deadlines.apiRequestMs,
   });
   return [
     route('GET', '/services', async (call) => await listServices(parts, lists, call)),

@@ -13,7 +13,7 @@ import type { Response } from '../http.ts';
 import type { ApiParts } from '../parts.ts';
 import { booleanParameter, flagParameter, versionParameter } from '../query.ts';
 import { emptyReply, jsonReply } from '../reply.ts';
-import { apiRequestMs } from '../limits.ts';
+import { deadlines } from '../../deadlines.ts';
 
 /** `/swarm`: the cluster itself, and this node's membership. */
 export function swarmRoutes(parts: ApiParts): readonly Route[] {
@@ -23,7 +23,7 @@ export function swarmRoutes(parts: ApiParts): readonly Route[] {
     path,
     role: 'admin',
     handle,
-    deadlineMs: apiRequestMs,
+    deadlineMs: deadlines.apiRequestMs,
   });
   return [
     route('POST', '/swarm/init', async (call) => await initSwarm(parts, call)),

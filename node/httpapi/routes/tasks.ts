@@ -18,7 +18,7 @@ import { RateLimiter } from '../rate-limiter.ts';
 import type { ApiParts } from '../parts.ts';
 import { filtersParameter, withFilterValues } from '../query.ts';
 import { textReply } from '../reply.ts';
-import { apiRequestMs } from '../limits.ts';
+import { deadlines } from '../../deadlines.ts';
 
 /**
  * Polls per second by clients that wait for a service to converge, and the longest delay of a
@@ -56,7 +56,7 @@ export function taskRoutes(parts: ApiParts, replies: ListReplies): readonly Rout
     path,
     role: 'monitor',
     handle,
-    deadlineMs: apiRequestMs,
+    deadlineMs: deadlines.apiRequestMs,
   });
   return [
     route('/tasks', async (call) => await listTasks(parts, lists, call)),

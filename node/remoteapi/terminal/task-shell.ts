@@ -13,9 +13,8 @@ import { containerOperations, type OperationName } from '../../httpapi/container
 import { requireReachable } from '../../httpapi/containers/resolve.ts';
 import type { Caller, Handler, RawInput, Response } from '../../httpapi/http.ts';
 import { parseObject } from '../../httpapi/shapes/container-networks.ts';
+import { deadlines } from '../../deadlines.ts';
 
-/** Time limit of each request that is not the terminal's stream. */
-const requestMs = 15_000;
 /** How long the managers may take to learn that a killed process belonged to a task that stopped. */
 const stopNoticeMs = 1500;
 /** A terminal discards the input that waits when it gets Ctrl+C, and so does a program that handles it. */
@@ -116,7 +115,7 @@ export class TaskShell implements Disposable {
   /** Ends the process. If that fails, as in an image without sh, it types the keys that end most interactive programs. */
   async hangUp({ input }: Attached): Promise<void> {
     const { clock } = this.#parts;
-    const limit = { clock, durationMs: requestMs };
+    const limit = { clock, durationMs: deadlines.terminalRequestMs };
     if (await awaitWithin(limit, this.#signalProcess()).catch(() => false)) return;
     for (const key of quitKeys) {
       await awaitWithin(limit, input.write(Uint8Array.of(key)));
@@ -149,7 +148,11 @@ export class TaskShell implements Disposable {
     // The id of an exec on this node lacks its task, and its requests would pass through to the engine.
     const id = splitExecId(created) === undefined ? joinExecId(created, taskId) : created;
     const starting = this.#send('execStart', id, { body: { Tty: true } }, this.#closed.signal);
-    const limit = { clock: this.#parts.clock, durationMs: requestMs, error: noResponse };
+    const limit = {
+      clock: this.#parts.clock,
+      durationMs: deadlines.terminalRequestMs,
+      error: noResponse,
+    };
     const { body: output, input } = await awaitWithin(limit, starting);
     if (input === undefined || typeof output === 'string' || output instanceof Uint8Array)
       throw new ShoalError('engineRefused', 'the Docker Engine did not attach the terminal');
@@ -158,7 +161,12 @@ export class TaskShell implements Disposable {
 
   async #json(operation: OperationName, id: string, sent: Sent = {}): Promise<JsonObject> {
     const { signal } = this.#closed;
-    const deadline = { clock: this.#parts.clock, durationMs: requestMs, signal, error: noResponse };
+    const deadline = {
+      clock: this.#parts.clock,
+      durationMs: deadlines.terminalRequestMs,
+      signal,
+      error: noResponse,
+    };
     return jsonOf(await withDeadline(deadline, (inner) => this.#send(operation, id, sent, inner)));
   }
 

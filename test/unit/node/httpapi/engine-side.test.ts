@@ -6,7 +6,8 @@ import { ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { ApiFixture } from '../../../lib/api-fixture.ts';
 import { fakeNetworkId } from '../../../lib/fakes/fake-cluster.ts';
-import { apiRequestMs, maxApiBodyBytes } from '../../../../node/httpapi/limits.ts';
+import { maxApiBodyBytes } from '../../../../node/httpapi/limits.ts';
+import { deadlines } from '../../../../node/deadlines.ts';
 
 let api: ApiFixture;
 
@@ -226,7 +227,7 @@ describe('bodies', () => {
       traceId: 't',
     } as const;
     const answer = api.handler(request, caller);
-    await api.clock.advance(apiRequestMs);
+    await api.clock.advance(deadlines.apiRequestMs);
     expect((await answer)?.status).toBe(500);
   });
 });

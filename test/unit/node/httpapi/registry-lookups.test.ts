@@ -5,7 +5,7 @@ import { encodeUtf8 } from '../../../../common/pure/utf8.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import type { EngineResponse } from '../../../../node/httpapi/engine-port.ts';
 import { ApiFixture, type Answer } from '../../../lib/api-fixture.ts';
-import { apiEngineAnswerMs } from '../../../../node/httpapi/limits.ts';
+import { deadlines } from '../../../../node/deadlines.ts';
 import {
   apiDistributionSlowMs,
   maxRegistryLookups,
@@ -92,7 +92,7 @@ describe('a registry that does not answer', () => {
   test('is forgotten by an engine that does not answer either', async () => {
     const registry = new Registry('reg:5000/a');
     const first = lookUp('reg:5000/a');
-    await api.clock.advance(apiEngineAnswerMs + registrySilentMs);
+    await api.clock.advance(deadlines.engineAnswerMs + registrySilentMs);
     expect(await first).toMatchObject(late);
     void lookUp('reg:5000/a');
     await api.clock.settle();

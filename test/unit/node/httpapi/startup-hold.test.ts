@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 
 import { StartupHold } from '../../../../node/httpapi/startup-hold.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
-import { apiStartupHoldMs } from '../../../../node/httpapi/startup-hold.ts';
+import { deadlines } from '../../../../node/deadlines.ts';
 
 function restarted(swarmState: string) {
   const clock = new VirtualClock();
@@ -18,7 +18,7 @@ function restarted(swarmState: string) {
 test('a request waits until the node has resumed', async () => {
   const { clock, ask, resume } = restarted('pending');
   const held = ask('/info');
-  await clock.advance(apiStartupHoldMs - 1);
+  await clock.advance(deadlines.startupHoldMs - 1);
   expect(await Promise.race([held, Promise.resolve('held')])).toBe('held');
   resume();
   await expect(held).resolves.toBeUndefined();
@@ -28,7 +28,7 @@ test('a node that cannot resume yet answers at the bound, and at once from then 
   const { clock, ask } = restarted('pending');
   await clock.advance(1000);
   const held = ask('/services');
-  await clock.advance(apiStartupHoldMs - 1000);
+  await clock.advance(deadlines.startupHoldMs - 1000);
   await expect(held).resolves.toBeUndefined();
   expect(ask('/services')).toBeUndefined();
 });

@@ -1,0 +1,29 @@
+/**
+ * The deadlines of the daemon and its API that fail a command or stop a container. Each comment says what is awaited, and what happens
+ * on expiry. A name with `Stall` counts from the last progress. Deadlines that two components share are in `common/pure/limits.ts`.
+ */
+export const deadlines = {
+  // ---- Requests to the API ----
+
+  /** A cluster request gets its response. It then fails with "context deadline exceeded". */
+  apiRequestMs: 20_000,
+  /** A manager makes a backup of the cluster's state. The request then fails. */
+  backupMs: 50_000,
+  /** The engine answers a request whose result the API's response needs. The request then fails. */
+  engineAnswerMs: 60_000,
+  /** The quorum confirms a token. The request is then refused. */
+  tokenCheckMs: 10_000,
+  /** A manager confirms its quorum for a client that chooses a manager. The client then tries another. */
+  quorumMs: 2000,
+  /** A restarted node resumes its swarm, counted from the daemon's start. Requests are then no longer held, and fail. */
+  startupHoldMs: 5000,
+  /** One address of a container accepts a forwarded connection. The next address is then tried, or the connection fails. */
+  forwardConnectMs: 3000,
+  /** A node answers a request of the dashboard's terminal. The terminal then fails. */
+  terminalRequestMs: 15_000,
+
+  // ---- Membership ----
+
+  /** At a leave, a container whose task the journal has lost exits after its stop signal. It is then killed. */
+  leaveStopMs: 60_000,
+} as const;
