@@ -3,14 +3,13 @@ import { printable } from '../render/text.ts';
 import { CliError, type CommandContext, DaemonError, exitCodes, isRefusal } from './context.ts';
 import { isHostOutage, isOutage, reasonOf } from './outage.ts';
 import { SshError } from './ssh-port.ts';
+import { deadlines } from '../deadlines.ts';
 
 /** The same as in the Docker CLI. */
 const defaultPollMs = 200;
 const outagePollMs = 500;
 /** The pause after a failed login. `ufw limit` blocks a client that connects six times in 30 s. */
 const loginPollMs = 6500;
-/** How long an outage may last, which allows for a reboot. */
-const outageMs = 300_000;
 /** How long a wait for a restart stays silent. */
 const quietMs = 10_000;
 
@@ -67,7 +66,7 @@ export async function waitFor<Result>(
   const checkLimit = (outage: CliError | undefined): void => {
     const nowMs = context.clock.nowMs();
     sinceMs = outage && (sinceMs ?? nowMs);
-    if (outage !== undefined && nowMs - (sinceMs ?? nowMs) >= outageMs) throw outage;
+    if (outage !== undefined && nowMs - (sinceMs ?? nowMs) >= deadlines.outageMs) throw outage;
   };
   try {
     return await poll(context, { ...change, checkLimit }, signal);

@@ -5,9 +5,9 @@ import { replacePrivateFiles, writeFailure } from './private-file.ts';
 import { tryLock } from './process-lock.ts';
 import { at, textAt } from '../render/json-fields.ts';
 import { printable } from '../render/text.ts';
+import { deadlines } from '../deadlines.ts';
 
 const fs = process.getBuiltinModule('node:fs');
-const lockWaitMs = 15_000;
 
 export const defaultHost = 'unix:///var/run/shoal.sock';
 /** The built-in context of the local daemon. */
@@ -149,7 +149,7 @@ export function updateContexts(change: (before: Contexts) => Contexts): Promise<
 /** Keeps concurrent commands from losing each other's changes to the files of `contextsDirectory`. */
 export async function withSettingsLock<Result>(work: () => Promise<Result>): Promise<Result> {
   const path = `${contextsDirectory()}/lock`;
-  for (const endMs = performance.now() + lockWaitMs; performance.now() < endMs;) {
+  for (const endMs = performance.now() + deadlines.settingsLockMs; performance.now() < endMs;) {
     let release: (() => void) | undefined;
     try {
       fs.mkdirSync(contextsDirectory(), { recursive: true, mode: 0o700 });

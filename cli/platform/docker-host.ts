@@ -11,12 +11,10 @@ import { dockerLogin } from './docker-login.ts';
 import { readFailure } from './input.ts';
 import { at, textAt } from '../render/json-fields.ts';
 import type { Transport } from './transport.ts';
+import { deadlines } from '../deadlines.ts';
 
 const fs = process.getBuiltinModule('node:fs');
 const http = process.getBuiltinModule('node:http');
-
-/** Time for the client's engine to respond, which may include an SSH login. */
-const pingMs = 20_000;
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -35,7 +33,7 @@ export function dockerHost(env: Environment = process.env): DockerHost {
       const api = new ApiClient(
         engineTransport(host, () => connect(host, { env, directory, program })),
       );
-      const deadline = AbortSignal.any([signal, AbortSignal.timeout(pingMs)]);
+      const deadline = AbortSignal.any([signal, AbortSignal.timeout(deadlines.enginePingMs)]);
       try {
         await api.call({ method: 'GET', path: '/version' }, deadline);
         return api;

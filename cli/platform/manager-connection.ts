@@ -5,9 +5,7 @@ import type { Endpoint } from './contexts.ts';
 import { DaemonClient } from './daemon-client.ts';
 import { readManagers } from './known-managers.ts';
 import { openTransport, type TransportOptions } from './transport.ts';
-
-/** A manager without a quorum refuses a token after 10 s. ssh has limits of its own, and may wait for the user. */
-const tlsProbeMs = 12_000;
+import { deadlines } from '../deadlines.ts';
 
 /** The connections to one address of a context. */
 export class ManagerConnection implements Disposable {
@@ -35,7 +33,9 @@ export class ManagerConnection implements Disposable {
     const late = new AbortController();
     const expire = (): void =>
       late.abort(new ConnectionError(`cannot reach the Shoal daemon at ${this.host}: no response`));
-    const timer = this.host.startsWith('ssh:') ? undefined : setTimeout(expire, tlsProbeMs);
+    const timer = this.host.startsWith('ssh:')
+      ? undefined
+      : setTimeout(expire, deadlines.managerProbeMs);
     const signal = AbortSignal.any([outer, late.signal]);
     const get = (path: string): Promise<unknown> =>
       this.#prober.call({ method: 'GET', path }, signal);

@@ -26,7 +26,7 @@ export interface Folder {
 type Options = Partial<Pick<Folder, 'mayImportPortOf' | 'packages' | 'flat'>>;
 
 /** Every folder of a component may import its deadlines. */
-const deadlineFiles = ['manager', 'worker', 'node'].map((name) => `${name}/deadlines.ts`);
+const deadlineFiles = ['manager', 'worker', 'node', 'cli'].map((name) => `${name}/deadlines.ts`);
 
 function folder(
   codeClass: CodeClass,

@@ -6,9 +6,8 @@ import { needsUpgrade } from '../risk/risks.ts';
 import { callRoute } from '../shoal-api.ts';
 import { checkWith, type Observation, waitFor } from '../waiter.ts';
 import { addressLine, renderAddresses } from './render/addresses.ts';
+import { deadlines } from '../../deadlines.ts';
 
-/** How long `address add` waits in all, and how long a good or a bad state must last to count. */
-const addMs = 60_000;
 const steadyMs = { good: 1000, bad: 10_000 };
 
 /** `address add`. @throws CliError unless one node holds the address, or if all that should stand by have failed */
@@ -62,7 +61,9 @@ function untilSettled(
       info.Nodes.some(({ State }) => State === 'starting') ||
       (info.Moving && info.Errors.length === 0);
     const isSteady = nowMs - last.sinceMs >= steadyMs[causesOf(info).length === 0 ? 'good' : 'bad'];
-    return { result: (isSteady && !isBusy) || nowMs - startMs >= addMs ? info : undefined };
+    return {
+      result: (isSteady && !isBusy) || nowMs - startMs >= deadlines.addressAddMs ? info : undefined,
+    };
   };
   return waitFor(context, { observe, advice: () => checkWith('address ls') }, signal);
 }

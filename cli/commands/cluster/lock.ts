@@ -15,10 +15,10 @@ import {
 } from '../resources.ts';
 import { orFailure } from './node-hosts.ts';
 import type { OwnRun } from './ports.ts';
+import { deadlines } from '../../deadlines.ts';
 
 const clusterLockName = 'shoal-cluster-lock';
 const renewMs = 30_000;
-const leaseMs = 120_000;
 const releaseMs = 10_000;
 
 interface Lease {
@@ -89,7 +89,7 @@ export class ClusterLock implements AsyncDisposable {
     const info = await getDocker(this.#context.api, '/info', this.signal);
     const leftMs =
       lease.renewedAtMs +
-      leaseMs -
+      deadlines.clusterLockMs -
       (parseRfc3339(textAt(info, 'SystemTime')) ?? this.#context.clock.wallMs());
     if (leftMs <= 0) return;
     throw new CliError(

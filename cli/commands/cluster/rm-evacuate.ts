@@ -14,9 +14,7 @@ import { checkWith, type Observation, waitFor } from '../waiter.ts';
 import { blockedLine, blockedVolumes, type RemovalPlan } from './rm-plan.ts';
 import type { RollNode } from './roll-nodes.ts';
 import type { Baseline, Roll } from './roll.ts';
-
-/** How long a volume may be blocked before that counts. A node is briefly not ready after an election. */
-const blockedMs = 10_000;
+import { deadlines } from '../../deadlines.ts';
 
 export async function askLosses({ context, signal }: Roll, { id }: RollNode): Promise<NodeRemoval> {
   try {
@@ -136,7 +134,7 @@ export class Evacuation {
       const open = await this.#openVolumes();
       const blocked = open.filter(({ Fate }) => Fate === 'blocked');
       if (isResumed || blocked.length === 0) unblockedAtMs = context.clock.nowMs();
-      if (context.clock.nowMs() - unblockedAtMs >= blockedMs)
+      if (context.clock.nowMs() - unblockedAtMs >= deadlines.blockedVolumeMs)
         throw new CliError(blocked.map(blockedLine).join('\n'));
       // Unused volumes go one at a time, so that they do not prolong the pause of a service.
       const next = open.find(({ To }) => To !== undefined);

@@ -15,9 +15,8 @@ import { onEach, type Survey } from './survey.ts';
 import { isClusterEncrypted, missingTunnel } from './up-encryption.ts';
 import { isWireGuard, toolList } from './tools.ts';
 import type { ContextPlan, HostPlan, Plan } from './up-plan.ts';
+import { deadlines } from '../../deadlines.ts';
 
-/** How long a daemon may take to start, and a node to become ready. */
-const waitMs = 90_000;
 const joinHint =
   "The nodes must reach each other at the addresses in the plan. Check your provider's firewall, or choose others with --advertise-addr.";
 
@@ -101,7 +100,7 @@ export class ClusterBuilder {
       missingTunnel(this.#ports.ssh, cluster.api, planned, this.#signal);
     await waitUntil(
       this.#context,
-      { whyNot, timeoutMs: waitMs, pollMs: 1000, expectsRestart: true },
+      { whyNot, timeoutMs: deadlines.hostReadyMs, pollMs: 1000, expectsRestart: true },
       this.#signal,
     );
   }
@@ -208,14 +207,18 @@ export class ClusterBuilder {
     if (code !== 0) throw new CliError(`${failure}: ${lastLine(stderr)}`);
   }
 
-  /** Polls `holds`. @throws CliError after `waitMs`, with the last error of `holds` or else with `failure` */
+  /** Polls `holds`. @throws CliError after `deadlines.hostReadyMs`, with the last error of `holds` or else with `failure` */
   #until(plan: HostPlan, failure: string, holds: () => Promise<boolean>): Promise<void> {
     const whyNot = async (): Promise<string | undefined> => ((await holds()) ? undefined : failure);
     const context = {
       ...this.#context,
       err: (text: string): void => this.#report(plan, text.trim()),
     };
-    return waitUntil(context, { whyNot, timeoutMs: waitMs, expectsRestart: true }, this.#signal);
+    return waitUntil(
+      context,
+      { whyNot, timeoutMs: deadlines.hostReadyMs, expectsRestart: true },
+      this.#signal,
+    );
   }
 
   #report({ destination }: HostPlan, text: string): void {

@@ -6,6 +6,7 @@ import { jsonLines } from '../image/build/engine.ts';
 import { apiPath } from '../resources.ts';
 import { routeRequest } from '../shoal-api.ts';
 import { followSize, printFrames } from '../task/exec.ts';
+import { deadlines } from '../../deadlines.ts';
 
 interface OneOff extends OneOffCreated {
   readonly tty: boolean;
@@ -17,8 +18,6 @@ type Until = (...states: readonly OneOffStatus['State'][]) => Promise<OneOffStat
 
 /** What a one-off waits for is shown only after this time. */
 const silentMs = 500;
-/** How far apart the end of the output and the exit code may be, as during an election. */
-const verdictMs = 30_000;
 
 /** Prints the name of a detached one-off once it has started. */
 export async function awaitStart(
@@ -85,7 +84,7 @@ export async function attachOneOff(
   const printed = print();
   const lost = async (): Promise<never> => {
     await printed;
-    await clock.sleep(verdictMs, signal);
+    await clock.sleep(deadlines.exitCodeMs, signal);
     throw new CliError(`the connection to ${oneOff.Name} has ended, so its command is stopped`);
   };
   const status = await Promise.race([ended, lost()]);

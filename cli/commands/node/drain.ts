@@ -12,16 +12,10 @@ import { getNode } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { checkWith, type Observation, waitFor, waitUntil } from '../waiter.ts';
 import { untilInSync } from './standbys.ts';
+import { deadlines } from '../../deadlines.ts';
 
 /** States in which a replacement is still on its way. */
 const startingStates = new Set('new pending assigned accepted preparing ready starting'.split(' '));
-/**
- * How long a replacement may report an error before it counts as stuck. The scheduler may still
- * find a node once the old task has released its resources.
- */
-const stuckMs = 2000;
-const addressMoveMs = 60_000;
-const standbyConnectMs = 300_000;
 
 interface DrainFlags {
   readonly wait?: boolean;
@@ -66,10 +60,10 @@ export async function runNodeDrain(
   const whyNot = (): Promise<string | undefined> => whyAddressWaits(context, nodeId, signal);
   await waitUntil(
     context,
-    { whyNot, timeoutMs: addressMoveMs, prefix: `${printable(node)} is drained, but ` },
+    { whyNot, timeoutMs: deadlines.addressMoveMs, prefix: `${printable(node)} is drained, but ` },
     signal,
   );
-  const wait = { names: volumes.movedPairs, timeoutMs: standbyConnectMs };
+  const wait = { names: volumes.movedPairs, timeoutMs: deadlines.standbySyncStallMs };
   await untilInSync(context, wait, signal);
   const { failures } = volumes;
   if (stuck.length === 0 && failures.length === 0) context.out(`${node} is drained\n`);
@@ -142,7 +136,9 @@ class Drain {
       tasks.every((task) => !isThere(task) && (isStuck(task) || !isStarting(task)));
     this.#stuckSinceMs = isQuiet ? (this.#stuckSinceMs ?? nowMs) : undefined;
     const waitedMs = nowMs - (this.#stuckSinceMs ?? nowMs);
-    const isOver = isQuiet && (stuck.length + volumes.failures.length === 0 || waitedMs >= stuckMs);
+    const isOver =
+      isQuiet &&
+      (stuck.length + volumes.failures.length === 0 || waitedMs >= deadlines.stuckReplacementMs);
     return {
       lines: new Map([
         ...volumes.lines,

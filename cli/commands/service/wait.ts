@@ -22,9 +22,7 @@ import type { ServiceCondition } from '../../../proto/http/conditions.ts';
 import { askConditions } from '../conditions.ts';
 import { isOutage } from '../outage.ts';
 import { checkWith, type Observation, waitFor } from '../waiter.ts';
-
-/** How long a replica must be refused before the wait fails. The reason may stem from the previous spec. */
-const refusedMs = 3000;
+import { deadlines } from '../../deadlines.ts';
 
 /** The flags that control how a command waits for a service to converge. */
 export interface WaitFlags {
@@ -136,7 +134,7 @@ async function followService(
       };
     const refused = tasks.find(({ id, error }) => id === condition?.RefusedTaskID && error !== '');
     if (refused === undefined) unrefusedAtMs = nowMs;
-    else if (nowMs - unrefusedAtMs >= refusedMs)
+    else if (nowMs - unrefusedAtMs >= deadlines.refusedReplicaMs)
       return { result: { kind: 'failed', message: `${name}: ${refused.error}` } };
     return { result: undefined };
   };

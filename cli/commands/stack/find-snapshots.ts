@@ -3,10 +3,8 @@ import { withDeadline } from '../../../common/run/deadline.ts';
 import type { VolumeSnapshot } from '../../../proto/http/volume-backups.ts';
 import { CliError, type CommandContext } from '../context.ts';
 import { callRoute } from '../shoal-api.ts';
+import { deadlines } from '../../deadlines.ts';
 
-/** The time for one volume, unless the user has asked for a restore. */
-const briefMs = 8000;
-const patientMs = 70_000;
 /** Each lookup keeps a core of the manager busy for a second. */
 const width = 2;
 
@@ -24,7 +22,11 @@ export async function findSnapshots(
   signal: AbortSignal,
 ): Promise<FoundSnapshots> {
   const byVolume = new Map<string, readonly VolumeSnapshot[]>();
-  const deadline = { clock: context.clock, durationMs: isPatient ? patientMs : briefMs, signal };
+  const deadline = {
+    clock: context.clock,
+    durationMs: isPatient ? deadlines.restoreSearchMs : deadlines.snapshotSearchMs,
+    signal,
+  };
   const waiting = [...names];
   let cause = '';
   const lookUp = async (name: string, inner: AbortSignal): Promise<void> => {

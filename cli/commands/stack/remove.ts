@@ -6,9 +6,8 @@ import { adviseOnOutage, isOutage } from '../outage.ts';
 import { callRoute } from '../shoal-api.ts';
 import { type Observation, waitFor } from '../waiter.ts';
 import { expiryText } from './render/previews.ts';
+import { deadlines } from '../../deadlines.ts';
 
-/** How long after an outage a volume that stays is tried again, because its node may still be reconnecting. */
-const reconnectMs = 20_000;
 const pollMs = 2000;
 
 export interface StackRmFlags {
@@ -79,7 +78,7 @@ async function remove(
   }
   let untilMs: number | undefined;
   const observe = async (isResumed: boolean): Promise<Observation<StackRemoval>> => {
-    if (isResumed) untilMs = context.clock.nowMs() + reconnectMs;
+    if (isResumed) untilMs = context.clock.nowMs() + deadlines.volumeNodeMs;
     // The first poll throws the outage, which the waiter announces.
     if (untilMs === undefined) return { result: await first };
     const route = 'POST /shoal/stacks/:name/resume-removal';

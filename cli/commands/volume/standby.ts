@@ -14,9 +14,7 @@ import { checkWith, waitFor, type Observation } from '../waiter.ts';
 import { followVolumeOperation } from './follow-volume.ts';
 import { standbyLine } from './render/standby-plans.ts';
 import { getVolume } from './volumes.ts';
-
-/** How long a step that copies nothing may stay without progress. */
-const stallMs = 180_000;
+import { deadlines } from '../../deadlines.ts';
 
 export interface StandbyFlags {
   readonly size?: string;
@@ -131,7 +129,7 @@ function comparisonOf(name: string, { State, Reason, Size, Check }: VolumeStandb
   };
 }
 
-/** Shows what is missing until nothing is. @throws CliError if nothing new happens for `stallMs` */
+/** Shows what is missing until nothing is. @throws CliError if nothing new happens for `deadlines.standbyStallMs` */
 function settle(
   context: CommandContext,
   name: string,
@@ -147,7 +145,7 @@ function settle(
     const [{ missing }, nowMs] = [outcome, context.clock.nowMs()];
     if (isResumed || outcome.mayLast === true || !seen.has(missing)) sinceMs = nowMs;
     seen.add(missing);
-    if (nowMs - sinceMs >= stallMs)
+    if (nowMs - sinceMs >= deadlines.standbyStallMs)
       throw new CliError(`${printable(`${name} is still ${missing}`)}\n${advice()}`);
     return { lines: new Map([[name, `${name}: ${missing}`]]), result: undefined };
   };
