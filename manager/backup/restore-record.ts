@@ -11,7 +11,7 @@ import {
 import { NodeRole } from '../../proto/gen/specs.ts';
 import { clusterTarget, retentionInForce, storedBackups } from '../volumes/rules/backups.ts';
 import { failOperation, putHome } from '../volumes/rules/changes.ts';
-import { isDown, nodeName } from '../volumes/rules/copies.ts';
+import { nodeName } from '../volumes/rules/copies.ts';
 import { formatRetention } from '../volumes/rules/retention.ts';
 import { volumeRow } from '../volumes/rules/users.ts';
 import { putRestore } from '../store/cluster-restore.ts';
@@ -26,6 +26,7 @@ import { requireStorage } from '../volumes/backup/node-jobs.ts';
 import type { BackupStorage } from '../volumes/backup/repositories.ts';
 import { managersIn, type RestoreSetting } from './restore-plan.ts';
 import type { Survey } from './survey.ts';
+import { isDown } from '../store/node-status.ts';
 
 /** Longer than a worker waits between two attempts to connect. */
 const graceMs = 15_000;

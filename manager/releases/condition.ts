@@ -13,9 +13,7 @@ import { engineDoubt } from '../reports/timeline/engine-outage.ts';
 import { counted } from '../reports/timeline/names.ts';
 import { isStoppedForReboot, lastExitOf, upSinceMs } from '../specs/exits.ts';
 import { exitsSince } from '../../common/pure/restart-rules.ts';
-import { isDown } from '../volumes/rules/copies.ts';
 import { isInCrashLoop } from '../orchestrator/restart/backoff.ts';
-import { isParked } from '../volumes/rules/in-place.ts';
 import { withoutEnvDetails } from '../../common/pure/private-text.ts';
 import {
   crashesMax,
@@ -34,6 +32,8 @@ import { reportedCode, taskCode } from '../specs/task-code.ts';
 import type { ConditionCause, ServiceCondition } from '../../proto/http/conditions.ts';
 import { shortList } from '../../proto/http/doctor-report.ts';
 import type { Patience } from './patience.ts';
+import { isDown } from '../store/node-status.ts';
+import { isParked } from '../lifecycle/course.ts';
 
 /** A shell's exit codes for a program that is missing or not executable. */
 const notRunnable: ReadonlySet<number> = new Set([126, 127]);

@@ -1,7 +1,6 @@
 // The condition of a service outside a release, as the API and the reports show it.
 import { blamedTaskIn } from '../../common/pure/older-texts.ts';
 import type { ServiceCondition } from '../../proto/http/conditions.ts';
-import { isParked } from '../volumes/rules/in-place.ts';
 import { hasBackedOff, isInCrashLoop } from '../orchestrator/restart/backoff.ts';
 import { Freshness } from '../orchestrator/slot/freshness.ts';
 import { isWanted } from '../orchestrator/slot/slot.ts';
@@ -17,6 +16,7 @@ import { isUp } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { conditionOf, failed, ready, type Condition } from './condition.ts';
 import { isOfStopped } from '../specs/stopped.ts';
+import { isParked } from '../lifecycle/course.ts';
 
 export function serviceCondition(
   view: StoreView,

@@ -12,7 +12,7 @@ import type { Demand } from '../scheduler/filters/filter.ts';
 import { FilterPipeline } from '../scheduler/filters/pipeline.ts';
 import { noLoad, withTasks, type NodeLoad } from '../scheduler/node-index.ts';
 import { demandOf } from '../scheduler/place-group.ts';
-import { isSticky } from '../scheduler/sticky-node.ts';
+import { isSticky } from '../lifecycle/sticky-node.ts';
 import { isSameVersion } from '../specs/same-container.ts';
 import { compareText } from '../store/order.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';

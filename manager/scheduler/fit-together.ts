@@ -3,13 +3,13 @@ import { replicasOf } from '../store/replicas.ts';
 import type { NodeRow, ServiceRow } from '../store/rows.ts';
 import { isPlaced, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
-import type { GroupFacts } from '../volumes/rules/group-node.ts';
 import { Candidate } from './candidate.ts';
 import type { Demand } from './filters/filter.ts';
 import { FilterPipeline } from './filters/pipeline.ts';
 import { hostPortKey } from './host-port.ts';
 import { noLoad, withTasks, type NodeLoad } from './node-index.ts';
 import { demandOf } from './place-group.ts';
+import type { Room } from '../lifecycle/destination.ts';
 
 const idle = { occupants: 0, serviceTasks: 0, totalTasks: 0, failures: 0, failedAtMs: 0 };
 /** Replicas of one service that are tried. */
@@ -43,7 +43,7 @@ export function whyNotTogether(
 }
 
 /** Lets the choice of a group's node consider the scheduler's filters. */
-export function roomFacts(view: StoreView): GroupFacts {
+export function roomFacts(view: StoreView): Room {
   return { fits: (services, node) => whyNotTogether(view, services, node) === undefined };
 }
 

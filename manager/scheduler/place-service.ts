@@ -1,7 +1,4 @@
 import { newUnplacedTasks, type UnplacedTasks } from '../../proto/gen/objects.ts';
-import { needsHome, usesOfTask } from '../volumes/rules/mounts.ts';
-import { returnNodeOf, writesLocally } from '../volumes/rules/reboot.ts';
-import { hasImageVolumes } from '../volumes/rules/slots.ts';
 import type { Hold } from '../specs/dependencies.ts';
 import type { UnplacedCode } from '../specs/task-code.ts';
 import type { Budget } from '../store/decider.ts';
@@ -10,14 +7,12 @@ import type { StoreView } from '../store/view.ts';
 import { loadWithKeptRoom, type ServiceScope } from './kept-room.ts';
 import { withTasks, type NodeLoad } from './node-index.ts';
 import { confirm, placeGroup, type Nodes, type Placed } from './place-group.ts';
-import { placeWithVolumes } from './place-with-volumes.ts';
+import { placeTied } from './place-tied.ts';
 import type { Failing } from './recent-failures.ts';
 import { isBetter, isLessLoaded, isNearlyFull, type NodeScore } from './node-score.ts';
-import { isSticky } from './sticky-node.ts';
 import type { UnplacedGroup } from './unplaced-tasks.ts';
-import { oneOffHold } from '../volumes/rules/one-offs.ts';
-import { isGrouped } from '../volumes/rules/groups.ts';
 import { unreachedNodes } from '../specs/paths.ts';
+import { bindsOthers, mayBeTied } from '../lifecycle/destination.ts';
 
 interface Explained {
   readonly task: TaskRow;
@@ -59,7 +54,7 @@ export function placeService(
         return { placed, explained, unplaced: undefined };
       continue;
     }
-    if (first !== undefined && mayBeTied(scope, group, first)) {
+    if (first !== undefined && mayBeTied(scope.view, first, group.tasks.rows())) {
       if (!placeEach(nodes, group, { explained, unplaced, budget }))
         return { placed, explained, unplaced: undefined };
       continue;
@@ -78,15 +73,6 @@ export function placeService(
     );
   }
   return { placed, explained, unplaced };
-}
-
-/** True when tasks of the group may have to run on a particular node. */
-function mayBeTied({ view, service }: ServiceScope, group: UnplacedGroup, first: TaskRow): boolean {
-  if (isSticky(service) || usesOfTask(view, first).length > 0) return true;
-  if (isGrouped(view, service)) return true;
-  if (hasImageVolumes(view, first.revision.spec) || oneOffHold(view, first)) return true;
-  const returns = (task: TaskRow): boolean => returnNodeOf(view, task) !== undefined;
-  return writesLocally(first.revision.spec) && Iterator.from(group.tasks.rows()).some(returns);
 }
 
 interface Results {
@@ -122,14 +108,10 @@ function placeEach(
 ): boolean {
   let first: UnplacedTasks | undefined;
   for (const task of tasks.rows()) {
-    const { placed, ...why } = placeWithVolumes(nodes, task);
+    const { placed, ...why } = placeTied(nodes, task);
     nodes.add(placed);
     if (placed.length > 0) {
-      const { view } = nodes;
-      const service = view.service(task.serviceId);
-      const isTied =
-        isSticky(service) || isGrouped(view, service) || usesOfTask(view, task).some(needsHome);
-      if (!results.budget.spend(1) || isTied) return false;
+      if (!results.budget.spend(1) || bindsOthers(nodes.view, task)) return false;
     } else if (nodeId === '') first ??= newUnplacedTasks({ specVersion, ...why });
     else if (why.explanation !== task.explanation) results.explained.push({ task, ...why });
   }

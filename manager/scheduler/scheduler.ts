@@ -10,8 +10,6 @@ import {
   type UnplacedTasks,
 } from '../../proto/gen/objects.ts';
 import type { Op, Read } from '../../proto/gen/changeset.ts';
-import { readVolume, setHome } from '../volumes/rules/changes.ts';
-import { usesOfTask } from '../volumes/rules/mounts.ts';
 import {
   noDecision,
   type Budget,
@@ -31,10 +29,11 @@ import type { StoreView } from '../store/view.ts';
 import { NodeIndex } from './node-index.ts';
 import type { Placed } from './place-group.ts';
 import { placeService, type ServicePlacement } from './place-service.ts';
-import { hasRunThere, isSticky, rememberedNodeId } from './sticky-node.ts';
+import { hasRunThere, isSticky, rememberedNodeId } from '../lifecycle/sticky-node.ts';
 import { mayBeHeir } from './vacancies.ts';
-import { mayRegroup } from '../volumes/rules/group-node.ts';
 import { joinWaitMs } from './join-wait.ts';
+import { mayRegroup, readVolumesOf } from '../lifecycle/affected.ts';
+import { claimHomes } from '../lifecycle/destination.ts';
 
 /**
  * Decider that assigns allocated tasks to nodes, one service per call, or records why no node fits.
@@ -149,17 +148,24 @@ function endsVacancy({ kind, facets }: StoreEvent, task: TaskRow, view: StoreVie
 function draftsOf(view: StoreView, placement: ServicePlacement, now: DecideTime): Draft[] {
   const drafts: Draft[] = [];
   for (const placed of chunksOf(placement.placed)) {
+    const tied = hasFeature(view, 'volumes') ? placed.filter(({ homes }) => homes) : [];
     drafts.push({
       reason: 'tasks placed',
-      reads: [...readsOf(placed), ...volumeReadsOf(view, placed)],
+      reads: [
+        ...readsOf(placed),
+        ...readVolumesOf(
+          view,
+          tied.map(({ task }) => task),
+        ),
+      ],
       claims: [],
-      ops: placed.flatMap(({ task, node, genericResources, homes = [] }) => [
-        putPlacement(task, {
-          nodeId: node.id,
+      ops: placed.flatMap((one) => [
+        putPlacement(one.task, {
+          nodeId: one.node.id,
           placedAtMs: Math.max(1, now.clusterMs),
-          genericResources,
+          genericResources: one.genericResources,
         }),
-        ...homes.map((name) => setHome(view, name, node, now.clusterMs)),
+        ...claimHomes(view, one, now.clusterMs),
       ]),
     });
   }
@@ -228,13 +234,6 @@ function readsOf(placed: readonly Placed[]): Read[] {
       ...(isRoleRead ? [readOf({ ...home, facet: Facet.lifecycle }, node.lifecycleVersion)] : []),
     ];
   });
-}
-
-/** Preconditions: no volume of the tasks has got a new home or operation. */
-function volumeReadsOf(view: StoreView, placed: readonly Placed[]): Read[] {
-  if (!hasFeature(view, 'volumes')) return [];
-  const uses = placed.flatMap(({ task, homes }) => (homes ? usesOfTask(view, task) : []));
-  return [...new Set(uses.map(({ name }) => name))].flatMap((name) => readVolume(view, name));
 }
 
 function isConstrained({ task }: Placed): boolean {

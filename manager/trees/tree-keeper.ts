@@ -12,13 +12,7 @@ import { SingleFlight } from '../../common/run/single-flight.ts';
 import { acceptedStream, connectWithHello } from '../../proto/streams/connect.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { Table } from '../../proto/gen/objects.ts';
-import {
-  hashesOf,
-  holdersOfTree,
-  openTasksOn,
-  pendingSeed,
-  volumesToSeed,
-} from '../volumes/rules/file-trees.ts';
+import { hashesOf, holdersOfTree, openTasksOn, pendingSeed } from '../volumes/rules/file-trees.ts';
 import { watchTables, type Subscribe } from '../leader/jobs.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { TreeRow } from '../store/tables/file-trees.ts';
@@ -27,6 +21,7 @@ import type { TreeCopies } from '../volumes/backup/content-backup.ts';
 import { submitAnyway, type Change, type SubmitParts } from '../proposer/submit.ts';
 import type { TreeArchives } from './tree-archives.ts';
 import { expiryChange, holderChange } from './tree-changes.ts';
+import { volumesToSeed } from '../volumes/rules/assigned.ts';
 
 const passIntervalMs = 60_000;
 const retryMs = 5000;

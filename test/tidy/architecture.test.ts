@@ -18,6 +18,16 @@ describe('the tree', () => {
     expect(findViolations(files)).toEqual([]);
   });
 
+  test('the core reaches volumes through manager/lifecycle and three modules', () => {
+    const core = files.filter(({ path }) =>
+      /^manager\/(?:scheduler|orchestrator|agents)\//.test(path),
+    );
+    const imported = core.flatMap(({ text }) => text.match(/(?<=\.\.\/)volumes\/[\w/-]+/g) ?? []);
+    expect([...new Set(imported)].toSorted()).toEqual(
+      ['assigned', 'mounts', 'slots'].map((name) => `volumes/rules/${name}`),
+    );
+  });
+
   test('production code has no variable at module level', () => {
     const production = files.filter((file) => folderOf(file.path)?.codeClass !== 'test');
     const mutable = production.filter((file) => moduleVariable.test(file.text));

@@ -1,12 +1,10 @@
-import { newAssignedVolume, newAssignment, newNodeNetwork } from '../../../proto/gen/dispatcher.ts';
-import type { AssignedVolume, Assignment, NodeNetwork } from '../../../proto/gen/dispatcher.ts';
+import { newAssignment, newNodeNetwork } from '../../../proto/gen/dispatcher.ts';
+import type { Assignment, NodeNetwork } from '../../../proto/gen/dispatcher.ts';
 import { type LogDriver, PublishMode, type TaskSpec } from '../../../proto/gen/specs.ts';
 import { ComposeLabel, rotateLogsLabel } from '../../../common/pure/labels.ts';
 import { isOverlay, isPredefinedNetwork } from '../../../common/pure/network-kinds.ts';
 import { nodeLocalNetworks } from '../../allocator/attachments.ts';
 import { networkWithId } from '../../allocator/predefined-networks.ts';
-import { boundUses } from '../../volumes/rules/mounts.ts';
-import { volumeRow } from '../../volumes/rules/users.ts';
 import { hasBehaviour } from '../../specs/behaviours.ts';
 import { shownSlot } from '../../specs/job.ts';
 import type { NetworkRow, TaskRow } from '../../store/rows.ts';
@@ -14,7 +12,6 @@ import { isLive, isPlaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { withComposeLabels } from './compose-labels.ts';
 import { withLogin } from './task-login.ts';
-import { volumesToSeed } from '../../volumes/rules/file-trees.ts';
 import { withSharing } from './sharing.ts';
 import { withIdentity } from './slot-identity.ts';
 import { inPlaceOf } from './in-place.ts';
@@ -22,7 +19,7 @@ import { requestDrainOf } from './request-drain.ts';
 import { isDeployed } from '../../specs/deployed.ts';
 import { readinessChecksOf } from './readiness.ts';
 import { withPreviewLabel } from './preview-label.ts';
-import { activeStandby } from '../../volumes/rules/standby/pairs.ts';
+import { volumesToSeed, assignedVolumes } from '../../volumes/rules/assigned.ts';
 
 /**
  * Builds a task's assignment: only what the agent needs to run it, including registry credentials.
@@ -60,22 +57,12 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
     requestDrain: requestDrainOf(view, task),
     inPlace: inPlaceOf(view, task),
     specVersion: task.revision.version,
-    volumes: isLive(task) ? volumesOf(view, task) : [],
+    volumes: isLive(task) ? assignedVolumes(view, task) : [],
     operatorVolumes: spec.operatorVolumes,
     barredProxies: spec.barredProxies,
     volumesToSeed: volumesToSeed(view, task),
   });
   return withPreviewLabel(view, withSharing(view, task, withIdentity(view, task, assignment)));
-}
-
-function volumesOf(view: StoreView, task: TaskRow): AssignedVolume[] {
-  return boundUses(view, task).flatMap(({ name, bond }) => {
-    const row = volumeRow(view, name);
-    if (row?.home.nodeId !== task.nodeId) return [];
-    const { lineage, generation, hadData } = row.home;
-    const [exclusive, pairId] = [bond === 'exclusive', activeStandby(row)?.pairId ?? ''];
-    return [newAssignedVolume({ name, lineage, generation, hadData, exclusive, pairId })];
-  });
 }
 
 /** Applies the cluster's default log driver to a task spec that sets none. */

@@ -3,7 +3,6 @@ import { Wakeup } from '../../../common/run/wakeup.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
 import { keepsSlots } from '../../volumes/rules/slots.ts';
-import { tasksMounting } from '../../volumes/rules/users.ts';
 import type { StoreEvent } from '../../store/events.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { concernsNode } from './assignment.ts';
@@ -11,6 +10,7 @@ import type { StoreView } from '../../store/view.ts';
 import { tasksWithNewIdentity } from './slot-identity.ts';
 import { registryNeededBy } from './task-login.ts';
 import { tasksWithNewStop, changesInPlace } from './in-place.ts';
+import { tasksWithNewHome } from '../../volumes/rules/assigned.ts';
 
 /**
  * The keys of the objects that changed since a stream last sent an update. Each stream has its own
@@ -68,12 +68,7 @@ export function taskFeed(nodeId: NodeId, view: () => StoreView): Feed<TaskId> {
       for (const task of view().tasksOfNode(nodeId))
         if (registryNeededBy(task) === registry) feed.add(task.id);
     }
-    if (event.table === Table.volumes && event.after?.home.nodeId === nodeId) {
-      const isNew =
-        event.before?.home.generation !== event.after.home.generation ||
-        event.before.home.hadData !== event.after.home.hadData;
-      if (isNew) for (const task of tasksMounting(view(), event.key, nodeId)) feed.add(task.id);
-    }
+    for (const task of tasksWithNewHome(view(), event, nodeId)) feed.add(task.id);
     for (const task of tasksWithNewIdentity(view(), event))
       if (task.nodeId === nodeId) feed.add(task.id);
     if (event.table !== Table.tasks) return undefined;

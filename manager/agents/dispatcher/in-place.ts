@@ -6,8 +6,8 @@ import {
   type InPlaceRestarts,
 } from '../../../proto/gen/dispatcher.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import { hasOtherNode, isSuspended, keepsContainer } from '../../volumes/rules/in-place.ts';
-import { asksForReboot } from '../../volumes/rules/reboot.ts';
+import { hasOtherNode, keepsContainer, whyStopped } from '../../lifecycle/in-place.ts';
+import { asksForReboot } from '../../specs/reboot.ts';
 import { earlierAttempts } from '../../orchestrator/restart/policy.ts';
 import { slotIdOf, slotIn } from '../../orchestrator/slot/slot.ts';
 import type { StoreEvent } from '../../store/events.ts';
@@ -16,9 +16,8 @@ import type { StoreView } from '../../store/view.ts';
 import { stopTimeoutOf, wasStopped } from '../../specs/stopped.ts';
 import { isStopped } from '../../store/replicas.ts';
 import { isStoppedForReboot } from '../../specs/exits.ts';
-import { isSameVersion } from '../../specs/same-container.ts';
-import { oneOffBeforeResume } from '../../volumes/rules/one-offs.ts';
 import { isLive } from '../../store/task-state.ts';
+import { isSuspended } from '../../lifecycle/course.ts';
 
 /** The part of an assignment that lets the node restart the container. It is sent again after each exit. */
 export function inPlaceOf(view: StoreView, task: TaskRow): InPlaceRestarts | undefined {
@@ -33,23 +32,6 @@ export function inPlaceOf(view: StoreView, task: TaskRow): InPlaceRestarts | und
     suspended: suspensionCause !== '' || isSuspended(view, task),
     suspensionCause,
   });
-}
-
-/** Why the container stays stopped, apart from a reboot; empty if it may run. */
-function whyStopped(view: StoreView, task: TaskRow): string {
-  const service = view.service(task.serviceId);
-  // A removal must not start the containers of a stopped service.
-  if (service === undefined) return task.errorCode === 'reboot' ? task.error : '';
-  const { current, previous = current } = service;
-  if (isStopped(current.spec)) return 'stopped on request';
-  if (!wasStopped(service) && !isStoppedForReboot(task)) return '';
-  // An old version must not run for a moment, for example on data that was migrated during the stop.
-  const isReplaced = [previous, task.revision].every(
-    ({ spec }) => !isSameVersion(spec, current.spec),
-  );
-  if (wasStopped(service) && isReplaced) return 'stopped until its update';
-  const oneOff = oneOffBeforeResume(view, task);
-  return oneOff === undefined ? '' : `stopped while the one-off ${oneOff} writes to its data`;
 }
 
 /** Gives the assignment of a stopped service the grace period of `compose stop --timeout`. */

@@ -20,9 +20,6 @@ import {
 import { MountType, newMount } from '../../../proto/gen/specs.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { nodeLocalNetworks } from '../../allocator/attachments.ts';
-import { adoptionOf } from '../../volumes/rules/adoption.ts';
-import { readVolume, setHome } from '../../volumes/rules/changes.ts';
-import { copiesOf } from '../../volumes/rules/copies.ts';
 import {
   tasksOfSlotRow,
   disposablePaths,
@@ -31,14 +28,13 @@ import {
   slotHostname,
   slotIdOf,
 } from '../../volumes/rules/slots.ts';
-import { volumeRow } from '../../volumes/rules/users.ts';
 import type { StoreEvent } from '../../store/events.ts';
 import { createOp, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isLive, isPlaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { sharesOf } from '../../specs/shares.ts';
-import { tasksBorrowingFrom } from './sharing.ts';
+import { tasksBorrowingFrom, firstHomes } from '../../volumes/rules/assigned.ts';
 
 /** Bounds of what a node can make the managers store for a slot. */
 const volumesMax = 64;
@@ -106,20 +102,20 @@ export function identityChange(
   const before = row?.identity ?? newSlotIdentity({ stack, service: spec.name, slot: task.slot });
   const value = nextIdentity(view, task, found, before);
   if (equalBytes(encodeSlotIdentity(before), encodeSlotIdentity(value))) return undefined;
-  const homeless = value.volumes
-    .filter(({ name }) => task.slot > 0 && volumeRow(view, name) === undefined)
-    .filter(({ target }) => found.volumes.has(target));
+  const own = value.volumes.filter(({ target }) => task.slot > 0 && found.volumes.has(target));
+  const homes = firstHomes(
+    view,
+    task,
+    own.map(({ name }) => name),
+  );
   const facet = { ...homeOf.slotIdentity, key: id };
   return {
-    reads: [
-      readOf(facet, row?.statusVersion ?? 0),
-      ...homeless.flatMap(({ name }) => readVolume(view, name)),
-    ],
+    reads: [readOf(facet, row?.statusVersion ?? 0), ...homes.reads],
     ops: [
       row === undefined
         ? createOp({ kind: 'slot', value: newStoredSlot({ id, identity: value }) })
         : putOp(facet, { kind: 'slotIdentity', value }),
-      ...homeless.flatMap(({ name }) => firstHome(view, name, task)),
+      ...homes.ops,
     ],
   };
 }
@@ -147,7 +143,7 @@ function nextIdentity(
     if (target.length > targetLengthMax || (known.size >= volumesMax && !known.has(target)))
       continue;
     // A node must not be able to attach another service's data to the slot.
-    const isInherited = isAnonymousName(own) && volumeRow(view, own) === undefined;
+    const isInherited = isAnonymousName(own) && view.row(Table.volumes, own) === undefined;
     const name =
       isInherited && !isInUse(view, task, known.get(target))
         ? own
@@ -172,13 +168,4 @@ function isInUse(view: StoreView, task: TaskRow, volume: ImageVolume | undefined
   if (volume === undefined) return false;
   const tasks = tasksOfSlotRow(view, view.row(Table.slots, slotIdOf(task)));
   return tasks.some((other) => other.id !== task.id && isLive(other) && other.runningSinceMs > 0);
-}
-
-/** Another node may have the volume already, as in a cluster that was set up again. The task then follows it. */
-function firstHome(view: StoreView, name: string, task: TaskRow): readonly Op[] {
-  const adoption = adoptionOf(view, name);
-  const holder =
-    'node' in adoption ? adoption : copiesOf(view, name).find(({ copy }) => !copy.empty);
-  const node = holder?.node ?? view.node(task.nodeId);
-  return node === undefined ? [] : [setHome(view, name, node, view.clusterMs)];
 }

@@ -5,7 +5,6 @@ import { encodeOp } from '../../../proto/gen/changeset.ts';
 import type { Op, Read } from '../../../proto/gen/changeset.ts';
 import type { TaskReport } from '../../../proto/gen/dispatcher.ts';
 import { encodeNodeDescription, type NodeMachines } from '../../../proto/gen/objects.ts';
-import { lostCopies } from '../../volumes/rules/vanished.ts';
 import type { ProposerPort } from '../../proposer/port.ts';
 import { homeOf, readOf } from '../../store/ops.ts';
 import { nodeStatusReason, machinesReason } from '../../reports/timeline/reasons.ts';
@@ -14,6 +13,7 @@ import { nodeStatusOp, planReports } from './status-reports.ts';
 import type { SeenStatus } from './status-reports.ts';
 import { machinesChange } from '../../store/node-machines.ts';
 import type { NodeRow } from '../../store/rows.ts';
+import { lostCopies } from '../../volumes/rules/assigned.ts';
 
 /** Encoded size of a node's description, which every manager stores. */
 export const maxNodeDescriptionBytes = 65_536;

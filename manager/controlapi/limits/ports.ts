@@ -12,9 +12,10 @@ import { servicesOfStack } from '../../releases/stack.ts';
 import { hostListeners, isShoalPort, listensOn } from '../../specs/host-sharing.ts';
 import { routeSettingsOf } from '../../specs/routes.ts';
 import type { NodeRow } from '../../store/rows.ts';
-import { isDown, nodeName } from '../../volumes/rules/copies.ts';
+import { nodeName } from '../../volumes/rules/copies.ts';
 import type { Nodes } from '../stacks/local-images.ts';
 import { foreignSpecs, type Limit, type Refusal } from './refusal.ts';
+import { isDown } from '../../store/node-status.ts';
 
 const key = 'ports';
 const firstUserPort = 1024;

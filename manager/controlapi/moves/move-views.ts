@@ -6,7 +6,6 @@ import {
   type PlannedMove,
 } from '../../../proto/gen/objects.ts';
 import type { DrainedTask, RebalanceMove, RebalanceReport } from '../../../proto/http/moves.ts';
-import { isDown } from '../../volumes/rules/copies.ts';
 import { whyStopsFirst } from '../../orchestrator/move/drain-order.ts';
 import { isWanted, slotIdOf, slotIn } from '../../orchestrator/slot/slot.ts';
 import type { RebalancePlan } from '../../volumes/placement/rebalance-plan.ts';
@@ -16,6 +15,7 @@ import { isPlaced, isTerminal, taskError, shownState } from '../../store/task-st
 import type { StoreView } from '../../store/view.ts';
 import { taskName } from '../../reports/timeline/names.ts';
 import { isStoppedForReboot } from '../../specs/exits.ts';
+import { isDown } from '../../store/node-status.ts';
 
 const stateNames: Readonly<Record<MoveState, RebalanceMove['State']>> = {
   [MoveState.moveWaiting]: 'waiting',

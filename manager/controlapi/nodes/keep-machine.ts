@@ -5,12 +5,13 @@ import type { Machine, NodeMachines } from '../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
 import { hasJoinedAgain, otherMachines, machinesChange } from '../../store/node-machines.ts';
 import type { NodeRow } from '../../store/rows.ts';
-import { isDown, nodeName, nodeRef } from '../../volumes/rules/copies.ts';
+import { nodeName, nodeRef } from '../../volumes/rules/copies.ts';
 import { findNode } from './node.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import type { StoreView } from '../../store/view.ts';
 import { homeOf, readOf } from '../../store/ops.ts';
 import type { Change } from '../../proposer/submit.ts';
+import { isDown } from '../../store/node-status.ts';
 
 /**
  * Gives a node to the machine with the address or id `machine`, and refuses its other machines.

@@ -8,11 +8,12 @@ import type { StoreView } from '../../store/view.ts';
 import { nextStandby } from '../../volumes/placement/standby-care.ts';
 import { whyStandbyNeeded } from '../../volumes/placement/standby-swap.ts';
 import { activeOperation } from '../../volumes/rules/changes.ts';
-import { homeName, isDown } from '../../volumes/rules/copies.ts';
+import { homeName } from '../../volumes/rules/copies.ts';
 import { usersOf } from '../../volumes/rules/group-volumes.ts';
 import { activeStandby, standbyGroup, standbyNode } from '../../volumes/rules/standby/pairs.ts';
 import { standbyState } from '../../volumes/rules/standby/state.ts';
 import { pairsOn } from '../../volumes/rules/standby/room.ts';
+import { isDown } from '../../store/node-status.ts';
 
 type Fate =
   | { readonly kind: 'moves' }

@@ -13,7 +13,6 @@ import {
   copyOn,
   homeName,
   homeNode,
-  isDown,
   isReporting,
   standingOf,
 } from '../../volumes/rules/copies.ts';
@@ -28,6 +27,7 @@ import { leftCopies, type LeftCopy } from '../../volumes/rules/standby/figures.t
 import { pairHold } from '../../volumes/rules/standby/hold.ts';
 import { isPaired } from '../../volumes/rules/standby/pairs.ts';
 import { leavingStandbys } from './leaving-pairs.ts';
+import { isDown } from '../../store/node-status.ts';
 
 type Verdict = Pick<LeavingVolume, 'Fate' | 'To' | 'Reason'>;
 

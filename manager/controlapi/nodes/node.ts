@@ -7,7 +7,7 @@ import type { Read } from '../../../proto/gen/changeset.ts';
 import { Facet, NodeState, Table } from '../../../proto/gen/objects.ts';
 import { encodeNodeSpec, NodeAvailability, NodeRole } from '../../../proto/gen/specs.ts';
 import type { NodeSpec } from '../../../proto/gen/specs.ts';
-import { asksForReboot } from '../../volumes/rules/reboot.ts';
+import { asksForReboot } from '../../specs/reboot.ts';
 import { nodeName } from '../../reports/timeline/names.ts';
 import { nodeUpdateReason, reasonWith } from '../../reports/timeline/reasons.ts';
 import { nodeBucket } from '../../store/buckets.ts';

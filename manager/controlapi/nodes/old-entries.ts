@@ -4,9 +4,10 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { keepVolumesLabel, rebootLabel } from '../../../common/pure/labels.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
-import { copyOn, isDown } from '../../volumes/rules/copies.ts';
+import { copyOn } from '../../volumes/rules/copies.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
+import { isDown } from '../../store/node-status.ts';
 
 export interface Rejoined {
   readonly current: NodeRow;

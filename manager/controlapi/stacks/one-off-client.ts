@@ -15,9 +15,9 @@ import { reportedCode } from '../../specs/task-code.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isOver, isPlaced, taskError } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { isDown } from '../../volumes/rules/copies.ts';
 import { findService, removeServiceChange } from '../services/service.ts';
 import { taskName } from '../tasks/task.ts';
+import { isDown } from '../../store/node-status.ts';
 
 const reason = 'one-off progress';
 const renewalMs = deadlines.oneOffLeaseMs / 4;

@@ -7,11 +7,12 @@ import { reasonWith } from '../../reports/timeline/reasons.ts';
 import type { StoreView } from '../../store/view.ts';
 import { adoptionOf } from '../../volumes/rules/adoption.ts';
 import { readVolume, setHome } from '../../volumes/rules/changes.ts';
-import { isDown, nodeName } from '../../volumes/rules/copies.ts';
+import { nodeName } from '../../volumes/rules/copies.ts';
 import { localMountsOf } from '../../volumes/rules/mounts.ts';
 import { isHostPath } from '../../volumes/rules/policy.ts';
 import { slotsUsing, volumeRow } from '../../volumes/rules/users.ts';
 import type { PlanDraft } from './draft.ts';
+import { isDown } from '../../store/node-status.ts';
 
 /** Gives the request's volumes their preferred home, unless they have a home, data or a user. */
 export function planPreferredHomes(draft: PlanDraft, { services, preferredNodes }: Project): void {

@@ -14,7 +14,6 @@ import { isSameContainer } from '../../specs/same-container.ts';
 import { retargetsPort, servedTargets } from '../../specs/readiness.ts';
 import { hasHealthCheck } from '../../specs/serving.ts';
 import { nodeHasFeature } from '../../store/levels.ts';
-import { isDown } from '../../volumes/rules/copies.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
@@ -28,6 +27,7 @@ import { declaresPolicy, withSharedCopies } from './plan-policy.ts';
 import { isOfStopped } from '../../specs/stopped.ts';
 import { unbuiltId } from './plan-images.ts';
 import { isSameButIdleLinks } from './plan-links.ts';
+import { isDown } from '../../store/node-status.ts';
 
 const unwatchedWarning =
   'without a health check or a route, Shoal does not notice a version that answers with errors';

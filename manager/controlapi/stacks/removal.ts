@@ -6,7 +6,7 @@ import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { StackContents, StackRemoval } from '../../../proto/http/stacks.ts';
-import { copiesOf, homeNode, isDown, nodeName } from '../../volumes/rules/copies.ts';
+import { copiesOf, homeNode, nodeName } from '../../volumes/rules/copies.ts';
 import { pendingSeed } from '../../volumes/rules/file-trees.ts';
 import { slotsUsing, tasksMounting, volumeRow } from '../../volumes/rules/users.ts';
 import { otherOwnerOf, seededByStack, volumesOfStack } from '../../releases/stack-volumes.ts';
@@ -30,6 +30,7 @@ import { errorText } from './draft.ts';
 import { busyText, putMemory, StackLock, stagingChange, type StagingParts } from './staging.ts';
 import { isExpired } from '../../releases/previews.ts';
 import { deadlines } from '../../deadlines.ts';
+import { isDown } from '../../store/node-status.ts';
 
 const taskPollMs = 100;
 /** Marks a removal's lock, which a resumed removal takes over instead of waiting for it to expire. */

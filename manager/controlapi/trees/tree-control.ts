@@ -24,7 +24,6 @@ import {
   openTasksOn,
   pendingSeed,
   seedRefusal,
-  volumesToSeed,
 } from '../../volumes/rules/file-trees.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -36,6 +35,7 @@ import { mayUseTree } from '../../releases/owners.ts';
 import { requireStack } from '../limits/refusal.ts';
 import { checkMayFill } from '../limits/volumes.ts';
 import { deadlines } from '../../deadlines.ts';
+import { volumesToSeed } from '../../volumes/rules/assigned.ts';
 
 interface TreeParts extends SubmitParts {
   readonly nodeId?: string;

@@ -11,7 +11,6 @@ import {
   copyOn,
   homeName,
   homeNode,
-  isDown,
   isReporting,
   nodeName,
   nodeRefOf,
@@ -34,6 +33,7 @@ import { checkVolumeName, planRestore } from './restore-plan.ts';
 import { databaseAtPath } from '../../../common/pure/databases.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { refuseIfPairSurvives } from '../../volumes/rules/standby/lost.ts';
+import { isDown } from '../../store/node-status.ts';
 
 /**
  * A deploy, and a caller without the admin role, may import only where a seed would be accepted.

@@ -2,7 +2,6 @@ import { Table } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import type { DrainedVolume } from '../../../proto/http/volumes.ts';
 import { activeOperation } from '../../volumes/rules/changes.ts';
-import { isDown } from '../../volumes/rules/copies.ts';
 import { isStranded, keepsVolumes } from '../../volumes/rules/holds.ts';
 import { usesOfTask } from '../../volumes/rules/mounts.ts';
 import { slotsBoundTo, volumeRow } from '../../volumes/rules/users.ts';
@@ -15,6 +14,7 @@ import { isLive, isPlaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { tiedVolumes } from '../../volumes/rules/group-volumes.ts';
 import { drainedStandbys } from '../nodes/leaving-pairs.ts';
+import { isDown } from '../../store/node-status.ts';
 
 /**
  * Says what a drain does, or would do, with each volume of a node; in order of name.

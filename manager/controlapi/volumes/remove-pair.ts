@@ -6,11 +6,12 @@ import { reasonWith } from '../../reports/timeline/reasons.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { putHome } from '../../volumes/rules/changes.ts';
-import { homeName, isDown, nodeName } from '../../volumes/rules/copies.ts';
+import { homeName, nodeName } from '../../volumes/rules/copies.ts';
 import { withoutPair } from '../../volumes/rules/standby/conversions.ts';
 import { standbyName } from '../../volumes/rules/standby/pairs.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { changedMeanwhile } from './checks.ts';
+import { isDown } from '../../store/node-status.ts';
 
 /** The volume's kept copies as the nodes last reported them. */
 export function listedKept(view: StoreView, name: string): readonly ListedCopy[] {

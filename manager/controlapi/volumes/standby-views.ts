@@ -7,10 +7,11 @@ import type {
 } from '../../../proto/http/volumes.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { isDown, nodeName } from '../../volumes/rules/copies.ts';
+import { nodeName } from '../../volumes/rules/copies.ts';
 import { pairFigures, type LeftCopy } from '../../volumes/rules/standby/figures.ts';
 import { standbyName } from '../../volumes/rules/standby/pairs.ts';
 import { shownStandbyState } from '../../volumes/rules/standby/state.ts';
+import { isDown } from '../../store/node-status.ts';
 
 export function standbyView(view: StoreView, row: VolumeRow): VolumeStandbyInfo | undefined {
   const [pair, found] = [row.home.standby, shownStandbyState(view, row)];

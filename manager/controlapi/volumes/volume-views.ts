@@ -19,14 +19,7 @@ import type {
   VolumeHomeInfo,
   VolumeOperationInfo,
 } from '../../../proto/http/volumes.ts';
-import {
-  copyOn,
-  homeName,
-  homeNode,
-  isDown,
-  nodeName,
-  standingOf,
-} from '../../volumes/rules/copies.ts';
+import { copyOn, homeName, homeNode, nodeName, standingOf } from '../../volumes/rules/copies.ts';
 import { isMovedAway } from '../../volumes/rules/holds.ts';
 import { usesOfTask, type VolumeUse } from '../../volumes/rules/mounts.ts';
 import { servicesWithMounts, slotUsesOf, volumeRow } from '../../volumes/rules/users.ts';
@@ -44,6 +37,7 @@ import { lostBackup } from '../../volumes/rules/lost-backup.ts';
 import { leftCopies } from '../../volumes/rules/standby/figures.ts';
 import { isPaired, pairReportOf } from '../../volumes/rules/standby/pairs.ts';
 import { leftCopyView, standbyView } from './standby-views.ts';
+import { isDown } from '../../store/node-status.ts';
 
 const kindNames: Readonly<Record<VolumeOperationKind, VolumeOperationInfo['Kind']>> = {
   [VolumeOperationKind.operationMove]: 'move',

@@ -1,15 +1,14 @@
 import { NodeState, TaskState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
-import { isDown } from '../../volumes/rules/copies.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isStillStopping } from '../restart/plan-restart.ts';
 import { shouldRestart } from '../restart/policy.ts';
-import { isDescribed } from '../slot/described.ts';
 import { isWanted, type Slot } from '../slot/slot.ts';
 import type { Freshness } from '../slot/freshness.ts';
-import { isParked } from '../../volumes/rules/in-place.ts';
+import { isDown, isDescribed } from '../../store/node-status.ts';
+import { isParked } from '../../lifecycle/course.ts';
 
 /** The action to take for one global service on one node. */
 export type NodeStep =

@@ -23,7 +23,7 @@ import { keyPages } from '../../store/key-pages.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { mustStop, stopMsMax } from '../restart/plan-restart.ts';
+import { stopMsMax } from '../restart/plan-restart.ts';
 import { inChunks, scanCost, type Step } from '../slot/chunks.ts';
 import { earlier, remainingMs } from '../slot/decision-time.ts';
 import {
@@ -39,6 +39,7 @@ import { parseKey, serviceKey } from '../slot/keys.ts';
 import { isWanted } from '../slot/slot.ts';
 import { planRun, type RunPlan } from './plan-run.ts';
 import { putJob, readJob, withoutOldRuns } from './runs.ts';
+import { mustStop } from '../../lifecycle/overlap.ts';
 
 /**
  * Decider that carries out the runs of jobs. It creates their tasks, records how each run ended,

@@ -14,7 +14,7 @@ import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { taskPages } from '../../store/task-pages.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { nodeLoss } from '../restart/node-health.ts';
+import { nodeLoss } from '../../lifecycle/course.ts';
 import {
   createTask,
   putDesired,
@@ -29,7 +29,7 @@ import { parseKey, slotKeyOf, slotKeysOf } from '../slot/keys.ts';
 import { isWanted, slotIn, type Slot } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
 import { isUnconfirmed, planMove, type MoveStep } from './plan-move.ts';
-import { mayRegroup, tasksOnClosedNodes } from '../../volumes/rules/group-node.ts';
+import { tasksRegroupedBy } from '../../lifecycle/affected.ts';
 
 /**
  * Decider that moves replicas to other nodes without lowering the number that run. It begins the
@@ -42,7 +42,7 @@ export class MoveDecider implements Decider {
 
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
     const own = this.#ownKeys(event, view);
-    return mayRegroup(event) ? [...own, ...slotKeysOf(tasksOnClosedNodes(view))] : own;
+    return [...own, ...slotKeysOf(tasksRegroupedBy(view, event))];
   }
 
   #ownKeys(event: StoreEvent, view: StoreView): readonly string[] {

@@ -3,7 +3,7 @@ import type { DecideTime } from '../../store/decider.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isLive, isPlaced, isUp } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { nodeLoss } from '../restart/node-health.ts';
+import { nodeLoss } from '../../lifecycle/course.ts';
 import { earlier, remainingMs } from '../slot/decision-time.ts';
 import type { Freshness } from '../slot/freshness.ts';
 import { isWanted, type Slot } from '../slot/slot.ts';

@@ -28,9 +28,10 @@ import { createTask, putDesired, readDesired, readStatus } from '../slot/drafts.
 import { parseKey, serviceKey } from '../slot/keys.ts';
 import { noNode, slotIn } from '../slot/slot.ts';
 import type { RoomCheck } from '../update/pending-slots.ts';
-import { isRebalancing, whyNeverMoved, whyUnsettled } from './movable.ts';
+import { isRebalancing, whyUnsettled } from './movable.ts';
 import { nextMove, type RebalanceInput, type RebalanceStep } from './next-move.ts';
 import { putPlan, putRebalance, readRebalance } from './rebalance-ops.ts';
+import { whyNeverMoved } from '../../lifecycle/overlap.ts';
 
 /** How long a node must be unchanged before an automatic rebalance moves tasks to it. */
 const steadyMs = 30_000;

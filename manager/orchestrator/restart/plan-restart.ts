@@ -1,12 +1,11 @@
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
-import { isDown } from '../../volumes/rules/copies.ts';
-import { isRebooting } from '../../volumes/rules/reboot.ts';
+import { isRebooting } from '../../specs/reboot.ts';
 import { isFormerNode } from '../../store/cluster-restore.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
-import { isPlaced, isTerminal } from '../../store/task-state.ts';
+import { isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { msKeptForDrain } from '../move/drain-order.ts';
 import { earlier, remainingMs } from '../slot/decision-time.ts';
@@ -14,9 +13,11 @@ import type { Freshness } from '../slot/freshness.ts';
 import { keptRevision } from '../slot/kept-revision.ts';
 import { isWanted, type Slot } from '../slot/slot.ts';
 import { backoffDelayMs } from './backoff.ts';
-import { nodeLoss, type NodeLoss } from './node-health.ts';
+import { nodeLoss, type NodeLoss } from '../../lifecycle/course.ts';
 import { replacesLost, shouldRestart } from './policy.ts';
-import { isFenced, isLeftBehind } from '../../volumes/rules/standby/fenced.ts';
+import { isDown } from '../../store/node-status.ts';
+import { mustStop } from '../../lifecycle/overlap.ts';
+import { tieOf } from '../../lifecycle/tie.ts';
 
 /**
  * Minimum timeout for the old task to stop before its replacement starts anyway, counted from the
@@ -104,7 +105,8 @@ export function planRestart(input: RestartInput, now: DecideTime): RestartPlan {
 /** Returns the longest time to wait before acting on the task; 0 means act now. */
 function msUntilActed(view: StoreView, slot: Slot, task: TaskRow, now: DecideTime): number {
   if (task.desiredState !== TaskState.ready) return 0;
-  if (nodeLoss(view, task) !== undefined && (!isTerminal(task) || isFenced(view, task))) return 0;
+  if (nodeLoss(view, task) !== undefined && (!isTerminal(task) || tieOf(view, task).isFenced))
+    return 0;
   const restMs = restOfDelayMs(task, now);
   if (restMs > 0 || needsReplacement(view, task)) return restMs;
   const stopping = slot.tasks.filter((other) => other !== task && isStillStopping(view, other));
@@ -138,12 +140,6 @@ export function needsReplacement(view: StoreView, task: TaskRow): boolean {
  */
 export function isStillStopping(view: StoreView, task: TaskRow): boolean {
   return !isWanted(task) && mustStop(view, task);
-}
-
-/** True when the task may still be running on a node that can report when it has stopped. */
-export function mustStop(view: StoreView, task: TaskRow): boolean {
-  if (isTerminal(task) || !isPlaced(task)) return false;
-  return !isDown(view.node(task.nodeId)) && !isLeftBehind(view, task);
 }
 
 function stepsOf(input: RestartInput, task: TaskRow, now: DecideTime): RestartStep[] {
@@ -226,7 +222,7 @@ function replacementOf(input: RestartInput, task: TaskRow, now: DecideTime): Rep
   const isStale = revision === undefined && freshness.isStale(task);
   const isLost = nodeLoss(view, task) !== undefined;
   const ownDelayMs = isLost ? restOfDelayMs(task, now) : backoffDelayMs(task);
-  const delayMs = isStale || (isLost && isFenced(view, task)) ? 0 : ownDelayMs;
+  const delayMs = isStale || (isLost && tieOf(view, task).isFenced) ? 0 : ownDelayMs;
   const isStopping = slot.tasks.some((other) =>
     other === task ? mustStop(view, task) : isStillStopping(view, other),
   );

@@ -1,9 +1,5 @@
 import { Facet, newTaskMove, Table, TaskState } from '../../../proto/gen/objects.ts';
 import type { Op, Read } from '../../../proto/gen/changeset.ts';
-import { readVolume } from '../../volumes/rules/changes.ts';
-import { mayHaveHomes, usesOfTask } from '../../volumes/rules/mounts.ts';
-import { tasksOfSlotRow } from '../../volumes/rules/slots.ts';
-import { slotsBoundTo, tasksMounting } from '../../volumes/rules/users.ts';
 import {
   noDecision,
   placeholderId,
@@ -13,8 +9,8 @@ import {
   type Decision,
   type Draft,
 } from '../../store/decider.ts';
-import type { NodeEvent, ServiceEvent, StoreEvent, TableEvent } from '../../store/events.ts';
-import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
+import type { ServiceEvent, StoreEvent } from '../../store/events.ts';
+import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { taskPages } from '../../store/task-pages.ts';
 import { isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -30,20 +26,19 @@ import {
   readServiceSpec,
   readSlotNode,
   readStatus,
+  readSilence,
 } from '../slot/drafts.ts';
 import { parseKey, slotKeyOf, slotKeysOf } from '../slot/keys.ts';
 import { Freshness } from '../slot/freshness.ts';
 import { isWanted, slotIn, type Slot } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
-import { nodeLoss, readSilence } from './node-health.ts';
+import { nodeLoss } from '../../lifecycle/course.ts';
 import { isPlannedStop, needsReplacement, planRestart, type RestartStep } from './plan-restart.ts';
-import { isDown } from '../../volumes/rules/copies.ts';
-import { restartsInPlace } from '../../volumes/rules/in-place.ts';
 import { isStopped } from '../../store/replicas.ts';
 import { isOfStopped } from '../../specs/stopped.ts';
 import { clearStoppedSlot } from './stopped.ts';
-import { mayRegroup, tasksOnClosedNodes } from '../../volumes/rules/group-node.ts';
-import { isFenced } from '../../volumes/rules/standby/fenced.ts';
+import { tieOf } from '../../lifecycle/tie.ts';
+import { tasksRegroupedBy, tasksAffectedBy, readVolumesOf } from '../../lifecycle/affected.ts';
 
 /**
  * Decider that applies the restart policy. It replaces tasks that ended, or whose node was lost or
@@ -55,16 +50,14 @@ export class RestartDecider implements Decider {
 
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
     const own = this.#ownKeys(event, view);
-    return mayRegroup(event) ? [...own, ...slotKeysOf(tasksOnClosedNodes(view))] : own;
+    return [...own, ...slotKeysOf(tasksRegroupedBy(view, event))];
   }
 
   #ownKeys(event: StoreEvent, view: StoreView): readonly string[] {
-    if (event.table === Table.nodes) return slotsOnNode(event, view);
-    if (event.table === Table.volumes) return slotsOfVolume(event, view);
-    if (event.table === Table.services)
-      return [...slotsOfStopped(event, view), ...slotsWithVolumes(event, view)];
-    if (event.table === Table.slots) return leavingSlots(view, tasksOfSlotRow(view, event.after));
-    if (event.table !== Table.tasks) return [];
+    if (event.table !== Table.tasks) {
+      const stopped = event.table === Table.services ? slotsOfStopped(event, view) : [];
+      return [...stopped, ...slotKeysOf(tasksAffectedBy(view, event))];
+    }
     const task = event.after ?? event.before;
     return task !== undefined && (concernsRestart(event, task) || isOfStopped(view, task))
       ? [slotKeyOf(task)]
@@ -107,47 +100,6 @@ export class RestartDecider implements Decider {
   }
 }
 
-/**
- * True when the node's availability or state changed, rather than only a label or its description.
- */
-function isHealthChange({ before, after }: NodeEvent): boolean {
-  return (
-    before?.status.state !== after?.status.state ||
-    before?.spec.availability !== after?.spec.availability
-  );
-}
-
-/**
- * Returns the slots affected by a node change. A change of label, role or description affects only
- * tasks that it makes leave.
- */
-function slotsOnNode(event: NodeEvent, view: StoreView): readonly string[] {
-  const tasks = view.tasksOfNode(event.key as NodeRow['id']).filter((task) => !isTerminal(task));
-  if (isHealthChange(event)) {
-    // Tasks that have stayed on a lost node for lack of another may leave now.
-    const lost = isDown(event.after) ? [] : view.nodes().filter(isDown);
-    const waiting = lost
-      .flatMap(({ id }) => view.tasksOfNode(id))
-      .filter((task) => restartsInPlace(view, task));
-    return [...slotKeysOf(tasks), ...leavingSlots(view, waiting)];
-  }
-  return leavingSlots(view, tasks);
-}
-
-function slotsOfVolume(
-  { key, after }: TableEvent<typeof Table.volumes>,
-  view: StoreView,
-): readonly string[] {
-  const services = new Set(slotsBoundTo(view, key).map(({ service }) => service.id));
-  const bound = [...services].flatMap((id) => view.tasksOfService(id));
-  const atHome = tasksMounting(view, key, after?.home.nodeId ?? '');
-  // A promotion also ends the wait for a task that was stopping on the former home.
-  const waiting = bound.filter(
-    (task) => after?.home.standby && task.desiredState === TaskState.ready,
-  );
-  return [...leavingSlots(view, [...bound, ...atHome]), ...slotKeysOf(waiting)];
-}
-
 /** A start concerns the tasks whose node was lost during the stop. */
 function slotsOfStopped(
   { before, after, facets }: ServiceEvent,
@@ -156,20 +108,6 @@ function slotsOfStopped(
   if (after === undefined || !facets.includes(Facet.spec)) return [];
   const isConcerned = [before, after].some((row) => row && isStopped(row.current.spec));
   return isConcerned ? slotKeysOf(view.tasksOfService(after.id)) : [];
-}
-
-/** A service's volume policy and constraints apply to its running tasks. */
-function slotsWithVolumes(
-  { before, after, facets }: ServiceEvent,
-  view: StoreView,
-): readonly string[] {
-  const hasSettings = [before, after].some((row) => mayHaveHomes(view, row?.current.spec));
-  if (after === undefined || !hasSettings || !facets.includes(Facet.spec)) return [];
-  return leavingSlots(view, view.tasksOfService(after.id));
-}
-
-function leavingSlots(view: StoreView, tasks: readonly TaskRow[]): readonly string[] {
-  return slotKeysOf(tasks.filter((task) => isWanted(task) && nodeLoss(view, task) !== undefined));
 }
 
 /**
@@ -206,7 +144,8 @@ function draftOf(input: DraftInput): Draft {
     move: newTaskMove({ sinceMs: input.now.clusterMs, returns: step.loss === 'reboot' }),
   };
   return {
-    reason: step.loss === 'volume' && isFenced(view, task) ? 'standby takes over' : reasonOf(step),
+    reason:
+      step.loss === 'volume' && tieOf(view, task).isFenced ? 'standby takes over' : reasonOf(step),
     reads: [
       readServiceSpec(service.id, service),
       ...readJob(service),
@@ -229,8 +168,7 @@ function readPlace(view: StoreView, task: TaskRow): readonly Read[] {
   if (loss === undefined) return [];
   const node = view.node(task.nodeId);
   const role = loss === 'unfit' ? [readNodeRole(task.nodeId, node)] : [];
-  const uses = loss === 'volume' ? usesOfTask(view, task) : [];
-  const volumes = uses.flatMap(({ name }) => readVolume(view, name));
+  const volumes = loss === 'volume' ? readVolumesOf(view, [task]) : [];
   return [
     readPlacement(task),
     readStatus(task),

@@ -3,12 +3,12 @@ import { TaskState } from '../../../proto/gen/objects.ts';
 import type { Draft } from '../../store/decider.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { keepsContainer } from '../../volumes/rules/in-place.ts';
-import { isRebooting } from '../../volumes/rules/reboot.ts';
+import { keepsContainer } from '../../lifecycle/in-place.ts';
+import { isRebooting } from '../../specs/reboot.ts';
 import { inChunks } from '../slot/chunks.ts';
 import { putDesired, readServiceSpec } from '../slot/drafts.ts';
 import type { Slot } from '../slot/slot.ts';
-import { nodeLoss } from './node-health.ts';
+import { nodeLoss } from '../../lifecycle/course.ts';
 
 /** Removes the slot's tasks, except those whose container can start again where it is. A start fills the slots that are then free. */
 export function clearStoppedSlot(

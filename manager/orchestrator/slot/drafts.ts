@@ -11,6 +11,8 @@ import { createOp, putOp, readOf, withUnknown } from '../../store/ops.ts';
 import type { NodeRow, ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Slot } from './slot.ts';
+import { isPlaced, isTerminal } from '../../store/task-state.ts';
+import { isDown } from '../../store/node-status.ts';
 
 /** Parameters for creating a task. */
 export interface NewTask {
@@ -107,4 +109,18 @@ export function readNode(nodeId: string, node: NodeRow | undefined): readonly Re
  */
 export function readSlotNode(view: StoreView, { nodeId }: Slot): readonly Read[] {
   return nodeId === '' ? [] : readNode(nodeId, view.node(nodeId));
+}
+
+/**
+ * Preconditions for starting a task without waiting for `others` to stop: their nodes are still
+ * down or removed. If such a node reconnects first, the change set is refused and the new task
+ * waits for the old one.
+ */
+export function readSilence(view: StoreView, others: readonly TaskRow[]): readonly Read[] {
+  const running = others.filter((task) => !isTerminal(task) && isPlaced(task));
+  const nodeIds = new Set(running.map(({ nodeId }) => nodeId));
+  return [...nodeIds]
+    .map((id) => ({ id, node: view.node(id) }))
+    .filter(({ node }) => isDown(node))
+    .flatMap(({ id, node }) => readNode(id, node));
 }

@@ -7,12 +7,12 @@ import {
   type ServiceSpec,
   type TaskSpec,
 } from '../../../proto/gen/specs.ts';
-import { tieOf } from '../../volumes/rules/tie.ts';
+import { tieOf } from '../../lifecycle/tie.ts';
 import { nodeMatcher } from '../../specs/constraint.ts';
 import { isSameVersion } from '../../specs/same-container.ts';
 import type { NodeRow, ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { isDescribed } from './described.ts';
+import { isDescribed } from '../../store/node-status.ts';
 
 /** How an older spec revision differs from the service's current spec. */
 interface Difference {
@@ -51,7 +51,7 @@ export class Freshness {
 
   /** A task at its volume's home keeps running while new constraints move the volume. */
   #isWhereItMayBe(task: TaskRow): boolean {
-    if (tieOf(this.#view, task) !== 'free') return true;
+    if (tieOf(this.#view, task).home !== 'free') return true;
     const node = this.#view.node(task.nodeId);
     this.#matches ??= nodeMatcher(this.#current.spec.task?.placement?.constraints ?? []);
     return node !== undefined && (!isDescribed(node) || this.#matches(node));

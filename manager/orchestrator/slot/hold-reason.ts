@@ -1,6 +1,4 @@
 import { TaskState } from '../../../proto/gen/objects.ts';
-import { volumeHoldOf } from '../../volumes/rules/gate.ts';
-import { holdText } from '../../volumes/rules/holds.ts';
 import { placementHold } from '../../specs/dependencies.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isLive, isPlaced, taskError } from '../../store/task-state.ts';
@@ -9,6 +7,7 @@ import { backoffReason } from '../restart/backoff.ts';
 import { heldMessage } from '../update/held-update.ts';
 import { awaitsRestart } from '../../specs/exits.ts';
 import { bareMessage } from '../../../common/pure/health-note.ts';
+import { dataHoldOf } from '../../lifecycle/destination.ts';
 
 /**
  * Returns why a task is deliberately held back, or undefined: it waits for a dependency, it backs
@@ -25,8 +24,7 @@ export function holdReason(view: StoreView, task: TaskRow, clusterMs: number): s
 
 /** The text of the ERROR column of `docker service ps`. It takes constant time unless the task waits for a volume. */
 export function shownError(task: TaskRow, view: StoreView): string {
-  const hold = volumeHoldOf(view, task);
-  const error = hold === undefined ? taskError(task, view) : holdText(hold);
+  const error = dataHoldOf(view, task) ?? taskError(task, view);
   const held = restartHold(task) ?? backoffReason(task) ?? heldUpdateOf(view, task);
   if (held === undefined) return error;
   return error === '' ? held : `${error}; ${held}`;

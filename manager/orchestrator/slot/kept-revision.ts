@@ -12,7 +12,7 @@ import type { ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Slot } from './slot.ts';
-import { disputeHold } from '../../volumes/rules/disputes.ts';
+import { disputeHold } from '../../lifecycle/disputes.ts';
 
 /** Returns the outdated `revision` if a replacement of its tasks keeps it, or undefined if that gets the current spec. */
 export function keptRevision(

@@ -34,7 +34,7 @@ import {
   pausedStatus,
   startedStatus,
 } from './update-status.ts';
-import { disputeHold } from '../../volumes/rules/disputes.ts';
+import { disputeHold } from '../../lifecycle/disputes.ts';
 
 /** Failed slots that an update's status lists. More failures exceed any `max-failure-ratio`. */
 const maxUpdateFailedSlots = 5000;

@@ -3,9 +3,10 @@ import { UpdateOrder } from '../../../proto/gen/specs.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isLive, isPlaced, isUp } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { isStillStopping, mustStop } from '../restart/plan-restart.ts';
+import { isStillStopping } from '../restart/plan-restart.ts';
 import type { Slot } from '../slot/slot.ts';
 import type { SlotProgress } from './slot-progress.ts';
+import { mustStop } from '../../lifecycle/overlap.ts';
 
 /** An update's action in one slot, applied atomically. */
 export interface UpdateStep {

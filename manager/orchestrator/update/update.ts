@@ -26,9 +26,9 @@ import {
   readServiceSpec,
   readSlotNode,
   readStatus,
+  readSilence,
 } from '../slot/drafts.ts';
-import { isExcludedBy } from '../restart/fitness.ts';
-import { readSilence } from '../restart/node-health.ts';
+import { isExcludedBy } from '../../lifecycle/fitness.ts';
 import { parseKey, serviceKey } from '../slot/keys.ts';
 import { isWanted, type Slot } from '../slot/slot.ts';
 import { Freshness } from '../slot/freshness.ts';

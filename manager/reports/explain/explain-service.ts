@@ -26,13 +26,13 @@ import {
   nodeWait,
 } from './waits.ts';
 import { maxExplainGroups, maxExplainTasks } from './limits.ts';
-import { isParked } from '../../volumes/rules/in-place.ts';
 import { isKnownToWork, isWorking, servesTraffic } from '../../specs/serving.ts';
 import { serviceCondition } from '../../releases/current-condition.ts';
 import { isOfStopped } from '../../specs/stopped.ts';
 import { nodeList, pathWarning } from '../../specs/path-warning.ts';
 import { unreachedNodes } from '../../specs/paths.ts';
 import { portWarning } from '../../specs/port-warning.ts';
+import { isParked } from '../../lifecycle/course.ts';
 
 /** A task that does not run. `wait` is its reason, or undefined if it only lacks a node. */
 export interface Waiting {

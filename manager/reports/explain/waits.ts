@@ -19,11 +19,11 @@ import {
 import type { StoreView } from '../../store/view.ts';
 import { nodeNameOf } from '../timeline/names.ts';
 import { awaitsRestart, isStoppedForReboot, lastExitOf } from '../../specs/exits.ts';
-import { isDown } from '../../volumes/rules/copies.ts';
-import { restartsInPlace } from '../../volumes/rules/in-place.ts';
+import { restartsInPlace } from '../../lifecycle/in-place.ts';
 import { unreadinessOf } from '../../specs/readiness.ts';
 import { lacksEngine } from '../../specs/serving.ts';
 import { engineDoubt } from '../timeline/engine-outage.ts';
+import { isDown } from '../../store/node-status.ts';
 
 export type Wait = Pick<WaitingTasks, 'Cause' | 'Blocked' | 'Message'>;
 

@@ -8,8 +8,9 @@ import { previousRevision } from '../../specs/previous-revision.ts';
 import { isRestoring } from '../../store/cluster-restore.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { isDown, nodeName } from '../../volumes/rules/copies.ts';
+import { nodeName } from '../../volumes/rules/copies.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
+import { isDown } from '../../store/node-status.ts';
 
 /** Services whose pushed image, or that of their rollback, no node can provide. A restore reports its own gaps. */
 export function missingImageFindings({ view }: ProblemSources): readonly Finding[] {

@@ -1,9 +1,10 @@
 import type { Machine } from '../../../proto/gen/objects.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { isDown, nodeName, nodeRef } from '../../volumes/rules/copies.ts';
+import { nodeName, nodeRef } from '../../volumes/rules/copies.ts';
 import { nodeSubject, type Finding, type ProblemSources } from './finding.ts';
 import { hasJoinedAgain, otherMachines } from '../../store/node-machines.ts';
+import { isDown } from '../../store/node-status.ts';
 
 /** Nodes whose identity a second machine has. */
 export function machineFindings({ view, isMachinePresent }: ProblemSources): readonly Finding[] {

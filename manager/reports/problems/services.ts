@@ -9,7 +9,6 @@ import {
 } from '../../../proto/gen/objects.ts';
 import { allocationHold } from '../../allocator/allocation-hold.ts';
 import { endOf, waitScope } from '../explain/waits.ts';
-import { isDown } from '../../volumes/rules/copies.ts';
 import { slotIdOf, slotName } from '../../orchestrator/slot/slot.ts';
 import { isInProgress } from '../../orchestrator/slot/update-state.ts';
 import { isPaused, isRollback } from '../../orchestrator/update/update-status.ts';
@@ -25,10 +24,11 @@ import { repeatedCrashes } from './crashes.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
 import { seeExplain, stuckTasks, suggestedChange, type StuckScope } from './stuck-tasks.ts';
 import { lastExitOf } from '../../specs/exits.ts';
-import { isParked } from '../../volumes/rules/in-place.ts';
 import { hasCrashed, isKnownToWork } from '../../specs/serving.ts';
 import { isInCrashLoop } from '../../orchestrator/restart/backoff.ts';
 import { isFinishedOneShot } from '../../releases/current-condition.ts';
+import { isDown } from '../../store/node-status.ts';
+import { isParked } from '../../lifecycle/course.ts';
 
 const hourMs = 3_600_000;
 const slowUpdateMs = hourMs;

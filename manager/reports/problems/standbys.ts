@@ -9,7 +9,7 @@ import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { takeoverObstacle, whyNoTakeover } from '../../volumes/placement/takeover.ts';
 import { unmetStandbys } from '../../volumes/placement/unmet-standbys.ts';
-import { homeName, homeNode, isDown, nodeName, nodeRefOf } from '../../volumes/rules/copies.ts';
+import { homeName, homeNode, nodeName, nodeRefOf } from '../../volumes/rules/copies.ts';
 import { boundUses } from '../../volumes/rules/mounts.ts';
 import { failedPairing } from '../../volumes/rules/standby/begin.ts';
 import { pairFigures } from '../../volumes/rules/standby/figures.ts';
@@ -19,6 +19,7 @@ import { standbyState, type StandbyState } from '../../volumes/rules/standby/sta
 import { isDifferent, whyUntrusted } from '../../volumes/rules/standby/trust.ts';
 import { slotsBoundTo, volumeRow } from '../../volumes/rules/users.ts';
 import { nodeSubject, volumeSubject, type Finding, type ProblemSources } from './finding.ts';
+import { isDown } from '../../store/node-status.ts';
 
 const nearlyFullPercent = 85;
 /** How long a takeover, a hand-over or a mount may take. */

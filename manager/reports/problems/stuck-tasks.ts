@@ -4,7 +4,6 @@ import { endOf, type WaitScope } from '../explain/waits.ts';
 import { stopsTasks } from '../../volumes/rules/changes.ts';
 import { volumeHoldOf } from '../../volumes/rules/gate.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
-import { isDown } from '../../volumes/rules/copies.ts';
 import { hasBackedOff, crashedEarly } from '../../orchestrator/restart/backoff.ts';
 import { isStillStopping } from '../../orchestrator/restart/plan-restart.ts';
 import type { TaskRow } from '../../store/rows.ts';
@@ -14,6 +13,7 @@ import type { Finding } from './finding.ts';
 import { isStoppedForReboot, lastExitOf } from '../../specs/exits.ts';
 import { taskCode } from '../../specs/task-code.ts';
 import { hasCrashed, keepsExiting, lacksEngine } from '../../specs/serving.ts';
+import { isDown } from '../../store/node-status.ts';
 
 /** How long a task may take to run, when nothing has failed. */
 const patienceMs = 300_000;

@@ -12,7 +12,6 @@ import { failureCode } from '../../volumes/rules/changes.ts';
 import {
   copiesOf,
   homeName,
-  isDown,
   isReporting,
   nodeName,
   nodeRef,
@@ -54,6 +53,7 @@ import type { StoreView } from '../../store/view.ts';
 import { backupProblems } from './backup-problems.ts';
 import { writerFindings } from './writers.ts';
 import { isOfStopped } from '../../specs/stopped.ts';
+import { isDown } from '../../store/node-status.ts';
 
 /** How long a failed move or restore that a person asked for stays a problem. */
 const failureShownMs = 3_600_000;

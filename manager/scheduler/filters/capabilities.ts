@@ -11,12 +11,12 @@ import { hasFeature } from '../../store/levels.ts';
 import type { NetworkRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { countNodes, type Filter } from './filter.ts';
-import { hashesOf, pendingSeed } from '../../volumes/rules/file-trees.ts';
 import {
   hasContainerOptions,
   hasSharesOrHooks,
   hasTmpfsOptions,
 } from '../../store/container-options.ts';
+import { needsFileTrees } from '../../volumes/rules/assigned.ts';
 
 const features: Readonly<Record<Capability, string>> = {
   secrets: 'secrets and configs',
@@ -65,8 +65,7 @@ export function neededCapabilities(view: StoreView, spec: ServiceSpec): readonly
   if (rows.some((row) => isOverlay(row.spec))) needed.push(Capability.overlay);
   needed.push(...encryptionNeeds(view, spec, rows));
   if (container?.pushedImage === true) needed.push(Capability.images);
-  const isSeeded = container?.mounts.some(({ source }) => pendingSeed(view, source) !== undefined);
-  if (hashesOf(spec).length > 0 || isSeeded === true) needed.push(Capability.fileTrees);
+  if (needsFileTrees(view, spec)) needed.push(Capability.fileTrees);
   if (container?.labels.has(ownersLabel) === true) needed.push(Capability.mountOwners);
   if (hasContainerOptions(spec.task)) needed.push(Capability.containerOptions);
   if (hasSharesOrHooks(spec.task)) needed.push(Capability.sharing);

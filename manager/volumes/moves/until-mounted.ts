@@ -3,10 +3,11 @@ import { StandbyPhase } from '../../../proto/gen/objects.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { homeName, homeNode, isDown } from '../rules/copies.ts';
+import { homeName, homeNode } from '../rules/copies.ts';
 import { liveReports, pairReportOf, standbyName, standbyNode } from '../rules/standby/pairs.ts';
 import type { MoveRunnerParts } from './move-runner.ts';
 import { deadlines } from '../../deadlines.ts';
+import { isDown } from '../../store/node-status.ts';
 
 const pollMs = 250;
 

@@ -6,7 +6,7 @@ import { homeNode, isReporting, nodeName } from '../rules/copies.ts';
 import { isStranded, keepsVolumes } from '../rules/holds.ts';
 import { isHostPath } from '../rules/policy.ts';
 import { volumeGroup, slotsBoundTo } from '../rules/users.ts';
-import { isExcludedBy } from '../../orchestrator/restart/fitness.ts';
+import { isExcludedBy } from '../../lifecycle/fitness.ts';
 import { remainingMs } from '../../orchestrator/slot/decision-time.ts';
 import { readNode } from '../../orchestrator/slot/drafts.ts';
 import { noDecision, placeholderId, type DecideTime, type Decision } from '../../store/decider.ts';
@@ -21,7 +21,7 @@ import { nodeMatcher } from '../../specs/constraint.ts';
 import { ComposeLabel } from '../../../common/pure/labels.ts';
 import { whichVanished } from '../rules/vanished.ts';
 import { tiedVolumes } from '../rules/group-volumes.ts';
-import { asksForReboot } from '../rules/reboot.ts';
+import { asksForReboot } from '../../specs/reboot.ts';
 import { pickTarget, readyStandby } from './standby-swap.ts';
 
 /** The pause after an automatic move has failed. It grows with each further failure. */

@@ -1,7 +1,7 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { Facet, newTaskMove, Table, TaskState } from '../../../proto/gen/objects.ts';
 import { whyStopsFirst } from '../../orchestrator/move/drain-order.ts';
-import { nodeLoss } from '../../orchestrator/restart/node-health.ts';
+import { nodeLoss } from '../../lifecycle/course.ts';
 import {
   createTask,
   putDesired,
@@ -28,10 +28,11 @@ import { keyPages } from '../../store/key-pages.ts';
 import { isStopped } from '../../store/replicas.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { mayRegroup, placeOfGroup, type GroupPlace } from '../rules/group-node.ts';
+import { placeOfGroup, type GroupPlace } from '../rules/group-node.ts';
 import { groupsAmong, membersWith, placedTasks } from '../rules/groups.ts';
-import { tieOf } from '../rules/tie.ts';
+import { tieOf } from '../../lifecycle/tie.ts';
 import { isLeftBehind } from '../rules/standby/fenced.ts';
+import { mayRegroup } from '../../lifecycle/affected.ts';
 
 const prefix = 'group/';
 /** How often a split group is checked for room, and the pause after a replacement that did not start. */
@@ -93,7 +94,7 @@ export function followersOf(view: StoreView, { members, nodes }: GroupPlace): re
     // A replacement would run. The kept container follows after its start.
     if (isStopped(service.current.spec)) return [];
     const tasks = placedTasks(view, service).filter(
-      (task) => task.nodeId !== node.id && tieOf(view, task) === 'free',
+      (task) => task.nodeId !== node.id && tieOf(view, task).home === 'free',
     );
     return tasks.length > 0 ? { service, node, tasks } : [];
   });

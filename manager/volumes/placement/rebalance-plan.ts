@@ -1,16 +1,13 @@
 import { mapInSteps, runSteps, type Steps } from '../../../common/pure/steps.ts';
 import { newPlannedMove, type PlannedMove } from '../../../proto/gen/objects.ts';
-import {
-  isRebalancing,
-  whyNeverMoved,
-  whyUnsettled,
-} from '../../orchestrator/rebalance/movable.ts';
+import { isRebalancing, whyUnsettled } from '../../orchestrator/rebalance/movable.ts';
 import type { SpreadPlanner } from '../../orchestrator/rebalance/rebalance.ts';
 import { NodeIndex } from '../../scheduler/node-index.ts';
 import { PlannedNodes, ServiceSpread, type SpreadMove } from '../../scheduler/service-spread.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { PinnedView } from './pinned-view.ts';
+import { whyNeverMoved } from '../../lifecycle/overlap.ts';
 
 /** Moves in one rebalance. The plans of all its services must fit one change set. */
 const maxRebalanceMoves = 400;

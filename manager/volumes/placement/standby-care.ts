@@ -12,7 +12,7 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { activeOperation, beginOperation, putHome, readVolume } from '../rules/changes.ts';
-import { homeName, homeNode, isDown, isReporting, nodeName } from '../rules/copies.ts';
+import { homeName, homeNode, isReporting, nodeName } from '../rules/copies.ts';
 import { usersOf } from '../rules/group-volumes.ts';
 import { keepsVolumes } from '../rules/holds.ts';
 import { liveReports, standbyName, standbyNode } from '../rules/standby/pairs.ts';
@@ -22,6 +22,7 @@ import { isDifferent } from '../rules/standby/trust.ts';
 import { pickStandby, whyNotStandby, whyOtherOwners } from './standby-node.ts';
 import { readyStandby, sizesOf, whyStandbyNeeded } from './standby-swap.ts';
 import { deadlines } from '../../deadlines.ts';
+import { isDown } from '../../store/node-status.ts';
 
 /** A fault that follows the standby from node to node must not fill their disks with its former copies. */
 const keptCopiesMax = 2;

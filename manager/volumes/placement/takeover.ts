@@ -8,12 +8,13 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { followersOf, whyOtherOwners } from './standby-node.ts';
-import { homeName, homeNode, isDown, nodeName, nodeRef } from '../rules/copies.ts';
+import { homeName, homeNode, nodeName, nodeRef } from '../rules/copies.ts';
 import { standbyGroup, standbyNode } from '../rules/standby/pairs.ts';
 import { whyUntrusted, type Obstacle } from '../rules/standby/trust.ts';
 import { volumeGroup } from '../rules/users.ts';
 import { whyNoCopy } from '../rules/standby/room.ts';
 import { managersMin } from './pair-offer.ts';
+import { isDown } from '../../store/node-status.ts';
 
 /** Why the standby must not take over unasked. A takeover kills a home that is only frozen, so it has to be of use. */
 export function whyNoTakeover(view: StoreView, row: VolumeRow): Obstacle | undefined {

@@ -5,7 +5,7 @@ import { Facet, Table, TaskState, VolumeOperationState } from '../../../proto/ge
 import { adoptionOf, newerCopy } from '../rules/adoption.ts';
 import { beginSeries } from '../rules/backups.ts';
 import { activeOperation, putHome, putOperation, readVolume, setHome } from '../rules/changes.ts';
-import { copyOn, homeNode, isDown, isReporting, nodeName } from '../rules/copies.ts';
+import { copyOn, homeNode, isReporting, nodeName } from '../rules/copies.ts';
 import { mayHaveHomes, needsHome, usesOfTask } from '../rules/mounts.ts';
 import { isHostPath } from '../rules/policy.ts';
 import { servicesWithMounts, slotUsesOf, volumeRow } from '../rules/users.ts';
@@ -33,6 +33,7 @@ import { planFailover } from './failover.ts';
 import { dataChange, hasVanished } from '../rules/vanished.ts';
 import { isPaired } from '../rules/standby/pairs.ts';
 import { setPlainHome } from '../rules/standby/lost.ts';
+import { isDown } from '../../store/node-status.ts';
 
 const volumePrefix = 'volume/';
 const servicePrefix = serviceKey('');

@@ -8,7 +8,6 @@ import {
   copyOn,
   homeName,
   homeNode,
-  isDown,
   isReporting,
   nodeName,
   type ReportedCopy,
@@ -18,6 +17,7 @@ import { isHostPath } from './policy.ts';
 import { possibleUsers } from './users.ts';
 import { strayImages } from './standby/stray.ts';
 import { holderId, otherMachines } from '../../store/node-machines.ts';
+import { isDown } from '../../store/node-status.ts';
 
 /** Where a volume without a home gets one. */
 export type Adoption =

@@ -40,11 +40,6 @@ export function isReporting(node: NodeRow | undefined): node is NodeRow {
   );
 }
 
-/** True when the node is down or was removed, so its tasks can neither be stopped nor report their state. */
-export function isDown(node: NodeRow | undefined): boolean {
-  return node === undefined || node.status.state === NodeState.nodeDown;
-}
-
 /**
  * Classifies a copy that is not the home by its record. A `stale` copy is diverged all the same if
  * its node measures `changedSinceSeal`. A `partial` one is the destination of an unfinished move.

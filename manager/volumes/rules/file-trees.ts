@@ -8,7 +8,6 @@ import { isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { adoptionOf } from './adoption.ts';
 import { copiesOf, homeName, homeNode, isReporting, nodeName } from './copies.ts';
-import { usesOfTask } from './mounts.ts';
 import { tasksMounting, volumeRow } from './users.ts';
 import { hasVanished, vanishedText } from './vanished.ts';
 
@@ -47,14 +46,6 @@ function isManager({ lifecycle }: NodeRow): boolean {
 
 export function pendingSeed(view: StoreView, volume: string): TreeRow | undefined {
   return view.rowsBy(Table.fileTrees, seedKey(volume))[0];
-}
-
-/** The task's volumes that its node must seed. A volume with a home is seeded only there. */
-export function volumesToSeed(view: StoreView, task: TaskRow): string[] {
-  return usesOfTask(view, task)
-    .map(({ name }) => name)
-    .filter((name) => pendingSeed(view, name) !== undefined)
-    .filter((name) => (volumeRow(view, name)?.home.nodeId ?? task.nodeId) === task.nodeId);
 }
 
 /** The tasks that may still need their files. */

@@ -7,7 +7,7 @@ import { isLive, isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { adoptionOf } from './adoption.ts';
 import { stopsTasks } from './changes.ts';
-import { copyOn, homeName, homeNode, isDown } from './copies.ts';
+import { copyOn, homeName, homeNode } from './copies.ts';
 import { recordedRefusal, replicaHold } from './extra-replicas.ts';
 import {
   adoptionHold,
@@ -34,6 +34,7 @@ import { isFenced } from './standby/fenced.ts';
 import { isPaired } from './standby/pairs.ts';
 import { unreportedPairHold } from './standby/stray-hold.ts';
 import { firstPairHold } from './standby/wanted.ts';
+import { isDown } from '../../store/node-status.ts';
 
 /** What a task's volumes require of its placement. */
 export interface Gate {

@@ -8,7 +8,6 @@ import { lastPlaced } from '../../specs/succession.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { isDown } from './copies.ts';
 import { isRequired, membersWith, placedTasks } from './groups.ts';
 import { isBound, type VolumeUse } from './mounts.ts';
 import { isHostPath } from './policy.ts';
@@ -17,6 +16,7 @@ import { slotUsesOf, volumeRow } from './users.ts';
 import { allowsWriters, isShipped, replicasAtMost } from './writers.ts';
 import { sharedServices } from '../../specs/shares.ts';
 import { deviceHolders } from './device-holders.ts';
+import { isDown } from '../../store/node-status.ts';
 
 export interface Member {
   readonly service: ServiceRow;

@@ -1,15 +1,14 @@
 // Chooses the node of a placement group. The choice follows from the members' data, constraints and tasks, and is not stored.
-import { Table, ReleaseState } from '../../../proto/gen/objects.ts';
+import { ReleaseState } from '../../../proto/gen/objects.ts';
 import { deployedStack } from '../../specs/deployed.ts';
-import type { StoreEvent } from '../../store/events.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isLive, isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { isDown } from './copies.ts';
 import { missedTarget, isOpen, memberOf, type Member } from './group-member.ts';
-import { groupsAmong, isGrouped, isHub, isRequired, membersWith, placedTasks } from './groups.ts';
+import { isGrouped, isHub, isRequired, membersWith } from './groups.ts';
 import { isStranded, keepsVolumes } from './holds.ts';
 import { unreachedNodes } from '../../specs/paths.ts';
+import { isDown } from '../../store/node-status.ts';
 
 /** What only some callers know. */
 export interface GroupFacts {
@@ -75,22 +74,6 @@ export function awaitsGroup(view: StoreView, task: TaskRow, node: NodeRow): bool
   if (place === undefined) return false;
   const others = place.members.filter(({ service }) => service.id !== task.serviceId);
   return others.some((one) => (isDown(node) ? one.pins.includes(node.id) : isLeaving(one, node)));
-}
-
-/** True for a change of a node, a volume or a member's spec, which may change the node of a group. */
-export function mayRegroup(event: StoreEvent): boolean {
-  if (event.table !== Table.services)
-    return event.table === Table.nodes || event.table === Table.volumes;
-  const [before, after] = [event.before?.current, event.after?.current];
-  return before !== after && (before?.spec.group ?? after?.spec.group) !== undefined;
-}
-
-/** The tasks for which `awaitsGroup` may have changed. */
-export function tasksOnClosedNodes(view: StoreView): readonly TaskRow[] {
-  return groupsAmong(view)
-    .flat()
-    .flatMap((service) => placedTasks(view, service))
-    .filter(({ nodeId }) => !isOpen(view.node(nodeId)));
 }
 
 function placeAround(view: StoreView, task: TaskRow): GroupPlace | undefined {

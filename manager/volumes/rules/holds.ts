@@ -22,7 +22,6 @@ import {
   copyOn,
   homeName,
   homeNode,
-  isDown,
   isReporting,
   nodeName,
   nodeRef,
@@ -30,7 +29,7 @@ import {
   standingOf,
 } from './copies.ts';
 import { describeVolume, isHostPath } from './policy.ts';
-import { asksForReboot } from './reboot.ts';
+import { asksForReboot } from '../../specs/reboot.ts';
 import { holdsOnlyShipped, isTiedOnlyByShipped } from './shipped-copies.ts';
 import { slotsBoundTo } from './users.ts';
 import { hasVanished, vanishedText } from './vanished.ts';
@@ -46,6 +45,7 @@ import { hasSurvivingImage, laterPairHold, strayHold } from './standby/stray-hol
 import { isDifferent } from './standby/trust.ts';
 import type { VolumeHold } from './volume-hold.ts';
 import { isDisputed } from '../../store/node-machines.ts';
+import { isDown } from '../../store/node-status.ts';
 
 /** The hold as one text, for `service ps` and `explain`. */
 export function holdText({ reason, remedy }: VolumeHold): string {

@@ -4,8 +4,8 @@ import { VolumeOperationState } from '../../../proto/gen/objects.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { backupRepository } from './backups.ts';
-import { isDown } from './copies.ts';
 import { isLoopbackHost } from './own-storage.ts';
+import { isDown } from '../../store/node-status.ts';
 
 /** A volume's row, or the repository's for the cluster's own backups. */
 type BackedUp = Partial<Pick<VolumeRow, 'backups' | 'operation'>>;

@@ -4,7 +4,6 @@ import { MountType, type Mount, type ServiceSpec } from '../../../proto/gen/spec
 import type { SpecRevisionRow, TaskRow } from '../../store/rows.ts';
 import { isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { isDown } from './copies.ts';
 import { transientHold } from './holds.ts';
 import type { VolumeHold } from './volume-hold.ts';
 import { cleanPath, homedPaths } from './policy.ts';
@@ -15,6 +14,7 @@ import { isOfStopped } from '../../specs/stopped.ts';
 import { isStoppedForReboot } from '../../specs/exits.ts';
 import { isEndedOneOff } from '../../specs/job.ts';
 import { isFenced } from './standby/fenced.ts';
+import { isDown } from '../../store/node-status.ts';
 
 /** A writable mount that reaches the directory of another task's database. */
 export interface Clash {

@@ -8,7 +8,6 @@ import {
   type VolumeInventory,
 } from '../../../proto/gen/objects.ts';
 import { hasFeature } from '../../store/levels.ts';
-import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { endAcceptances } from './acceptances.ts';
@@ -16,8 +15,7 @@ import { beginSeries } from './backups.ts';
 import { activeOperation, putHome, readVolume } from './changes.ts';
 import { copyOn, homeName, homeNode, isReporting } from './copies.ts';
 import { describeVolume } from './policy.ts';
-import { isBound } from './mounts.ts';
-import { slotsBoundTo, slotsUsing } from './users.ts';
+import { slotsBoundTo } from './users.ts';
 import { isPaired, pairReportOf } from './standby/pairs.ts';
 import { allGivenUp, isOnlyInImages } from './standby/stray.ts';
 
@@ -81,23 +79,6 @@ export function dataChange(
 export function holdsData(copy: VolumeCopy | undefined): boolean {
   if (copy === undefined || copy.empty || copy.isOnlyShipped) return false;
   return copy.database !== '' || !temporaryPath.test(copy.name);
-}
-
-/** The `per-node` volumes of services that had data on the node, and that its next inventory lacks. */
-export function lostCopies(
-  view: StoreView,
-  node: NodeRow | undefined,
-  next: VolumeInventory | undefined,
-): readonly string[] {
-  if (next?.truncated !== false) return [];
-  const kept = new Set(next.copies.map(({ name }) => name));
-  const isPerNode = (name: string): boolean =>
-    slotsUsing(view, name).some(({ uses }) =>
-      uses.some((use) => use.name === name && !isBound(use)),
-    );
-  return (node?.status.description?.volumes?.copies ?? [])
-    .filter((copy) => !kept.has(copy.name) && holdsData(copy) && isPerNode(copy.name))
-    .map(({ name }) => name);
 }
 
 /** False for a report that may predate the user's consent. The destination of a move counts before it is marked. */

@@ -26,11 +26,12 @@ import { submitAnyway } from '../../proposer/submit.ts';
 import type { StoreEvent } from '../../store/events.ts';
 import { whyNoTakeover } from '../placement/takeover.ts';
 import { volumeRow } from '../rules/users.ts';
-import { homeNode, isDown } from '../rules/copies.ts';
+import { homeNode } from '../rules/copies.ts';
 import { pairReportOf, standbyGroup, standbyNode } from '../rules/standby/pairs.ts';
 import { changePairs } from '../rules/standby/transitions.ts';
 import { pairsOn } from '../rules/standby/room.ts';
 import { deadlines } from '../../deadlines.ts';
+import { isDown } from '../../store/node-status.ts';
 
 /** How often a watch reads the groups again, which also depend on tasks, and checks the quorum while a home is down. */
 const pollMs = 2000;

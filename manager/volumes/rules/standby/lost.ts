@@ -8,10 +8,11 @@ import type { NodeRow } from '../../../store/rows.ts';
 import type { VolumeRow } from '../../../store/tables/volumes.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { plainHome, putHome } from '../changes.ts';
-import { homeNode, isDown, nodeName, nodeRef } from '../copies.ts';
+import { homeNode, nodeName, nodeRef } from '../copies.ts';
 import { volumeRow } from '../users.ts';
 import { activeStandby, pairReportOf, standbyNode } from './pairs.ts';
 import { allGivenUp } from './stray.ts';
+import { isDown } from '../../../store/node-status.ts';
 
 /** A node of the active pair that is not down, and whose copy is not known to be unusable. The home comes first. */
 export function survivorOf(view: StoreView, row: VolumeRow | undefined): NodeRow | undefined {

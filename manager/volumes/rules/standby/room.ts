@@ -5,8 +5,9 @@ import { Table } from '../../../../proto/gen/objects.ts';
 import type { NodeRow } from '../../../store/rows.ts';
 import type { VolumeRow } from '../../../store/tables/volumes.ts';
 import type { StoreView } from '../../../store/view.ts';
-import { isDown, isReporting } from '../copies.ts';
+import { isReporting } from '../copies.ts';
 import { pairReportOf } from './pairs.ts';
+import { isDown } from '../../../store/node-status.ts';
 
 /** What stays free beside the copies, for DRBD's metadata and the engine. */
 const spareBytes = 128 * 1024 * 1024;

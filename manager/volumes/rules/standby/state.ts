@@ -4,9 +4,10 @@ import { NodeState, StandbyPhase, type PairReport } from '../../../../proto/gen/
 import type { NodeRow } from '../../../store/rows.ts';
 import type { VolumeRow } from '../../../store/tables/volumes.ts';
 import type { StoreView } from '../../../store/view.ts';
-import { homeName, homeNode, isDown, nodeRefOf } from '../copies.ts';
+import { homeName, homeNode, nodeRefOf } from '../copies.ts';
 import { isDifferent, whyUntrusted } from './trust.ts';
 import { isInSync, liveReports, standbyGroup, standbyName, standbyNode } from './pairs.ts';
+import { isDown } from '../../../store/node-status.ts';
 
 export interface StandbyState {
   /** While `waiting`, no node serves the volume, or its home holds all writes. */

@@ -4,12 +4,13 @@ import { NodeState } from '../../../../proto/gen/objects.ts';
 import { clusterRestore } from '../../../store/cluster-restore.ts';
 import type { VolumeRow } from '../../../store/tables/volumes.ts';
 import type { StoreView } from '../../../store/view.ts';
-import { homeName, isDown, nodeName, nodeRef, nodeRefOf } from '../copies.ts';
+import { homeName, nodeName, nodeRef, nodeRefOf } from '../copies.ts';
 import { isHostPath } from '../policy.ts';
 import { volumeRow } from '../users.ts';
 import type { VolumeHold } from '../volume-hold.ts';
 import { survivorOf } from './lost.ts';
 import { nodesOfLaterPair, strayImages } from './stray.ts';
+import { isDown } from '../../../store/node-status.ts';
 
 type AdoptionHold = Record<'volume' | 'reason' | 'remedy', string> & {
   readonly kind: 'needs-adoption';

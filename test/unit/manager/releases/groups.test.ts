@@ -1,18 +1,18 @@
 import { describe, expect, it } from 'vitest';
 import { JsonFields } from '../../../../common/pure/json-fields.ts';
-import { whyNeverMoved } from '../../../../manager/orchestrator/rebalance/movable.ts';
 import { groupFindings } from '../../../../manager/reports/problems/groups.ts';
 import { deleteFacetOp, homeOf } from '../../../../manager/store/ops.ts';
 import { isLive, isPlaced } from '../../../../manager/store/task-state.ts';
 import { activeOperation, setHome } from '../../../../manager/volumes/rules/changes.ts';
 import { groupsAmong } from '../../../../manager/volumes/rules/groups.ts';
-import { hasOtherNode } from '../../../../manager/volumes/rules/in-place.ts';
+import { hasOtherNode } from '../../../../manager/lifecycle/in-place.ts';
 import { readProject } from '../../../../node/httpapi/shapes/release-reader.ts';
 import { newVolumeInventory, NodeState, Table } from '../../../../proto/gen/objects.ts';
 import { newPlatform, NodeAvailability } from '../../../../proto/gen/specs.ts';
 import { ReleasesRig, requestOf } from '../../../lib/manager/releases-rig.ts';
 import { keepVolumesLabel } from '../../../../common/pure/labels.ts';
 import { dataPlaceOf } from '../../../../manager/reports/explain/data-place.ts';
+import { whyNeverMoved } from '../../../../manager/lifecycle/overlap.ts';
 
 const socket = { type: 'bind', source: '/srv/docker.sock', target: '/var/run/docker.sock' };
 const mount = (source) => ({

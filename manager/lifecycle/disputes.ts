@@ -1,12 +1,12 @@
 // A node that two machines claim gets no new task with data, because an admin may yet choose the other machine.
-import { MountType, type TaskSpec } from '../../../proto/gen/specs.ts';
-import type { Hold } from '../../specs/dependencies.ts';
-import { isDisputed } from '../../store/node-machines.ts';
-import type { ServiceRow, TaskRow } from '../../store/rows.ts';
-import { isLive, isPlaced } from '../../store/task-state.ts';
-import type { StoreView } from '../../store/view.ts';
-import { nodeName } from './copies.ts';
-import { usesOfTask } from './mounts.ts';
+import { MountType, type TaskSpec } from '../../proto/gen/specs.ts';
+import type { Hold } from '../specs/dependencies.ts';
+import { isDisputed } from '../store/node-machines.ts';
+import type { ServiceRow, TaskRow } from '../store/rows.ts';
+import { isLive, isPlaced } from '../store/task-state.ts';
+import type { StoreView } from '../store/view.ts';
+import { nodeName } from '../volumes/rules/copies.ts';
+import { usesOfTask } from '../volumes/rules/mounts.ts';
 
 /** How often a waiting update checks whether an admin has chosen. */
 const pollMs = 2000;

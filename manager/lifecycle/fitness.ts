@@ -1,8 +1,8 @@
-import { NodeAvailability } from '../../../proto/gen/specs.ts';
-import { nodeMatcher } from '../../specs/constraint.ts';
-import type { NodeRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
-import type { StoreView } from '../../store/view.ts';
-import { isDescribed } from '../slot/described.ts';
+import { NodeAvailability } from '../../proto/gen/specs.ts';
+import { nodeMatcher } from '../specs/constraint.ts';
+import type { NodeRow, SpecRevisionRow, TaskRow } from '../store/rows.ts';
+import type { StoreView } from '../store/view.ts';
+import { isDescribed } from '../store/node-status.ts';
 
 /**
  * True when a task must leave its node because the node meets neither the task's own constraints

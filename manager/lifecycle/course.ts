@@ -1,0 +1,118 @@
+// The life cycle table: what becomes of a task, given its node and what ties it there.
+import { TaskState } from '../../proto/gen/objects.ts';
+import { NodeAvailability } from '../../proto/gen/specs.ts';
+import { isRebooting } from '../specs/reboot.ts';
+import { isDown } from '../store/node-status.ts';
+import type { NodeRow, TaskRow } from '../store/rows.ts';
+import { isPlaced } from '../store/task-state.ts';
+import type { StoreView } from '../store/view.ts';
+import { awaitsGroup } from '../volumes/rules/group-node.ts';
+import { isExcludedBy, isUnfit } from './fitness.ts';
+import { hasOtherNode, restartsInPlace } from './in-place.ts';
+import { tieOf, type Tie } from './tie.ts';
+
+/**
+ * Why a task must leave its node: the node has left the cluster, is down, is draining, or no longer
+ * meets the constraints; or a volume of the task is being moved or restored, or has another home.
+ * With `reboot` it stops, and its successor waits for the same node.
+ */
+export type NodeLoss = 'gone' | 'down' | 'drained' | 'unfit' | 'volume' | 'reboot';
+
+/**
+ * - `stay`: nothing is in the task's way.
+ * - `restartHere`: the container does not run now, and its node will start it again.
+ * - `wait`: the node is of no use to the task, which keeps its place all the same.
+ * - `replace`: the task ends, and the restart policy decides on a successor.
+ */
+export type Course =
+  | { readonly action: 'stay'; readonly cause: 'none' | 'home' }
+  | { readonly action: 'restartHere'; readonly cause: 'reboot' | 'onlyNode' }
+  | { readonly action: 'wait'; readonly cause: 'home' | 'group' | 'unrecorded' }
+  | { readonly action: 'replace'; readonly cause: NodeLoss };
+
+interface Case {
+  readonly view: StoreView;
+  readonly task: TaskRow;
+  readonly node: NodeRow;
+  readonly tie: Tie;
+}
+
+type Row = readonly [Course, applies: (one: Case) => boolean];
+
+/** The first row that applies decides. */
+const table: readonly Row[] = [
+  [{ action: 'restartHere', cause: 'reboot' }, (one) => hasStarted(one) && sleepsForReboot(one)],
+  [
+    { action: 'replace', cause: 'reboot' },
+    ({ view, node, task, tie }) => tie.writes && isPlaced(task) && isRebooting(view, node),
+  ],
+  [{ action: 'replace', cause: 'volume' }, ({ tie }) => tie.home === 'displaced'],
+  [{ action: 'wait', cause: 'home' }, ({ tie, node }) => tie.home !== 'free' && isDown(node)],
+  [{ action: 'stay', cause: 'home' }, ({ tie }) => tie.home === 'anchored'],
+  [
+    { action: 'wait', cause: 'group' },
+    ({ view, node, task, tie }) => tie.home === 'free' && awaitsGroup(view, task, node),
+  ],
+  [
+    { action: 'wait', cause: 'unrecorded' },
+    (one) => one.tie.isUnrecorded && isDown(one.node) && hasStarted(one) && one.task.slot > 0,
+  ],
+  [{ action: 'restartHere', cause: 'onlyNode' }, (one) => isDown(one.node) && hasOnlyNode(one)],
+  [{ action: 'replace', cause: 'down' }, ({ node }) => isDown(node)],
+  [{ action: 'replace', cause: 'drained' }, isDrained],
+  [{ action: 'replace', cause: 'unfit' }, breaksConstraints],
+];
+
+const stays: Course = { action: 'stay', cause: 'none' };
+
+export function courseOf(view: StoreView, task: TaskRow): Course {
+  if (task.nodeId === '') return stays;
+  const node = view.node(task.nodeId);
+  if (node === undefined) return { action: 'replace', cause: 'gone' };
+  const one = { view, task, node, tie: tieOf(view, task) };
+  return table.find(([, applies]) => applies(one))?.[0] ?? stays;
+}
+
+/** Returns why the task must leave its node, or undefined if it keeps its place or is unassigned. */
+export function nodeLoss(view: StoreView, task: TaskRow): NodeLoss | undefined {
+  const course = courseOf(view, task);
+  return course.action === 'replace' ? course.cause : undefined;
+}
+
+/** True for a global service's task that keeps its container while its node is down or reboots. The service does not miss it. */
+export function isParked(view: StoreView, task: TaskRow): boolean {
+  if (task.slot !== 0 || task.reportedState !== TaskState.running) return false;
+  return courseOf(view, task).action === 'restartHere';
+}
+
+/** True for a task whose container stops and stays while its node is drained for a reboot. The node may be ahead of the task's last report. */
+export function isSuspended(view: StoreView, task: TaskRow): boolean {
+  const node = view.node(task.nodeId);
+  return node !== undefined && sleepsForReboot({ view, task, node, tie: tieOf(view, task) });
+}
+
+function sleepsForReboot({ view, task, node, tie }: Case): boolean {
+  if (!isRebooting(view, node) || !restartsInPlace(view, task)) return false;
+  return tie.writes || tie.home !== 'free' || !hasOtherNode(view, task);
+}
+
+function hasOnlyNode(one: Case): boolean {
+  const { view, task } = one;
+  const hasContainer =
+    task.slot > 0 ? hasStarted(one) : task.reportedState === TaskState.running && !isDrained(one);
+  return hasContainer && restartsInPlace(view, task) && !hasOtherNode(view, task);
+}
+
+/** No move will bring a stranded task's data along, so no update can replace the task either. */
+function breaksConstraints({ view, task, node, tie }: Case): boolean {
+  const current = tie.home === 'stranded' ? view.service(task.serviceId)?.current : undefined;
+  return (current !== undefined && isExcludedBy(current, node)) || isUnfit(view, task, node);
+}
+
+function hasStarted({ task }: Case): boolean {
+  return task.reportedState >= TaskState.starting;
+}
+
+function isDrained({ node }: Case): boolean {
+  return node.spec.availability === NodeAvailability.drain;
+}

@@ -1,0 +1,77 @@
+// Which tasks keep their container, and with it the files outside their volumes, across a crash, a stop or a reboot.
+import { NodeAvailability, RestartCondition } from '../../proto/gen/specs.ts';
+import { nodeMatcher } from '../specs/constraint.ts';
+import { isJobSpec } from '../store/job.ts';
+import { hasFeature, nodeHasFeature } from '../store/levels.ts';
+import type { TaskRow } from '../store/rows.ts';
+import { isLive, isPlaced } from '../store/task-state.ts';
+import type { StoreView } from '../store/view.ts';
+import { tieOf } from './tie.ts';
+import { ComposeLabel } from '../../common/pure/labels.ts';
+import { hasBehaviour } from '../specs/behaviours.ts';
+import { deployedStack } from '../specs/deployed.ts';
+import { isKeptByGroup } from '../volumes/rules/group-node.ts';
+import { isDown } from '../store/node-status.ts';
+import { wasStopped } from '../specs/stopped.ts';
+import { isStopped } from '../store/replicas.ts';
+import { isStoppedForReboot } from '../specs/exits.ts';
+import { isSameVersion } from '../specs/same-container.ts';
+import { oneOffBeforeResume } from '../volumes/rules/one-offs.ts';
+
+/** True for a task of `shoal deploy` whose node starts the same container again when it ends. */
+export function restartsInPlace(view: StoreView, task: TaskRow): boolean {
+  const condition = task.revision.spec.task?.restart?.condition;
+  return condition !== RestartCondition.restartNone && keepsContainer(view, task);
+}
+
+/** True for a task whose node can suspend its container and start it again, whatever the restart policy. */
+export function keepsContainer(view: StoreView, task: TaskRow): boolean {
+  const { spec } = task.revision;
+  const stack = deployedStack(view, spec);
+  if (stack === undefined || stack.releases.history.length === 0) return false;
+  const levelMax = view.node(task.nodeId)?.status.description?.levelMax ?? 0;
+  return (
+    hasFeature(view, 'restartsInPlace') &&
+    nodeHasFeature(levelMax, 'restartsInPlace') &&
+    isLive(task) &&
+    isPlaced(task) &&
+    !isJobSpec(spec) &&
+    tieOf(view, task).home !== 'displaced'
+  );
+}
+
+/** False when a replacement could only run on the task's own node, and would lose the container's files for nothing. */
+export function hasOtherNode(view: StoreView, task: TaskRow): boolean {
+  if (task.slot === 0 || isKeptByGroup(view, task)) return false;
+  const { spec } = view.service(task.serviceId)?.current ?? task.revision;
+  const matches = nodeMatcher(spec.task?.placement?.constraints ?? []);
+  const own = view.node(task.nodeId);
+  const isSticky = hasBehaviour(spec, ComposeLabel.sticky) && task.runningSinceMs > 0;
+  if (isSticky && own !== undefined && matches(own)) return false;
+  return view
+    .nodes()
+    .some(
+      (node) =>
+        node.id !== task.nodeId &&
+        !isDown(node) &&
+        node.spec.availability === NodeAvailability.active &&
+        matches(node),
+    );
+}
+
+/** Why the container stays stopped, apart from a reboot; empty if it may run. */
+export function whyStopped(view: StoreView, task: TaskRow): string {
+  const service = view.service(task.serviceId);
+  // A removal must not start the containers of a stopped service.
+  if (service === undefined) return task.errorCode === 'reboot' ? task.error : '';
+  const { current, previous = current } = service;
+  if (isStopped(current.spec)) return 'stopped on request';
+  if (!wasStopped(service) && !isStoppedForReboot(task)) return '';
+  // An old version must not run for a moment, for example on data that was migrated during the stop.
+  const isReplaced = [previous, task.revision].every(
+    ({ spec }) => !isSameVersion(spec, current.spec),
+  );
+  if (wasStopped(service) && isReplaced) return 'stopped until its update';
+  const oneOff = oneOffBeforeResume(view, task);
+  return oneOff === undefined ? '' : `stopped while the one-off ${oneOff} writes to its data`;
+}

@@ -1,0 +1,76 @@
+// Whether two tasks of a slot may run at once, and which task a successor must wait for.
+import { ComposeLabel, MoveLabel } from '../../common/pure/labels.ts';
+import {
+  MountType,
+  RestartCondition,
+  UpdateOrder,
+  type Mount,
+  type ServiceSpec,
+} from '../../proto/gen/specs.ts';
+import { hasBehaviour } from '../specs/behaviours.ts';
+import { asksToStopFirst } from '../specs/move-labels.ts';
+import { hasFeature } from '../store/levels.ts';
+import { isDown } from '../store/node-status.ts';
+import { replicasOf } from '../store/replicas.ts';
+import type { ServiceRow, TaskRow } from '../store/rows.ts';
+import { isPlaced, isTerminal } from '../store/task-state.ts';
+import type { StoreView } from '../store/view.ts';
+import { isGrouped } from '../volumes/rules/groups.ts';
+import { isExclusive } from '../volumes/rules/mounts.ts';
+import { hasImageVolumes } from '../volumes/rules/slots.ts';
+import { isLeftBehind } from '../volumes/rules/standby/fenced.ts';
+import { nodeLoss } from './course.ts';
+import { tieOf } from './tie.ts';
+
+/**
+ * Returns why the service must not run one more task than it has replicas, or undefined if that is
+ * safe: it updates start-first, or has several replicas and no volume or bind mount.
+ */
+function whyNoExtraTask(view: StoreView, service: ServiceRow): string | undefined {
+  const { spec } = service.current;
+  const mode = spec.mode?.mode;
+  if (mode?.kind !== 'replicated') return mode?.kind === 'global' ? 'global service' : 'job';
+  if (!hasFeature(view, 'moves')) return 'a manager runs an older version of Shoal';
+  if (asksToStopFirst(spec)) return `label ${MoveLabel.drain}=stop-first`;
+  if (hasBehaviour(spec, ComposeLabel.sticky)) return `label ${ComposeLabel.sticky}`;
+  if (spec.task?.restart?.condition === RestartCondition.restartNone)
+    return 'restart condition is none';
+  if (hasImageVolumes(view, spec)) return 'a volume of its image';
+  if (spec.update?.order === UpdateOrder.startFirst && !isExclusive(spec)) return undefined;
+  return firstMountOf(spec) ?? ((replicasOf(service) ?? 0) > 1 ? undefined : 'single replica');
+}
+
+/** Returns why the task must have stopped before a move starts its replacement, or undefined. */
+export function whyNoOverlap(view: StoreView, task: TaskRow): string | undefined {
+  const service = view.service(task.serviceId);
+  if (service === undefined) return 'service removed';
+  const why = whyNoExtraTask(view, service);
+  if (why !== undefined) return why;
+  if (tieOf(view, task).home === 'free' && nodeLoss(view, task) !== 'reboot') return undefined;
+  return firstMountOf(task.revision.spec) ?? 'a volume of another service';
+}
+
+/**
+ * Returns why no rebalance moves the tasks of this service, or undefined. Unlike a drain, a
+ * rebalance never takes a task away from the data on its node.
+ */
+export function whyNeverMoved(view: StoreView, service: ServiceRow): string | undefined {
+  if (isGrouped(view, service)) return 'placement group';
+  return whyNoExtraTask(view, service) ?? firstMountOf(service.current.spec);
+}
+
+/** True when the task may still be running on a node that can report when it has stopped. */
+export function mustStop(view: StoreView, task: TaskRow): boolean {
+  if (isTerminal(task) || !isPlaced(task)) return false;
+  return !isDown(view.node(task.nodeId)) && !isLeftBehind(view, task);
+}
+
+/** Names the spec's first volume or bind mount, such as `volume pgdata`. */
+function firstMountOf(spec: ServiceSpec): string | undefined {
+  const mount = spec.task?.container?.mounts.find(({ type }) => type !== MountType.tmpfs);
+  return mount && describeMount(mount);
+}
+
+function describeMount({ type, source, target }: Mount): string {
+  return `${type === MountType.bind ? 'bind mount' : 'volume'} ${source || target}`;
+}

@@ -1,0 +1,64 @@
+// What ties a task to its node. Every decision about a task's data starts from `tieOf`.
+import { showsHost } from '../../common/pure/volume-options.ts';
+import { MountType, type Mount } from '../../proto/gen/specs.ts';
+import type { TaskRow } from '../store/rows.ts';
+import { isPlaced } from '../store/task-state.ts';
+import type { StoreView } from '../store/view.ts';
+import { stopsTasks } from '../volumes/rules/changes.ts';
+import { homedRows } from '../volumes/rules/gate.ts';
+import { isStranded, keepsVolumes } from '../volumes/rules/holds.ts';
+import { isBound, needsHome, usesOfTask } from '../volumes/rules/mounts.ts';
+import { hasUnrecordedVolumes } from '../volumes/rules/slots.ts';
+import { isFenced } from '../volumes/rules/standby/fenced.ts';
+
+/** Host paths that hold sockets and devices, and no data. */
+const systemPaths = /^\/(?:var\/run|run|proc|sys|dev)(?:\/|$)/;
+
+export interface Tie {
+  /**
+   * How the homes of its volumes hold a placed task.
+   * - `free`: not at all.
+   * - `displaced`: it must stop, because an operation needs that or the home is another node.
+   * - `anchored`: it stays even if the node is down, drained or unsuitable, since only a move takes its data along.
+   * - `stranded`: like `anchored`, but no move will come, so a drain or a constraint stops it.
+   */
+  readonly home: 'free' | 'displaced' | 'anchored' | 'stranded';
+  /** A standby has displaced the task, so none of its writes is acknowledged any more. */
+  readonly isFenced: boolean;
+  /** The task writes to a named local volume or a host path, with or without a home. */
+  readonly writes: boolean;
+  /** The task is from before level 4, and its anonymous volumes have no home yet. */
+  readonly isUnrecorded: boolean;
+}
+
+export function tieOf(view: StoreView, task: TaskRow): Tie {
+  const home = homeTie(view, task);
+  return {
+    home,
+    isFenced: home === 'displaced' && isFenced(view, task),
+    writes: task.revision.spec.task?.container?.mounts.some(isWrittenLocally) === true,
+    isUnrecorded: hasUnrecordedVolumes(view, task),
+  };
+}
+
+function homeTie(view: StoreView, task: TaskRow): Tie['home'] {
+  const uses = usesOfTask(view, task);
+  if (uses.length === 0 || !isPlaced(task)) return 'free';
+  const isHere = homedRows(view, uses).filter(({ home }) => home.nodeId === task.nodeId);
+  const rows = homedRows(view, uses.filter(isBound));
+  if (isHere.some(stopsTasks) || rows.some((row) => !isHere.includes(row))) return 'displaced';
+  if (rows.length === 0) return uses.some(needsHome) ? 'stranded' : 'free';
+  const node = view.node(task.nodeId);
+  return rows.some(isStranded) || (node !== undefined && keepsVolumes(node))
+    ? 'stranded'
+    : 'anchored';
+}
+
+function isWrittenLocally(mount: Mount): boolean {
+  const { type, source, readOnly, volumeDriver, volumeDriverOptions } = mount;
+  if (readOnly || source === '') return false;
+  if (type === MountType.bind) return !systemPaths.test(source);
+  const isRemote =
+    volumeDriverOptions.has('device') && !showsHost(Object.fromEntries(volumeDriverOptions));
+  return type === MountType.volume && ['', 'local'].includes(volumeDriver) && !isRemote;
+}

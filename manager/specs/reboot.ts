@@ -1,0 +1,16 @@
+// The drain of `shoal cluster reboot`: a task that writes to its node's disk stops there, and its successor waits for the node.
+import { keepVolumesLabel } from '../../common/pure/labels.ts';
+import { NodeAvailability, type NodeSpec } from '../../proto/gen/specs.ts';
+import { hasFeature } from '../store/levels.ts';
+import type { NodeRow } from '../store/rows.ts';
+import type { StoreView } from '../store/view.ts';
+
+export function asksForReboot({ availability, labels }: NodeSpec): boolean {
+  const value = labels.get(keepVolumesLabel)?.trim().toLowerCase();
+  return availability === NodeAvailability.drain && value === 'reboot';
+}
+
+/** True while the node is drained for a reboot. */
+export function isRebooting(view: StoreView, node: NodeRow | undefined): boolean {
+  return node !== undefined && asksForReboot(node.spec) && hasFeature(view, 'reboots');
+}
