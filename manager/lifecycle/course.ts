@@ -65,7 +65,7 @@ const table: readonly Row[] = [
 
 const stays: Course = { action: 'stay', cause: 'none' };
 
-export function courseOf(view: StoreView, task: TaskRow): Course {
+function courseOf(view: StoreView, task: TaskRow): Course {
   if (task.nodeId === '') return stays;
   const node = view.node(task.nodeId);
   if (node === undefined) return { action: 'replace', cause: 'gone' };

@@ -6,9 +6,10 @@ import {
   newNodeStatus,
   type Node,
   type NodeDescription,
+  type NodeStatus,
 } from '../../../proto/gen/objects.ts';
 import { newNodeSpec } from '../../../proto/gen/specs.ts';
-import { featureLevel } from '../levels.ts';
+import { featureLevel, levelNeeded } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { NodeRow } from '../rows.ts';
 import type { TableDescription } from '../table-description.ts';
@@ -50,6 +51,7 @@ export const nodes: TableDescription<NodeRow, Node> = plainTable({
       property: 'status',
       versionProperty: 'statusVersion',
       empty: newNodeStatus,
+      levelOf: ({ mayReturn }: NodeStatus) => levelNeeded({ nodeHealth: mayReturn }),
     },
     {
       facet: Facet.lifecycle,

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Capability } from '../../../../../common/pure/capabilities.ts';
 import { healthOf } from '../../../../../manager/lifecycle/node-health.ts';
-import { engineAwayMs } from '../../../../../manager/store/node-status.ts';
+import { deadlines } from '../../../../../manager/deadlines.ts';
 import { createOp } from '../../../../../manager/store/ops.ts';
 import {
   newCluster,
@@ -88,7 +88,7 @@ test('a node that has left, or has lost its engine, is down at once', async () =
   expect(await healthAfter(3500)).toBe('down');
   await one.open({ description });
   await one.describe({ engineAvailable: false });
-  await one.live(engineAwayMs + 1000);
+  await one.live(deadlines.engineAwayMs + 1000);
   expect(await healthAfter(0)).toBe('down');
 });
 
