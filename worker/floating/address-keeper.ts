@@ -1,5 +1,6 @@
 import type { Log } from '../../common/ports/log.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
+import { limits } from '../../common/pure/limits.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import type { FloatingGroup, Topology } from '../../proto/gen/dispatcher.ts';
 import { newFloatingReport, type FloatingReport } from '../../proto/gen/objects.ts';
@@ -24,6 +25,8 @@ import { ProviderProgram } from './provider-program.ts';
 
 export const keeperPollMs = 400;
 const rivalPollMs = 3000;
+/** Probes in a row that a rival must answer. A member that wakes from a pause has the address until it hears the holder. */
+const rivalProbes = 2;
 const retryMs = 2000;
 /** A shorter fault moves nothing. A new daemon gets longer, because it has yet to adopt the proxy. */
 const faultDelayMs = 1000;
@@ -79,6 +82,8 @@ export class AddressKeeper {
   #surveys = { free: 0, failed: 0 };
   #redirected: string | undefined;
   #rival = '';
+  #rivalAnswers = 0;
+  #unheldAtMs = -Infinity;
   #error = '';
 
   /** The report is complete at once: without it, the managers would take this node from its peers' lists. */
@@ -150,7 +155,7 @@ export class AddressKeeper {
     this.#program.setMembers(this.group.members);
     if (typeof placement === 'string') return newFloatingReport({ address, error: placement });
     if (this.#holds) this.#heldAtMs = nowMs;
-    else this.#rival = '';
+    else [this.#rival, this.#rivalAnswers, this.#unheldAtMs] = ['', 0, nowMs];
     const fault = this.#parts.fault() || this.#program.fault;
     if (fault === '') this.#servedAtMs = nowMs;
     const isLasting = nowMs >= Math.max(this.#servedAtMs + faultDelayMs, this.#adoptedUntilMs);
@@ -208,10 +213,11 @@ export class AddressKeeper {
   async #reconcile(signal: AbortSignal): Promise<void> {
     const plan = this.#plan();
     // Of two holders, the one without a manager has the older list of peers, or is cut off.
-    const yields = this.#rival !== '' && !this.#parts.hasManager();
+    const yields = this.#rivalAnswers >= rivalProbes && !this.#parts.hasManager();
     if (plan === undefined || yields || !this.#instance.isRunning()) {
       if (!this.#isRemoved) await this.#tools.remove(signal);
-      [this.#isRemoved, this.#redirected, this.#rival] = [true, undefined, ''];
+      [this.#isRemoved, this.#redirected] = [true, undefined];
+      [this.#rival, this.#rivalAnswers] = ['', 0];
       if (plan === undefined) return;
       // The instance's files also tell a later sweep about the survey's table.
       this.#instance.renew(lowestPriority);
@@ -252,7 +258,10 @@ export class AddressKeeper {
     if (!this.#holds || typeof this.#placement === 'string') return;
     const rival = await this.#tools.answeredBy(this.#placement.device, signal);
     // The answer may be that of a successor. `#observe` then drops it.
-    this.#rival = rival;
+    this.#rivalAnswers = rival === '' ? 0 : this.#rivalAnswers + 1;
+    // The kernel of the former holder answers while only its processes are paused.
+    const isSettled = this.#parts.clock.nowMs() - this.#unheldAtMs >= limits.nodePauseMs;
+    this.#rival = isSettled && this.#rivalAnswers >= rivalProbes ? rival : '';
     this.#refresh();
   }
 }

@@ -196,3 +196,16 @@ test('host firewalls accept VRRP from the peers only', () => {
     'source address="10.0.0.2" protocol value="112" accept',
   );
 });
+
+test.each([
+  ['a standby that wakes', true, 2500],
+  ['a paused former holder', false, 19_000],
+])('%s is no rival, unless it keeps answering', async (_, holds, answersMs) => {
+  const { node, clock, floating } = start({ ...holding, holds });
+  await clock.advance(5000);
+  Object.assign(node, { holds: true, rival: true });
+  await clock.advance(answersMs);
+  expect(floating.reports[0].rival).toBe('');
+  await clock.advance(6000);
+  expect(floating.reports[0].rival).toBe('aa:bb');
+});
