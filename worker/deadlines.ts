@@ -31,6 +31,8 @@ export const deadlines = {
   unknownNameMs: 2000,
   /** A program such as `ip` or `nft` ends. It is then killed, and the next pass repeats its work. */
   networkCommandMs: 20_000,
+  /** A node that the managers have given up answers a probe. Connections to its containers are then reset. */
+  peerSilenceMs: 20_000,
   /** Another node takes the floating addresses of a daemon that stops. The daemon then stops anyway. */
   addressHandOverMs: 6000,
   /** The daemon returns, as from a restart. The node then gives up its floating addresses. */

@@ -514,6 +514,7 @@ function newDeadBackends(
     },
     attachments: new StoppedAttachments(parts),
     areBridgesEmpty: (signal) => later().networks.areBridgesEmpty(signal),
+    resetConnections: (addresses, signal) => later().networks.resetConnections(addresses, signal),
     changed: (setIds) => {
       later().agent.refeed(setIds);
     },

@@ -43,6 +43,34 @@ import {
 } from './specs.ts';
 import { type Draft, noBytes, noEntries, noItems, Reader, Writer } from './wire.ts';
 
+/** Whether the managers still count on a member. */
+export const Presence = {
+  present: 0,
+  /** Its node is silent, but may only have paused. */
+  suspect: 1,
+  /** Its node is given up. The container may still run, if only the daemon is dead. */
+  givenUp: 2,
+  /** A standby has taken over its volume, so it completes no write. */
+  fenced: 3,
+} as const;
+export type Presence = (typeof Presence)[keyof typeof Presence];
+
+/** Key of `presence` in `Presence`; the number itself when this version does not know it. */
+export function presenceName(presence: number): string {
+  switch (presence) {
+    case 0:
+      return 'present';
+    case 1:
+      return 'suspect';
+    case 2:
+      return 'givenUp';
+    case 3:
+      return 'fenced';
+    default:
+      return String(presence);
+  }
+}
+
 export interface ReadyRequest {
   /** If present, the call also fails unless this machine may run as the node. */
   readonly machine: Machine | undefined;
@@ -3018,6 +3046,7 @@ export interface NetworkMember {
   readonly resolvesToSelf: boolean;
   /** The same while it serves, for the names that no other service has, so that a program can bind to them. */
   readonly ownsNames: boolean;
+  readonly presence: Presence;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -3034,6 +3063,7 @@ export function newNetworkMember(fields: Partial<NetworkMember> = {}): NetworkMe
     hostNames: fields.hostNames ?? noItems,
     resolvesToSelf: fields.resolvesToSelf ?? false,
     ownsNames: fields.ownsNames ?? false,
+    presence: fields.presence ?? Presence.present,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -3064,10 +3094,11 @@ export function writeNetworkMember(writer: Writer, value: NetworkMember): void {
   for (const item of value.hostNames) writer.string(58, item);
   if (value.resolvesToSelf) writer.bool(64, value.resolvesToSelf);
   if (value.ownsNames) writer.bool(4320, value.ownsNames);
+  if (value.presence !== Presence.present) writer.int32(4720, value.presence, 'NetworkMember.presence');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const networkMemberFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 540];
+const networkMemberFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 540, 590];
 
 export function readNetworkMember(reader: Reader): NetworkMember {
   const value: Draft<NetworkMember> = {
@@ -3080,6 +3111,7 @@ export function readNetworkMember(reader: Reader): NetworkMember {
     hostNames: noItems,
     resolvesToSelf: false,
     ownsNames: false,
+    presence: Presence.present,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -3114,6 +3146,9 @@ export function readNetworkMember(reader: Reader): NetworkMember {
         break;
       case 4320:
         value.ownsNames = reader.bool('ownsNames');
+        break;
+      case 4720:
+        value.presence = reader.int32('presence') as Presence;
         break;
       default:
         unknown = reader.skip(tag, networkMemberFields, unknown);

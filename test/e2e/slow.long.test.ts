@@ -5,6 +5,7 @@
 import { describe, expect, test } from 'vitest';
 
 import { slowCluster } from './slow/cluster.ts';
+import { connectionSteps } from './slow/connection-steps.ts';
 
 describe('three managers and a worker', { timeout: 600_000 }, () => {
   const cluster = slowCluster();
@@ -12,5 +13,9 @@ describe('three managers and a worker', { timeout: 600_000 }, () => {
   test('have no problem at first', async () => {
     const status = async () => (await cluster.bed.host(1).shoal('status')).stdout;
     await expect.poll(status, { timeout: 60_000, interval: 2000 }).toContain('No problems');
+  });
+
+  describe('connections', () => {
+    connectionSteps(cluster);
   });
 });

@@ -102,17 +102,19 @@ export class Bridges {
     return containers.some(({ State: state }) => state !== 'exited' && state !== 'dead');
   }
 
-  /** The process ids of the containers that run on the bridge. */
-  async containerPids({ engineId }: Bridge, signal: AbortSignal): Promise<number[]> {
-    const pids: number[] = [];
-    for (const id of Object.keys((await this.#find(engineId, signal))?.Containers ?? {})) {
+  /** The process ids of the containers that run on the bridge, by address. */
+  async containerPids({ engineId }: Bridge, signal: AbortSignal): Promise<Map<string, number>> {
+    const pids = new Map<string, number>();
+    const containers = (await this.#find(engineId, signal))?.Containers ?? {};
+    for (const [id, { IPv4Address }] of Object.entries(containers)) {
       try {
-        pids.push((await this.#engine.inspectContainer(id, signal)).State.Pid);
+        const { Pid } = (await this.#engine.inspectContainer(id, signal)).State;
+        if (Pid > 0) pids.set(IPv4Address.split('/')[0] ?? '', Pid);
       } catch (error) {
         if (!isShoalError(error, 'notFound')) throw error;
       }
     }
-    return pids.filter((pid) => pid > 0);
+    return pids;
   }
 
   /** A stopped container remembers the engine's id of a pruned bridge, and would never start again. Connecting it replaces that id. */

@@ -25,6 +25,15 @@ export interface InboundFlow {
   readonly isOpen: boolean;
 }
 
+/** One TCP connection as its client sees it, and the backend that it leads to. */
+export interface TcpConnection {
+  readonly source: string;
+  readonly sourcePort: string;
+  readonly destination: string;
+  readonly destinationPort: string;
+  readonly backend: string;
+}
+
 /** Which flows to list or delete. Addresses and ports must be validated. */
 export interface FlowFilter extends Partial<Flow> {
   readonly protocol: 'tcp' | 'udp';
@@ -46,6 +55,9 @@ const openStates: ReadonlySet<string> = new Set([
 const flowLine =
   /^\w+ +\d+ \d+ (?:([A-Z_2]+) )?src=\S+ dst=([\d.]+) sport=\d+ dport=(\d+) .*?src=([\d.]+) dst=\S+ sport=(\d+)/gm;
 
+const connectionLine =
+  /^tcp +\d+ \d+ (?!TIME_WAIT|CLOSE )\w+ src=([\d.]+) dst=([\d.]+) sport=(\d+) dport=(\d+) .*?src=([\d.]+) /gm;
+
 const inboundLine = /^(\w+) +\d+ \d+ (?:([A-Z_2]+) )?src=(\S+) dst=\S+ sport=(\d+) /gm;
 
 const outboundLine = /^udp .*?src=([\d.]+) dst=\S+ sport=(\d+) .* dport=(\d+)/gm;
@@ -60,7 +72,7 @@ const options = [
   ['backendPort', '--reply-port-src'],
 ] as const;
 
-/** Reads and deletes the kernel's connection tracking entries. Each call throws a `ShoalError` when `conntrack` fails. */
+/** Reads, marks and deletes the kernel's connection tracking entries. Each call throws a `ShoalError` when `conntrack` fails. */
 export class Flows {
   readonly #commands: Commands;
 
@@ -87,6 +99,28 @@ export class Flows {
       flows.set(fields.join(), { state, destination, destinationPort, backend, backendPort });
     }
     return [...flows.values()];
+  }
+
+  /** The connections to these backends that have not ended. */
+  async connectionsTo(
+    backends: ReadonlySet<string>,
+    signal: AbortSignal,
+  ): Promise<TcpConnection[]> {
+    const listing = await this.#listing(['-p', 'tcp'], signal);
+    const connections: TcpConnection[] = [];
+    for (const [, ...fields] of listing.matchAll(connectionLine)) {
+      const [source = '', destination = '', sourcePort = '', destinationPort = '', backend = ''] =
+        fields;
+      if (backends.has(backend))
+        connections.push({ source, sourcePort, destination, destinationPort, backend });
+    }
+    return connections;
+  }
+
+  /** Sets the mark of all TCP connections to `backend`. The exit code is ignored, as in `delete`. */
+  async mark(backend: string, mark: number, signal: AbortSignal): Promise<void> {
+    const args = ['-U', ...argumentsOf({ protocol: 'tcp', backend }), '--mark', String(mark)];
+    await this.#commands.run({ program: 'conntrack', args }, signal);
   }
 
   async listInbound(address: string, signal: AbortSignal): Promise<InboundFlow[]> {

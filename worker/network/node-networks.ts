@@ -35,6 +35,7 @@ import { engineName, type Bridge } from './bridge-body.ts';
 import { BridgeReconciler, leavesNetwork } from './bridge-reconciler.ts';
 import { Bridges } from './bridges.ts';
 import { kernelConnections } from './connection-metrics.ts';
+import { resetConnections } from './connection-reset.ts';
 import type { BindUdp } from './datagrams.ts';
 import { pendingRepairs } from './dry-run.ts';
 import { Encryption, type EncryptionStatus } from './encryption/encryption.ts';
@@ -147,10 +148,7 @@ export class NodeNetworks implements NetworkSink {
       clock,
       log,
       value: (collection, key) => this.#kernel.value(collection, key),
-      containerPids: async (networkId, signal) => {
-        const bridge = this.#bridgeReconciler.known.get(networkId);
-        return bridge === undefined ? [] : await this.#bridges.containerPids(bridge, signal);
-      },
+      containerPids: this.#containerPids.bind(this),
     });
     this.#kernel = new KernelState({
       nodeId,
@@ -455,6 +453,17 @@ export class NodeNetworks implements NetworkSink {
       while (await flows.hasConnections(address, signal))
         await clock.sleep(limits.connectionPollMs, signal);
     }
+  }
+
+  /** See `resetConnections`. */
+  async resetConnections(addresses: ReadonlySet<string>, signal: AbortSignal): Promise<void> {
+    const [plan, containerPids] = [this.#kernel.lastPlan, this.#containerPids.bind(this)];
+    if (plan) await resetConnections({ ...this.#parts, plan, containerPids }, addresses, signal);
+  }
+
+  async #containerPids(networkId: string, signal: AbortSignal): Promise<Map<string, number>> {
+    const bridge = this.#bridgeReconciler.known.get(networkId);
+    return bridge === undefined ? new Map() : await this.#bridges.containerPids(bridge, signal);
   }
 
   #newFirewall(): HostFirewall {

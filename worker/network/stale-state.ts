@@ -15,8 +15,11 @@ export interface StaleStateParts {
   readonly clock: Clock;
   readonly log: Log;
   readonly value: EntryValue;
-  /** The process ids of the containers that run on a network's bridge. */
-  readonly containerPids: (networkId: string, signal: AbortSignal) => Promise<readonly number[]>;
+  /** The process ids of the containers that run on a network's bridge, by address. */
+  readonly containerPids: (
+    networkId: string,
+    signal: AbortSignal,
+  ) => Promise<ReadonlyMap<string, number>>;
 }
 
 /** Removes, in the background, what a change leaves stale: flows to removed backends, and containers' ARP entries for moved addresses. */
@@ -70,7 +73,7 @@ export class StaleState {
   async #flushArp(networkId: string, addresses: Set<string>, signal: AbortSignal): Promise<void> {
     const { commands, containerPids } = this.#parts;
     const input = [...addresses].map((address) => `neigh flush to ${address}\n`).join('');
-    for (const pid of await containerPids(networkId, signal)) {
+    for (const [, pid] of await containerPids(networkId, signal)) {
       // This fails for a container that has already exited, which needs no ARP flush.
       const args = [`--net=/proc/${pid}/ns/net`, 'ip', '-force', '-batch', '-'];
       await commands.run({ program: 'nsenter', args, input }, signal);

@@ -31,6 +31,7 @@ import { packetSize } from '../dataplane/liveness/path-echo.ts';
 import { PathTable } from '../dataplane/liveness/path-table.ts';
 import { isFault, type PathResult } from '../dataplane/liveness/path-trial.ts';
 import { PathProver } from './path-prover.ts';
+import { absentNodes, LostMembers, type LostMembersParts } from './lost-members.ts';
 import { LostTasks, type LostTasksParts } from './lost-tasks.ts';
 import { deadContainersMetric, peerLossesMetric, peersMetric, peerStates } from './metrics.ts';
 import type { PeerSockets } from './port.ts';
@@ -40,10 +41,10 @@ import { mayRestart } from '../task/restart.ts';
 
 /** Updates from the managers are batched for this long, because an evaluation reads every set. Milliseconds. */
 const batchMs = 250;
-/** A peer that is silent for this long is a warning. The managers find a dead node sooner, and then its tasks need no probes. */
+/** A peer that is silent for this long is a warning, unless the managers miss it too. */
 const unreachableMs = 20_000;
 
-export interface DeadBackendsParts {
+export interface DeadBackendsParts extends Pick<LostMembersParts, 'resetConnections'> {
   readonly nodeId: string;
   /** Sockets for peer probing. Without them the node detects only its own dead containers. */
   readonly peerSockets?: PeerSockets | undefined;
@@ -93,11 +94,13 @@ export class DeadBackends {
   readonly #paths: PathTable;
   readonly #prover: PathProver | undefined;
   readonly #lostTasks: LostTasks;
+  readonly #lostMembers: LostMembers;
   readonly #stateChanged = new Wakeup();
   readonly #countLosses: (by: number) => void;
   /** When each peer last stopped answering. */
   readonly #lostAtMs = new Map<string, number>();
   #exclusions: Exclusions;
+  #absent: ReadonlySet<string> = new Set();
   #plan: NodePlan | undefined;
   /** The topology of the last evaluation. */
   #topology: Topology | undefined;
@@ -124,6 +127,7 @@ export class DeadBackends {
     this.#pathReport = this.#paths.report;
     this.#exclusions = { ...noneDead, tasks: new Set(deadTasks), ...this.#excludedNodes() };
     this.#countLosses = (parts.metrics ?? noMetrics).counter(peerLossesMetric);
+    this.#lostMembers = new LostMembers(parts);
     this.#lostTasks = new LostTasks({
       clock,
       running: () => this.#runningTasks(),
@@ -170,7 +174,7 @@ export class DeadBackends {
   /** One warning for each peer whose tasks this node has not reached for a while. The managers word the faults of `pathReport` themselves. */
   get warnings(): readonly string[] {
     const nowMs = this.#parts.clock.nowMs();
-    return [...this.#detector.silent]
+    return [...this.#detector.silent.difference(this.#absent)]
       .filter((nodeId) => !this.#paths.isUnreachable(nodeId))
       .filter((nodeId) => nowMs - (this.#lostAtMs.get(nodeId) ?? Infinity) >= unreachableMs)
       .flatMap((nodeId) => this.#plan?.peers.get(nodeId)?.dataPathAddress ?? [])
@@ -252,6 +256,7 @@ export class DeadBackends {
     group.spawn('path tests', async (inner) => await this.#prover?.run(inner));
     group.spawn('stopped attachments', (inner) => attachments.run(evaluate, inner));
     group.spawn('lost tasks', (inner) => this.#lostTasks.run(inner));
+    group.spawn('connection resets', (inner) => this.#lostMembers.run(inner));
     group.spawn('evaluation', async (inner) => {
       while (!inner.aborted) {
         evaluate();
@@ -265,7 +270,8 @@ export class DeadBackends {
   #evaluate(): void {
     const { nodeId, state, attachments, changed } = this.#parts;
     const { endpoints, topology } = state();
-    const targets = nodesWithBackends(endpoints.values());
+    this.#absent = absentNodes(endpoints.values());
+    const targets = nodesWithBackends(endpoints.values()).union(this.#absent);
     this.#topology = topology;
     this.#paths.follow(topology);
     attachments.follow(endpoints.values());
@@ -290,6 +296,7 @@ export class DeadBackends {
     this.#remember();
     const setIds = affectedSets(endpoints.values(), { before, after });
     if (setIds.length > 0) changed(setIds);
+    this.#lostMembers.follow(endpoints.values(), this.#detector.silent);
     this.#reportPaths();
   }
 

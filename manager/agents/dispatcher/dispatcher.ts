@@ -261,8 +261,8 @@ export class Dispatcher implements DispatcherServer {
 
   async *endpoints(request: EndpointsRequest, call: ServerCall): AsyncIterable<EndpointsMessage> {
     const session = this.#sessions.current(request.sessionId, call);
-    const feed = endpointFeed();
     const view = (): StoreView => this.#view;
+    const feed = endpointFeed(view);
     const told = (progress: EndpointProgress): void => {
       session.endpoints = progress;
       this.#drains?.followed(session.nodeId);

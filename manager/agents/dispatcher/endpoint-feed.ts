@@ -1,10 +1,13 @@
+import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { isSameBalancing } from '../../specs/balancing-labels.ts';
 import { openCanary, trialVersion } from '../../specs/open-canary.ts';
 import type { StoreEvent } from '../../store/events.ts';
 import type { ClusterRow, ServiceRow, TaskRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
 import { Feed } from './feed.ts';
 import { isMember, isReachableEarly, namesNetworks } from './overlay-set.ts';
+import { presenceOn } from './presence.ts';
 import { isSamePeer, isSameRouteSettings } from './topology.ts';
 import { servesTraffic } from '../../specs/serving.ts';
 import { isSameMember } from '../../specs/floating.ts';
@@ -16,8 +19,18 @@ import { isSameMember } from '../../specs/floating.ts';
 export const topologyKey = 'topology';
 
 /** Creates a feed of changes to the endpoint sets and the topology. */
-export function endpointFeed(): Feed<string> {
-  return new Feed(keyOf);
+export function endpointFeed(view: () => StoreView): Feed<string> {
+  const feed: Feed<string> = new Feed((event) => {
+    if (event.table === Table.nodes && presenceOn(event.before) !== presenceOn(event.after))
+      for (const id of setsOn(view(), asId<'node'>(event.key))) feed.add(id);
+    return keyOf(event);
+  });
+  return feed;
+}
+
+function* setsOn(view: StoreView, nodeId: NodeId): Iterable<string> {
+  for (const task of view.tasksOfNode(nodeId)) if (isMember(task)) yield task.serviceId;
+  for (const { id, spec } of view.attachments()) if (spec.nodeId === nodeId) yield id;
 }
 
 function keyOf({ table, key, before, after }: StoreEvent): string | undefined {

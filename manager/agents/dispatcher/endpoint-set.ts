@@ -9,7 +9,7 @@ import { isSameVersion } from '../../specs/same-container.ts';
 import { isStopped } from '../../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { servesTraffic } from '../../specs/serving.ts';
+import { backendsAmong } from './presence.ts';
 
 /** Endpoints of one service that are sent to a node. */
 const maxEndpointSetTasks = 8192;
@@ -86,8 +86,8 @@ function endpointsOf(view: StoreView, service: ServiceRow, ingress: NetworkId): 
   const endpoints: Endpoint[] = [];
   const { route } = service.current.spec;
   const outdated = new Map<number, boolean>();
-  for (const task of view.tasksOfService(service.id)) {
-    const address = servesTraffic(task) ? addressOn(task, ingress) : undefined;
+  for (const task of backendsAmong(view, view.tasksOfService(service.id))) {
+    const address = addressOn(task, ingress);
     if (endpoints.length === maxEndpointSetTasks) break;
     if (address === undefined) continue;
     const specVersion = route === undefined ? 0 : task.revision.version;

@@ -22,7 +22,8 @@ import { isPlaced, isTerminal, shownState } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { defaultHostname } from './slot-identity.ts';
 import { endpointSetOf } from './endpoint-set.ts';
-import { hasHealthCheck, isWell, servesTraffic } from '../../specs/serving.ts';
+import { hasHealthCheck, isWell } from '../../specs/serving.ts';
+import { backendsAmong, presenceOf, presenceOn } from './presence.ts';
 
 /**
  * Length of the short container id that `docker ps` shows, which is also a DNS name of the
@@ -53,7 +54,15 @@ function attachmentSet(
     version: view.revision,
     networks: [newServiceNetwork({ networkId, names: [...names] })],
     members: [
-      newNetworkMember({ id, nodeId, name, addresses: [address], serving: true, nameservers }),
+      newNetworkMember({
+        id,
+        nodeId,
+        name,
+        addresses: [address],
+        serving: true,
+        nameservers,
+        presence: presenceOn(view.node(asId<'node'>(nodeId))),
+      }),
     ],
   });
 }
@@ -64,8 +73,9 @@ function serviceSet(view: StoreView, serviceId: ServiceId): EndpointSet | undefi
   const networks = service === undefined ? [] : serviceNetworksOf(view, service);
   const tasks = view.tasksOfService(serviceId).filter(isMember);
   // Routes and published ports use `endpoints`, which never have a starting task.
-  const isNamed = tasks.some(servesTraffic) ? servesTraffic : isReachableEarly;
-  const members = tasks.map((task) => memberOf(view, task, isNamed(task)));
+  const backends = backendsAmong(view, tasks);
+  const named = new Set(backends.length > 0 ? backends : tasks.filter(isReachableEarly));
+  const members = tasks.map((task) => memberOf(view, task, named.has(task)));
   if (published === undefined && networks.length === 0 && members.length === 0) return undefined;
   const serviceName = service?.current.spec.name ?? '';
   const spec = service?.current.spec ?? tasks[0]?.revision.spec;
@@ -124,6 +134,7 @@ function memberOf(view: StoreView, task: TaskRow, serving: boolean): NetworkMemb
     name: `${name}.${String(shownSlot(task) || task.nodeId)}.${task.id}`,
     addresses: task.addresses,
     serving,
+    presence: presenceOf(view, task),
     resolvesToSelf: !isWell(task) && hasBehaviour(task.revision.spec, ComposeLabel.ownName),
     ownsNames: ownsNames(view, task),
     nameservers: spec?.container?.dns?.nameservers ?? [],

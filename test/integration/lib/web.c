@@ -6,6 +6,7 @@
  *   GET /sick        fails its health check from now on; GET /well undoes it
  *   GET /client      the client's address, which it also logs as `client ADDRESS`
  *   GET /env?NAME    value of an environment variable
+ *   GET /socket      switches protocols like a WebSocket, then answers whatever arrives with the host name; it has no idle timeout
  *   GET /slow?ms=N   100,000 bytes, spread over N milliseconds: 1000 times a, 1000 times b and so on, after z again a
  *
  * `web health` is the health check. PORT (80), START_DELAY_MS, EXIT_AFTER_MS and EXIT_CODE, IGNORE_TERM=1 come from the environment, and
@@ -127,6 +128,14 @@ static void serve(int client, int *sick) {
   }
   if (sscanf(request, "GET /slow?ms=%d", &code) == 1) {
     answer_slowly(client, code);
+    return;
+  }
+  if (strncmp(request, "GET /socket", 11) == 0) {
+    struct timeval never = {0, 0};
+    setsockopt(client, SOL_SOCKET, SO_RCVTIMEO, &never, sizeof never);
+    dprintf(client, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n");
+    while (next_request(client, request, sizeof request)) dprintf(client, "%s", host);
+    is_last_answer = 1;
     return;
   }
   if (strncmp(request, "GET /client", 11) == 0) {

@@ -32,6 +32,9 @@ export const acceptMark = '0x1000';
 /** The chosen backend's index is kept in the conntrack mark, from this value on. */
 const backendMarkOffset = 0x10000;
 
+/** The conntrack mark of a connection whose backend is lost. */
+export const resetMark = 0x5348_0000;
+
 export const protocolNumbers = { tcp: '6', udp: '17' } as const;
 
 export const nftCollections: Readonly<Record<NftCollection, string>> = {
@@ -90,6 +93,7 @@ const sealedVxlan = `udp dport @sealed_port @th,96,24 ${vni}`;
 const tunnelTest = `udp dport ${tunnelTestPort} udp sport ${tunnelTestPort} ip daddr @tunnels`;
 /** A packet to a VIP that was not translated follows the VIP's route, which has no gateway. */
 const noBackend = `oifname ${tunnel} ct state new ct status & dnat == 0 rt ip nexthop != @tunnels`;
+const lostBackend = `ct mark ${resetMark} ct direction original meta l4proto tcp`;
 
 const fromPeer = `iifname ${tunnel} ip saddr @tunnels`;
 
@@ -198,6 +202,7 @@ const forwardChains: readonly NftChain[] = [
         (device) => `iifname ${device} meta l4proto 112 ip daddr @route_hosts drop`,
       ),
       `iifname ${wireGuard} drop`,
+      `${lostBackend} goto refuse`,
       // As in swarm mode, `--dport` in DOCKER-USER must match the published port. The packet carries it until `task_port`.
       ...setPort('ct original proto-dst'),
       ...[bridge, tunnel].flatMap((device) => [
@@ -275,6 +280,7 @@ const hostChains: readonly NftChain[] = [
     hook: 'type filter hook output priority -5;',
     rules: [
       `${noBackend} goto refuse`,
+      `${lostBackend} goto refuse`,
       `${sealedVxlan} oifname != ${wireGuard} drop`,
       // An echo that has missed its routing rule must not pass for a proof of WireGuard.
       `${tunnelTest} oifname "${tunnelDevice}" drop`,

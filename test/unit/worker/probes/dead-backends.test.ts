@@ -4,6 +4,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { limits } from '../../../../common/pure/limits.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
+import { Presence } from '../../../../proto/gen/dispatcher.ts';
 import { encodePeerReport, newPeerReport } from '../../../../proto/gen/node.ts';
 import { newTaskStatus, TaskState } from '../../../../proto/gen/objects.ts';
 import { DeadBackends } from '../../../../worker/probes/dead-backends.ts';
@@ -41,6 +42,7 @@ class Node {
     follow: () => undefined,
     run: async (changed) => void (this.attachmentsChanged = changed),
   };
+  resets = [];
   isPlugged = true;
   areBridgesEmpty = false;
   sockets = {
@@ -77,6 +79,7 @@ class Node {
       state: () => this.state,
       remember: (peers) => (this.state.peers = peers),
       areBridgesEmpty: async () => this.areBridgesEmpty,
+      resetConnections: async (addresses) => void this.resets.push(...addresses),
       changed: feed,
     });
     this.fed = new Map();
@@ -231,4 +234,45 @@ test('a task that restarts in place leaves the rotation and returns, without a m
   two.report('t12', { state: TaskState.running });
   await clock.advance(500);
   for (const node of nodes) expect(node.rotation).toBe(all);
+});
+
+/** Tells node 1 what the managers think of the task on node 3. Without a presence, the task has ended. */
+async function resetsAfter(durationMs, presence) {
+  const lost = { ...web.members[2], presence, serving: presence === Presence.present };
+  const members = [...web.members.slice(0, 2), ...(presence === undefined ? [] : [lost])];
+  one.state.endpoints.set(web.serviceId, { ...web, members });
+  one.backends.stateChanged();
+  await clock.advance(durationMs);
+  return [...new Set(one.resets.splice(0))];
+}
+
+test('connections are reset once a silent node is given up, and not for ever', async () => {
+  three.isPlugged = false;
+  expect(await resetsAfter(30_000, Presence.suspect)).toEqual([]);
+  expect(await resetsAfter(300, Presence.givenUp)).toEqual(['10.50.0.13']);
+  await resetsAfter(20_000, Presence.givenUp);
+  expect([await resetsAfter(60_000, Presence.givenUp), one.backends.warnings]).toEqual([[], []]);
+});
+
+test('a given-up node keeps its connections while it answers probes or only pauses', async () => {
+  await three.stop();
+  for (const isPlugged of [true, true, false, true, false]) {
+    three.isPlugged = isPlugged;
+    expect(await resetsAfter(19_500, Presence.givenUp)).toEqual([]);
+  }
+  await clock.advance(2500);
+  expect(one.resets).toEqual(['10.50.0.13']);
+});
+
+test('connections to a fenced task are reset at once', async () => {
+  expect(await resetsAfter(300, Presence.fenced)).toEqual(['10.50.0.13']);
+});
+
+test.each([
+  [5000, ['10.50.0.13']],
+  [70_000, []],
+])('a task that ends %d ms after its node returns resets %j', async (laterMs, resets) => {
+  await resetsAfter(10_000, Presence.suspect);
+  expect(await resetsAfter(laterMs, Presence.present)).toEqual([]);
+  expect(await resetsAfter(300, undefined)).toEqual(resets);
 });

@@ -4,6 +4,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Capability } from '../../../../../common/pure/capabilities.ts';
 import { createOp, deleteOp } from '../../../../../manager/store/ops.ts';
 import { hostNetworksOf } from '../../../../../node/daemon/host-networks.ts';
+import { Presence } from '../../../../../proto/gen/dispatcher.ts';
 import * as objects from '../../../../../proto/gen/objects.ts';
 import * as specs from '../../../../../proto/gen/specs.ts';
 import { mergeEndpointsMessages } from '../../../../../worker/agent/merge-endpoints.ts';
@@ -222,4 +223,34 @@ test.each([
   ]);
   await label([]);
   expect(endpoints.last.put.map(({ balancing }) => balancing)).toEqual([undefined]);
+});
+
+test("a suspect node's task is a last resort until the node returns, and keeps its addresses", async () => {
+  const value = objects.newCluster({
+    id: 'c',
+    lifecycle: objects.newClusterLifecycle({ level: 5 }),
+  });
+  await change(createOp({ kind: 'cluster', value }));
+  addTask('a', '0.3', { status: running });
+  const { endpoints } = await connect('two');
+  const members = () => endpoints.last.put[0].members.map((one) => [one.serving, one.presence]);
+  const mark = (state, mayReturn) =>
+    change(
+      putValue('one', { kind: 'nodeStatus', value: objects.newNodeStatus({ state, mayReturn }) }),
+    );
+  await mark(objects.NodeState.nodeDown, true);
+  expect(members()).toEqual([[true, Presence.suspect]]);
+  addTask('b', '0.4', {
+    status: running,
+    placement: objects.newTaskPlacement({ nodeId: 'two', assignedAtMs: 1 }),
+  });
+  await rig.clock.settle();
+  expect(members()).toEqual([
+    [false, Presence.suspect],
+    [true, Presence.present],
+  ]);
+  await mark(objects.NodeState.nodeReady, false);
+  expect(members()[0]).toEqual([true, Presence.present]);
+  await mark(objects.NodeState.nodeDown, false);
+  expect(members()[0][1]).toBe(Presence.givenUp);
 });

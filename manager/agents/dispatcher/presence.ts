@@ -1,0 +1,26 @@
+// What the health of a node means for the traffic of its containers.
+import { Presence } from '../../../proto/gen/dispatcher.ts';
+import { healthOf } from '../../lifecycle/node-health.ts';
+import { tieOf } from '../../lifecycle/tie.ts';
+import { servesTraffic } from '../../specs/serving.ts';
+import type { NodeRow, TaskRow } from '../../store/rows.ts';
+import { isLive } from '../../store/task-state.ts';
+import type { StoreView } from '../../store/view.ts';
+
+export function presenceOn(node: NodeRow | undefined): Presence {
+  const health = healthOf(node);
+  if (health === 'suspect') return Presence.suspect;
+  return health === 'down' ? Presence.givenUp : Presence.present;
+}
+
+export function presenceOf(view: StoreView, task: TaskRow): Presence {
+  if (!isLive(task) && tieOf(view, task).isFenced) return Presence.fenced;
+  return presenceOn(view.node(task.nodeId));
+}
+
+/** The tasks that get new connections. Those of a suspect node are a last resort: a connection then waits for the node or a stand-in. */
+export function backendsAmong(view: StoreView, tasks: readonly TaskRow[]): readonly TaskRow[] {
+  const serving = tasks.filter(servesTraffic);
+  const trusted = serving.filter(({ nodeId }) => healthOf(view.node(nodeId)) !== 'suspect');
+  return trusted.length > 0 ? trusted : serving;
+}
