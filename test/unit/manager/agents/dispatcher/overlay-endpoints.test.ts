@@ -242,7 +242,7 @@ test("a suspect node's task is a last resort until the node returns, and keeps i
   expect(members()).toEqual([[true, Presence.suspect]]);
   addTask('b', '0.4', {
     status: running,
-    placement: objects.newTaskPlacement({ nodeId: 'two', assignedAtMs: 1 }),
+    placement: objects.newTaskPlacement({ nodeId: 'two', placedAtMs: 1 }),
   });
   await rig.clock.settle();
   expect(members()).toEqual([
