@@ -72,6 +72,8 @@ import { UsageSampler } from './usage/usage-sampler.ts';
 import { nodeVolumes, type NodeVolumes, type VolumePorts } from './volumes/node-volumes.ts';
 import { tasksWithTrees } from './volumes/trees/settled-copies.ts';
 import { mayRestart } from './task/restart.ts';
+import { HealthWatch } from './usage/health-watch.ts';
+import type { DiskProbe } from '../common/ports/disk-probe.ts';
 
 /** The capabilities that every worker of this release has, regardless of its host. */
 const capabilities = [
@@ -129,6 +131,7 @@ export interface WorkerParts extends VolumePorts {
   readonly serviceNames: ServiceNames;
   readonly routeCertificates?: RouteCertificates | undefined;
   readonly disk: Disk;
+  readonly probeDisks: DiskProbe;
   readonly files: TaskFiles;
   /** Absent only where no container resolves a name, as in the simulator. */
   readonly resolverFiles?: ResolverFiles | undefined;
@@ -178,13 +181,13 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   await networks.probe(new AbortController().signal);
   const servers = newServers(parts, journal, statusChanged, () => ({ agent, executor }));
   const { pulledImages, imageCollector } = await newImageCare(parts, journal, servers, () => agent);
-  const memoryWatch = newMemoryWatch(parts, journal, statusChanged, () => executor);
+  const watches = newWatches(parts, journal, statusChanged, () => executor);
   const executor: DockerExecutor = new DockerExecutor({
     ...parts,
     ...newResolvers(parts, journal, networks),
     pushedImages: servers.pushed?.images,
     pulledImages,
-    memoryWatch,
+    ...watches,
     trees: servers.volumes?.trees,
     networks,
     random: random.fork('executor'),
@@ -200,7 +203,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     deadBackends,
     portWatch: newPortWatch(parts, journal, executor),
     imageCollector,
-    memoryWatch,
+    ...watches,
     imageKeeper: servers.pushed?.keeper,
     volumes: servers.volumes,
     standbys: newStandbys(parts, servers, networks.standbyLinks, statusChanged),
@@ -221,7 +224,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     describe: (description) => {
       const diskNearlyFull = imageCollector?.isNearlyFull === true;
       const paths = deadBackends.pathReport;
-      const memoryPressure = memoryWatch?.report;
+      const memoryPressure = watches.memoryWatch?.report;
       const described = parts.describe({ ...description, diskNearlyFull, paths, memoryPressure });
       addressError = addressErrorOf(described);
       return withOptional(withFeatures(described, networks, servers), parts, served);
@@ -389,6 +392,19 @@ function newHistory(
     tasks: () => journal.content.assignments.values(),
     inspect: (taskId, signal) => executor.inspect(taskId, signal),
   });
+}
+
+function newWatches(
+  parts: WorkerParts,
+  journal: Journal,
+  changed: () => void,
+  executor: () => DockerExecutor,
+): { readonly health: HealthWatch; readonly memoryWatch: MemoryWatch | undefined } {
+  const directories = (): string[] => [parts.directory, executor().rootDirectory].filter(Boolean);
+  return {
+    health: new HealthWatch({ ...parts, directories, changed }),
+    memoryWatch: newMemoryWatch(parts, journal, changed, executor),
+  };
 }
 
 function newMemoryWatch(

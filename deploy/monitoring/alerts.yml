@@ -41,7 +41,7 @@ groups:
           summary: Two machines have the identity of node {{ $labels.node }}. Run shoal status.
 
       - alert: ShoalNodeWarning
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="node-warning"}[45s]))
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"node-warning|node-impaired"}[45s]))
         for: 10m
         labels: { severity: warning }
         annotations:

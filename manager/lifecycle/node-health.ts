@@ -1,4 +1,4 @@
-import { NodeState } from '../../proto/gen/objects.ts';
+import { Impairment, NodeState } from '../../proto/gen/objects.ts';
 import type { NodeRow } from '../store/rows.ts';
 
 /**
@@ -11,5 +11,36 @@ export type NodeHealth = 'healthy' | 'suspect' | 'impaired' | 'down';
 export function healthOf(node: NodeRow | undefined): NodeHealth {
   if (node === undefined) return 'down';
   if (node.status.state === NodeState.nodeDown) return node.status.mayReturn ? 'suspect' : 'down';
-  return node.status.description?.engineAvailable === false ? 'impaired' : 'healthy';
+  return impairmentOf(node) === Impairment.unimpaired ? 'healthy' : 'impaired';
+}
+
+/** True when the node is impaired because its disk or its engine does not answer at all. Any other impaired node is merely slow. */
+export function isStalled(node: Pick<NodeRow, 'status'> | undefined): boolean {
+  const impairment = impairmentOf(node);
+  return impairment === Impairment.diskStalled || impairment === Impairment.engineStalled;
+}
+
+const impairmentTexts: Readonly<Partial<Record<Impairment, string>>> = {
+  [Impairment.unimpaired]: '',
+  [Impairment.diskStalled]: 'its disk does not answer',
+  [Impairment.engineStalled]: 'its Docker Engine does not answer',
+  [Impairment.daemonSlow]: 'its daemon gets too little CPU time',
+  [Impairment.diskSlow]: 'its disk is slow',
+  [Impairment.engineSlow]: 'its Docker Engine is slow',
+};
+
+/** A clause about the node, such as "its disk does not answer". Empty unless the node is impaired. */
+export function describeImpairment(node: Pick<NodeRow, 'status'> | undefined): string {
+  // A later release may report other causes.
+  return impairmentTexts[impairmentOf(node)] ?? 'it is slow';
+}
+
+/** The last report of a node that is down is outdated. */
+export function impairmentOf(node: Pick<NodeRow, 'status'> | undefined): Impairment {
+  const { state, description } = node?.status ?? {};
+  if (description === undefined || state === NodeState.nodeDown) return Impairment.unimpaired;
+  const { engineAvailable, impairment } = description;
+  return engineAvailable || impairment === Impairment.diskStalled
+    ? impairment
+    : Impairment.engineStalled;
 }

@@ -1,4 +1,5 @@
 import type { NodeRow } from '../store/rows.ts';
+import { healthOf, isStalled } from '../lifecycle/node-health.ts';
 
 /** The values by which the scheduler ranks a node for one service. */
 export interface NodeScore {
@@ -24,10 +25,15 @@ export function isNearlyFull({ status }: NodeRow): boolean {
   return status.description?.diskNearlyFull === true;
 }
 
-/** How much the scheduler avoids a node: 0 not at all, 1 for a nearly full disk, 2 for the service's failures there, 3 if its peers cannot reach it. */
-export type Reluctance = 0 | 1 | 2 | 3;
+/**
+ * How much the scheduler avoids a node: 0 not at all, 1 for a nearly full disk, 2 for the service's failures there, 3 if its peers cannot
+ * reach it, 4 if it is slow, 5 if it is stalled.
+ */
+export const reluctances = [0, 1, 2, 3, 4, 5] as const;
+export type Reluctance = (typeof reluctances)[number];
 
 export function reluctanceOf({ row, failures, isUnreached }: NodeScore): Reluctance {
+  if (healthOf(row) === 'impaired') return isStalled(row) ? 5 : 4;
   if (isUnreached === true) return 3;
   if (failures > 0) return 2;
   return isNearlyFull(row) ? 1 : 0;

@@ -11,7 +11,7 @@ import { neededAddresses } from './filters/port-addresses.ts';
 import { hostPortsOf } from './host-port.ts';
 import type { NodeLoad } from './node-index.ts';
 import { arrange } from './spread.ts';
-import type { NodeScore } from './node-score.ts';
+import { reluctances, type NodeScore } from './node-score.ts';
 import type { UnplacedGroup } from './unplaced-tasks.ts';
 
 /** The assignment of a task to a node. */
@@ -63,7 +63,8 @@ export function placeGroup(
   });
   const placed: Placed[] = [];
   for (const task of tasks.rows()) {
-    const candidate = root.place(0) ?? root.place(1) ?? root.place(2) ?? root.place(3);
+    let candidate: Candidate | undefined;
+    for (const tolerated of reluctances) candidate ??= root.place(tolerated);
     if (candidate === undefined) return { placed, explanation: pipeline.explain() };
     placed.push({ task, node: candidate.row, genericResources: candidate.picked });
     if (!budget.spend(1)) break;

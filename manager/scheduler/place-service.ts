@@ -9,7 +9,7 @@ import { withTasks, type NodeLoad } from './node-index.ts';
 import { confirm, placeGroup, type Nodes, type Placed } from './place-group.ts';
 import { placeTied } from './place-tied.ts';
 import type { Failing } from './recent-failures.ts';
-import { isBetter, isLessLoaded, isNearlyFull, type NodeScore } from './node-score.ts';
+import { isBetter, isLessLoaded, reluctanceOf, type NodeScore } from './node-score.ts';
 import type { UnplacedGroup } from './unplaced-tasks.ts';
 import { unreachedNodes } from '../specs/paths.ts';
 import { bindsOthers, mayBeTied } from '../lifecycle/destination.ts';
@@ -218,7 +218,7 @@ class PlacedOn implements Nodes {
 }
 
 /**
- * Moves nearly full and unreached nodes, and those on which the service's tasks keep failing, to the end, so they
+ * Moves impaired, nearly full and unreached nodes, and those on which the service's tasks keep failing, to the end, so they
  * are used only if no other node fits.
  */
 function* avoidedLast(
@@ -230,7 +230,7 @@ function* avoidedLast(
   for (const score of nodes) {
     const failed = failing.get(score.row.id);
     const isUnreached = unreached.has(score.row.id);
-    if (failed === undefined && !isUnreached && !isNearlyFull(score.row)) yield score;
+    if (failed === undefined && !isUnreached && reluctanceOf(score) === 0) yield score;
     else last.push({ ...score, ...failed, isUnreached });
   }
   yield* last.toSorted((left, right) => (isBetter(left, right) ? -1 : 1));

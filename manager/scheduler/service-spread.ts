@@ -11,6 +11,7 @@ import { demandOf } from './place-group.ts';
 import { addTo } from './service-counts.ts';
 import { labelValue } from './spread.ts';
 import { unreachedNodes } from '../specs/paths.ts';
+import { describeImpairment, healthOf } from '../lifecycle/node-health.ts';
 
 /** The nodes as they will be after the moves planned so far, shared by the services of one plan. */
 export class PlannedNodes {
@@ -147,7 +148,8 @@ export class ServiceSpread {
 
   /** True when the scheduler would place one more task of the service on the node. */
   fits(node: NodeRow): boolean {
-    if (isNearlyFull(node) || this.#unreached.has(node.id)) return false;
+    if (healthOf(node) !== 'healthy' || isNearlyFull(node) || this.#unreached.has(node.id))
+      return false;
     return !this.#failing.has(node.id) && this.#pipeline.admits(this.#offer(node));
   }
 
@@ -160,6 +162,8 @@ export class ServiceSpread {
   explain(node: NodeRow): string {
     const pipeline = new FilterPipeline(this.#demand);
     if (!pipeline.admits(this.#offer(node))) return pipeline.explain();
+    if (healthOf(node) === 'impaired')
+      return `the node that could take a task is impaired: ${describeImpairment(node)}`;
     if (isNearlyFull(node)) return 'the disk of the node that could take a task is nearly full';
     if (this.#unreached.has(node.id))
       return 'other nodes cannot reach the node that could take a task';

@@ -90,20 +90,16 @@ export function labelValue(node: NodeRow, path: string): string {
 class Fork implements Branch {
   tasks: number;
   /** For each tolerated reluctance, the branches that may still have a usable node. */
-  readonly #open: Readonly<Record<Reluctance, Set<Branch>>>;
+  readonly #open: Partial<Record<Reluctance, Set<Branch>>> = {};
+  readonly #branches: readonly Branch[];
 
   constructor(branches: Branch[]) {
-    this.#open = [
-      new Set(branches),
-      new Set(branches),
-      new Set(branches),
-      new Set(branches),
-    ] as const;
+    this.#branches = branches;
     this.tasks = branches.reduce((sum, branch) => sum + branch.tasks, 0);
   }
 
   place(tolerated: Reluctance): Candidate | undefined {
-    const open = this.#open[tolerated];
+    const open = (this.#open[tolerated] ??= new Set(this.#branches));
     for (let branch = this.#emptiest(open); branch !== undefined; branch = this.#emptiest(open)) {
       const placed = branch.place(tolerated);
       if (placed !== undefined) {

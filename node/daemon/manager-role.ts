@@ -219,6 +219,7 @@ function newManager(parts: ManagerRoleParts, consensus: ThreadConsensusPort): Ma
     loopOptions: { fixedBudgetRows: undefined },
     refusal: () => parts.room.refusal(),
     warnings: parts.warnings,
+    impairment: parts.impairment,
     rootExpiresMs: (pem) => issuingRoot(pem).validToDate.getTime(),
     noteEvent: parts.noteEvent,
     eventBroker: parts.eventBroker,

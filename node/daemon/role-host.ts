@@ -55,6 +55,7 @@ import { WarningWatch } from './warning-watch.ts';
 import { hostSockets } from '../../common/platform/host-sockets.ts';
 import { taskSockets } from '../../common/platform/task-sockets.ts';
 import { standDown } from './sweep.ts';
+import { probeDisks } from '../../common/platform/disk-probe.ts';
 
 export interface RoleHostParts {
   readonly identity: PersistedIdentity;
@@ -163,6 +164,7 @@ export async function startHostWorker(
     serviceNames: parts.serviceNames,
     routeCertificates: parts.routeCertificates,
     disk,
+    probeDisks,
     files: new TmpfsFiles(nodeId),
     resolverFiles: new HostResolverFiles(`${paths.worker}/resolv`),
     directory: paths.worker,

@@ -8,6 +8,7 @@ import { mayRunManager } from '../lifecycle/role.ts';
 import type { IdentityStore } from './identity.ts';
 import type { RoleTracker } from './role-tracker.ts';
 import type { LocalManager, RoleHost } from './port.ts';
+import type { Impairment } from '../../proto/gen/objects.ts';
 
 const retryMs = 5000;
 
@@ -25,6 +26,7 @@ export interface ManagerSupervisorParts {
   readonly serving: (signal: AbortSignal) => Promise<void>;
   /** Reports a failure that the worker survives. `what` prefixes the error's message. */
   readonly report: (error: unknown, what: string) => void;
+  readonly impairment: () => Impairment | undefined;
   readonly recovered: () => void;
   /** Reports a fatal error: the process must exit. */
   readonly failed: (error: unknown) => void;
@@ -153,6 +155,7 @@ export class ManagerSupervisor {
     const manager: LocalManager = host.newManager({
       identity: identity.current,
       bootstrap,
+      impairment: this.#parts.impairment,
       keyFile: {
         unlockKey: () => identity.current.unlockKey ?? '',
         seal: (unlockKey) => identity.change({ unlockKey }),

@@ -8,6 +8,7 @@ import type { Agent } from '../../worker/agent/agent.ts';
 import type { Credentials, Identity } from './identity.ts';
 import type { ManagerPicks } from './manager-picks.ts';
 import type { Machine } from '../../proto/gen/objects.ts';
+import type { Impairment } from '../../proto/gen/objects.ts';
 
 /** The I/O that the roles need. The daemon and the simulator each implement it. */
 export interface RoleHost {
@@ -64,6 +65,8 @@ export interface ManagerLaunch {
   readonly saveIncarnation: (incarnation: number) => Promise<void>;
   /** The cluster removed this manager (`incarnation` is 0), or was recovered without it. */
   readonly removed: (incarnation: number) => void;
+  /** The worker's verdict on this node; undefined until the worker runs. */
+  readonly impairment: () => Impairment | undefined;
   /** The manager cannot continue. */
   readonly failed: (error: unknown) => void;
 }

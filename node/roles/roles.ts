@@ -95,6 +95,7 @@ export class Roles implements AsyncDisposable {
       ...parts,
       roleTracker: this.#roleTracker,
       group: this.#group,
+      impairment: () => this.#agent?.impairment,
       serving: (signal) => this.#selector.moveToOwnManager(signal),
       report: (error, what) => {
         this.#report(error, what);

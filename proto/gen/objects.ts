@@ -186,6 +186,37 @@ export function nodeStateName(nodeState: number): string {
   }
 }
 
+/** What a node has found by timing its own parts. A stalled part does not answer at all. */
+export const Impairment = {
+  unimpaired: 0,
+  diskStalled: 1,
+  engineStalled: 2,
+  daemonSlow: 3,
+  diskSlow: 4,
+  engineSlow: 5,
+} as const;
+export type Impairment = (typeof Impairment)[keyof typeof Impairment];
+
+/** Key of `impairment` in `Impairment`; the number itself when this version does not know it. */
+export function impairmentName(impairment: number): string {
+  switch (impairment) {
+    case 0:
+      return 'unimpaired';
+    case 1:
+      return 'diskStalled';
+    case 2:
+      return 'engineStalled';
+    case 3:
+      return 'daemonSlow';
+    case 4:
+      return 'diskSlow';
+    case 5:
+      return 'engineSlow';
+    default:
+      return String(impairment);
+  }
+}
+
 /** The steps between clear and encrypted traffic among all nodes. Nodes at neighbouring stages reach each other. */
 export const MeshStage = {
   meshClear: 0,
@@ -1798,6 +1829,8 @@ export interface NodeDescription {
   readonly standby: StandbyReport | undefined;
   /** Absent until the node has read its sockets. The managers then keep the last report. */
   readonly listeners: HostListeners | undefined;
+  /** Level 5. */
+  readonly impairment: Impairment;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1837,6 +1870,7 @@ export function newNodeDescription(fields: Partial<NodeDescription> = {}): NodeD
     memoryPressure: fields.memoryPressure,
     standby: fields.standby,
     listeners: fields.listeners,
+    impairment: fields.impairment ?? Impairment.unimpaired,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1934,10 +1968,11 @@ export function writeNodeDescription(writer: Writer, value: NodeDescription): vo
     writeHostListeners(writer, value.listeners);
     writer.finish(mark);
   }
+  if (value.impairment !== Impairment.unimpaired) writer.int32(4640, value.impairment, 'NodeDescription.impairment');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 48, 70, 80, 95, 140, 300, 430];
+const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 48, 70, 80, 95, 140, 300, 430, 580];
 
 export function readNodeDescription(reader: Reader): NodeDescription {
   const value: Draft<NodeDescription> = {
@@ -1973,6 +2008,7 @@ export function readNodeDescription(reader: Reader): NodeDescription {
     memoryPressure: undefined,
     standby: undefined,
     listeners: undefined,
+    impairment: Impairment.unimpaired,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2110,6 +2146,9 @@ export function readNodeDescription(reader: Reader): NodeDescription {
         reader.leave(outerEnd);
         break;
       }
+      case 4640:
+        value.impairment = reader.int32('impairment') as Impairment;
+        break;
       default:
         unknown = reader.skip(tag, nodeDescriptionFields, unknown);
     }

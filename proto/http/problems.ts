@@ -23,6 +23,7 @@ export const problemKinds = {
   'clock-wrong': 'warning',
   'quorum-at-risk': 'warning',
   'memory-pressure': 'warning',
+  'node-impaired': 'warning',
   'node-down': 'warning',
   'node-cloned': 'warning',
   'node-unreachable': 'warning',

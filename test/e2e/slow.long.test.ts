@@ -6,6 +6,7 @@ import { describe, expect, test } from 'vitest';
 
 import { slowCluster } from './slow/cluster.ts';
 import { connectionSteps } from './slow/connection-steps.ts';
+import { hungSteps } from './slow/hung-steps.ts';
 
 describe('three managers and a worker', { timeout: 600_000 }, () => {
   const cluster = slowCluster();
@@ -18,4 +19,5 @@ describe('three managers and a worker', { timeout: 600_000 }, () => {
   describe('connections', () => {
     connectionSteps(cluster);
   });
+  hungSteps(cluster);
 });

@@ -15,7 +15,7 @@ import { Wakeup } from '../../common/run/wakeup.ts';
 import type { DataPlaneFacts } from '../../proto/gen/diagnosis.ts';
 import { reportOf, statusIn } from './task-reports.ts';
 import type { Assignment, NodeNetwork, SessionMessage } from '../../proto/gen/dispatcher.ts';
-import { encodeNodeDescription } from '../../proto/gen/objects.ts';
+import { encodeNodeDescription, Impairment } from '../../proto/gen/objects.ts';
 import type { NodeDescription, TaskStatus, Machine } from '../../proto/gen/objects.ts';
 import { newJournalRecord } from '../../proto/gen/node.ts';
 import type { JournalMark, PortFailure } from '../../proto/gen/node.ts';
@@ -45,6 +45,7 @@ import type { Intent, SessionServer, SessionSink } from './session.ts';
 import type { TaskSecrets } from './task-secrets.ts';
 import { TaskSet } from './task-set.ts';
 import type { VolumeRemovals } from '../../proto/ports/volume-host.ts';
+import type { HealthWatch } from '../usage/health-watch.ts';
 
 /** Backoff before the agent retries a session with a manager. */
 const sessionBackoff = { firstMs: 100, maxMs: 6_000 };
@@ -109,6 +110,7 @@ export interface AgentParts extends ManagerWatchParts {
   readonly imageKeeper?: Pick<ImageKeeper, 'warnings' | 'run'> | undefined;
   readonly history?: { run(signal: AbortSignal): Promise<void> } | undefined;
   readonly memoryWatch?: { run(signal: AbortSignal): Promise<void> } | undefined;
+  readonly health?: Pick<HealthWatch, 'impairment' | 'run'> | undefined;
   readonly heldImages?: HeldImages | undefined;
   /** Manages standalone containers (not tasks) on attachable networks. */
   readonly attachments?: NodeAttachments;
@@ -213,6 +215,7 @@ export class Agent implements AsyncDisposable {
     this.#group.spawn('floating', async (signal) => await this.#parts.floating?.run(signal));
     this.#group.spawn('standbys', async (signal) => await this.#parts.standbys?.run(signal));
     this.#group.spawn('memory', async (signal) => await this.#parts.memoryWatch?.run(signal));
+    this.#group.spawn('health', async (signal) => await this.#parts.health?.run(signal));
     this.#group.spawn('listeners', async (signal) => await this.#parts.listeners?.run(signal));
     this.#group.spawn('session', (signal) => this.#keepSession(signal));
     const { attachments, deadBackends, history, imageCollector, imageKeeper, portWatch } =
@@ -284,6 +287,10 @@ export class Agent implements AsyncDisposable {
   /** The node's labels as a manager last sent them; undefined before the first session. */
   get labels(): ReadonlyMap<string, string> | undefined {
     return this.#labels;
+  }
+
+  get impairment(): Impairment {
+    return this.#parts.health?.impairment ?? Impairment.unimpaired;
   }
 
   get isEngineAvailable(): boolean {
@@ -426,6 +433,7 @@ export class Agent implements AsyncDisposable {
       ...description,
       floating: floating?.reports ?? [],
       standby: standbys?.report,
+      impairment: this.impairment,
     });
   }
 

@@ -9,6 +9,7 @@ import type { Op } from '../../../proto/gen/changeset.ts';
 import type { TaskReport } from '../../../proto/gen/dispatcher.ts';
 import {
   encodeNodeStatus,
+  Impairment,
   newNodeStatus,
   NodeState,
   TaskState,
@@ -157,6 +158,9 @@ export function nodeStatusOp(view: StoreView, nodeId: NodeId, seen: SeenStatus):
         listeners: storedListeners(view, before, seen.description.listeners),
         standby: storedStandby(view, seen.description.standby),
         memoryPressure: storedPressure(view, seen.description),
+        impairment: hasFeature(view, 'nodeHealth')
+          ? seen.description.impairment
+          : Impairment.unimpaired,
       }
     : before.description;
   const isGivenUp = before.state === NodeState.nodeDown && !before.mayReturn;

@@ -4,7 +4,11 @@ import { limits } from '../../../common/pure/limits.ts';
 import { encodeOp } from '../../../proto/gen/changeset.ts';
 import type { Op, Read } from '../../../proto/gen/changeset.ts';
 import type { TaskReport } from '../../../proto/gen/dispatcher.ts';
-import { encodeNodeDescription, type NodeMachines } from '../../../proto/gen/objects.ts';
+import {
+  encodeNodeDescription,
+  Impairment,
+  type NodeMachines,
+} from '../../../proto/gen/objects.ts';
 import type { ProposerPort } from '../../proposer/port.ts';
 import { homeOf, readOf } from '../../store/ops.ts';
 import { nodeStatusReason, machinesReason } from '../../reports/timeline/reasons.ts';
@@ -84,6 +88,7 @@ export class StatusWriter {
     const {
       warnings = [],
       diskNearlyFull = false,
+      impairment = Impairment.unimpaired,
       paths,
       memoryPressure,
       standby,
@@ -92,6 +97,7 @@ export class StatusWriter {
       ...status.description,
       warnings,
       diskNearlyFull,
+      impairment,
       paths,
       memoryPressure,
       standby,

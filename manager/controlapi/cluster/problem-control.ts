@@ -21,6 +21,7 @@ import { viewFor } from '../scope/scoped-view.ts';
 export interface DaemonFacts {
   /** Returns the warnings of this manager's node. */
   readonly warnings?: () => readonly string[];
+  readonly impairment?: () => ProblemSources['impairment'];
   /** Returns when the issuing root of a bundle expires. */
   readonly rootExpiresMs?: (trustRootPem: string) => number;
   readonly clocks?: () => ProblemSources['clocks'];
@@ -105,6 +106,7 @@ export class ProblemControl implements ProblemApi {
       isReachable: (node) => node.id === leaderId || this.#parts.isReachable(node),
       nodeId,
       warnings: warnings?.() ?? [],
+      impairment: this.#parts.impairment?.(),
       rootExpiresMs: rootPem ? rootExpiresMs?.(rootPem) : undefined,
       certificates: [...(certificates?.statuses().values() ?? [])],
       clocks: this.#parts.clocks?.(),

@@ -7,6 +7,7 @@ import type { FailingRoute } from '../../traffic/failing-routes.ts';
 import type { LastingRefusal } from '../../traffic/refused-clients.ts';
 import type { TimeRecord } from '../../../proto/gen/changeset.ts';
 import type { ClockReading } from '../../specs/clock-vote.ts';
+import type { Impairment } from '../../../proto/gen/objects.ts';
 
 /** Everything that problems are computed from: the store, and what only the manager knows. */
 export interface ProblemSources {
@@ -16,9 +17,10 @@ export interface ProblemSources {
   readonly hasLeader: boolean;
   /** True when this manager reaches the other manager. */
   readonly isReachable: (manager: NodeRow) => boolean;
-  /** This manager's node, and its warnings. */
+  /** This manager's node, with its warnings and its verdict on its own health. */
   readonly nodeId: string;
   readonly warnings: readonly string[];
+  readonly impairment?: Impairment | undefined;
   readonly rootExpiresMs: number | undefined;
   readonly certificates: readonly RouteCertificate[];
   readonly clocks?:

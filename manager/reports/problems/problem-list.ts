@@ -31,6 +31,7 @@ import { outputIn } from '../../../common/pure/private-text.ts';
 import { groupFindings } from './groups.ts';
 import { previewFindings } from './previews.ts';
 import { machineFindings } from './machines.ts';
+import { impairmentFindings } from './impairments.ts';
 
 /** The checks that take one step each. */
 const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
@@ -38,6 +39,7 @@ const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
   restoreFindings,
   encryptionFindings,
   nodeFindings,
+  impairmentFindings,
   clockFindings,
   machineFindings,
   memoryFindings,

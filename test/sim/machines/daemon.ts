@@ -489,6 +489,10 @@ export class Daemon {
       publishedPorts: this.#proxy,
       serviceNames: this.#serviceNames,
       disk: this.#disk,
+      probeDisks: async () => {
+        await clock.sleep(node.syncMs + node.diskSlowMs / 2, never);
+        await this.life.hold(node.storage.pass());
+      },
       files: node.files,
       directory: workerFolder,
       clock,

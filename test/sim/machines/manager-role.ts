@@ -196,6 +196,7 @@ function newManager(
     turn: (signal) => clock.sleep(0, signal),
     loopOptions: { fixedBudgetRows: options.budgetRows },
     failed,
+    impairment: parts.impairment,
     ...parts.planted.managerParts,
   });
 }

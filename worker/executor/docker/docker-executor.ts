@@ -30,7 +30,7 @@ import { containerView } from './container-view.ts';
 import { withMemoryCause } from './memory-exit.ts';
 import { describeByVersion, describeEngine } from './describe.ts';
 import { endedWithEngine } from './engine-shutdown.ts';
-import { EngineWatch } from './engine-watch.ts';
+import { EngineWatch, type EngineWatchParts } from './engine-watch.ts';
 import { ExecutorEventQueue } from './executor-event-queue.ts';
 import { withFileMounts } from './file-mounts.ts';
 import { ImagePlatforms } from './image-platforms.ts';
@@ -55,7 +55,8 @@ const shortIdLength = 12;
 /** How long a description waits for the engine's `/info`, in milliseconds. */
 const infoDeadlineMs = 1_000;
 
-export interface DockerExecutorParts extends Pick<ImagesParts, 'pulledImages'> {
+export interface DockerExecutorParts
+  extends Pick<ImagesParts, 'pulledImages'>, Pick<EngineWatchParts, 'health'> {
   readonly engine: EngineApi;
   readonly pushedImages?: Pick<PushedImages, 'ensure' | 'withPushHint'> | undefined;
   readonly trees?: TaskTrees | undefined;
@@ -110,6 +111,11 @@ export class DockerExecutor implements Executor {
   get node(): TemplateNode {
     const { nodeId, hostname } = this.#parts;
     return { nodeId, hostname, platform: this.#description.platform };
+  }
+
+  /** The engine's data root; empty while it is unknown. */
+  get rootDirectory(): string {
+    return this.#info?.DockerRootDir ?? '';
   }
 
   /** Undefined unless the engine runs with `userns-remap`. */

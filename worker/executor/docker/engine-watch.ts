@@ -55,6 +55,8 @@ export interface EngineWatchParts {
   readonly random: Random;
   readonly log: Log;
   readonly nodeId: string;
+  /** Its pings stand in for those of this watch while they are answered. */
+  readonly health?: { readonly hasEngineAnswered: boolean } | undefined;
   readonly table: ContainerTable;
   readonly networks: Pick<TaskNetworks, 'forget' | 'containerConnected'>;
   readonly redirects?: Pick<ResolverRedirects, 'changed' | 'changedAll'> | undefined;
@@ -168,7 +170,7 @@ export class EngineWatch {
     for (;;) {
       await clock.sleep(limits.engineQuietMs, signal);
       try {
-        await engine.ping(signal);
+        if (this.#parts.health?.hasEngineAnswered !== true) await engine.ping(signal);
         unanswered = 0;
       } catch (error) {
         unanswered += 1;
