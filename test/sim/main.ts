@@ -2,7 +2,7 @@ import { closeSync, openSync, writeFileSync, writeSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 
 import { runBatches, seedsPerProcess } from './runner/batches.ts';
-import { knownFailures } from '../walk/known-failures.ts';
+import { fixedFailures, knownFailures } from '../walk/known-failures.ts';
 import { describePlan } from './clients/plan.ts';
 import { firstComposeSeed } from './runner/options.ts';
 import { optionsOf, parseReplay, replayCommand, type Replay } from './runner/replay.ts';
@@ -17,7 +17,7 @@ const usage = `usage: npm run sim -- [--seed N | --seeds A..B | --count N] [OPTI
   --seeds A..B  runs the seeds from A to B
   --count N     runs N fresh seeds
   --compose     takes the fresh seeds from those with a Compose user
-  --known NAME  runs the stored walk of a known failure, named by its invariant and cause
+  --known NAME  runs the stored walk of a known or fixed failure, named by its invariant and cause
   --minutes M   ends after about M minutes of real time
   --jobs N      runs N processes at the same time
   --keep LIST   with --seed: only these items of its plan happen (o1,o2,f7)
@@ -95,7 +95,9 @@ async function main(): Promise<number> {
 }
 
 function findKnown(name: string): Replay {
-  const known = knownFailures.find((one) => `${one.invariant} ${one.cause}` === name);
+  const known = [...knownFailures, ...fixedFailures].find(
+    (one) => `${one.invariant} ${one.cause}` === name,
+  );
   if (known !== undefined) return known;
   throw new Error(
     `the known failures are: ${knownFailures.map((one) => `${one.invariant} ${one.cause}`).join('; ')}`,
