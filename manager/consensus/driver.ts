@@ -21,6 +21,7 @@ import { Storage } from './storage.ts';
 import { outdatedLog } from './wal/failure.ts';
 import { receiveFile, sendFile } from './snapshot-transfer.ts';
 import { runTicks } from './ticks.ts';
+import { Timing } from './timing.ts';
 import type { DriverOptions } from './options.ts';
 import type { LogCipher } from './wal/cipher.ts';
 import type { WriteAheadLog } from './wal/log.ts';
@@ -66,6 +67,7 @@ export class ConsensusDriver {
   readonly #delivery: Delivery;
   readonly #proposals = new Proposals();
   readonly #reads: Reads;
+  readonly #timing: Timing;
   /** Queue of jobs that `run` processes one at a time. */
   readonly #inbox: Job[] = [];
   #storage: Storage | undefined;
@@ -91,6 +93,7 @@ export class ConsensusDriver {
     this.#options = options;
     this.#ports = ports;
     this.#emit = emit;
+    this.#timing = new Timing(ports.clock);
     this.#delivery = new Delivery((entries) => {
       this.#send({ kind: 'committed', entries });
     });
@@ -169,6 +172,7 @@ export class ConsensusDriver {
   receive(message: Envelope): void {
     if (this.#isEnding || this.#isOver || this.#isLeftBehind) return;
     this.#watch?.heard(message.from);
+    this.#timing.received(message);
     this.#member?.receive(message);
   }
 
@@ -274,6 +278,10 @@ export class ConsensusDriver {
     const member = this.#newMember(log, random);
     this.#member = member;
     this.#watch = this.#newWatch(member);
+    log.onWriting((isWriting) => {
+      this.#timing.writing(isWriting);
+      if (!isWriting) this.#watch?.tellWriteTime();
+    });
     const index = member.startsAlone ? lastIndex : member.commitIndex;
     this.#delivery.whenReached(index, () => {
       this.#replayed(index);
@@ -289,6 +297,7 @@ export class ConsensusDriver {
       log,
       peers,
       random,
+      timing: this.#timing,
       events: {
         placed: (requestId, place) => {
           this.#placed(requestId, place);
@@ -335,6 +344,8 @@ export class ConsensusDriver {
       member,
       memberId: this.#options.memberId,
       clock,
+      timing: this.#timing,
+      tickMs,
       electionMs: tickMs * raft.electionTicks,
       handedOver: () => this.#delivery.sentIndex,
       emit: (message) => {
@@ -441,19 +452,24 @@ export class ConsensusDriver {
         member.tick();
         this.#watch?.tick();
         ticks += 1;
-        if (ticks % raft.electionTicks === 0) this.#reads.askAgain();
+        if (ticks >= raft.electionTicks + this.#timing.lagMs / tickMs) {
+          ticks = 0;
+          this.#reads.askAgain();
+        }
         this.#isTicking = !member.isAtRest;
         return this.#isTicking;
       };
       await runTicks({ clock, tickMs, signal }, tick, (lateTicks) => {
-        member.bePatient(lateTicks);
+        this.#timing.stalled(lateTicks * tickMs);
       });
     });
   }
 
   #tellLeadership(): void {
     const now = this.#member?.leadership;
-    if (now === undefined || !this.#isReplayed) return;
+    if (now === undefined) return;
+    this.#timing.led(now);
+    if (!this.#isReplayed) return;
     const before = this.#told;
     const isSame = now.leader === before.leader && now.self === before.self;
     if (isSame && (now.leader === undefined || now.term === before.term)) return;

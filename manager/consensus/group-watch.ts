@@ -1,6 +1,9 @@
 import type { Clock } from '../../common/ports/clock.ts';
+import { awaitSignal } from '../../common/run/await-signal.ts';
 import type { FromConsensus } from './port.ts';
 import type { RaftMember } from './raft-member.ts';
+import { MainStalls } from './stalls.ts';
+import { measuredMsMax, type Timing } from './timing.ts';
 
 /**
  * Delay before campaigning after the leader's process exits. The other voters need it to notice
@@ -25,10 +28,15 @@ const passOnEveryMs = 5 * 60_000;
  */
 const diskPatience = 2;
 
+/** Election timeouts for which a peer counts as present after its last message. */
+const heardTimeouts = 4;
+
 export interface GroupWatchParts {
   readonly member: RaftMember;
   readonly memberId: number;
   readonly clock: Clock;
+  readonly timing: Timing;
+  readonly tickMs: number;
   readonly electionMs: number;
   /** Returns the highest log index delivered to the main thread. */
   readonly handedOver: () => number;
@@ -46,13 +54,20 @@ export class GroupWatch {
   readonly #heardMs = new Map<number, number>();
   #toldMs: number;
   #appliedIndex = 0;
-  /** Time since which the main thread has had entries to apply and made no progress. */
-  #stuckMs: number | undefined;
-  /** Time since which the main thread has left a `progress` message unanswered. */
-  #owedMs: number | undefined;
+  #toldWriteMs = 0;
+  #toldHeard = '';
+  /** The clock for stalls. It counts ticks, so a pause of the whole process accuses neither the main thread nor the disk. */
+  #awakeMs = 0;
+  /** The last tick at which this member had no leadership to give away. Stalls count from then. */
+  #followedMs = 0;
+  readonly #main = new MainStalls();
+  /** The entry whose commit is being timed, and how long the previous one took. */
+  #timed: { readonly index: number; readonly sinceMs: number } | undefined;
+  #commitMs = 0;
+  #commitIndex = 0;
   /** The log's durable index at the previous tick. */
   #durableIndex = 0;
-  /** When the disk stalled. On a follower, the time of the last tick at which it was stalled. */
+  /** When the disk stalled. */
   #hangingMs: number | undefined;
   #hasAskedTransfer = false;
   #passedOnMs = Number.NEGATIVE_INFINITY;
@@ -70,25 +85,35 @@ export class GroupWatch {
   applied(index: number): void {
     if (index <= this.#appliedIndex) return;
     this.#appliedIndex = index;
-    this.#stuckMs = undefined;
+    this.#main.end('apply', this.#awakeMs);
     this.#mayLead();
   }
 
   /** Records that the main thread has answered a `progress` message. */
   heardMain(): void {
-    this.#owedMs = undefined;
+    this.#main.end('answer', this.#awakeMs);
     if (this.#isAllApplied) this.#mayLead();
   }
 
   /** Runs the disk and main-thread health checks. Called on every Raft tick. */
   tick(): void {
-    const { clock, electionMs, member } = this.#parts;
+    const { clock, electionMs, tickMs, member } = this.#parts;
+    this.#awakeMs += tickMs;
+    this.#timeCommit(this.#awakeMs);
+    this.#watchDisk(this.#awakeMs);
+    this.#watchLead(this.#awakeMs);
     const nowMs = clock.nowMs();
-    this.#watchDisk(nowMs);
-    this.#watchLead(nowMs);
+    if (this.#awakeMs % electionMs === 0) this.#tellHeard();
     if (nowMs - this.#toldMs < electionMs || !member.leadership.self) return;
     this.#toldMs = nowMs;
     this.#report();
+  }
+
+  /** Reports a changed time of a durable write to the main thread. */
+  tellWriteTime(): void {
+    const ms = Math.floor(this.#parts.timing.writeMs / 100) * 100;
+    if (ms !== this.#toldWriteMs) this.#parts.emit({ kind: 'writeTime', ms });
+    this.#toldWriteMs = ms;
   }
 
   /**
@@ -126,11 +151,15 @@ export class GroupWatch {
   gone(id: number): void {
     const { member, memberId, clock, spawn } = this.#parts;
     const { leader, self, term } = member.leadership;
+    this.#heardMs.delete(id);
+    this.#tellHeard();
     if (self || leader !== id) return;
     member.forgetLeader();
     const others = member.configurations.confState.voters.filter((voter) => voter !== id);
     const before = others.filter((voter) => voter < memberId).length;
     spawn('stand for election', async (signal) => {
+      // Pre-votes wait for the writes in progress, which would undo the order of the campaigns.
+      await awaitSignal(member.flush(), signal);
       await clock.sleep(noticeMs + before * standStepMs, signal);
       const now = member.leadership;
       if (now.leader === undefined && now.term === term) member.campaign();
@@ -160,9 +189,16 @@ export class GroupWatch {
     this.#parts.member.yield(false);
   }
 
-  #isActive(id: number): boolean {
-    const heardMs = this.#heardMs.get(id);
-    return heardMs !== undefined && this.#parts.clock.nowMs() - heardMs <= this.#parts.electionMs;
+  #isActive(id: number, timeouts = 1): boolean {
+    const { clock, electionMs, timing } = this.#parts;
+    const silentMs = clock.nowMs() - (this.#heardMs.get(id) ?? -Infinity);
+    return silentMs <= timeouts * electionMs + timing.lagMs;
+  }
+
+  #tellHeard(): void {
+    const ids = [...this.#heardMs.keys()].filter((id) => this.#isActive(id, heardTimeouts));
+    if (ids.join() !== this.#toldHeard) this.#parts.emit({ kind: 'heard', ids });
+    this.#toldHeard = ids.join();
   }
 
   #report(): void {
@@ -170,8 +206,18 @@ export class GroupWatch {
     const peers = member.progress.map((peer) => ({ ...peer, isActive: this.#isActive(peer.id) }));
     if (peers.length === 0) return;
     const { term } = member.leadership;
-    this.#owedMs ??= this.#toldMs;
+    this.#main.begin('answer', this.#awakeMs);
     emit({ kind: 'progress', term, lastIndex: member.lastIndex, peers });
+  }
+
+  /** Measures how long a quorum takes to write an entry, which is what another leader could offer. */
+  #timeCommit(nowMs: number): void {
+    const { commitIndex, lastIndex } = this.#parts.member;
+    if (this.#timed !== undefined && commitIndex < Math.min(this.#timed.index, lastIndex)) return;
+    if (commitIndex > this.#commitIndex)
+      this.#commitMs = Math.min(nowMs - (this.#timed?.sinceMs ?? nowMs), measuredMsMax);
+    this.#commitIndex = commitIndex;
+    this.#timed = commitIndex < lastIndex ? { index: lastIndex, sinceMs: nowMs } : undefined;
   }
 
   /**
@@ -195,21 +241,24 @@ export class GroupWatch {
    * first tries a transfer, then steps down.
    */
   #watchLead(nowMs: number): void {
-    const { electionMs, member } = this.#parts;
+    const { electionMs, member, timing } = this.#parts;
     // A sole voter has no other member to give leadership to.
     if (!member.leadership.self || member.voterProgress.length === 0) {
-      this.#stuckMs = undefined;
-      this.#owedMs = undefined;
-      if (this.#hangingMs !== undefined) this.#hangingMs = nowMs;
+      this.#followedMs = nowMs;
       return;
     }
-    this.#stuckMs = this.#isAllApplied ? undefined : (this.#stuckMs ?? nowMs);
-    const hangingMs = (this.#hangingMs ?? nowMs) + diskPatience * electionMs;
-    const stuckForMs = nowMs - Math.min(this.#stuckMs ?? nowMs, this.#owedMs ?? nowMs, hangingMs);
-    if (stuckForMs >= 2 * electionMs && !this.#hasAskedTransfer) {
+    if (!this.#isAllApplied) this.#main.begin('apply', nowMs);
+    const ledMs = nowMs - this.#followedMs;
+    const mainLimitMs = 2 * Math.max(electionMs + timing.lagMs, this.#main.usualMs(nowMs));
+    const diskLimitMs = (2 + diskPatience) * electionMs + 2 * this.#commitMs;
+    const overdueMs = Math.max(
+      Math.min(ledMs, this.#main.currentMs(nowMs)) - mainLimitMs,
+      Math.min(ledMs, nowMs - (this.#hangingMs ?? nowMs)) - diskLimitMs,
+    );
+    if (overdueMs >= 0 && !this.#hasAskedTransfer) {
       this.#hasAskedTransfer = true;
       this.transferToBest();
     }
-    if (stuckForMs >= 3 * electionMs) member.yield(true);
+    if (overdueMs >= electionMs + this.#commitMs) member.yield(true);
   }
 }

@@ -174,6 +174,10 @@ export type FromConsensus =
       readonly reason: PeerRefusal;
       readonly count: number;
     }
+  /** The time of this member's last durable write, rounded down to tenths of a second. Sent when it changes from 0 or the last value. */
+  | { readonly kind: 'writeTime'; readonly ms: number }
+  /** The peers that have lately sent this member a message. Sent when they change. */
+  | { readonly kind: 'heard'; readonly ids: readonly number[] }
   /** Sending a snapshot to member `to` failed, for the reason in `message`. It is retried. */
   | { readonly kind: 'unsent'; readonly to: number; readonly message: string }
   /** The term and leader, sent whenever leadership changes. */

@@ -17,6 +17,7 @@ import type { Envelope, Peers } from './peers.ts';
 import type { Leadership, PeerProgress } from './port.ts';
 import type { WriteAheadLog } from './wal/log.ts';
 import { encodeHandle } from './snapshot-handle.ts';
+import type { Timing } from './timing.ts';
 import type { LogRecord, SnapshotMark } from './wal/record.ts';
 
 /** A member that yields leadership multiplies its election timeout by this factor. */
@@ -51,6 +52,7 @@ export interface MemberParts {
   readonly log: WriteAheadLog;
   readonly peers: Peers;
   readonly random: Random;
+  readonly timing: Timing;
   readonly events: MemberEvents;
 }
 
@@ -90,10 +92,6 @@ export class RaftMember {
   /** True while this member is unhealthy and lets another one lead. */
   #isYielding = false;
   #yieldedTicks = 0;
-  /** Number of upcoming ticks that do not count towards the election timeout. */
-  #patienceTicks = 0;
-  /** Cap on ticks skipped between leader messages, so a slow thread still detects a dead leader. */
-  #patienceLeft: number;
   #isClosed = false;
   /** True during a call into the Raft library or the handling of its output. Detects re-entry. */
   #isInside = false;
@@ -103,7 +101,6 @@ export class RaftMember {
   constructor(parts: MemberParts) {
     this.#parts = parts;
     const { log, options } = parts;
-    this.#patienceLeft = options.raft.electionTicks;
     const { index = 0, term = 0 } = log.mark ?? {};
     this.#configurations = new Configurations(log.voters, log.mark);
     const { confState } = this.#configurations;
@@ -181,17 +178,12 @@ export class RaftMember {
   tick(): void {
     if (this.isAlone && this.#writes > 0) return;
     if (!this.leadership.self && !this.#isTimeForElections()) return;
+    const { timing, options } = this.#parts;
+    // The target of a transfer must finish its write in progress, and then write the rest of the log.
+    const catchUpMs = this.#node.status().transferee === none ? 0 : 2 * timing.writeMs;
     this.#do(() => {
-      this.#node.tick();
+      this.#node.tick(Math.floor((timing.lagMs + catchUpMs) / options.tickMs));
     });
-  }
-
-  /**
-   * Extends a follower's election timeout by the ticks that this thread was stalled, because the
-   * leader's messages may be waiting unread.
-   */
-  bePatient(lateTicks: number): void {
-    this.#patienceTicks = Math.min(lateTicks, this.#patienceLeft);
   }
 
   /** Handles a peer's message other than `MsgSnap`. Drops entries if disk or memory is full. */
@@ -200,8 +192,6 @@ export class RaftMember {
     const bytes = message.entries.reduce((sum, entry) => sum + entry.data.length, 0);
     if (bytes > 0 && !this.#parts.log.hasRoomFor(bytes)) return;
     if (bytes > 0 && this.#window.waitingBytes > this.#parts.options.waitingBytes) return;
-    const isOfLeader = message.type === 'MsgHeartbeat' || message.type === 'MsgApp';
-    if (isOfLeader) this.#patienceLeft = this.#parts.options.raft.electionTicks;
     this.#do(() => {
       this.#node.step(message);
     });
@@ -531,11 +521,7 @@ export class RaftMember {
   /** Decides whether this tick counts towards a non-leader's election timeout. */
   #isTimeForElections(): boolean {
     this.#yieldedTicks = this.#isYielding ? (this.#yieldedTicks + 1) % yieldFactor : 0;
-    if (this.#yieldedTicks !== 0) return false;
-    if (this.#patienceTicks === 0) return true;
-    this.#patienceTicks -= 1;
-    this.#patienceLeft -= 1;
-    return false;
+    return this.#yieldedTicks === 0 && !this.#parts.timing.isHeld;
   }
 
   /** Calls the Raft library unless this member is closed, and schedules handling of its output. */

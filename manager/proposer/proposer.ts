@@ -42,6 +42,10 @@ const proposerSharedEntries = 1;
 export const proposerReceiptMs = 50;
 /** How long writes and reads wait for a leader. After this long without one they fail at once. */
 export const leaderlessMs = 10_000;
+/** The durable writes in a row that an election with one split vote takes. Waits for a leader grow by as much. */
+const electionWrites = 4;
+/** The same for a change set, which may also wait for the batch before it. The sum stays below `limits.clientAnswerMs`. */
+const proposalWrites = 7;
 /** How long the main thread applies entries before it yields. An entry is never split. */
 const applyTurnMs = 2;
 
@@ -116,6 +120,8 @@ export class Proposer implements ProposerPort, AsyncDisposable {
   #replayedIndex: number | undefined;
   /** Monotonic time since which there has been no leader; undefined while there is one. */
   #leaderlessMs: number | undefined;
+  #writeMs = 0;
+  #heard: readonly number[] = [];
   #requestId = 0;
   #uncheckedEntries = 0;
   #isFlushPlanned = false;
@@ -197,6 +203,21 @@ export class Proposer implements ProposerPort, AsyncDisposable {
   /** The current term and leader; undefined until the consensus thread first reports them. */
   get leadership(): Leadership | undefined {
     return this.#leadership;
+  }
+
+  /** The time of this manager's last durable write; 0 on a healthy disk. */
+  get writeMs(): number {
+    return this.#writeMs;
+  }
+
+  /** How much longer an election may take because durable writes are slow. */
+  get slowElectionMs(): number {
+    return electionWrites * this.#writeMs;
+  }
+
+  /** True if that member has lately sent a Raft message to this one. Followers send each other none. */
+  hasHeard(raftId: number): boolean {
+    return this.#heard.includes(raftId);
   }
 
   /**
@@ -359,7 +380,9 @@ export class Proposer implements ProposerPort, AsyncDisposable {
   /** True when there has been no leader for `leaderlessMs`, so requests should fail fast. */
   get #isLeaderless(): boolean {
     const sinceMs = this.#leaderlessMs;
-    return sinceMs !== undefined && this.#clock.nowMs() - sinceMs >= leaderlessMs;
+    return (
+      sinceMs !== undefined && this.#clock.nowMs() - sinceMs >= leaderlessMs + this.slowElectionMs
+    );
   }
 
   get #localTime(): LocalTime {
@@ -476,6 +499,12 @@ export class Proposer implements ProposerPort, AsyncDisposable {
       case 'progress':
         this.#consensus.post({ kind: 'alive' });
         for (const handler of this.#groupHandlers) handler(message);
+        break;
+      case 'writeTime':
+        this.#writeMs = message.ms;
+        break;
+      case 'heard':
+        this.#heard = message.ids;
         break;
       case 'members':
       case 'removed':
@@ -688,7 +717,7 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     this.#spawn('sweep', async (signal) => {
       while (this.#outbox.size + this.#barriers.size > 0) {
         await this.#clock.sleep(sweepMs, signal);
-        const sinceMs = this.#clock.nowMs() - limits.proposerAgeMs;
+        const sinceMs = this.#clock.nowMs() - limits.proposerAgeMs - proposalWrites * this.#writeMs;
         this.#outbox.expire(sinceMs, {
           kind: 'dropped',
           reason: this.#leadership?.leader === undefined ? 'notLeader' : 'tooBusy',

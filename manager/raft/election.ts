@@ -165,7 +165,7 @@ export function isInLease(core: RaftCore): boolean {
   return (
     core.options.checkQuorum &&
     core.leader !== none &&
-    core.electionElapsed < core.options.electionTicks
+    (core.role === 'StateLeader' || core.electionElapsed < core.options.electionTicks)
   );
 }
 

@@ -104,8 +104,9 @@ export class RawNode {
     return this.#core.log.term(index);
   }
 
-  tick(): void {
-    tick(this.#core);
+  /** @param extraTicks how much longer than an election timeout a leader waits for its quorum, or for a transfer. */
+  tick(extraTicks = 0): void {
+    tick(this.#core, extraTicks);
   }
 
   /** Overrides the randomized election timeout until the next change of term or role. */

@@ -147,9 +147,9 @@ function applyDone(core: RaftCore, received: Message): void {
   core.releaseUncommitted(payloadBytes(received.entries));
 }
 
-/** Advances the election and heartbeat timers by one tick. */
-export function tick(core: RaftCore): void {
-  if (core.role === 'StateLeader') tickLeader(core);
+/** Advances the election and heartbeat timers by one tick. See `RawNode.tick`. */
+export function tick(core: RaftCore, extraTicks = 0): void {
+  if (core.role === 'StateLeader') tickLeader(core, extraTicks);
   else tickElection(core);
 }
 
@@ -160,10 +160,10 @@ function tickElection(core: RaftCore): void {
   startElection(core, core.options.preVote ? 'pre-election' : 'election');
 }
 
-function tickLeader(core: RaftCore): void {
+function tickLeader(core: RaftCore, extraTicks: number): void {
   core.heartbeatElapsed += 1;
   core.electionElapsed += 1;
-  if (core.electionElapsed >= core.options.electionTicks) {
+  if (core.electionElapsed >= core.options.electionTicks + extraTicks) {
     core.electionElapsed = 0;
     if (core.options.checkQuorum) stepLocally(core, 'MsgCheckQuorum');
     // Abort a leadership transfer that has timed out, so that proposals are accepted again.

@@ -83,6 +83,7 @@ export class WriteAheadLog implements AsyncDisposable {
   #crc: number;
   #failure: ShoalError | undefined;
   #isClosed = false;
+  #onWriting: ((isWriting: boolean) => void) | undefined;
 
   private constructor(options: WalOptions, ports: LogPorts, read: ReadLog | undefined) {
     this.#options = options;
@@ -163,6 +164,11 @@ export class WriteAheadLog implements AsyncDisposable {
   /** The entries after the latest snapshot; empty once `takeEntries` has been called. */
   get heldEntries(): readonly Entry[] {
     return this.#accepted.entries;
+  }
+
+  /** Sets the callback for the beginning and the end of each group's write. */
+  onWriting(callback: (isWriting: boolean) => void): void {
+    this.#onWriting = callback;
   }
 
   /** Returns the entries after the latest snapshot and releases them. Later calls return none. */
@@ -275,6 +281,7 @@ export class WriteAheadLog implements AsyncDisposable {
     await gather();
     while (this.#queue.length > 0 && this.#failure === undefined) {
       const appends = this.#takeGroup();
+      this.#onWriting?.(true);
       try {
         await this.#writeGroup(joinRecords(appends));
       } catch (error) {
@@ -282,6 +289,7 @@ export class WriteAheadLog implements AsyncDisposable {
         for (const append of appends) append.reject(failure);
         break;
       }
+      this.#onWriting?.(false);
       this.#settle(appends);
       await gather();
     }

@@ -84,6 +84,8 @@ export class ConsensusGroup {
   readonly #disks = new Map<number, MemoryDisk>();
   /** Network links that drop all messages, written as `from>to` with Raft member ids. */
   readonly #cuts = new Set<string>();
+  /** Milliseconds added to each sync of a member's disk. */
+  readonly syncMs = new Map<number, number>();
   #starts = 0;
 
   constructor({ members = 3, seed = 1, changes = {}, diskMs = 4 }: GroupOptions = {}) {
@@ -114,7 +116,13 @@ export class ConsensusGroup {
     const latency = random.fork('latency');
     const disk =
       this.#disks.get(id) ??
-      new MemoryDisk({ random, clock: this.clock, latencyMs: () => latency.below(this.#diskMs) });
+      new MemoryDisk({
+        random,
+        clock: this.clock,
+        latencyMs: (operation) =>
+          latency.below(this.#diskMs) +
+          (operation.startsWith('sync') ? (this.syncMs.get(id) ?? 0) : 0),
+      });
     const clock = new LifeClock(this.clock);
     const peers: Peers = {
       send: (message) => {
