@@ -182,6 +182,12 @@ export class Components {
       wallMs: () => clock.wallMs(),
       leaderNodeId: () => this.#leaderNodeId,
       isReachable: ({ id }) => id === parts.nodeId || this.others.isAnswering(id),
+      consensusFacts: () => ({
+        knowsLeader: this.proposer.leadership?.leader !== undefined,
+        voters: this.membership.voters,
+        heard: this.proposer.heard,
+        writeMs: this.proposer.writeMs,
+      }),
       canGo: ({ lifecycle }) => this.#canGo(lifecycle.raftId),
       changes: { clock, watch: (wake) => this.subscribe(wake, wake) },
       newSetId: this.newSetId,

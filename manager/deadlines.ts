@@ -13,7 +13,7 @@ export const deadlines = {
   oneOffLeaseMs: 60_000,
   /** A demoted node leaves the Raft group. A removal or a promotion that waits for it is then refused. */
   demotionMs: 5000,
-  /** The leader answers forwarded change sets, whose own timeout is shorter. Their outcome is then unknown. */
+  /** The leader answers forwarded change sets. Those whose own timeout has not passed are then sent again. */
   forwardMs: 25_000,
   /** The nodes complete a stage of a switch of encryption. A test then fails, and any other stage is a problem. */
   meshStageMs: 60_000,

@@ -78,7 +78,7 @@ export const limits = {
   entryOps: 1024,
   /** Total size of the change sets that wait in the proposer. */
   proposerBytes: 33_554_432,
-  /** How long a change set may wait for its outcome. */
+  /** How long a change set may wait for its outcome. The proposer adds time for slow durable writes. */
   proposerAgeMs: 20_000,
 
   // ---- Raft ----

@@ -174,7 +174,7 @@ export type FromConsensus =
       readonly reason: PeerRefusal;
       readonly count: number;
     }
-  /** The time of this member's last durable write, rounded down to tenths of a second. Sent when it changes from 0 or the last value. */
+  /** The time of this member's last durable write, rounded down to tenths of a second. Sent when it changes. */
   | { readonly kind: 'writeTime'; readonly ms: number }
   /** The peers that have lately sent this member a message. Sent when they change. */
   | { readonly kind: 'heard'; readonly ids: readonly number[] }

@@ -210,14 +210,9 @@ export class Proposer implements ProposerPort, AsyncDisposable {
     return this.#writeMs;
   }
 
-  /** How much longer an election may take because durable writes are slow. */
-  get slowElectionMs(): number {
-    return electionWrites * this.#writeMs;
-  }
-
-  /** True if that member has lately sent a Raft message to this one. Followers send each other none. */
-  hasHeard(raftId: number): boolean {
-    return this.#heard.includes(raftId);
+  /** The members that have lately sent a Raft message to this one. Followers send each other none. */
+  get heard(): readonly number[] {
+    return this.#heard;
   }
 
   /**
@@ -381,7 +376,8 @@ export class Proposer implements ProposerPort, AsyncDisposable {
   get #isLeaderless(): boolean {
     const sinceMs = this.#leaderlessMs;
     return (
-      sinceMs !== undefined && this.#clock.nowMs() - sinceMs >= leaderlessMs + this.slowElectionMs
+      sinceMs !== undefined &&
+      this.#clock.nowMs() - sinceMs >= leaderlessMs + electionWrites * this.#writeMs
     );
   }
 

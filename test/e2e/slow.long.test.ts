@@ -7,6 +7,7 @@ import { describe, expect, test } from 'vitest';
 import { slowCluster } from './slow/cluster.ts';
 import { connectionSteps } from './slow/connection-steps.ts';
 import { hungSteps } from './slow/hung-steps.ts';
+import { electionSteps } from './slow/election-steps.ts';
 
 describe('three managers and a worker', { timeout: 600_000 }, () => {
   const cluster = slowCluster();
@@ -20,4 +21,5 @@ describe('three managers and a worker', { timeout: 600_000 }, () => {
     connectionSteps(cluster);
   });
   hungSteps(cluster);
+  electionSteps(cluster);
 });

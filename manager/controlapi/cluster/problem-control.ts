@@ -24,6 +24,7 @@ export interface DaemonFacts {
   readonly impairment?: () => ProblemSources['impairment'];
   /** Returns when the issuing root of a bundle expires. */
   readonly rootExpiresMs?: (trustRootPem: string) => number;
+  readonly consensusFacts?: () => ProblemSources['consensus'];
   readonly clocks?: () => ProblemSources['clocks'];
   readonly failingRoutes?: () => ProblemSources['failingRoutes'];
   readonly isMachinePresent?: ProblemSources['isMachinePresent'];
@@ -56,7 +57,7 @@ export class ProblemControl implements ProblemApi {
     try {
       await this.#parts.proposer.barrier(signal);
     } catch (error) {
-      if (!isShoalError(error, 'lostQuorum')) throw error;
+      if (!isShoalError(error, 'lostQuorum') && !isShoalError(error, 'timeout')) throw error;
       hasLeader = false;
     }
     const all = await this.#slicer.run(this.#compute(hasLeader, { suggests: true }), signal);
@@ -103,6 +104,7 @@ export class ProblemControl implements ProblemApi {
       view,
       nowMs: Math.max(view.clusterMs, this.#parts.wallMs()),
       hasLeader,
+      consensus: this.#parts.consensusFacts?.(),
       isReachable: (node) => node.id === leaderId || this.#parts.isReachable(node),
       nodeId,
       warnings: warnings?.() ?? [],

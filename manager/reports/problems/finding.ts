@@ -9,12 +9,24 @@ import type { TimeRecord } from '../../../proto/gen/changeset.ts';
 import type { ClockReading } from '../../specs/clock-vote.ts';
 import type { Impairment } from '../../../proto/gen/objects.ts';
 
+/** What this manager's Raft member knows. Members are named by their Raft ids. */
+interface ConsensusFacts {
+  readonly knowsLeader: boolean;
+  readonly voters: readonly number[];
+  /** The members that have lately sent it a message. */
+  readonly heard: readonly number[];
+  /** The time of its last durable write; 0 on a healthy disk. */
+  readonly writeMs: number;
+}
+
 /** Everything that problems are computed from: the store, and what only the manager knows. */
 export interface ProblemSources {
   readonly view: StoreView;
   /** Wall-clock time, not before the cluster time. */
   readonly nowMs: number;
+  /** False if no leader has confirmed that the store is current. */
   readonly hasLeader: boolean;
+  readonly consensus?: ConsensusFacts | undefined;
   /** True when this manager reaches the other manager. */
   readonly isReachable: (manager: NodeRow) => boolean;
   /** This manager's node, with its warnings and its verdict on its own health. */

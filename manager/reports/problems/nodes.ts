@@ -1,7 +1,6 @@
 import { boundedWarnings } from '../../../common/pure/node-warnings.ts';
 import { NodeState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability, NodeRole } from '../../../proto/gen/specs.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import { engineMoveHint } from '../timeline/engine-outage.ts';
 import { reviveNode } from '../explain/remedies.ts';
 import { bringBack, nodeName, nodeRef } from '../../volumes/rules/copies.ts';
@@ -10,40 +9,10 @@ import { hasJoinedAgain } from '../../store/node-machines.ts';
 import { shownStatus, isDown } from '../../store/node-status.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { clusterSubject, nodeSubject, type Finding, type ProblemSources } from './finding.ts';
+import { nodeSubject, type Finding, type ProblemSources } from './finding.ts';
 
 /** How long a node may take to connect after it joined or was promoted. */
 const connectingMs = 30_000;
-
-/** A missing leader, and managers that this one cannot reach. */
-export function quorumFindings(sources: ProblemSources): readonly Finding[] {
-  const { view, nowMs, hasLeader, isReachable } = sources;
-  const managers = view.nodes().filter(({ lifecycle }) => lifecycle.role === NodeRole.manager);
-  const lost = managers.filter(
-    (node) => !isReachable(node) && !(hasLeader && isConnecting(node, nowMs)),
-  );
-  const names = shortList(lost.map(nodeName).toSorted());
-  if (!hasLeader) {
-    const why = lost.length === 0 ? '' : `: this manager cannot reach ${names}`;
-    const cause = `the cluster has no leader, so it accepts no changes and this list may be out of date${why}`;
-    const remedy =
-      'bring back a majority of the managers, or, if they are lost for good, run "shoal init --force-new-cluster" on one that remains';
-    return [{ kind: 'no-leader', subject: clusterSubject, cause, remedy }];
-  }
-  if (lost.length === 0) return [];
-  const spare = Math.floor((managers.length - 1) / 2) - lost.length;
-  const risk = spare > 0 ? `can lose ${spare} more` : 'loses its quorum if another one fails';
-  const down = lost.filter(({ status }) => status.state === NodeState.nodeDown);
-  return [
-    {
-      kind: 'quorum-at-risk',
-      subject: clusterSubject,
-      cause: `${lost.length} of ${managers.length} managers cannot be reached (${names}), and the cluster ${risk}`,
-      remedy: `${bringBack(names)}, or replace a lost machine with "shoal cluster rm NODE" and "shoal cluster up NEW-HOST"`,
-      sinceMs: down[0]?.updatedAtMs,
-    },
-  ];
-}
 
 /** Nodes that are not ready, and the warnings of nodes. */
 export function nodeFindings(sources: ProblemSources): readonly Finding[] {
@@ -124,6 +93,6 @@ function oldEntry(view: StoreView, node: NodeRow): Pick<Finding, 'cause' | 'reme
   };
 }
 
-function isConnecting({ status, updatedAtMs }: NodeRow, nowMs: number): boolean {
+export function isConnecting({ status, updatedAtMs }: NodeRow, nowMs: number): boolean {
   return status.state !== NodeState.nodeDown && nowMs - updatedAtMs < connectingMs;
 }

@@ -33,7 +33,7 @@ export function judgeNodeStates({ scope, nodes }: Observation): Finding[] {
   if (scope.kind === 'cluster') return own;
   if (scope.kind !== 'noQuorum') return [...own, onCluster(localOnly(scope))];
   const fix =
-    'start or reconnect the missing managers; if most are lost for good, run "shoal init --force-new-cluster"';
+    'run "shoal status", which says whether the managers are slow or missing, and what to do';
   return [onCluster(fail(`the managers have no quorum: ${scope.error}`, fix)), ...own];
 }
 

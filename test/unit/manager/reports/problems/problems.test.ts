@@ -451,6 +451,24 @@ describe('the cluster', () => {
     expect(rig.kinds({ isReachable, hasLeader: false })).toEqual(['no-leader']);
   });
 
+  test('slow managers are told from missing ones', () => {
+    const rig = new Rig();
+    for (const id of ['n1', 'n2', 'n3']) rig.nodeRole(id, specs.NodeRole.manager);
+    rig.advance(minuteMs);
+    const voters = rig.view.nodes().map(({ lifecycle }) => lifecycle.raftId);
+    const shown = (hasLeader: boolean, reached: string[], heard: number[]) => {
+      const consensus = { knowsLeader: hasLeader, voters, heard, writeMs: 1200 };
+      const isReachable = ({ id }) => reached.includes(id);
+      const [{ Cause, Remedy }] = rig.all({ hasLeader, consensus, isReachable });
+      return `${Cause}\n${Remedy}`;
+    };
+    expect(shown(false, ['n1'], [])).toContain('--force-new-cluster');
+    expect(shown(false, ['n1', 'n2'], [])).toMatch(/reach n3. 2 of 3 managers answer.* 1.2 s/);
+    expect(shown(false, ['n1', 'n2'], [])).not.toContain('--force-new-cluster');
+    expect(shown(false, ['n1'], voters)).not.toContain('--force-new-cluster');
+    expect(shown(true, ['n1', 'n2'], voters)).toContain('do not answer calls in time (n3)');
+  });
+
   test('certificates that have failed or expire soon', () => {
     const rig = new Rig();
     const { wallMs } = rig.fixture;
