@@ -7,6 +7,16 @@ export const deadlines = {
 
   /** A node's engine is unavailable, for longer than a restart or an upgrade takes. The node's tasks are then replaced. */
   engineAwayMs: 300_000,
+  /** A suspect that has returned reports the containers that it has lost, and gets traffic again. Its stand-ins then stop. */
+  nodeReturnMs: 5000,
+  /** The same, counted from the stand-in's start, for a node whose status keeps changing. */
+  standInMs: 60_000,
+  /** An impaired node starts a task. The task then moves, if a healthy node fits. */
+  impairedStartMs: 10_000,
+  /** The replacement of a drained task runs. The old task then stops, unless it is a last serving replica that another node could take. */
+  drainReplacementMs: 60_000,
+  /** The replacement in a rebalance runs. It is then stopped, and the old task stays. */
+  rebalanceStartMs: 300_000,
   /** A node acknowledges that a task has left its endpoint set. The task is then stopped without that node's word. */
   endpointRemovalMs: 2_000,
   /** The manager of an attached one-off's client renews its lease. The one-off is then removed. */

@@ -387,6 +387,8 @@ tests:
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="scale-at-maximum", service="web"}
         values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="drain-blocked", service="web"}
+        values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="update-held", service="web"}
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="update-rolled-back", service="web"}
@@ -518,6 +520,12 @@ tests:
           - exp_labels: { severity: warning, kind: scale-at-maximum, service: web }
             exp_annotations:
               summary: The load of web needs more than its maximum of replicas. Run shoal status.
+      - alertname: ShoalDrainBlocked
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: drain-blocked, service: web }
+            exp_annotations:
+              summary: A drain cannot replace the last replica of web. Run shoal status.
       - alertname: ShoalRolloutHeld
         eval_time: 5m
         exp_alerts:

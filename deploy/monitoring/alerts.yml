@@ -283,6 +283,13 @@ groups:
         annotations:
           summary: The load of {{ $labels.service }} needs more than its maximum of replicas. Run shoal status.
 
+      - alert: ShoalDrainBlocked
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="drain-blocked"}[45s]))
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A drain cannot replace the last replica of {{ $labels.service }}. Run shoal status.
+
       - alert: ShoalRolloutHeld
         expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="update-held"}[45s]))
         for: 5m

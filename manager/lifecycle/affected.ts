@@ -14,6 +14,7 @@ import { tasksOfSlotRow } from '../volumes/rules/slots.ts';
 import { slotsBoundTo, tasksMounting } from '../volumes/rules/users.ts';
 import { nodeLoss } from './course.ts';
 import { restartsInPlace } from './in-place.ts';
+import { healthOf } from './node-health.ts';
 
 /** The tasks whose course the event may have changed, apart from those of `tasksRegroupedBy`. */
 export function tasksAffectedBy(view: StoreView, event: StoreEvent): readonly TaskRow[] {
@@ -51,6 +52,7 @@ function ofNode(view: StoreView, { key, before, after }: NodeEvent): readonly Ta
   const tasks = view.tasksOfNode(key as NodeRow['id']).filter((task) => !isTerminal(task));
   const isSame =
     before?.status.state === after?.status.state &&
+    healthOf(before) === healthOf(after) &&
     before?.spec.availability === after?.spec.availability;
   if (isSame) return leaving(view, tasks);
   // Tasks that have stayed on a lost node for lack of another may leave now.

@@ -4,12 +4,15 @@ import { NodeAvailability } from '../../proto/gen/specs.ts';
 import { isRebooting } from '../specs/reboot.ts';
 import { isDown } from '../store/node-status.ts';
 import type { NodeRow, TaskRow } from '../store/rows.ts';
-import { isPlaced } from '../store/task-state.ts';
+import { isPlaced, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { awaitsGroup } from '../volumes/rules/group-node.ts';
 import { isExcludedBy, isUnfit } from './fitness.ts';
 import { hasOtherNode, restartsInPlace } from './in-place.ts';
 import { tieOf, type Tie } from './tie.ts';
+import { healthOf } from './node-health.ts';
+import { isSticky } from './sticky-node.ts';
+import { isGrouped } from '../volumes/rules/groups.ts';
 
 /**
  * Why a task must leave its node: the node has left the cluster, is down, is draining, or no longer
@@ -21,13 +24,17 @@ export type NodeLoss = 'gone' | 'down' | 'drained' | 'unfit' | 'volume' | 'reboo
 /**
  * - `stay`: nothing is in the task's way.
  * - `restartHere`: the container does not run now, and its node will start it again.
- * - `wait`: the node is of no use to the task, which keeps its place all the same.
+ * - `wait`: the node is of no use to the task, which keeps its place all the same. Meanwhile the move decider
+ *   starts a stand-in for a `suspect` one, and looks for a healthy node for an `impaired` one.
  * - `replace`: the task ends, and the restart policy decides on a successor.
  */
 export type Course =
   | { readonly action: 'stay'; readonly cause: 'none' | 'home' }
   | { readonly action: 'restartHere'; readonly cause: 'reboot' | 'onlyNode' }
-  | { readonly action: 'wait'; readonly cause: 'home' | 'group' | 'unrecorded' }
+  | {
+      readonly action: 'wait';
+      readonly cause: 'home' | 'group' | 'unrecorded' | 'suspect' | 'impaired';
+    }
   | { readonly action: 'replace'; readonly cause: NodeLoss };
 
 interface Case {
@@ -58,14 +65,22 @@ const table: readonly Row[] = [
     (one) => one.tie.isUnrecorded && isDown(one.node) && hasStarted(one) && one.task.slot > 0,
   ],
   [{ action: 'restartHere', cause: 'onlyNode' }, (one) => isDown(one.node) && hasOnlyNode(one)],
+  [
+    { action: 'wait', cause: 'suspect' },
+    (one) => healthOf(one.node) === 'suspect' && hasStarted(one) && !isTerminal(one.task),
+  ],
   [{ action: 'replace', cause: 'down' }, ({ node }) => isDown(node)],
   [{ action: 'replace', cause: 'drained' }, isDrained],
   [{ action: 'replace', cause: 'unfit' }, breaksConstraints],
+  [
+    { action: 'wait', cause: 'impaired' },
+    (one) => healthOf(one.node) === 'impaired' && mayStartElsewhere(one),
+  ],
 ];
 
 const stays: Course = { action: 'stay', cause: 'none' };
 
-function courseOf(view: StoreView, task: TaskRow): Course {
+export function courseOf(view: StoreView, task: TaskRow): Course {
   if (task.nodeId === '') return stays;
   const node = view.node(task.nodeId);
   if (node === undefined) return { action: 'replace', cause: 'gone' };
@@ -81,8 +96,11 @@ export function nodeLoss(view: StoreView, task: TaskRow): NodeLoss | undefined {
 
 /** True for a global service's task that keeps its container while its node is down or reboots. The service does not miss it. */
 export function isParked(view: StoreView, task: TaskRow): boolean {
-  if (task.slot !== 0 || task.reportedState !== TaskState.running) return false;
-  return courseOf(view, task).action === 'restartHere';
+  if (task.slot !== 0) return false;
+  const { action, cause } = courseOf(view, task);
+  return (
+    cause === 'suspect' || (action === 'restartHere' && task.reportedState === TaskState.running)
+  );
 }
 
 /** True for a task whose container stops and stays while its node is drained for a reboot. The node may be ahead of the task's last report. */
@@ -101,6 +119,14 @@ function hasOnlyNode(one: Case): boolean {
   const hasContainer =
     task.slot > 0 ? hasStarted(one) : task.reportedState === TaskState.running && !isDrained(one);
   return hasContainer && restartsInPlace(view, task) && !hasOtherNode(view, task);
+}
+
+function mayStartElsewhere(one: Case): boolean {
+  const { view, task, tie } = one;
+  if (task.slot === 0 || !isPlaced(task) || hasStarted(one)) return false;
+  if (tie.home !== 'free' || tie.writes || task.revision.spec.oneOff !== undefined) return false;
+  const service = view.service(task.serviceId);
+  return !isGrouped(view, service) && !isSticky(service);
 }
 
 /** No move will bring a stranded task's data along, so no update can replace the task either. */

@@ -59,6 +59,19 @@ export function whyNeverMoved(view: StoreView, service: ServiceRow): string | un
   return whyNoExtraTask(view, service) ?? firstMountOf(service.current.spec);
 }
 
+/**
+ * True when a second task may start while the first one's node is only suspect. A second run of a job cannot be undone,
+ * nor can a second writer of data that is meant to have one.
+ */
+export function mayHaveStandIn(view: StoreView, service: ServiceRow, task: TaskRow): boolean {
+  const { spec } = service.current;
+  if (spec.mode?.mode?.kind !== 'replicated') return false;
+  const { writes, writesRemotely } = tieOf(view, task);
+  if (!writes && !writesRemotely) return true;
+  if (isExclusive(spec)) return false;
+  return spec.update?.order === UpdateOrder.startFirst || (replicasOf(service) ?? 0) > 1;
+}
+
 /** True when the task may still be running on a node that can report when it has stopped. */
 export function mustStop(view: StoreView, task: TaskRow): boolean {
   if (isTerminal(task) || !isPlaced(task)) return false;

@@ -27,16 +27,20 @@ export interface Tie {
   readonly isFenced: boolean;
   /** The task writes to a named local volume or a host path, with or without a home. */
   readonly writes: boolean;
+  /** The task writes to a named volume that other nodes can mount too. */
+  readonly writesRemotely: boolean;
   /** The task is from before level 4, and its anonymous volumes have no home yet. */
   readonly isUnrecorded: boolean;
 }
 
 export function tieOf(view: StoreView, task: TaskRow): Tie {
   const home = homeTie(view, task);
+  const written = task.revision.spec.task?.container?.mounts.filter(isWritten) ?? [];
   return {
     home,
     isFenced: home === 'displaced' && isFenced(view, task),
-    writes: task.revision.spec.task?.container?.mounts.some(isWrittenLocally) === true,
+    writes: written.some(isLocal),
+    writesRemotely: !written.every(isLocal),
     isUnrecorded: hasUnrecordedVolumes(view, task),
   };
 }
@@ -54,11 +58,14 @@ function homeTie(view: StoreView, task: TaskRow): Tie['home'] {
     : 'anchored';
 }
 
-function isWrittenLocally(mount: Mount): boolean {
-  const { type, source, readOnly, volumeDriver, volumeDriverOptions } = mount;
+function isWritten({ type, source, readOnly }: Mount): boolean {
   if (readOnly || source === '') return false;
-  if (type === MountType.bind) return !systemPaths.test(source);
+  return type === MountType.bind ? !systemPaths.test(source) : type === MountType.volume;
+}
+
+function isLocal({ type, volumeDriver, volumeDriverOptions }: Mount): boolean {
+  if (type === MountType.bind) return true;
   const isRemote =
     volumeDriverOptions.has('device') && !showsHost(Object.fromEntries(volumeDriverOptions));
-  return type === MountType.volume && ['', 'local'].includes(volumeDriver) && !isRemote;
+  return ['', 'local'].includes(volumeDriver) && !isRemote;
 }

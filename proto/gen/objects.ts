@@ -10506,6 +10506,8 @@ export interface TaskMove {
   readonly byRebalance: boolean;
   /** True when the task stopped for a reboot of its node, and the slot's next task must run there too. */
   readonly returns: boolean;
+  /** True when the task's node is suspect, and the task stays if that node returns. */
+  readonly standIn: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -10516,6 +10518,7 @@ export function newTaskMove(fields: Partial<TaskMove> = {}): TaskMove {
     sinceMs: fields.sinceMs ?? 0,
     byRebalance: fields.byRebalance ?? false,
     returns: fields.returns ?? false,
+    standIn: fields.standIn ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -10536,16 +10539,18 @@ export function writeTaskMove(writer: Writer, value: TaskMove): void {
   if (value.sinceMs !== 0) writer.uint64(8, value.sinceMs, 'TaskMove.sinceMs');
   if (value.byRebalance) writer.bool(16, value.byRebalance);
   if (value.returns) writer.bool(424, value.returns);
+  if (value.standIn) writer.bool(432, value.standIn);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const taskMoveFields: readonly number[] = [1, 2, 53];
+const taskMoveFields: readonly number[] = [1, 2, 53, 54];
 
 export function readTaskMove(reader: Reader): TaskMove {
   const value: Draft<TaskMove> = {
     sinceMs: 0,
     byRebalance: false,
     returns: false,
+    standIn: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -10559,6 +10564,9 @@ export function readTaskMove(reader: Reader): TaskMove {
         break;
       case 424:
         value.returns = reader.bool('returns');
+        break;
+      case 432:
+        value.standIn = reader.bool('standIn');
         break;
       default:
         unknown = reader.skip(tag, taskMoveFields, unknown);

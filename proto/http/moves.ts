@@ -30,6 +30,8 @@ export interface DrainedTask {
   readonly StopsFirst: string;
   /** `unknown` while the node is down and cannot report that the task has stopped. */
   readonly State: 'active' | 'stopping' | 'stopped' | 'unknown';
+  /** Present while the drain keeps this last serving replica because its replacement cannot start. Says why. */
+  readonly Obstacle?: string | undefined;
   /** The newest task that was created in the same slot after this one. */
   readonly Replacement?: {
     readonly Node: string;

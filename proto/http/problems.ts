@@ -39,6 +39,7 @@ export const problemKinds = {
   'service-crashing': 'warning',
   'clients-refused': 'warning',
   'scale-at-maximum': 'warning',
+  'drain-blocked': 'warning',
   'global-service-empty': 'warning',
   'release-failed': 'warning',
   'release-stuck': 'warning',

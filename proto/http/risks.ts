@@ -57,6 +57,10 @@ export const riskKinds = {
     when: 'Several replicas must run on one node only because of a writable copy that holds nothing but shipped files.',
     until: 'the service is removed',
   },
+  'replicas-on-one-node': {
+    when: 'All replicas of a service run on one node, as after failures of the others, and `shoal rebalance` could spread them.',
+    until: 'the service is removed',
+  },
   'long-pause': {
     when: "A volume's last backup paused its containers for 5 seconds or more.",
     until: 'the volume is removed',

@@ -8,6 +8,7 @@ import { slowCluster } from './slow/cluster.ts';
 import { connectionSteps } from './slow/connection-steps.ts';
 import { hungSteps } from './slow/hung-steps.ts';
 import { electionSteps } from './slow/election-steps.ts';
+import { lifeCycleSteps } from './slow/life-cycle.ts';
 
 describe('three managers and a worker', { timeout: 600_000 }, () => {
   const cluster = slowCluster();
@@ -22,4 +23,5 @@ describe('three managers and a worker', { timeout: 600_000 }, () => {
   });
   hungSteps(cluster);
   electionSteps(cluster);
+  lifeCycleSteps(cluster);
 });

@@ -182,7 +182,12 @@ function pureManager(): Folder[] {
     folder('pure', 'manager/traffic', [...shapes, 'manager/store', 'manager/specs']),
     folder('pure', 'manager/scheduler', [...shapes, ...model]),
     folder('pure', 'manager/allocator', [...shapes, ...model]),
-    folder('pure', 'manager/orchestrator', [...shapes, ...model, 'manager/allocator']),
+    folder('pure', 'manager/orchestrator', [
+      ...shapes,
+      ...model,
+      'manager/allocator',
+      'manager/scheduler',
+    ]),
     folder('pure', 'manager/reports/explain', [
       ...shapes,
       ...model,

@@ -97,6 +97,7 @@ class Drain {
   readonly #volumes: DrainVolumes;
   readonly #tasks = new Map<string, DrainedTask>();
   #stuckSinceMs: number | undefined;
+  #blockedSinceMs: number | undefined;
 
   private constructor(context: CommandContext, { nodeId, volumes }: DrainParts) {
     this.#context = context;
@@ -131,6 +132,7 @@ class Drain {
     const begun = tasks.filter((task) => task.State !== 'active' || task.Replacement !== undefined);
     const stuck = tasks.filter((task) => isStuck(task) && !volumes.isHeld(task.Name));
     const nowMs = this.#context.clock.nowMs();
+    this.#checkBlocked(nowMs);
     const isQuiet =
       !volumes.isMoving &&
       tasks.every((task) => !isThere(task) && (isStuck(task) || !isStarting(task)));
@@ -146,6 +148,17 @@ class Drain {
       ]),
       result: isOver ? stuck.map(drainProgress) : undefined,
     };
+  }
+
+  #checkBlocked(nowMs: number): void {
+    const blocked = this.tasks.filter(({ Obstacle }) => Obstacle !== undefined);
+    this.#blockedSinceMs = blocked.length > 0 ? (this.#blockedSinceMs ?? nowMs) : undefined;
+    if (nowMs - (this.#blockedSinceMs ?? nowMs) < deadlines.blockedDrainMs) return;
+    const lines = [
+      'the node is not empty. Keep it on: the drain continues, and "shoal status" has the remedy',
+      ...blocked.map(drainProgress),
+    ];
+    throw new CliError(lines.map(printable).join('\n'));
   }
 
   async #read(signal: AbortSignal): Promise<void> {

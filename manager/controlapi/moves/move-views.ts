@@ -16,6 +16,7 @@ import type { StoreView } from '../../store/view.ts';
 import { taskName } from '../../reports/timeline/names.ts';
 import { isStoppedForReboot } from '../../specs/exits.ts';
 import { isDown } from '../../store/node-status.ts';
+import { drainObstacle } from '../../reports/explain/drain-wait.ts';
 
 const stateNames: Readonly<Record<MoveState, RebalanceMove['State']>> = {
   [MoveState.moveWaiting]: 'waiting',
@@ -76,6 +77,7 @@ export function drainedTasks(view: StoreView, node: NodeRow): readonly DrainedTa
         Name: task.slot === 0 ? name : taskName(view, task),
         StopsFirst: task.move === undefined ? (whyStopsFirst(view, task) ?? '') : '',
         State: stateOf(task, node),
+        Obstacle: drainObstacle(view, task),
         ...(replacement && { Replacement: replacement }),
       };
     })

@@ -10,11 +10,11 @@ import {
   type Draft,
 } from '../../store/decider.ts';
 import type { StoreEvent } from '../../store/events.ts';
-import type { ServiceRow, TaskRow } from '../../store/rows.ts';
+import type { TaskRow } from '../../store/rows.ts';
 import { taskPages } from '../../store/task-pages.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { nodeLoss } from '../../lifecycle/course.ts';
+import { courseOf } from '../../lifecycle/course.ts';
 import {
   createTask,
   putDesired,
@@ -26,15 +26,20 @@ import {
 import { Freshness } from '../slot/freshness.ts';
 import { keptRevision } from '../slot/kept-revision.ts';
 import { parseKey, slotKeyOf, slotKeysOf } from '../slot/keys.ts';
-import { isWanted, slotIn, type Slot } from '../slot/slot.ts';
+import { isWanted, slotIn } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
-import { isUnconfirmed, planMove, type MoveStep } from './plan-move.ts';
+import { isUnconfirmed, planMove } from './plan-move.ts';
 import { tasksRegroupedBy } from '../../lifecycle/affected.ts';
+import type { Op } from '../../../proto/gen/changeset.ts';
+import { healthOf } from '../../lifecycle/node-health.ts';
+import { readJob } from '../job/runs.ts';
+import { restartableSlots } from '../job/run-slots.ts';
+import type { MoveInput, MoveStep } from './move-step.ts';
 
 /**
  * Decider that moves replicas to other nodes without lowering the number that run. It begins the
- * moves off a drained node, and finishes or cancels those of drains and rebalances. Each call
- * handles one slot.
+ * moves off a drained, suspect or impaired node, and finishes or cancels these and those of rebalances.
+ * Each call handles one slot.
  */
 export class MoveDecider implements Decider {
   readonly name = 'move';
@@ -47,13 +52,19 @@ export class MoveDecider implements Decider {
 
   #ownKeys(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.nodes) {
-      if (event.before?.spec.availability === event.after?.spec.availability) return [];
+      const { before, after } = event;
+      if (
+        before?.spec.availability === after?.spec.availability &&
+        healthOf(before) === healthOf(after)
+      )
+        return [];
       const tasks = view.tasksOfNode(asId<'node'>(event.key));
       return slotKeysOf(tasks.filter((task) => mayMove(view, task)));
     }
     if (event.table !== Table.tasks || event.kind !== 'update') return [];
     const task = event.after;
     if (task === undefined || task.slot === 0) return [];
+    if (healthOf(view.node(task.nodeId)) === 'impaired') return [slotKeyOf(task)];
     if (task.reportedState < TaskState.running && !event.facets.includes(Facet.desired)) return [];
     const tasks = view.tasksOfSlot(task.serviceId, task.slot);
     return tasks.some((one) => mayMove(view, one)) ? [slotKeyOf(task)] : [];
@@ -68,35 +79,30 @@ export class MoveDecider implements Decider {
     const scope = parseKey(key);
     if (scope?.kind !== 'slot') return noDecision;
     const service = view.service(scope.serviceId);
-    if (service?.current.spec.mode?.mode?.kind !== 'replicated') return noDecision;
-    const slot = slotIn(view, service.id, scope.slot);
+    if (service === undefined || scope.slot.number === 0) return noDecision;
+    const slot = restartableSlots(service, slotIn(view, service.id, scope.slot)).at(-1);
+    if (slot === undefined) return noDecision;
     budget.spend(slot.tasks.length + 1);
-    const { step, wakeAtMs } = planMove(
-      { view, slot, freshness: new Freshness(view, service) },
-      now,
-    );
+    const input = { view, service, slot, freshness: new Freshness(view, service) };
+    const { step, wakeAtMs } = planMove(input, now);
     if (step === undefined) return { sets: [], wakeAtMs, more: false };
-    return { sets: [draftOf({ view, service, slot }, step, now)], wakeAtMs, more: true };
+    return { sets: [draftOf(input, step, now)], wakeAtMs, more: true };
   }
 }
 
-/** True for a replica that is being moved, is on a drained node, or is a move's unassigned replacement. */
+/** True for a replica that is being moved, is on a node that it may leave, or is a move's unassigned replacement. */
 function mayMove(view: StoreView, task: TaskRow): boolean {
   if (task.slot === 0 || !isLive(task)) return false;
-  return task.move !== undefined || isUnconfirmed(task) || nodeLoss(view, task) === 'drained';
-}
-
-interface Scope {
-  readonly view: StoreView;
-  readonly service: ServiceRow;
-  readonly slot: Slot;
+  if (task.move !== undefined || isUnconfirmed(task)) return true;
+  return ['drained', 'suspect', 'impaired'].includes(courseOf(view, task).cause);
 }
 
 /**
  * Builds the change set of a step. The slot's desired tasks and their nodes must be unchanged, so
  * that no task stops in favour of one that has just failed or lost its node.
  */
-function draftOf({ view, service, slot }: Scope, step: MoveStep, now: DecideTime): Draft {
+function draftOf(input: MoveInput, step: MoveStep, now: DecideTime): Draft {
+  const { view, service, slot } = input;
   const { clusterMs } = now;
   const { reason, stop, mark, create } = step;
   const ops = stop.map((task) =>
@@ -107,21 +113,39 @@ function draftOf({ view, service, slot }: Scope, step: MoveStep, now: DecideTime
   );
   if (mark !== undefined)
     ops.push(putDesired(mark.task, { state: TaskState.running, move: mark.move }));
-  if (create === true) {
-    const old = mark?.task ?? stop[0];
-    const revision = old && keptRevision(view, service, old.revision);
-    // A replacement that brings a new spec to the slot belongs to the update, which monitors it.
-    const isOutdated = mark !== undefined && new Freshness(view, service).isStale(mark.task);
-    const byUpdate = isOutdated && revision === undefined && isInProgress(service.lifecycle);
-    const desired = { state: TaskState.running, byUpdate };
-    ops.push(createTask({ id: placeholderId(0), service, slot, revision, clusterMs, desired }));
-  }
+  for (const task of step.remove ?? []) ops.push(putDesired(task, { state: TaskState.remove }));
+  if (create === true) ops.push(createReplacement(input, step, clusterMs));
   const wanted = slot.tasks.filter(isWanted);
   const nodeIds = new Set(wanted.map(({ nodeId }) => nodeId).filter((id) => id !== ''));
   const reads = [
     readServiceSpec(service.id, service),
+    ...readJob(service),
     ...wanted.flatMap((task) => [readDesired(task), readStatus(task)]),
     ...[...nodeIds].flatMap((id) => readNode(id, view.node(id))),
   ];
   return { reason, reads, claims: [], ops };
+}
+
+function createReplacement(input: MoveInput, step: MoveStep, clusterMs: number): Op {
+  const { view, service, slot, freshness } = input;
+  const { mark, stop, continues } = step;
+  const old = mark?.task ?? stop[0];
+  const revision = old && keptRevision(view, service, old.revision);
+  // A replacement that brings a new spec to the slot belongs to the update, which monitors it.
+  const compared = continues ?? mark?.task;
+  const isNew =
+    continues?.byUpdate === true || (compared !== undefined && freshness.isStale(compared));
+  const byUpdate = isNew && revision === undefined && isInProgress(service.lifecycle);
+  const start =
+    continues?.desiredState === TaskState.ready
+      ? { state: TaskState.ready, delaySinceMs: continues.delaySinceMs, delayMs: continues.delayMs }
+      : { state: TaskState.running };
+  return createTask({
+    id: placeholderId(0),
+    service,
+    slot,
+    revision,
+    clusterMs,
+    desired: { ...start, byUpdate },
+  });
 }

@@ -1,40 +1,33 @@
-import { newTaskMove, type TaskMove } from '../../../proto/gen/objects.ts';
+import { newTaskMove } from '../../../proto/gen/objects.ts';
 import type { DecideTime } from '../../store/decider.ts';
-import type { TaskRow } from '../../store/rows.ts';
+import type { NodeRow, TaskRow } from '../../store/rows.ts';
 import { isLive, isPlaced, isUp } from '../../store/task-state.ts';
-import type { StoreView } from '../../store/view.ts';
-import { nodeLoss } from '../../lifecycle/course.ts';
+import { courseOf, nodeLoss } from '../../lifecycle/course.ts';
 import { earlier, remainingMs } from '../slot/decision-time.ts';
-import type { Freshness } from '../slot/freshness.ts';
-import { isWanted, type Slot } from '../slot/slot.ts';
+import { isWanted } from '../slot/slot.ts';
 import { isDrainMove, msKeptForDrain } from './drain-order.ts';
+import {
+  isOfMove,
+  lacksReplacement,
+  type MoveInput,
+  type MovePlan,
+  type MoveStep,
+} from './move-step.ts';
+import { planReturn, planStandIn } from './stand-in.ts';
+import { deadlines } from '../../deadlines.ts';
+import { healthOf } from '../../lifecycle/node-health.ts';
+import { hasRoom } from '../../scheduler/has-room.ts';
+import { isDown } from '../../store/node-status.ts';
+import { isStopped } from '../../store/replicas.ts';
 
-/** How long a rebalance waits for a replacement to run. The old task serves meanwhile. */
-const rebalanceStartMs = 300_000;
 /** How long a replacement waits for the scheduler to confirm the node that a rebalance chose. */
 const confirmMs = 10_000;
 
-/** The move decider's action in one slot, applied atomically. */
-export interface MoveStep {
-  readonly reason: string;
-  /** Tasks to shut down. */
-  readonly stop: readonly TaskRow[];
-  /** A task that keeps running, and its new move; undefined ends the move. */
-  readonly mark?: { readonly task: TaskRow; readonly move: TaskMove | undefined };
-  /** True to create a task that the scheduler may place on any node. */
-  readonly create?: boolean;
-}
-
-export interface MoveInput {
-  readonly view: StoreView;
-  readonly slot: Slot;
-  readonly freshness: Freshness;
-}
-
-export interface MovePlan {
-  readonly step?: MoveStep;
-  /** When to reconcile the slot again even without a change, on the `nowMs` clock. */
-  readonly wakeAtMs?: number | undefined;
+export function planMove(input: MoveInput, now: DecideTime): MovePlan {
+  const own = planRunning(input, now);
+  if (own.step !== undefined) return own;
+  const other = planUnstarted(input, now);
+  return { ...other, wakeAtMs: earlier(own.wakeAtMs, other.wakeAtMs) };
 }
 
 /**
@@ -44,15 +37,33 @@ export interface MovePlan {
  * replacement runs. If that takes too long, a drain leaves the old task to the restart decider,
  * which stops it, and a rebalance stops the replacement instead.
  */
-export function planMove(input: MoveInput, now: DecideTime): MovePlan {
+function planRunning(input: MoveInput, now: DecideTime): MovePlan {
   const { view, slot } = input;
   const live = slot.tasks.filter(isLive);
   const old = live.find((task) => task.move !== undefined || msKeptForDrain(view, task, now) > 0);
+  const first = old ?? live[0];
+  if (first !== undefined && courseOf(view, first).cause === 'suspect')
+    return planStandIn(input, first, now);
+  if (old?.move?.standIn === true) return planReturn(input, old, now);
   if (old !== undefined && live.some((task) => canTakeOver(input, { task, old }, now)))
     return { step: { reason: 'replacement is running', stop: [old] } };
   if (old !== undefined && nodeLoss(view, old) === undefined) return planOptional(input, old, now);
   const step = old !== undefined && drainStep(input, old, now);
   return step ? { step } : planUnconfirmed(input, now);
+}
+
+/** Gives up a task that an impaired node has not started, once a healthy node can take its replacement. */
+function planUnstarted({ view, service, slot }: MoveInput, now: DecideTime): MovePlan {
+  const task = slot.tasks.findLast(isLive);
+  if (task === undefined || courseOf(view, task).cause !== 'impaired') return {};
+  if (isStopped(service.current.spec)) return {};
+  const delayMs = deadlines.impairedStartMs;
+  const waitMs = remainingMs({ sinceMs: task.placedAtMs, delayMs }, now);
+  const takesIt = (node: NodeRow): boolean =>
+    healthOf(node) === 'healthy' && hasRoom(view, service, { nodeId: node.id, without: [] });
+  if (waitMs > 0 || !view.nodes().some(takesIt))
+    return { wakeAtMs: now.nowMs + (waitMs || delayMs) };
+  return { step: { reason: 'node is impaired', stop: [task], create: true, continues: task } };
 }
 
 /** True when the task waits for the scheduler to confirm the node that a rebalance chose for it. */
@@ -65,25 +76,17 @@ function canTakeOver(
   { task, old }: { readonly task: TaskRow; readonly old: TaskRow },
   now: DecideTime,
 ): boolean {
-  if (task === old || !isUp(task)) return false;
+  if (task === old || !isUp(task) || isDown(view.node(task.nodeId))) return false;
   // An update is about to stop an older task that is outdated.
   if (task.createdAtMs < old.createdAtMs && freshness.isStale(task)) return false;
   return nodeLoss(view, task) === undefined || msKeptForDrain(view, task, now) > 0;
 }
 
-/**
- * Begins the move off a drained node. It creates one replacement, unless the slot has one. The
- * restart policy decides what happens if that fails. A replacement whose spec was rolled back does
- * not count.
- */
+/** Begins the move off a drained node. */
 function drainStep(input: MoveInput, old: TaskRow, now: DecideTime): MoveStep | undefined {
-  const { view, slot, freshness } = input;
-  if (msKeptForDrain(view, old, now) === 0) return undefined;
+  if (msKeptForDrain(input.view, old, now) === 0) return undefined;
   const begun = isDrainMove(old) ? old.move : undefined;
-  const wasTried = (task: TaskRow): boolean =>
-    task.createdAtMs >= (begun?.sinceMs ?? Infinity) &&
-    (freshness.isStale(old) || !freshness.isStale(task));
-  const create = !slot.tasks.some((task) => task !== old && (isWanted(task) || wasTried(task)));
+  const create = lacksReplacement(input, old, begun);
   if (begun !== undefined && !create) return undefined;
   const move = begun ?? newTaskMove({ sinceMs: now.clusterMs });
   return { reason: 'node is drained', stop: [], mark: { task: old, move }, create };
@@ -93,17 +96,15 @@ function drainStep(input: MoveInput, old: TaskRow, now: DecideTime): MoveStep | 
  * Handles a move whose old task may stay where it is. It is cancelled when the node is no longer
  * drained, or when the replacement of a rebalance fails or takes too long.
  */
-function planOptional({ slot, freshness }: MoveInput, old: TaskRow, now: DecideTime): MovePlan {
-  const others = slot.tasks.filter((task) => task !== old && isWanted(task));
+function planOptional(input: MoveInput, old: TaskRow, now: DecideTime): MovePlan {
+  const others = input.slot.tasks.filter((task) => task !== old && isWanted(task));
   const [replacement] = others;
   if (old.move?.byRebalance === true && replacement !== undefined) {
-    const delayMs = isUnconfirmed(replacement) ? confirmMs : rebalanceStartMs;
+    const delayMs = isUnconfirmed(replacement) ? confirmMs : deadlines.rebalanceStartMs;
     const waitMs = remainingMs({ sinceMs: old.move.sinceMs, delayMs }, now);
     if (waitMs > 0) return { wakeAtMs: now.nowMs + waitMs };
   }
-  // A task that brings a new spec to the slot belongs to the update.
-  const isOutdated = freshness.isStale(old);
-  const stop = others.filter((task) => !isOutdated || freshness.isStale(task));
+  const stop = others.filter((task) => isOfMove(input, task, old));
   return { step: { reason: 'move cancelled', stop, mark: { task: old, move: undefined } } };
 }
 

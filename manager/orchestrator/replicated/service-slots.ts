@@ -98,7 +98,9 @@ export class ServiceSlots {
 
 /** Returns the node of the slot's running task, or `noNode`. */
 function runningNode(slot: Slot): NodeId {
-  const task = slot.tasks.find((one) => isWanted(one) && isUp(one) && one.nodeId !== '');
+  const task = slot.tasks.find(
+    (one) => isWanted(one) && isUp(one) && one.nodeId !== '' && one.move?.standIn !== true,
+  );
   return task?.nodeId ?? noNode;
 }
 

@@ -13,7 +13,7 @@ import type { Freshness } from '../slot/freshness.ts';
 import { keptRevision } from '../slot/kept-revision.ts';
 import { isWanted, type Slot } from '../slot/slot.ts';
 import { backoffDelayMs } from './backoff.ts';
-import { nodeLoss, type NodeLoss } from '../../lifecycle/course.ts';
+import { courseOf, nodeLoss, type NodeLoss } from '../../lifecycle/course.ts';
 import { replacesLost, shouldRestart } from './policy.ts';
 import { isDown } from '../../store/node-status.ts';
 import { mustStop } from '../../lifecycle/overlap.ts';
@@ -199,7 +199,9 @@ function isTakenOver({ view, slot, freshness }: RestartInput, task: TaskRow): bo
   const at = slot.tasks.indexOf(task);
   return slot.tasks.some((other, index) => {
     if (other === task || !isWanted(other)) return false;
-    return index > at || (!needsReplacement(view, other) && !freshness.isStale(other));
+    if (index > at) return true;
+    const isSuspect = courseOf(view, other).cause === 'suspect';
+    return !isSuspect && !needsReplacement(view, other) && !freshness.isStale(other);
   });
 }
 

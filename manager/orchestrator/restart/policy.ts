@@ -44,7 +44,7 @@ export function earlierAttempts(slot: Slot, task: TaskRow, fromMs: number): numb
     (row) =>
       row.revision.version === task.revision.version &&
       row.desiredState !== TaskState.remove &&
-      (row.move === undefined || row === task),
+      (row.move === undefined || row.move.standIn || row === task),
   );
   const replacements = sameSpec.slice(1).filter((row) => row.createdAtMs >= fromMs).length;
   return sameSpec

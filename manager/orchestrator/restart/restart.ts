@@ -139,10 +139,10 @@ function draftOf(input: DraftInput): Draft {
     return { reason: 'replacement starts', reads, claims: [], ops: [op] };
   }
   const { task } = step;
-  // A task that is marked as moved does not count as a restart attempt.
-  const moved = isPlannedStop(view, task, step.loss) && {
-    move: newTaskMove({ sinceMs: input.now.clusterMs, returns: step.loss === 'reboot' }),
-  };
+  // A task that is marked as moved does not count as a restart attempt. One that its stand-in replaces does.
+  const moved = isPlannedStop(view, task, step.loss)
+    ? { move: newTaskMove({ sinceMs: input.now.clusterMs, returns: step.loss === 'reboot' }) }
+    : task.move?.standIn === true && { move: undefined };
   return {
     reason:
       step.loss === 'volume' && tieOf(view, task).isFenced ? 'standby takes over' : reasonOf(step),

@@ -44,7 +44,8 @@ export function replaceStep(
  * otherwise a live one. A slot never runs more than two tasks.
  */
 function keptDuringStart(stale: readonly TaskRow[]): TaskRow | undefined {
-  return stale.find(isUp) ?? stale.find(isLive);
+  const running = stale.filter(isUp);
+  return running.find(({ move }) => move?.standIn !== true) ?? running[0] ?? stale.find(isLive);
 }
 
 /**

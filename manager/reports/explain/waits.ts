@@ -19,7 +19,7 @@ import {
 import type { StoreView } from '../../store/view.ts';
 import { nodeNameOf } from '../timeline/names.ts';
 import { awaitsRestart, isStoppedForReboot, lastExitOf } from '../../specs/exits.ts';
-import { restartsInPlace } from '../../lifecycle/in-place.ts';
+import { courseOf } from '../../lifecycle/course.ts';
 import { unreadinessOf } from '../../specs/readiness.ts';
 import { lacksEngine } from '../../specs/serving.ts';
 import { engineDoubt } from '../timeline/engine-outage.ts';
@@ -96,8 +96,9 @@ export function volumeWait(view: StoreView, task: TaskRow): Wait | undefined {
 export function nodeWait(view: StoreView, task: TaskRow): Wait | undefined {
   if (lacksEngine(view, task))
     return { Cause: 'restart', Blocked: true, Message: engineDoubt(view, task) };
-  if (!isDown(view.node(task.nodeId)) || !restartsInPlace(view, task)) return undefined;
-  const Message = `waits for its node ${nodeNameOf(view, task.nodeId)}, which is down`;
+  const { action, cause } = courseOf(view, task);
+  if (!isDown(view.node(task.nodeId)) || action === 'replace') return undefined;
+  const Message = `waits for its node ${nodeNameOf(view, task.nodeId)}, which is down${cause === 'suspect' ? ' and may only have paused' : ''}`;
   return { Cause: 'restart', Blocked: true, Message };
 }
 

@@ -1,4 +1,4 @@
-import { ScaleLabel } from '../../../common/pure/labels.ts';
+import { MoveLabel, ScaleLabel } from '../../../common/pure/labels.ts';
 import { mapInSteps, type Steps } from '../../../common/pure/steps.ts';
 import {
   JobRunState,
@@ -29,6 +29,9 @@ import { isInCrashLoop } from '../../orchestrator/restart/backoff.ts';
 import { isFinishedOneShot } from '../../releases/current-condition.ts';
 import { isDown } from '../../store/node-status.ts';
 import { isParked } from '../../lifecycle/course.ts';
+import { deadlines } from '../../deadlines.ts';
+import { drainObstacle } from '../explain/drain-wait.ts';
+import { nodeNameOf } from '../timeline/names.ts';
 
 const hourMs = 3_600_000;
 const slowUpdateMs = hourMs;
@@ -71,9 +74,14 @@ class ServiceChecker {
     const scope = { ...waitScope(view, service, clusterMs), blocker: this.#blockerOf(service) };
     const found = isJobSpec(service.current.spec)
       ? [failedJob(scope), stuckJob(scope)]
-      : [missingReplicas, repeatedCrashes, troubledUpdate, missingEndpoint, atMaximum].map(
-          (check) => check(scope),
-        );
+      : [
+          missingReplicas,
+          repeatedCrashes,
+          troubledUpdate,
+          missingEndpoint,
+          atMaximum,
+          blockedDrain,
+        ].map((check) => check(scope));
     const findings = found.flatMap((one) =>
       one === undefined || isFinishedOneShot(view, service, clusterMs)
         ? []
@@ -158,6 +166,24 @@ function atMaximum({ service: { current, scale } }: StuckScope): ServiceFinding 
     remedy: `raise the label ${ScaleLabel.max}, or the target if a replica can take more`,
     sinceMs: scale.limitedSinceMs,
   };
+}
+
+function blockedDrain({ view, service, clusterMs }: StuckScope): ServiceFinding | undefined {
+  const { name } = service.current.spec;
+  for (const task of view.tasksOfService(service.id)) {
+    const sinceMs = task.move?.sinceMs ?? clusterMs;
+    const obstacle =
+      clusterMs - sinceMs > deadlines.drainReplacementMs && drainObstacle(view, task);
+    if (!obstacle) continue;
+    const node = nodeNameOf(view, task.nodeId);
+    return {
+      kind: 'drain-blocked',
+      cause: `the drain of ${node} keeps the last serving replica of service ${name}: ${obstacle}`,
+      remedy: `keep ${node} on, and remove that cause; to stop the replica anyway, run "shoal service update --detach --label-add ${MoveLabel.drain}=stop-first ${name}"`,
+      sinceMs,
+    };
+  }
+  return undefined;
 }
 
 function missingEndpoint(scope: StuckScope): ServiceFinding | undefined {

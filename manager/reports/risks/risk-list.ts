@@ -19,6 +19,7 @@ import { repositoryRisks } from './repository.ts';
 import { openAllowRisks, sharedHostRisks } from './stack-tokens.ts';
 import { tiedReplicaRisks } from './tied-replicas.ts';
 import { expiringVolumes } from '../../volumes/rules/previews.ts';
+import { crowdedReplicaRisks } from './crowded-replicas.ts';
 
 const checks: readonly ((sources: RiskSources) => readonly RiskFinding[])[] = [
   clearTrafficRisks,
@@ -34,6 +35,7 @@ const checks: readonly ((sources: RiskSources) => readonly RiskFinding[])[] = [
   sharedNameRisks,
   oneNodeRisks,
   tiedReplicaRisks,
+  crowdedReplicaRisks,
   pauseRisks,
 ];
 

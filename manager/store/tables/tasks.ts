@@ -24,7 +24,8 @@ export const tasks: TableDescription<TaskRow, Task> = {
       facet: Facet.desired,
       kind: 'taskDesired',
       version: (row) => row.desiredVersion,
-      levelOf: (value: TaskDesired) => levelNeeded({ moves: value.move !== undefined }),
+      levelOf: (value: TaskDesired) =>
+        levelNeeded({ moves: value.move !== undefined, nodeHealth: value.move?.standIn === true }),
       put: putTaskDesired,
     },
     {

@@ -16,14 +16,16 @@ import { mayFailOver } from '../rules/shipped-copies.ts';
 import { unrestored } from '../rules/unrestored.ts';
 import { pickDestination } from './destination.ts';
 import { whyImmovable } from './eviction.ts';
+import { healthOf } from '../../lifecycle/node-health.ts';
 
 /** A task that ends on another node may free the room that the services need. */
 const retryMs = 30_000;
 
-/** Plans for a volume whose home is down. All volumes that are tied to it fail over, or none does. The old copies stay. */
+/** Plans for a volume whose home is given up. All volumes that are tied to it fail over, or none does. The old copies stay. */
 export function planFailover(view: StoreView, volume: VolumeRow, now: DecideTime): Decision {
   const node = homeNode(view, volume);
   if (node === undefined || keepsVolumes(node) || isRestoring(view)) return noDecision;
+  if (healthOf(node) === 'suspect') return noDecision;
   // After a restore of the cluster, the node's last report is as old as the backup.
   const isFree = (row: VolumeRow): boolean =>
     mayFailOver(view, row) &&

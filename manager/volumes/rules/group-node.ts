@@ -130,6 +130,8 @@ function bestNode(
     (node) => plannedFor(node).some(({ service }) => isBeingReleased(view, service)),
     (node) => allowedOn(node).filter((one) => isHub(one)).length,
     (node) => allowedOn(node).length,
+    ({ id }) =>
+      tasks.some((task) => task.nodeId === id && isLive(task) && task.move?.standIn === true),
     ({ id }) => tasks.filter((task) => task.nodeId === id && isLive(task) && !task.move).length,
     ({ id }) => tasks.some(({ nodeId }) => nodeId === id),
     (node) => facts.fits?.(allowedOn(node), node) !== false,

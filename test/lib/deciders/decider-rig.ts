@@ -148,9 +148,9 @@ export class DeciderRig {
     });
   }
 
-  nodeState(id: string, state: NodeState): void {
+  nodeState(id: string, state: NodeState, mayReturn = false): void {
     const status = this.view.node(id as never)?.status ?? newNodeStatus();
-    this.fixture.change({ ops: [putValueOp(Table.nodes, id, { ...status, state })] });
+    this.fixture.change({ ops: [putValueOp(Table.nodes, id, { ...status, state, mayReturn })] });
   }
 
   nodeDescription(id: string, change: Partial<NodeDescription>): void {

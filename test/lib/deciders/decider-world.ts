@@ -85,7 +85,7 @@ export class DeciderWorld {
     cluster: (command) => this.#cluster(command),
     node: (command) => this.#node(command),
     'node-state': ({ words: [id = '', state = ''] }) => {
-      this.#rig.nodeState(id, nodeState(state));
+      this.#rig.nodeState(id, nodeState(state), state === 'suspect');
       return [];
     },
     'node-labels': ({ words: [id = '', labels] }) => {
@@ -495,7 +495,7 @@ function describePort(port: PortConfig): string {
 }
 
 function nodeState(text: string): NodeState {
-  if (text === 'down') return NodeState.nodeDown;
+  if (text === 'down' || text === 'suspect') return NodeState.nodeDown;
   return text === 'ready' ? NodeState.nodeReady : NodeState.nodeUnknown;
 }
 

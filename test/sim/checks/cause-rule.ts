@@ -60,7 +60,11 @@ export class CauseRule {
     const tasks = [...this.#tasks.values()].filter(({ serviceId }) => serviceId === service.id);
     const hasCause =
       after.desiredState === TaskState.remove
-        ? hasSurplus(service, tasks)
+        ? hasSurplus(service, tasks) ||
+          sharesSlot(
+            task,
+            tasks.filter(({ move }) => move?.standIn),
+          )
         : !isSameWork(task.revision.spec, service.current.spec) || sharesSlot(task, tasks);
     if (!hasCause) this.#complain('T11', `task ${task.id} runs, and is given up without a cause`);
   }
@@ -79,10 +83,11 @@ function isWanted({ desiredState }: TaskRow): boolean {
   return desiredState <= TaskState.running;
 }
 
-/** A task with a home stays even on a node that is down. */
+/** A task stays on a suspect node, and with a home even on one that is given up. */
 function mayStay(task: TaskRow, node: NodeRow | undefined): boolean {
   if (node === undefined) return false;
-  if (node.status.state === NodeState.nodeDown && homedVolumes(task).length === 0) return false;
+  const isGivenUp = node.status.state === NodeState.nodeDown && !node.status.mayReturn;
+  if (isGivenUp && homedVolumes(task).length === 0) return false;
   const isFit = nodeMatcher(task.revision.spec.task?.placement?.constraints ?? []);
   return node.spec.availability !== NodeAvailability.drain && isFit(node);
 }

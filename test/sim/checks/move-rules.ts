@@ -45,7 +45,8 @@ export class MoveRules {
     for (const { table, before, after } of events) {
       if (table !== Table.tasks || before === undefined || after === undefined) continue;
       if (before.move === undefined && after.move !== undefined) this.#checkBegin(after, term);
-      if (before.move !== undefined && after.move === undefined) this.#seen('move cancelled');
+      if (before.move !== undefined && after.move === undefined && isServing(after))
+        this.#seen(before.move.standIn ? 'a task outlived its stand-in' : 'move cancelled');
       if (isServing(before) && after.desiredState === TaskState.shutdown)
         this.#checkStop(after, term);
     }
@@ -70,6 +71,11 @@ export class MoveRules {
    */
   #checkBegin(task: TaskRow, term: number): void {
     this.#terms.set(task.id, term);
+    if (task.move?.standIn === true) {
+      if (this.#nodes.get(task.nodeId)?.status.mayReturn) this.#seen('a stand-in started');
+      else this.#complain('T12', `${task.id} gets a stand-in though its node is not suspect`);
+      return;
+    }
     const service = this.#services.get(task.serviceId);
     if (service !== undefined && isServing(task) && !mayRunExtra(service))
       this.#complain('T12', `${task.id} is moved start-first though its service must stop first`);

@@ -341,10 +341,12 @@ export class RolloutRules {
     if (before !== undefined && before.delayMs > 0) this.#seen('restart waited for its delay');
     const hasWaited = waitedMs + slackMs >= oldTaskStopMs;
     // A move to another node starts the new task while the old one runs, or abandons a replacement
-    // that was never placed.
+    // that never started.
     const isMove = rows.some(
       (task) =>
-        task.move && task.updatedAtMs === after.updatedAtMs && (isWanted(task) || !isPlaced(task)),
+        task.move &&
+        task.updatedAtMs === after.updatedAtMs &&
+        (isWanted(task) || task.reportedState < TaskState.starting),
     );
     const isFirst = isMove || (after.byUpdate && orderOf(service) !== UpdateOrder.stopFirst);
     const old = rows.find((task) => task.id !== after.id && this.#isStopping(task));
@@ -450,7 +452,10 @@ export class RolloutRules {
         after?.desiredState === TaskState.shutdown &&
         (isTerminal(before) || (before.nodeId !== '' && !this.#mayStay(service, before))),
     );
-    const isMove = changes.some(({ after }) => after?.move !== undefined && isWanted(after));
+    const isMove = changes.some(
+      ({ after }) =>
+        after?.move !== undefined && (isWanted(after) || after.reportedState < TaskState.starting),
+    );
     return isRestart || isMove ? undefined : made;
   }
 

@@ -51,7 +51,9 @@ export function drainedVolumeLine({ Name, Services, Text }: DrainedVolume): stri
 }
 
 /** Describes the progress of one task, such as `web.2: stopping, replacement running on n4`. */
-export function drainProgress({ Name, State, Replacement }: DrainedTask): string {
+export function drainProgress({ Name, State, Replacement, Obstacle }: DrainedTask): string {
+  if (Obstacle !== undefined)
+    return `${Name}: keeps running as the last serving replica: ${Obstacle}`;
   const own = `${Name}: ${State === 'unknown' ? 'node is down' : State}`;
   if (Replacement === undefined) return own;
   const node = Replacement.Node === '' ? '' : ` on ${Replacement.Node}`;

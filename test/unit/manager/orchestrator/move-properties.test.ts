@@ -9,6 +9,7 @@ import { isLive } from '../../../../manager/store/task-state.ts';
 import {
   newCluster,
   newClusterLifecycle,
+  NodeState,
   Table,
   TaskState,
 } from '../../../../proto/gen/objects.ts';
@@ -28,7 +29,7 @@ import { parseCommand, parseServiceSpec } from '../../../lib/deciders/decider-wo
 import { allDeciders } from '../../../lib/manager/loop-bench.ts';
 import { MoveRules } from '../../../sim/checks/move-rules.ts';
 
-const lifecycle = newClusterLifecycle({ level: 2 });
+const lifecycle = newClusterLifecycle({ level: 5 });
 
 /** Runs the deciders and moves each task to its desired state, `rounds` times. */
 function work(rig: DeciderRig, rounds: number): void {
@@ -56,6 +57,10 @@ test('a move never stops a replica early, a slot has at most two tasks, and all 
     { weight: 6, arbitrary: action },
     { weight: 2, arbitrary: fc.constantFrom('work', 'work', 'rebalance') },
     { weight: 1, arbitrary: fc.tuple(fc.constantFrom('n1', 'n2', 'n3'), fc.boolean()) },
+    {
+      weight: 1,
+      arbitrary: fc.record({ node: fc.constantFrom('n1', 'n2', 'n3'), isSuspect: fc.boolean() }),
+    },
   );
   fc.assert(
     fc.property(fc.array(step, { minLength: 30, maxLength: 100 }), (steps) => {
@@ -70,6 +75,12 @@ test('a move never stops a replica early, a slot has at most two tasks, and all 
       for (const one of steps) {
         if (one === 'work') work(rig, 1);
         else if (one === 'rebalance') startRebalance(rig, []);
+        else if ('isSuspect' in one)
+          rig.nodeState(
+            one.node,
+            NodeState[one.isSuspect ? 'nodeDown' : 'nodeReady'],
+            one.isSuspect,
+          );
         else if (!Array.isArray(one)) perform(rig, one);
         else rig.nodeSpec(one[0], { availability: NodeAvailability[one[1] ? 'drain' : 'active'] });
         check();
@@ -88,7 +99,11 @@ test('a move never stops a replica early, a slot has at most two tasks, and all 
     { numRuns: 40 },
   );
   expect([...seen]).toEqual(
-    expect.arrayContaining(['drain: the replacement ran first', 'rebalance completed']),
+    expect.arrayContaining([
+      'drain: the replacement ran first',
+      'rebalance completed',
+      'a stand-in started',
+    ]),
   );
 });
 

@@ -30,6 +30,15 @@ describe('move', () => {
   test('a drain stops a replica once its replacement runs, or after 60 s', async () => {
     await runScript('move/drain.txt');
   });
+  test('a drain keeps the last serving replica while a node could take it', async () => {
+    await runScript('move/last-replica.txt');
+  });
+  test('stand-ins serve for a suspect node, whose tasks stay if it returns', async () => {
+    await runScript('move/stand-in.txt');
+  });
+  test('a task that has not started leaves an impaired node', async () => {
+    await runScript('move/impaired.txt');
+  });
   test('a drain stops a task first where one more would not be safe', async () => {
     await runScript('move/stop-first.txt');
   });

@@ -1,0 +1,54 @@
+// A stand-in serves for a task on a suspect node. If the node is given up, the restart decider ends the original, and the stand-in stays.
+import { newTaskMove, TaskState } from '../../../proto/gen/objects.ts';
+import { nodeLoss } from '../../lifecycle/course.ts';
+import { mayHaveStandIn } from '../../lifecycle/overlap.ts';
+import { isServing, lacksEngine } from '../../specs/serving.ts';
+import type { DecideTime } from '../../store/decider.ts';
+import { isStopped } from '../../store/replicas.ts';
+import type { TaskRow } from '../../store/rows.ts';
+import { replacesLost, shouldRestart } from '../restart/policy.ts';
+import { remainingMs } from '../slot/decision-time.ts';
+import { awaitsStopFirstUpdate } from './drain-order.ts';
+import { isOfMove, lacksReplacement, type MoveInput, type MovePlan } from './move-step.ts';
+import { deadlines } from '../../deadlines.ts';
+
+/** Starts a stand-in for a task on a suspect node, if the restart policy would replace that task. */
+export function planStandIn(input: MoveInput, old: TaskRow, now: DecideTime): MovePlan {
+  const { view, service, slot } = input;
+  const begun = old.move?.standIn === true ? old.move : undefined;
+  if (isStopped(service.current.spec) || !mayHaveStandIn(view, service, old)) return {};
+  if (!replacesLost(service) && !shouldRestart(slot, old, now.clusterMs)) return {};
+  if (!lacksReplacement(input, old, begun)) return {};
+  const start = { create: true, continues: old };
+  if (awaitsStopFirstUpdate(view, service, old))
+    return { step: { ...start, reason: 'node is down', stop: [old] } };
+  const move = begun ?? newTaskMove({ sinceMs: now.clusterMs, standIn: true });
+  return { step: { ...start, reason: 'node is silent', stop: [], mark: { task: old, move } } };
+}
+
+/**
+ * Chooses between a task whose node is no longer suspect and its stand-in. The original stays, unless only the stand-in works.
+ * Needless stand-ins leave no history, because a slot's next task goes to the node of its last one for the sake of its data.
+ */
+export function planReturn(input: MoveInput, old: TaskRow, now: DecideTime): MovePlan {
+  const { view, slot } = input;
+  const loss = nodeLoss(view, old);
+  if (loss !== undefined && loss !== 'drained') return {};
+  const works = (task: TaskRow): boolean =>
+    isServing(view, task) && !lacksEngine(view, task) && nodeLoss(view, task) === undefined;
+  const later = slot.tasks.slice(slot.tasks.indexOf(old) + 1);
+  if (later.some(works)) {
+    const backMs = view.node(old.nodeId)?.updatedAtMs ?? 0;
+    const waitMs = Math.min(
+      remainingMs({ sinceMs: backMs, delayMs: deadlines.nodeReturnMs }, now),
+      remainingMs({ sinceMs: old.move?.sinceMs ?? 0, delayMs: deadlines.standInMs }, now),
+    );
+    if (waitMs > 0) return { wakeAtMs: now.nowMs + waitMs };
+    if (!works(old)) return { step: { reason: 'replacement is running', stop: [old] } };
+  }
+  const remove = later.filter(
+    (task) => task.desiredState !== TaskState.remove && isOfMove(input, task, old),
+  );
+  const mark = { task: old, move: undefined };
+  return { step: { reason: 'node has returned', stop: [], remove, mark } };
+}
