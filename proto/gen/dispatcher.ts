@@ -1453,6 +1453,8 @@ export interface ReadinessChecks {
   readonly isProven: boolean;
   /** A release's timeout ends the wait for a task that listens nowhere. */
   readonly hasDeadline: boolean;
+  /** Another container starts in the same network namespace, so a listener on another port does not show that the program has started. */
+  readonly sharesPorts: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1465,6 +1467,7 @@ export function newReadinessChecks(fields: Partial<ReadinessChecks> = {}): Readi
     findsCheckProgram: fields.findsCheckProgram ?? false,
     isProven: fields.isProven ?? false,
     hasDeadline: fields.hasDeadline ?? false,
+    sharesPorts: fields.sharesPorts ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1495,10 +1498,11 @@ export function writeReadinessChecks(writer: Writer, value: ReadinessChecks): vo
   if (value.findsCheckProgram) writer.bool(24, value.findsCheckProgram);
   if (value.isProven) writer.bool(32, value.isProven);
   if (value.hasDeadline) writer.bool(40, value.hasDeadline);
+  if (value.sharesPorts) writer.bool(4720, value.sharesPorts);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const readinessChecksFields: readonly number[] = [1, 2, 3, 4, 5];
+const readinessChecksFields: readonly number[] = [1, 2, 3, 4, 5, 590];
 
 export function readReadinessChecks(reader: Reader): ReadinessChecks {
   const value: Draft<ReadinessChecks> = {
@@ -1507,6 +1511,7 @@ export function readReadinessChecks(reader: Reader): ReadinessChecks {
     findsCheckProgram: false,
     isProven: false,
     hasDeadline: false,
+    sharesPorts: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1532,6 +1537,9 @@ export function readReadinessChecks(reader: Reader): ReadinessChecks {
         break;
       case 40:
         value.hasDeadline = reader.bool('hasDeadline');
+        break;
+      case 4720:
+        value.sharesPorts = reader.bool('sharesPorts');
         break;
       default:
         unknown = reader.skip(tag, readinessChecksFields, unknown);

@@ -178,7 +178,8 @@ export class Readiness {
         ? (this.#elsewhereSinceMs ?? nowMs)
         : undefined;
       this.#elsewhereSinceMs = sinceMs;
-      const isElsewhere = nowMs - (sinceMs ?? nowMs) >= patienceMs;
+      const isElsewhere =
+        !(checks.sharesPorts && checks.hasDeadline) && nowMs - (sinceMs ?? nowMs) >= patienceMs;
       // Its other ports and its names may have clients. `PortWatch` reports the closed one.
       if (isElsewhere && isProven) continue;
       const detail = closedPortText(port, listeners);

@@ -15,26 +15,29 @@ import { obstacleCauses, publishedTargets, servedTargets } from '../../specs/rea
 import { isSameVersion } from '../../specs/same-container.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { hasFeature } from '../../store/levels.ts';
-import type { TaskRow } from '../../store/rows.ts';
+import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { servesTraffic } from '../../specs/serving.ts';
 import { sharedServices } from '../../specs/shares.ts';
-import { networkGuests } from './sharing.ts';
+import { isHealthAwaited, networkGuests } from './sharing.ts';
 
 export function readinessChecksOf(view: StoreView, task: TaskRow): ReadinessChecks | undefined {
   const { spec } = task.revision;
   if (isJobSpec(spec)) return undefined;
-  // The ports may be those of a service that joins this one's network, and starts only once this one is ready.
-  const isLent =
+  const hasGuests =
     (spec.route !== undefined || publishedTargets(spec).length > 0) &&
     networkGuests(view, spec).size > 0;
-  const front = frontOf(view, spec);
+  // A guest may own the ports. It must not wait for a task that waits for them.
+  const isLent = hasGuests && isHealthAwaited(view, spec);
+  const target = soleTarget(view, spec);
+  const front = target?.current.spec ?? spec;
   const routed = front.route === undefined || isLent ? [] : [front.route.port];
   if (routed.length === 0 && !isDeployed(view, spec)) return undefined;
   const ran = slotIn(view, task.serviceId, slotIdOf(task)).tasks.filter(
     (one) => one.id !== task.id && one.runningSinceMs > 0,
   );
-  const isProven = isLent || ran.some((one) => isSameVersion(one.revision.spec, spec));
+  const isProven = hasGuests || ran.some((one) => isSameVersion(one.revision.spec, spec));
   if (!isDeployed(view, spec))
     return newReadinessChecks({ awaitedPorts: asPorts(routed), isProven });
   return newReadinessChecks({
@@ -42,15 +45,18 @@ export function readinessChecksOf(view: StoreView, task: TaskRow): ReadinessChec
     watchedPorts: asPorts(publishedTargets(front)),
     findsCheckProgram: true,
     isProven,
+    sharesPorts:
+      hasGuests || (target !== undefined && !view.tasksOfService(target.id).some(servesTraffic)),
     hasDeadline: activeRelease(view.row(Table.stacks, stackOf(spec))) !== undefined,
   });
 }
 
-/** The service whose ports a task awaits: its own, or the one whose network it alone joins. */
-function frontOf(view: StoreView, spec: ServiceSpec): ServiceSpec {
-  const target = sharedServices(view, spec).find(({ share }) => share.kind === 'network')?.service
-    .current.spec;
-  return target !== undefined && networkGuests(view, target).size === 1 ? target : spec;
+/** The service whose network a task alone joins, and whose ports it therefore awaits. */
+function soleTarget(view: StoreView, spec: ServiceSpec): ServiceRow | undefined {
+  const target = sharedServices(view, spec).find(({ share }) => share.kind === 'network')?.service;
+  return target !== undefined && networkGuests(view, target.current.spec).size === 1
+    ? target
+    : undefined;
 }
 
 /** The ports that the slot's task served before the update that has created `task`. */

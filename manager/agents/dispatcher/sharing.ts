@@ -2,11 +2,13 @@
 import { containerPathOf } from '../../../common/pure/image-volumes.ts';
 import { isTargetOf } from '../../../common/pure/share-targets.ts';
 import type { Assignment } from '../../../proto/gen/dispatcher.ts';
+import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec, Share } from '../../../proto/gen/specs.ts';
 import { activeRelease, partsOf } from '../../releases/stack.ts';
 import { deployedStack } from '../../specs/deployed.ts';
 import { isOpenToOperators } from '../../specs/privileged.ts';
 import { sharedServices, sharesOf, sharingServices } from '../../specs/shares.ts';
+import { dependenciesOf, dependentsKey } from '../../store/dependency-label.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { hasKnownMounts, lentMounts } from '../../volumes/rules/assigned.ts';
@@ -53,4 +55,19 @@ export function networkGuests(view: StoreView, spec: ServiceSpec): ReadonlySet<s
   return new Set(
     others.filter((one) => !one.oneOff && sharesOf(one).some(joins)).map(({ name }) => name),
   );
+}
+
+/** True if the managers hold another service back until a task of `spec` is ready, and not only started. */
+export function isHealthAwaited(view: StoreView, spec: ServiceSpec): boolean {
+  const release = activeRelease(deployedStack(view, spec));
+  const parts = release ? partsOf(view, release).map((part) => part.spec) : [];
+  const ownName = parts.find(({ service }) => service?.name === spec.name)?.name;
+  const labelled = [
+    ...view.rowsBy(Table.services, dependentsKey(spec.name)).map(({ current }) => current.spec),
+    ...parts.flatMap(({ service }) => service ?? []),
+  ];
+  return [
+    ...parts.flatMap(({ dependsOn }) => dependsOn).filter(({ name }) => name === ownName),
+    ...labelled.flatMap(dependenciesOf).filter(({ name }) => name === spec.name),
+  ].some(({ condition }) => condition === 'healthy');
 }

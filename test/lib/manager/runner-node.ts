@@ -17,6 +17,7 @@ export class RunnerNode {
   statuses = new Map();
   isConnected = true;
   obstacle = undefined;
+  sockets = undefined;
   /** The containers of the tasks that it accepts exit with `exitCode`. */
   crashes = () => false;
   exitCode = 7;
@@ -34,6 +35,7 @@ export class RunnerNode {
     this.group = new TaskGroup();
     this.tasks = new TaskSet({
       executor: this.executor,
+      sockets: this.sockets,
       secrets: new TaskSecrets(new MemoryFiles(), log, {}),
       guard: { launch: async (_task, _step, work) => this.obstacle ?? (await work()) },
       routed: async () => undefined,

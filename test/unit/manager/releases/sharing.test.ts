@@ -72,6 +72,7 @@ const container = (name) => node.executor.containers.get(task(name).id);
 const crash = (name) => node.executor.change(task(name).id, { state: 'exited', exitCode: 1 });
 const errors = async (services) =>
   (await rig.plan(services)).Errors.map(({ Message }) => Message).join('\n');
+const routed = { 'x-shoal': { route: { host: 'a.test', port: 80 } } };
 const app = { network_mode: 'service:vpn' };
 
 describe('a task in the network of another', () => {
@@ -116,8 +117,26 @@ describe('a task in the network of another', () => {
     expect((await rig.status(Release)).State).toBe('succeeded');
   });
 
-  test("awaits the port of its target's route in the target's place", async () => {
-    await start({ vpn: { 'x-shoal': { route: { host: 'a.test', port: 80 } } }, app });
+  test('may open the port for which its target waits', async () => {
+    const isOpen = () =>
+      node.executor.containers
+        .values()
+        .filter(({ state }) => state === 'running')
+        .toArray().length > 1;
+    await node.group[Symbol.asyncDispose]();
+    node.sockets = { listeners: async () => [], accepts: async () => isOpen() };
+    node.start();
+    for (const image of ['vpn:1', 'vpn:2']) {
+      expect((await deploy({ vpn: { ...routed, image }, app })).State).toBe('succeeded');
+      expect(assignment('vpn').readiness.awaitedPorts).toMatchObject([{ port: 80 }]);
+    }
+  });
+
+  test("awaits the route's port in the place of a target whose health it needs", async () => {
+    await start({
+      vpn: routed,
+      app: { ...app, depends_on: { vpn: { condition: 'service_healthy' } } },
+    });
     rig.run();
     expect(assignment('vpn').readiness.awaitedPorts).toEqual([]);
     await pass(5);
