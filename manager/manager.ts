@@ -25,6 +25,8 @@ import { droppedError } from './proposer/submit.ts';
 import { managersOf } from './rpc/peer-managers.ts';
 import type { Store } from './store/store.ts';
 import type { StoreView } from './store/view.ts';
+import { watchStaleStore } from './agents/dispatcher/stale-store.ts';
+import { Impairment } from '../proto/gen/objects.ts';
 
 /** How long a manager without a leader keeps serving agent sessions. */
 const sessionsLeaderlessMs = 2000;
@@ -55,6 +57,7 @@ export class Manager implements AsyncDisposable {
    * is a leader.
    */
   #leaderless: object | undefined;
+  #isStoreStale = false;
   #publisher: EventPublisher | undefined;
   #metrics: ManagerMetrics | undefined;
   #endNoting: (() => void) | undefined;
@@ -117,6 +120,7 @@ export class Manager implements AsyncDisposable {
       this.#lead(leadership.self ? leadership.term : undefined);
       this.#serveNodesWhileLed();
     });
+    this.#spawn('stale store', (inner) => this.#serveNodesWhileCurrent(inner));
     this.#components.proposer.failure.catch(this.#parts.failed);
     this.#components.others.update(knownManagers, this.view);
     // If consensus fails, the startup would otherwise wait forever.
@@ -286,7 +290,7 @@ export class Manager implements AsyncDisposable {
   #serveNodesWhileLed(): void {
     if (this.#leadership?.leader !== undefined) {
       this.#leaderless = undefined;
-      this.#components.dispatcher.resume();
+      if (!this.#isStoreStale) this.#components.dispatcher.resume();
       return;
     }
     if (this.#leaderless !== undefined) return;
@@ -296,6 +300,21 @@ export class Manager implements AsyncDisposable {
       await sleepAwake(this.#parts.clock, sessionsLeaderlessMs, signal);
       if (this.#leaderless === leaderless) this.#components.dispatcher.suspend();
     });
+  }
+
+  /** Sends the agents to other managers while a hung disk holds this one's store back. */
+  async #serveNodesWhileCurrent(signal: AbortSignal): Promise<void> {
+    const { clock, impairment } = this.#parts;
+    if (impairment === undefined) return;
+    const { dispatcher, proposer } = this.#components;
+    const isInDoubt = (): boolean =>
+      impairment() === Impairment.diskStalled && this.#leadership?.self !== true;
+    const changed = (isStale: boolean): void => {
+      this.#isStoreStale = isStale;
+      if (isStale) dispatcher.suspend();
+      else this.#serveNodesWhileLed();
+    };
+    await watchStaleStore({ proposer, clock, isInDoubt, changed }, signal);
   }
 
   /** Resolves once the store contains the cluster. */

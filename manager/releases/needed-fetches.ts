@@ -21,6 +21,7 @@ import { isLive, isPlaced, isUp } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { boundUses } from '../volumes/rules/mounts.ts';
 import { isMember, partsOf, serviceOfPart } from './stack.ts';
+import { healthOf, isStalled } from '../lifecycle/node-health.ts';
 
 export function imageOf(spec: ServiceSpec): string {
   return spec.task?.container?.image ?? '';
@@ -78,10 +79,13 @@ function needsOf(view: StoreView, { scope, service, spec, replaced }: Change): I
   const isOther = (task: TaskRow): boolean => isLive(task) && task.serviceId !== service?.id;
   const able = ableNodes(view, demandOf(view, service?.id ?? '', spec), isOther);
   const used = new Set(replaced.map(({ nodeId }) => nodeId));
-  const own = able.filter(({ id }) => used.has(id));
-  const stays = own.length > 0 && staysPut(view, service, replaced);
+  const stays = able.some(({ id }) => used.has(id)) && staysPut(view, service, replaced);
   const planned = able.filter(({ id }) => id === spec.group?.nodeId);
-  const offered = planned.length > 0 ? planned : able;
+  const offered = planned.length > 0 ? planned : healthiest(able);
+  // The update of a global service takes stalled nodes last, so they hold up no other.
+  const isGlobal = spec.mode?.mode?.kind === 'global';
+  const hosts = stays ? (isGlobal ? unstalled(able) : able) : healthiest(able);
+  const own = hosts.filter(({ id }) => used.has(id));
   const emptiest = (stays ? [] : offered)
     .map((node) => ({ node, load: view.tasksOfNode(node.id).filter(isOther).length }))
     .toSorted((left, right) => left.load - right.load || compareText(left.node.id, right.node.id))
@@ -102,6 +106,17 @@ function needsOf(view: StoreView, { scope, service, spec, replaced }: Change): I
       // An image without a digest may have been built on only some nodes.
       isRequired: digestOf(image) !== '' || used.has(id),
     }));
+}
+
+/** The nodes that the scheduler tries first. */
+function healthiest(nodes: readonly NodeRow[]): readonly NodeRow[] {
+  const healthy = nodes.filter((node) => healthOf(node) === 'healthy');
+  return healthy.length > 0 ? healthy : unstalled(nodes);
+}
+
+/** Leaves out the stalled nodes, unless all are. */
+function unstalled(nodes: readonly NodeRow[]): readonly NodeRow[] {
+  return nodes.every(isStalled) ? nodes : nodes.filter((node) => !isStalled(node));
 }
 
 /** True when each replacement runs on the node of the task that it replaces. */

@@ -16,6 +16,7 @@ import { conditionOf, done, failed, ready, type Condition } from './condition.ts
 import { isFailedOneShot, patienceIn, type Patience } from './patience.ts';
 import { isMember, partsOf, serviceOfPart } from './stack.ts';
 import { standbyCondition } from './standby-progress.ts';
+import { withImpairedNodes } from './impaired-nodes.ts';
 
 /** Bounds what a verdict adds to the stack's row. */
 const causeLengthMax = 1000;
@@ -133,7 +134,8 @@ function judge(view: StoreView, { part, service, runsJobs, ...watch }: Subject):
   if (service.job !== undefined && isScheduled(service.current.spec)) return ready;
   if (service.job !== undefined && !runsJobs) return done;
   const sinceRevision = part.statusVersion || part.rowVersion;
-  return conditionOf(view, service, { ...watch, sinceRevision, sinceMs: part.updatedAtMs });
+  const since = { sinceRevision, sinceMs: part.updatedAtMs };
+  return withImpairedNodes(view, service, conditionOf(view, service, { ...watch, ...since }));
 }
 
 function holds({ condition: wanted, required }: PartDependency, on?: PartProgress): boolean {

@@ -7,7 +7,7 @@ import type { Log } from '../../../common/ports/log.ts';
 import { newProbeReport } from '../../../proto/gen/dispatcher.ts';
 import type { HeartbeatRequest, ProbeReport } from '../../../proto/gen/dispatcher.ts';
 import type { ObservedNode } from '../../../proto/gen/managers.ts';
-import { NodeState } from '../../../proto/gen/objects.ts';
+import { Impairment, NodeState } from '../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
 import { Suspects } from '../liveness/suspects.ts';
 import type { Rule } from '../liveness/verdict.ts';
@@ -17,6 +17,7 @@ import type { NodeRow } from '../../store/rows.ts';
 import { EngineOutages } from './engine-outages.ts';
 import { endSession, type NodeSession, type Sessions } from './sessions.ts';
 import type { StatusWriter } from './status-writer.ts';
+import { impairmentOf } from '../../lifecycle/node-health.ts';
 
 /** Interval at which the leader checks for expired heartbeats, in milliseconds. */
 const checkPeriodMs = 500;
@@ -126,13 +127,15 @@ export class FailureDetector {
       else liveness.grant(node.id, clock.nowMs(), this.heartbeatPeriodMs, this.#reconnectMs(node));
       this.#engineOutages.note(node, clock.nowMs());
     }
+    let checkedAtMs = clock.nowMs();
     while (!signal.aborted) {
-      const beforeMs = clock.nowMs();
       await clock.sleep(checkPeriodMs, signal).catch(() => undefined);
       // Opening a session needs a read barrier too. While barriers are slow no agent can connect,
       // so that delay extends all heartbeat deadlines.
       await proposer.barrier(signal).catch(() => undefined);
-      const lateMs = clock.nowMs() - beforeMs - checkPeriodMs;
+      const lateMs = clock.nowMs() - checkedAtMs - checkPeriodMs;
+      // A stall during the writes below is forgiven too.
+      checkedAtMs = clock.nowMs();
       if (lateMs > checkPeriodMs) for (const one of [liveness, this.#suspects]) one.forgive(lateMs);
       if (!signal.aborted) await this.#markFailedDown(term, signal);
     }
@@ -243,6 +246,7 @@ function isReady(row: NodeRow | undefined): boolean {
 function traitsOf(row: NodeRow | undefined): NodeTraits {
   return {
     isManager: row?.lifecycle.role === NodeRole.manager,
+    isLagging: impairmentOf(row) === Impairment.daemonSlow,
     reportsProbes: row?.status.description?.capabilities.includes(Capability.probeReports) === true,
   };
 }

@@ -13,6 +13,8 @@ export interface NodeEvidence {
   readonly isManager: boolean;
   /** True if the node has the `probeReports` capability. Probes of other nodes are not judged. */
   readonly reportsProbes: boolean;
+  /** True if the node's daemon runs late. It may then miss answers, so it accuses no peer. */
+  readonly isLagging?: boolean;
   /** The time of the last heartbeat. */
   readonly heardAtMs: number;
   /** The heartbeat period that the node was given. */
@@ -164,6 +166,7 @@ function witnessesOf(reporters: readonly NodeEvidence[]): Map<NodeId, Witnesses>
   for (const reporter of reporters) {
     const { nodeId, isManager, answering, silentSinceMs } = reporter;
     for (const peerId of answering) if (peerId !== nodeId) about(peerId).answering.push(reporter);
+    if (reporter.isLagging === true) continue;
     for (const [peerId, sinceMs] of silentSinceMs)
       if (peerId !== nodeId) about(peerId).silent.push({ isManager, sinceMs });
   }

@@ -32,6 +32,7 @@ import { isRebalancing, whyUnsettled } from './movable.ts';
 import { nextMove, type RebalanceInput, type RebalanceStep } from './next-move.ts';
 import { putPlan, putRebalance, readRebalance } from './rebalance-ops.ts';
 import { whyNeverMoved } from '../../lifecycle/overlap.ts';
+import { healthOf } from '../../lifecycle/node-health.ts';
 
 /** How long a node must be unchanged before an automatic rebalance moves tasks to it. */
 const steadyMs = 30_000;
@@ -126,7 +127,7 @@ function isAvailable(node: NodeRow | undefined): boolean {
   return (
     node?.status.state === NodeState.nodeReady &&
     node.spec.availability === NodeAvailability.active &&
-    node.status.description?.engineAvailable === true
+    healthOf(node) === 'healthy'
   );
 }
 

@@ -81,7 +81,7 @@ export interface UpdatePlan {
  * slot whose new task cannot start stays busy, which limits how many replicas are lost; only slots
  * whose new task is certain to fit may overtake it.
  *
- * Slots without an assigned task go first. Nodes whose engine is unavailable go last, so they delay
+ * Slots without an assigned task go first. Stalled nodes go last, so they delay
  * the update's completion but no other node.
  */
 export function planUpdate(input: UpdateInput, now: DecideTime): UpdatePlan {

@@ -12,6 +12,7 @@ import { GlobalServices } from '../slot/global-services.ts';
 import { slotIdOf, slotIn, slotName, slotsOf, type Slot, type SlotId } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
 import { progressOf, type SlotProgress } from './slot-progress.ts';
+import { isStalled } from '../../lifecycle/node-health.ts';
 
 /**
  * Cached progress of one service, valid for the spec revision `current` and the update that began
@@ -150,7 +151,6 @@ function isOpen(view: StoreView, { nodeId }: Slot): boolean {
  */
 function awaySinceMs(view: StoreView, { nodeId, tasks }: Slot): number | undefined {
   const node = nodeId === '' ? undefined : view.node(nodeId);
-  const isAway = node?.status.description?.engineAvailable === false;
   const isPaused = node?.spec.availability === NodeAvailability.pause;
-  return isAway || (isPaused && tasks.some(isUnplaced)) ? node?.updatedAtMs : undefined;
+  return isStalled(node) || (isPaused && tasks.some(isUnplaced)) ? node?.updatedAtMs : undefined;
 }

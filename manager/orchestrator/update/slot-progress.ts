@@ -22,8 +22,8 @@ export interface SlotProgress {
   /** The newest of those has exited with 0, which is what a one-shot of `shoal deploy` should do. */
   readonly isDone: boolean;
   /**
-   * Cluster time since which (at least) the slot's node has been unable to start the task: its
-   * engine is unavailable, or it was paused before the task was assigned. Undefined otherwise, and
+   * Cluster time since which (at least) the slot's node has been unable to start the task: it
+   * is stalled, or it was paused before the task was assigned. Undefined otherwise, and
    * for replicas.
    */
   readonly awaySinceMs: number | undefined;

@@ -22,6 +22,7 @@ import { activeRelease } from '../stack.ts';
 import { fetchRequestOf } from '../../specs/image-fetch.ts';
 import { UpdatingServices } from './updating-services.ts';
 import { deadlines } from '../../deadlines.ts';
+import { describeImpairment } from '../../lifecycle/node-health.ts';
 
 const retryMs = 1000;
 /** Leaves room for the node's other calls. */
@@ -60,9 +61,11 @@ export class ImageFetcher implements ImageFetches {
     const need = failed ?? needs.find((one) => errorOf(one) === undefined);
     const node = need && view.node(need.nodeId);
     if (need === undefined || node === undefined) return undefined;
+    const impairment = describeImpairment(node);
+    const name = impairment === '' ? nodeName(node) : `${nodeName(node)} (${impairment})`;
     const text = failed
-      ? `${nodeName(node)} cannot fetch the image: ${errorOf(failed)}`
-      : `image ${canonicalTag(imageOf(need.spec))} on ${nodeName(node)}`;
+      ? `${name} cannot fetch the image: ${errorOf(failed)}`
+      : `image ${canonicalTag(imageOf(need.spec))} on ${name}`;
     return { hasFailed: failed !== undefined, text };
   }
 

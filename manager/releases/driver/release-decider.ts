@@ -10,7 +10,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import { scanCost } from '../../orchestrator/slot/chunks.ts';
 import { fetchPollMs, type ImageFetches } from '../../orchestrator/update/image-needs.ts';
-import { awaitsEngine } from '../../store/node-status.ts';
+import { isStalled } from '../../lifecycle/node-health.ts';
 import { needsOfRelease } from '../needed-fetches.ts';
 import {
   afterFailure,
@@ -94,7 +94,7 @@ export class ReleaseDecider implements Decider {
     if (event.table === Table.stacks) return [stackKey(event.key)];
     if (event.table === Table.backupRepositories) return [...this.allKeys(view)].flat();
     // No task changes when an engine returns to containers that have outlived it.
-    if (event.table === Table.nodes && awaitsEngine(event.before?.status))
+    if (event.table === Table.nodes && isStalled(event.before))
       return [...this.allKeys(view)].flat();
     if (event.table === Table.releaseParts)
       return [stackKey((event.after ?? event.before)?.spec.stack ?? '')];

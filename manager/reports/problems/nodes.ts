@@ -3,13 +3,14 @@ import { NodeState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability, NodeRole } from '../../../proto/gen/specs.ts';
 import { engineMoveHint } from '../timeline/engine-outage.ts';
 import { reviveNode } from '../explain/remedies.ts';
-import { bringBack, nodeName, nodeRef } from '../../volumes/rules/copies.ts';
+import { awaitReturn, bringBack, nodeName, nodeRef } from '../../volumes/rules/copies.ts';
 import { asksForReboot } from '../../specs/reboot.ts';
 import { hasJoinedAgain } from '../../store/node-machines.ts';
 import { shownStatus, isDown } from '../../store/node-status.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeSubject, type Finding, type ProblemSources } from './finding.ts';
+import { healthOf } from '../../lifecycle/node-health.ts';
 
 /** How long a node may take to connect after it joined or was promoted. */
 const connectingMs = 30_000;
@@ -70,10 +71,9 @@ function notReady(
   const what = state === NodeState.nodeDown ? 'down' : 'not connected';
   const kind = isDrained ? 'drained-node-down' : 'node-down';
   const about = { kind, subject: nodeSubject(node), sinceMs: node.updatedAtMs } as const;
-  if (isDown(node) && readyNames.has(name)) {
-    return [{ ...about, ...oldEntry(view, node) }];
-  }
   const cause = `${isDrained ? 'drained ' : ''}node ${name} is ${what}${message === '' ? '' : `: ${message}`}`;
+  if (healthOf(node) === 'suspect') return [{ ...about, cause, remedy: awaitReturn(name) }];
+  if (isDown(node) && readyNames.has(name)) return [{ ...about, ...oldEntry(view, node) }];
   const isConnected = node.status.state === NodeState.nodeReady;
   const isSilent = !isConnected && node.lifecycle.role === NodeRole.worker;
   const remedy = `${isConnected ? reviveNode(node).description : bringBack(name)}, or, if it is gone for good, replace it with "shoal cluster rm ${nodeRef(view, node)}" and "shoal cluster up NEW-HOST"${isSilent ? hint : engineMoveHint(view, node)}`;

@@ -2,9 +2,10 @@ import { NodeState } from '../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { NodeRow } from '../../store/rows.ts';
-import { bringBack, nodeName } from '../../volumes/rules/copies.ts';
+import { awaitReturn, bringBack, nodeName } from '../../volumes/rules/copies.ts';
 import { clusterSubject, type Finding, type ProblemSources } from './finding.ts';
 import { isConnecting } from './nodes.ts';
+import { healthOf } from '../../lifecycle/node-health.ts';
 
 /** The managers that do not answer this one's calls are `slow` if they still send Raft messages, and otherwise `lost`. */
 type Managers = Readonly<Record<'all' | 'slow' | 'lost', readonly NodeRow[]>>;
@@ -64,7 +65,9 @@ function atRisk({ all, slow, lost }: Managers): readonly Finding[] {
     {
       ...about,
       cause: `${lost.length} of ${all.length} managers cannot be reached (${names}), and the cluster ${risk}${also}`,
-      remedy: `${bringBack(names)}, or replace a lost machine with "shoal cluster rm NODE" and "shoal cluster up NEW-HOST"`,
+      remedy: lost.every((node) => healthOf(node) === 'suspect')
+        ? awaitReturn(names)
+        : `${bringBack(names)}, or replace a lost machine with "shoal cluster rm NODE" and "shoal cluster up NEW-HOST"`,
       sinceMs: lost.find(({ status }) => status.state === NodeState.nodeDown)?.updatedAtMs,
     },
   ];

@@ -19,6 +19,8 @@ import { isDown } from '../../store/node-status.ts';
 const patienceMs = 300_000;
 /** The same for a service without a running task. The alert `ShoalServiceDown` waits as long. */
 const downPatienceMs = 120_000;
+/** The same once the service is past its first start, so that its clients miss it. */
+const outagePatienceMs = 45_000;
 /** How long a move or restore of a volume may keep a task stopped. */
 const operationPatienceMs = 15_000;
 /** How long the scheduler may take to use the room that a stopped task has left. */
@@ -91,7 +93,7 @@ function judge(scope: StuckScope, waiting: Waiting, isMakingRoom: boolean): Stuc
     lacksNode: false,
   });
   const seeLogs = `see "shoal service logs ${service.current.spec.name}"`;
-  const isLate = clusterMs - waitsSinceMs > (scope.isOut ? downPatienceMs : patienceMs);
+  const isLate = clusterMs - waitsSinceMs > patienceOf(scope, waiting);
   if (wait === undefined) {
     const error = taskError(task, view);
     // Any other text is that of a hold which has just ended.
@@ -124,6 +126,19 @@ function judge(scope: StuckScope, waiting: Waiting, isMakingRoom: boolean): Stuc
   if (last !== undefined)
     return stuck(`was lost with ${nodeNameOf(view, last.nodeId)}, and ${wait.Message}`);
   return isLate ? stuck(wait.Message) : undefined;
+}
+
+function patienceOf(
+  { service, clusterMs, isOut }: StuckScope,
+  { task, slot, wait }: Waiting,
+): number {
+  if (isOut !== true) return patienceMs;
+  const isFirstStart =
+    clusterMs - service.createdAtMs < downPatienceMs &&
+    slot.every((one) => one.runningSinceMs === 0);
+  // The user has asked for the stop of a backup, and for a restart delay.
+  if (isFirstStart || wait?.Cause === 'volume') return downPatienceMs;
+  return Math.min(downPatienceMs, outagePatienceMs + task.delayMs);
 }
 
 /** A backup does not count, because its schedule would raise an alert every night. */

@@ -11,6 +11,7 @@ import { isScheduled } from '../../specs/cron-labels.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import { isSameSpec, keyChanges, nodeChanges } from './spec-changes.ts';
+import { describeImpairment } from '../../lifecycle/node-health.ts';
 
 // The timeline stores ids and the names of facets, but no values. Facts that the store overwrites or deletes are therefore written into
 // the change set's reason, as `action: detail`. Older releases wrote only the action.
@@ -66,7 +67,7 @@ export function nodeUpdateReason(before: NodeSpec, after: NodeSpec): string {
   return changes === '' ? reasonAs('nodeSaved') : reasonAs('nodeUpdate', changes);
 }
 
-/** The reason for writing a node's status. It has a detail only if the node or its engine went down or came up, or it has `lost` volumes. */
+/** The reason for writing a node's status. It has a detail only if the node's health changed, or it has `lost` volumes. */
 export function nodeStatusReason(
   before: NodeStatus | undefined,
   { op }: Op,
@@ -75,7 +76,7 @@ export function nodeStatusReason(
   const written = op?.kind === 'put' ? op.value.value : undefined;
   if (written?.kind !== 'nodeStatus') return reasonAs('sameNodeStatus');
   const after = written.value;
-  const health = healthOf(after);
+  const health = healthText(after);
   if (lost.length > 0)
     return reasonAs(
       'nodeStatus',
@@ -83,7 +84,7 @@ export function nodeStatusReason(
         `${health}, but its per-node data in ${lost.join(', ')} is gone, so tasks there start empty`,
       ),
     );
-  if (before !== undefined && healthOf(before) === health) return reasonAs('sameNodeStatus');
+  if (before !== undefined && healthText(before) === health) return reasonAs('sameNodeStatus');
   return reasonAs(
     'nodeStatus',
     clipped(after.message === '' ? health : `${health} (${after.message})`),
@@ -99,10 +100,13 @@ export function machinesReason(before: NodeMachines | undefined, after: NodeMach
   return isReplaced ? 'node has another machine' : reasonAs('sameNodeStatus');
 }
 
-function healthOf({ state, description }: NodeStatus): string {
+function healthText(status: NodeStatus): string {
+  const { state, description } = status;
   if (state === NodeState.nodeDown) return 'down';
   if (state !== NodeState.nodeReady) return 'not connected';
-  return description?.engineAvailable === false ? 'without its Docker Engine' : 'ready';
+  if (description?.engineAvailable === false) return 'without its Docker Engine';
+  const impairment = describeImpairment({ status });
+  return impairment === '' ? 'ready' : `impaired (${impairment})`;
 }
 
 /** The reason of the empty change set that records an exec, a copy or a kill in a task of a service. */

@@ -91,3 +91,8 @@ export function homeName(view: StoreView, volume: VolumeRow): string {
   const node = homeNode(view, volume);
   return node === undefined ? volume.home.nodeName : nodeName(node);
 }
+
+/** The remedy for a suspect node, which must advise nothing that cannot be undone. */
+export function awaitReturn(name: string): string {
+  return `wait half a minute, because ${name} may only have paused`;
+}

@@ -17,6 +17,7 @@ import type { StoreView } from '../../store/view.ts';
 import { newerCopy, twinsOfLostHome, type Adoption } from './adoption.ts';
 import { activeOperation } from './changes.ts';
 import {
+  awaitReturn,
   bringBack,
   copiesOf,
   copyOn,
@@ -87,7 +88,10 @@ export function lostHomeHold(view: StoreView, row: VolumeRow): VolumeHold | unde
     volume,
     kind: 'home-unavailable',
     reason: `${describeVolume(volume)} is on ${name}, ${state}`,
-    remedy: `${wait}${orAdoptTwin(view, row)}, or ${isDown(node) ? '' : `shut ${name} down and `}${withoutHome(view, row)}`,
+    remedy:
+      node?.status.mayReturn === true
+        ? awaitReturn(name)
+        : `${wait}${orAdoptTwin(view, row)}, or ${isDown(node) ? '' : `shut ${name} down and `}${withoutHome(view, row)}`,
   });
   const ofRestore = clusterRestoreHold(view, row);
   if (ofRestore !== undefined) return ofRestore;

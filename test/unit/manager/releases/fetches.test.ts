@@ -5,6 +5,7 @@ import { expect, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { ImageFetcher } from '../../../../manager/releases/driver/image-fetcher.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+import { Impairment } from '../../../../proto/gen/objects.ts';
 
 class FetchRig extends ReleasesRig {
   /** The node and image of each call, as `n1 db:2`. */
@@ -132,4 +133,22 @@ test('a node without room is not asked, although it has the fewest tasks', async
   expect(await rig.verdict(started)).toMatchObject({ State: 'succeeded' });
   expect(rig.asked).toContain('n2 web:2');
   expect(rig.asked).not.toContain('n1 web:2');
+});
+
+test('a stalled node is not asked for the image of tasks that will run elsewhere', async () => {
+  using rig = await deployed();
+  rig.nodeDescription('n1', { impairment: Impairment.diskStalled });
+  expect(await rig.verdict(await rig.start(stack(2)))).toMatchObject({ State: 'succeeded' });
+  expect(rig.asked).toEqual(['n2 db:2', 'n2 web:2']);
+});
+
+test.each([
+  ['fetch', () => new Promise(() => undefined), /on n\d \(its disk is slow\)/],
+  ['start', async () => undefined, /node n\d is impaired \(its disk is slow\)/],
+])('the verdict names an impaired node that does not %s in time', async (_, fetch, cause) => {
+  using rig = await deployed();
+  for (const id of ['n1', 'n2']) rig.nodeDescription(id, { impairment: Impairment.diskSlow });
+  rig.fetch = fetch;
+  const started = await rig.start(stack('hang'), { options: { TimeoutSeconds: 20 } });
+  expect((await rig.verdict(started)).Failure.Cause).toMatch(cause);
 });

@@ -175,3 +175,15 @@ test('the order of the nodes does not matter', () => {
   });
   fc.assert(property);
 });
+
+test('a node whose daemon lags accuses no peer', () => {
+  const property = fc.property(anyCluster, (nodes) => {
+    const judged = (change) =>
+      judgeNodes(
+        nodes.map((node) => ({ ...node, ...change })),
+        nowMs,
+      );
+    expect(judged({ isLagging: true })).toEqual(judged({ silentSinceMs: new Map() }));
+  });
+  fc.assert(property);
+});

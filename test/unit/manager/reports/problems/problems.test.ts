@@ -7,6 +7,7 @@ import { machinesChange } from '../../../../../manager/store/node-machines.ts';
 import { createOp, homeOf, putOp } from '../../../../../manager/store/ops.ts';
 import { beginOperation } from '../../../../../manager/volumes/rules/changes.ts';
 import {
+  Impairment,
   newMachine,
   newMemoryPressure,
   newNetwork,
@@ -410,6 +411,35 @@ describe('the cluster', () => {
     expect(rig.all()[0].Cause).toMatch(/^node n2: (x{499}…; ){9}21 more: /);
     rig.nodeState('n2', NodeState.nodeDown);
     expect(rig.kinds()).toEqual(['node-down n2']);
+  });
+
+  test('an impaired node is named with its cause, also if that cannot be stored', () => {
+    const rig = new Rig();
+    rig.nodeDescription('n2', { impairment: Impairment.engineStalled });
+    expect(rig.all({ impairment: Impairment.diskStalled }).map(({ Cause }) => Cause)).toEqual([
+      'node n1 is impaired: its disk does not answer',
+      'node n2 is impaired: its Docker Engine does not answer',
+    ]);
+    rig.nodeDescription('n2', { engineAvailable: false });
+    expect(rig.kinds()).toEqual(['node-down n2']);
+  });
+
+  test('no remedy gives up a suspect node or its data', () => {
+    const rig = new Rig();
+    HomesRig.prototype.create.call(rig, 'db');
+    const { id, status } = rig.view.node(rig.live('db').nodeId);
+    const remedies = (mayReturn) => {
+      const value = { ...status, state: NodeState.nodeDown, mayReturn };
+      rig.fixture.change({
+        ops: [putOp({ ...homeOf.nodeStatus, key: id }, { kind: 'nodeStatus', value })],
+      });
+      return rig
+        .all()
+        .map(({ Remedy }) => Remedy)
+        .join();
+    };
+    expect(remedies(true)).not.toMatch(/recover|cluster rm/);
+    expect(remedies(false)).toMatch(/recover.*cluster rm/);
   });
 
   test('memory pressure names its service, unless that is too small to be the cause', () => {

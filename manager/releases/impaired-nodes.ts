@@ -1,0 +1,29 @@
+import { shortList } from '../../proto/http/doctor-report.ts';
+import { describeImpairment, healthOf } from '../lifecycle/node-health.ts';
+import type { ServiceRow } from '../store/rows.ts';
+import { isTerminal } from '../store/task-state.ts';
+import type { StoreView } from '../store/view.ts';
+import { isWanted } from '../orchestrator/slot/slot.ts';
+import { nodeName } from '../volumes/rules/copies.ts';
+import type { Condition } from './condition.ts';
+
+/** Names the impaired nodes on which a service's tasks fail, start or stop, so that a verdict does not blame the version alone. */
+export function withImpairedNodes(
+  view: StoreView,
+  service: ServiceRow,
+  condition: Condition,
+): Condition {
+  if (condition.isUp || condition.cause === 'node-down') return condition;
+  const tasks = view
+    .tasksOfService(service.id)
+    .filter((task) => condition.taskIds.includes(task.id) || !(isWanted(task) || isTerminal(task)));
+  const texts = [...new Set(tasks.flatMap(({ nodeId }) => view.node(nodeId) ?? []))]
+    .filter((node) => healthOf(node) === 'impaired')
+    .map((node) => `node ${nodeName(node)} is impaired (${describeImpairment(node)})`);
+  if (texts.length === 0) return condition;
+  // The message may quote a task's output, which must come last.
+  return {
+    ...condition,
+    message: [shortList(texts), condition.message].filter(Boolean).join('; '),
+  };
+}
