@@ -1,8 +1,10 @@
 import { expect, onTestFinished, test } from 'vitest';
 
 import { assignmentOf } from '../../../../../manager/agents/dispatcher/assignment.ts';
+import { presenceOf } from '../../../../../manager/agents/dispatcher/presence.ts';
 import { storedStandby } from '../../../../../manager/agents/dispatcher/standby-report.ts';
 import { PairServer } from '../../../../../manager/volumes/standby/pair-server.ts';
+import { Presence } from '../../../../../proto/gen/dispatcher.ts';
 import {
   newCopyRecord,
   newStandbyReport,
@@ -42,6 +44,7 @@ test('writers, readers and their group start on the new home without a word from
   expect(old.map(({ nodeId }) => nodeId)).toEqual(['n1', 'n1', 'n1']);
   failOver(rig.pair());
   for (const { id } of old) expect(rig.view.task(id).desiredState).toBe(TaskState.shutdown);
+  expect(presenceOf(rig.view, rig.view.task(old[0].id))).toBe(Presence.fenced);
   for (const name of names)
     expect(rig.live(name)).toMatchObject({ nodeId: 'n2', reportedState: TaskState.running });
   expect(assignmentOf(rig.view, rig.live('db')).volumes).toMatchObject([{ pairId: 'p' }]);
