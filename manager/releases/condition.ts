@@ -106,9 +106,12 @@ export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch):
       slot.tasks.findLast((task) => isWanted(task) && isFresh(task)) ?? slot.tasks.slice(-1),
   );
   const stale = tasks.filter((task) => isWanted(task) && !isFresh(task));
-  // A version that was rolled back may be tried again. Its earlier tasks say nothing about that.
+  // A version that was rolled back may be tried again. Its earlier tasks say nothing about that,
+  // and nor does a task that a running update has stopped itself.
   const isRetried = (task: TaskRow): boolean =>
-    stale.length > 0 && task.revision.version < service.current.version;
+    stale.length > 0 &&
+    (task.revision.version < service.current.version ||
+      (task.reportedState === TaskState.shutdown && isInProgress(service.lifecycle)));
   const ended = heads.filter((task) => isFresh(task) && !isWanted(task) && !isRetried(task));
   const wanted = replicasOf(service) ?? Math.max(1, slots.length);
   const completed = ended.filter(({ reportedState }) => reportedState === TaskState.complete);

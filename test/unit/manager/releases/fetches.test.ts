@@ -152,3 +152,11 @@ test.each([
   const started = await rig.start(stack('hang'), { options: { TimeoutSeconds: 20 } });
   expect((await rig.verdict(started)).Failure.Cause).toMatch(cause);
 });
+
+test('a release waits while its update starts over, because the new image has a volume', async () => {
+  using rig = Object.assign(new FetchRig(), { imageVolumes: { 'app:2': ['/files/'] } });
+  const app = (image) => ({ app: { image, deploy: { update_config: { order: 'start-first' } } } });
+  await rig.deploy(app('app:1'));
+  rig.lead();
+  expect(await rig.verdict(await rig.start(app('app:2')))).toMatchObject({ State: 'succeeded' });
+});
