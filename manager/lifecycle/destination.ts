@@ -56,8 +56,9 @@ export interface Destination {
   readonly homes: readonly string[];
 }
 
-/** True when the services have room on the node together. */
 export interface Room {
+  readonly isHealthy: (node: NodeRow) => boolean;
+  /** True when the services have room on the node together. */
   readonly fits: (services: readonly ServiceRow[], node: NodeRow) => boolean;
 }
 

@@ -10,6 +10,7 @@ import { hostPortKey } from './host-port.ts';
 import { noLoad, withTasks, type NodeLoad } from './node-index.ts';
 import { demandOf } from './place-group.ts';
 import type { Room } from '../lifecycle/destination.ts';
+import { healthOf } from '../lifecycle/node-health.ts';
 
 const idle = { occupants: 0, serviceTasks: 0, totalTasks: 0, failures: 0, failedAtMs: 0 };
 /** Replicas of one service that are tried. */
@@ -42,9 +43,12 @@ export function whyNotTogether(
   return undefined;
 }
 
-/** Lets the choice of a group's node consider the scheduler's filters. */
+/** Lets the choice of a group's node consider the scheduler's filters and the nodes' health. */
 export function roomFacts(view: StoreView): Room {
-  return { fits: (services, node) => whyNotTogether(view, services, node) === undefined };
+  return {
+    fits: (services, node) => whyNotTogether(view, services, node) === undefined,
+    isHealthy: (node) => healthOf(node) === 'healthy',
+  };
 }
 
 /** Adds tasks that do not exist yet to a node's load. */

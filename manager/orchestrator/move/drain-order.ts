@@ -7,12 +7,14 @@ import { remainingMs } from '../slot/decision-time.ts';
 import { Freshness } from '../slot/freshness.ts';
 import { keptRevision } from '../slot/kept-revision.ts';
 import { settingsOf } from '../update/update-config.ts';
-import { isLive, isPlaced, isUp } from '../../store/task-state.ts';
+import { isLive, isPlaced, isUnplaced, isUp } from '../../store/task-state.ts';
 import { whyNoOverlap } from '../../lifecycle/overlap.ts';
 import { deadlines } from '../../deadlines.ts';
 import { healthOf } from '../../lifecycle/node-health.ts';
 import { wouldFit } from '../../scheduler/has-room.ts';
 import { isServing, lacksEngine } from '../../specs/serving.ts';
+import { destinationOf } from '../../lifecycle/destination.ts';
+import { roomFacts } from '../../scheduler/fit-together.ts';
 
 /** How often a drain checks whether it must still keep a last serving replica. */
 const checkMs = 5000;
@@ -64,14 +66,21 @@ export function msKeptForDrain(view: StoreView, task: TaskRow, now: DecideTime):
  */
 export function nodeAwaitedByDrain(view: StoreView, task: TaskRow): NodeRow | undefined {
   const service = view.service(task.serviceId);
-  if (service === undefined || whyNoOverlap(view, task) !== undefined) return undefined;
+  if (service === undefined || lacksEngine(view, task) || whyNoOverlap(view, task) !== undefined)
+    return undefined;
   const staying = view
     .tasksOfService(service.id)
     .filter((one) => isLive(one) && isPlaced(one) && nodeLoss(view, one) === undefined);
   if (staying.some((one) => isServing(view, one) && !lacksEngine(view, one))) return undefined;
   const next = staying.find(({ slot }) => slot === task.slot) ?? staying[0];
   if (next !== undefined) return view.node(next.nodeId);
-  const fitting = view.nodes().filter((node) => mayRecover(node) && wouldFit(view, service, node));
+  const waiting = view.tasksOfSlot(service.id, task.slot).find(isUnplaced);
+  const place = waiting && destinationOf(view, waiting, roomFacts(view)).place;
+  const pinnedId = place !== undefined && 'nodeId' in place ? place.nodeId : undefined;
+  const fitting = view
+    .nodes()
+    .filter(({ id }) => id === (pinnedId ?? id))
+    .filter((node) => mayRecover(node) && wouldFit(view, service, node));
   return fitting.find((node) => healthOf(node) === 'healthy') ?? fitting[0];
 }
 

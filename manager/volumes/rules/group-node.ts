@@ -1,5 +1,5 @@
 // Chooses the node of a placement group. The choice follows from the members' data, constraints and tasks, and is not stored.
-import { ReleaseState } from '../../../proto/gen/objects.ts';
+import { ReleaseState, TaskState } from '../../../proto/gen/objects.ts';
 import { deployedStack } from '../../specs/deployed.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isLive, isPlaced, isTerminal } from '../../store/task-state.ts';
@@ -14,6 +14,7 @@ import { isDown } from '../../store/node-status.ts';
 export interface GroupFacts {
   /** True when the services have room on the node together. */
   readonly fits?: (services: readonly ServiceRow[], node: NodeRow) => boolean;
+  readonly isHealthy?: (node: NodeRow) => boolean;
   /** False for a node that lacks data of the service which has no home yet. */
   readonly allows?: (service: ServiceRow, node: NodeRow) => boolean;
   /** Scores that decide between nodes which are otherwise equal; the highest wins. */
@@ -125,17 +126,30 @@ function bestNode(
     .filter((task) => isPlaced(task) && !isTerminal(task));
   const plannedFor = ({ id }: NodeRow): readonly Member[] =>
     members.filter(({ service }) => service.current.spec.group?.nodeId === id);
+  const fits = (node: NodeRow): boolean => facts.fits?.(allowedOn(node), node) !== false;
+  const isHealthy = (node?: NodeRow): boolean =>
+    node !== undefined && facts.isHealthy?.(node) !== false;
+  // A group that an impaired node has not started may go elsewhere.
+  const isStuck =
+    tasks.some(isLive) &&
+    tasks
+      .filter(isLive)
+      .every(
+        (task) => task.reportedState < TaskState.starting && !isHealthy(view.node(task.nodeId)),
+      );
   let unreached: ReadonlySet<string> | undefined;
   const scores: readonly Score[] = [
     (node) => plannedFor(node).some(({ service }) => isBeingReleased(view, service)),
     (node) => allowedOn(node).filter((one) => isHub(one)).length,
     (node) => allowedOn(node).length,
+    (node) => isStuck && isHealthy(node) && fits(node),
     ({ id }) =>
       tasks.some((task) => task.nodeId === id && isLive(task) && task.move?.standIn === true),
     ({ id }) => tasks.filter((task) => task.nodeId === id && isLive(task) && !task.move).length,
     ({ id }) => tasks.some(({ nodeId }) => nodeId === id),
-    (node) => facts.fits?.(allowedOn(node), node) !== false,
+    fits,
     ...(facts.preferences ?? []),
+    isHealthy,
     ({ id }) => !(unreached ??= unreachedBy(view, members)).has(id),
     (node) => plannedFor(node).length,
     ({ id }) => -view.tasksOfNode(id).filter(isLive).length,

@@ -7,12 +7,13 @@ import { activeOperation, setHome } from '../../../../manager/volumes/rules/chan
 import { groupsAmong } from '../../../../manager/volumes/rules/groups.ts';
 import { hasOtherNode } from '../../../../manager/lifecycle/in-place.ts';
 import { readProject } from '../../../../node/httpapi/shapes/release-reader.ts';
-import { newVolumeInventory, NodeState, Table } from '../../../../proto/gen/objects.ts';
+import { Impairment, newVolumeInventory, NodeState, Table } from '../../../../proto/gen/objects.ts';
 import { newPlatform, NodeAvailability } from '../../../../proto/gen/specs.ts';
 import { ReleasesRig, requestOf } from '../../../lib/manager/releases-rig.ts';
 import { keepVolumesLabel } from '../../../../common/pure/labels.ts';
 import { dataPlaceOf } from '../../../../manager/reports/explain/data-place.ts';
 import { whyNeverMoved } from '../../../../manager/lifecycle/overlap.ts';
+import { standardDeciders } from '../../../../manager/deciders.ts';
 
 const socket = { type: 'bind', source: '/srv/docker.sock', target: '/var/run/docker.sock' };
 const mount = (source) => ({
@@ -186,6 +187,23 @@ describe('the first node of a group', () => {
     rig.nodeDescription('n3', { volumes: newVolumeInventory({ hostPathVolumes: ['disk'] }) });
     const disk = { name: 'disk', driver_opts: { o: 'bind', device: '/srv/disk' } };
     await rig.up({ ...project, media: storing('disk') }, { volumes: { ...volumes, disk } });
+    expect(rig.where()).toBe('n3');
+  });
+
+  it('is healthy, if the group has a choice', async () => {
+    const rig = new Rig();
+    rig.nodeDescription('n1', { impairment: Impairment.diskSlow });
+    await rig.up({ traefik, web: site });
+    expect(rig.where()).toBe('n2');
+  });
+
+  it('changes if an impaired one has not started the group', async () => {
+    const { rig } = await deployed({ traefik, web: site });
+    rig.nodeState('n1', NodeState.nodeDown);
+    rig.converge(standardDeciders());
+    expect(rig.where()).toBe('n2');
+    rig.nodeDescription('n2', { impairment: Impairment.diskStalled });
+    rig.converge(standardDeciders());
     expect(rig.where()).toBe('n3');
   });
 
