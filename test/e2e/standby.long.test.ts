@@ -34,7 +34,8 @@ describe(`a database with a standby (seed ${seed})`, { timeout: limitMs }, () =>
   let hasFailed = false;
 
   beforeAll(async () => {
-    cluster = started.use(await MachineCluster.start(releases.find(({ level }) => level === 4)));
+    const release = releases.find(({ level }) => level === 4);
+    cluster = started.use(await MachineCluster.start({ release }));
   }, limitMs);
   afterAll(() => started.disposeAsync(), limitMs);
   beforeEach(({ onTestFailed, skip }) => {

@@ -40,7 +40,16 @@ export async function until<T>(
   throw new Error(`not within ${String(limitMs / 1000)} s: ${what}`, { cause });
 }
 
-/** Three managers in namespaces, and workers in virtual machines under Shoal's systemd unit. All run one bundle. */
+interface ClusterOptions {
+  /** What the nodes run until `upgrade`, instead of this checkout. */
+  readonly release?: Release;
+  /** The number of managers in namespaces; three by default. */
+  readonly hosts?: number;
+  /** Without it the period is longer, because an emulated machine can miss heartbeats while it starts a program. */
+  readonly hasDefaultHeartbeat?: boolean;
+}
+
+/** Managers in namespaces, and workers in virtual machines under Shoal's systemd unit. All run one bundle. */
 export class MachineCluster implements AsyncDisposable {
   readonly bed: Testbed;
   /** What each machine's disk begins with. The managers and the client run the package in it. */
@@ -54,14 +63,14 @@ export class MachineCluster implements AsyncDisposable {
     this.program = join(this.files, 'usr/lib/shoal/cli/shoal');
   }
 
-  /** @param release what the nodes run until `upgrade`, instead of this checkout */
-  static async start(release?: Release): Promise<MachineCluster> {
+  static async start(options: ClusterOptions = {}): Promise<MachineCluster> {
+    const { release, hosts = 3, hasDefaultHeartbeat = false } = options;
     await using started = new AsyncDisposableStack();
-    const bed = started.use(await Testbed.start({ hosts: 3, withDaemons: false }));
+    const bed = started.use(await Testbed.start({ hosts, withDaemons: false }));
     const cluster = new MachineCluster(bed);
     await Promise.all([cluster.#loadImages(), cluster.#install(cluster.files, release)]);
     for (let count = 0; count < 2; count += 1) await bed.addMachine(cluster.files);
-    await cluster.form();
+    await cluster.form(hasDefaultHeartbeat);
     started.move();
     return cluster;
   }
@@ -72,7 +81,7 @@ export class MachineCluster implements AsyncDisposable {
   }
 
   /** Starts all nodes, which have no state yet, and makes them a cluster. */
-  async form(): Promise<void> {
+  async form(hasDefaultHeartbeat: boolean): Promise<void> {
     const { hosts, machines } = this.bed;
     for (const { node } of hosts) node.program = this.program;
     await Promise.all([
@@ -80,8 +89,8 @@ export class MachineCluster implements AsyncDisposable {
       ...machines.map((machine) => machine.powerOn()),
     ]);
     this.swarm = await Swarm.form(shoalSwarm, hosts);
-    // An emulated machine can miss heartbeats while it starts a program.
-    await this.manager.mustDocker('swarm', 'update', '--dispatcher-heartbeat', '20s');
+    if (!hasDefaultHeartbeat)
+      await this.manager.mustDocker('swarm', 'update', '--dispatcher-heartbeat', '20s');
     await Promise.all(machines.map((machine) => this.join(machine)));
   }
 

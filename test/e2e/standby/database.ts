@@ -14,6 +14,8 @@ import { isInSync } from './drbd.ts';
 
 export type Say = (line: string) => void;
 
+type Target = Pick<WorkerMachine, 'address'>;
+
 interface Acknowledgement {
   readonly id: number;
   readonly target: string;
@@ -26,27 +28,36 @@ export interface Pair {
   readonly standby: WorkerMachine;
 }
 
-/** On the host's network, a deposed home's server stays reachable, whatever Shoal does to its routes. */
-const composeFile = `services:
+const networking = {
+  /** A deposed home's server stays reachable, whatever Shoal does to its routes. */
+  host: `network_mode: host
+    deploy:
+      labels: { shoal.placement.sticky: "false" }
+      placement: { constraints: [node.role == worker] }`,
+  /** Every node forwards the port to the home. */
+  overlay: 'ports: ["5432:5432"]',
+};
+
+const composeFile = (network: keyof typeof networking) => `services:
   db:
     image: ${postgresImage}
     restart: always
-    network_mode: host
     stop_signal: SIGINT
     stop_grace_period: 60s
     volumes: ["pgdata:${postgresData}"]
-    deploy:
-      labels: { shoal.placement.sticky: "false" }
-      placement: { constraints: [node.role == worker] }
+    ${networking[network]}
 volumes:
   pgdata:
     labels: { shoal.standby: 512M }
 `;
 
 /** Deploys PostgreSQL as the service `shop_db`, on the volume `shop_pgdata`, which has a standby. */
-export async function deployDatabase(cluster: MachineCluster): Promise<void> {
+export async function deployDatabase(
+  cluster: MachineCluster,
+  network: keyof typeof networking = 'host',
+): Promise<void> {
   const file = join(cluster.manager.node.directory, 'compose.yaml');
-  await writeFile(file, composeFile);
+  await writeFile(file, composeFile(network));
   // An emulated machine is ready before it has found DRBD.
   await until('the plan has a standby', async () =>
     outputOf(await cluster.shoal('deploy', '--plan', '-f', file, 'shop')),
@@ -74,17 +85,17 @@ export async function query(
 
 export const seconds = (durationMs: number): string => `${(durationMs / 1000).toFixed(1)} s`;
 
-/** A client that writes to the deployed database on every machine, and records what is acknowledged. */
+/** A client that writes to the deployed database through each of `nodes`, and records what is acknowledged. */
 export class Database implements Disposable {
   readonly cluster: MachineCluster;
   readonly acknowledged: Acknowledgement[] = [];
   readonly #writer: ChildProcessByStdio<Writable, Readable, null>;
 
-  constructor(cluster: MachineCluster) {
+  constructor(cluster: MachineCluster, nodes: readonly Target[] = cluster.bed.machines) {
     this.cluster = cluster;
     const [program = '', ...prefix] = cluster.bed.outside;
     const script = join(import.meta.dirname, 'writer', 'main.ts');
-    const targets = cluster.bed.machines.map(targetOf);
+    const targets = nodes.map(targetOf);
     this.#writer = spawn(program, [...prefix, process.execPath, script, ...targets], {
       stdio: ['pipe', 'pipe', 'inherit'],
     });
@@ -152,6 +163,6 @@ export class Database implements Disposable {
   }
 }
 
-function targetOf({ address }: WorkerMachine): string {
+function targetOf({ address }: Target): string {
   return `${address}:5432`;
 }

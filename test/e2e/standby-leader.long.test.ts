@@ -1,0 +1,64 @@
+// One failover in a cluster of three managers with default settings, two of which are the emulated machines that hold the copies.
+import { expect, onTestFinished, test } from 'vitest';
+
+import { MachineCluster, until } from './standby/cluster.ts';
+import { Database, deployDatabase, seconds, type Pair } from './standby/database.ts';
+import { diagnose } from './standby/diagnostics.ts';
+
+const limitMs = 3_600_000;
+const say = (line: string) => console.log(new Date().toISOString(), line);
+
+/** The leader's name, once all three nodes are ready managers. */
+function leaderOf({ swarm, manager }: MachineCluster): Promise<string> {
+  return until('three managers are ready', async () => {
+    const nodes = await swarm.nodes(manager);
+    const states = nodes.map(({ status, managerStatus }) => `${status} ${managerStatus}`);
+    expect(states.toSorted()).toEqual(['Ready Leader', 'Ready Reachable', 'Ready Reachable']);
+    return nodes[states.indexOf('Ready Leader')].hostname;
+  });
+}
+
+/** No command chooses the leader. So the third manager restarts if it leads, and the volume moves to the machine that does. */
+async function makeHomeLead(database: Database): Promise<Pair> {
+  const { cluster } = database;
+  for (let attempt = 0; attempt < 8; attempt += 1) {
+    const pair = await database.untilInSync();
+    const leader = await leaderOf(cluster);
+    say(`the home is ${pair.home.name}, and ${leader} leads`);
+    if (leader === pair.home.name) return pair;
+    if (leader === pair.standby.name) await cluster.must('volume', 'move', 'shop_pgdata', leader);
+    else {
+      await cluster.manager.stop();
+      await cluster.manager.startDaemon({ '--log-level': 'info' });
+    }
+  }
+  throw new Error('the home does not stay the leader');
+}
+
+test('a standby takes over from a home that leads', { timeout: limitMs }, async () => {
+  const cluster = await MachineCluster.start({ hosts: 1, hasDefaultHeartbeat: true });
+  onTestFinished(async () => {
+    await using ending = cluster;
+    console.log(await diagnose(ending));
+  }, limitMs);
+  say('the machines have joined');
+  await cluster.must('node', 'promote', 'vm1', 'vm2');
+  say(`${await leaderOf(cluster)} leads three managers`);
+  await deployDatabase(cluster, 'overlay');
+  using database = new Database(cluster, [...cluster.bed.machines, cluster.manager]);
+  const { home, standby } = await makeHomeLead(database);
+
+  await home.powerOff();
+  const cutMs = Date.now();
+  say(`${home.name} has lost power, after ${database.acknowledged.length} rows`);
+  for (const { name, address } of [standby, cluster.manager]) {
+    const { atMs } = await until(`a write through ${name} is acknowledged`, () =>
+      database.acknowledged.find(
+        ({ target, sentMs }) => sentMs > cutMs && target.startsWith(`${address}:`),
+      ),
+    );
+    say(`writes through ${name} work after ${seconds(atMs - cutMs)}`);
+  }
+  await database.assertIntact();
+  say('the database has every acknowledged row');
+});
