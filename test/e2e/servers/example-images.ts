@@ -6,14 +6,15 @@ import type { Server } from '../../integration/testbed/server.ts';
 
 export const mirrorAddress = `${outsideAddress}:5000`;
 
-/** Makes the engine that the server gets later pull from the mirror. */
+/** Makes the server's engine, or the one that it gets later, pull from the mirror. */
 export async function useMirror(server: Server): Promise<void> {
   const config = {
     'registry-mirrors': [`http://${mirrorAddress}`],
     'insecure-registries': [mirrorAddress],
   };
   await server.must(
-    'mkdir -p /etc/docker; echo "$1" >/etc/docker/daemon.json',
+    `mkdir -p /etc/docker; echo "$1" >/etc/docker/daemon.json
+      ! systemctl -q is-active docker || systemctl reload docker`,
     JSON.stringify(config),
   );
 }

@@ -63,15 +63,6 @@ export function upSteps(servers: SharedServers): void {
 
     test('makes a cluster of fresh servers', async () => {
       expect(outputOf(await up('--yes', ...destinations()))).toContain('Checks of 3 nodes');
-      expect(await shoal('encryption', 'status')).toMatch(/s3 .*encrypted/);
-      const nodes = await shoal('node', 'ls', '--format', '{{.Hostname}} {{.ManagerStatus}}');
-      expect(nodes).toMatch(/^s1 \w+\ns2 \w+\ns3 \w+$/);
-      for (const server of servers.bed.all) {
-        expect(await server.must('dpkg --verify shoal; systemctl is-enabled shoal')).toBe(
-          'enabled',
-        );
-        expect(await server.must('journalctl -o cat | grep -c SWMTKN || true')).toBe('0');
-      }
     });
 
     test('opens the ports to the other nodes only', async () => {

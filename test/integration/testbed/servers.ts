@@ -20,7 +20,7 @@ const firstMachine = 21;
 /**
  * Servers with systemd, sshd and a firewall on one network, and a laptop that reaches them over ssh. Shoal is not installed.
  *
- * Needs root and what `test/run.sh long` installs. The servers end with this process at the latest.
+ * Needs root and what `test/run.sh hosts` installs. The servers end with this process at the latest.
  */
 export class Servers implements AsyncDisposable {
   readonly all: Server[] = [];
