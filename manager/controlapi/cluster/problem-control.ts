@@ -16,6 +16,10 @@ import type { ServiceRow } from '../../store/rows.ts';
 import { pathWarning } from '../../specs/path-warning.ts';
 import { problemsFor } from '../scope/scoped-reports.ts';
 import { viewFor } from '../scope/scoped-view.ts';
+import { withDeadline } from '../../../common/run/deadline.ts';
+
+/** How long the list waits for a current store. Less than a request may take, so that a manager with a hung disk still answers. */
+const confirmationMs = 15_000;
 
 /** What the daemon adds to the store's contents. */
 export interface DaemonFacts {
@@ -55,7 +59,8 @@ export class ProblemControl implements ProblemApi {
     const { signal } = context;
     let hasLeader = true;
     try {
-      await this.#parts.proposer.barrier(signal);
+      const deadline = { clock: this.#parts.ca.clock, durationMs: confirmationMs, signal };
+      await withDeadline(deadline, (inner) => this.#parts.proposer.barrier(inner));
     } catch (error) {
       if (!isShoalError(error, 'lostQuorum') && !isShoalError(error, 'timeout')) throw error;
       hasLeader = false;
