@@ -19,8 +19,8 @@ export const deadlines = {
 
   // ---- Clusters and nodes ----
 
-  /** In `cluster up`, a daemon starts or a node becomes ready. The command then fails, and the next run continues. */
-  hostReadyMs: 90_000,
+  /** In `cluster up`, a host takes its next step towards being ready. The command then fails, and the next run continues. */
+  hostStallMs: 90_000,
   /** A command renews its lock on the cluster. Another command may then take the lock. */
   clusterLockMs: 120_000,
   /** A volume stays blocked, for longer than an election explains. `cluster rm` then fails. */

@@ -1,6 +1,7 @@
 /**
  * The deadlines of a manager that stop a container, fail a command or move data. Each comment says what is awaited, and what happens
  * on expiry. A name with `Stall` counts from the last progress. Deadlines that two components share are in `common/pure/limits.ts`.
+ * Those that pass through `withStallLimit`, as all API requests and calls to nodes do, grow on a machine that is short of CPU.
  */
 export const deadlines = {
   // ---- Tasks and nodes ----
@@ -21,8 +22,10 @@ export const deadlines = {
   endpointRemovalMs: 2_000,
   /** The manager of an attached one-off's client renews its lease. The one-off is then removed. */
   oneOffLeaseMs: 60_000,
+  /** A ready node without a session opens one. A call to the node then fails. */
+  nextSessionMs: 3000,
   /** A demoted node leaves the Raft group. A removal or a promotion that waits for it is then refused. */
-  demotionMs: 5000,
+  demotionMs: 15_000,
   /** The leader answers forwarded change sets. Those whose own timeout has not passed are then sent again. */
   forwardMs: 25_000,
   /** The nodes complete a stage of a switch of encryption. A test then fails, and any other stage is a problem. */
@@ -32,12 +35,12 @@ export const deadlines = {
 
   // ---- Deploys and images ----
 
-  /** A request that changes a stack ends. The leader then takes its lock away, and the request fails. */
+  /** A request that changes a stack advances. The leader then takes its lock away, and the request fails. */
   stackLockMs: 90_000,
-  /** The tasks of a removed stack stop. The removal then keeps the volumes that are still in use. */
+  /** Another task of a removed stack stops. The removal then keeps the volumes that are still in use. */
   stackStopMs: 35_000,
   /** A node says whether it has an image that no registry offers. It then counts as lacking the image. */
-  imageSearchMs: 2000,
+  imageSearchMs: 5000,
   /** A majority of the managers stores an uploaded file tree. The upload then fails. Less than `limits.clientAnswerMs`. */
   treeCopiesMs: 45_000,
   /** A node reads an image that is to be pushed. The push then fails. */

@@ -1,4 +1,5 @@
 import { Allocator } from './allocator/allocator.ts';
+import { FailedJoinDecider } from './ca/failed-joins.ts';
 import { RootRotationDecider } from './ca/rotation-decider.ts';
 import { GlobalDecider } from './orchestrator/global/global.ts';
 import { JobDecider } from './orchestrator/job/job.ts';
@@ -43,5 +44,6 @@ export function standardDeciders(
     new ReaperDecider(),
     new RootRotationDecider(),
     new MeshDecider(),
+    new FailedJoinDecider(),
   ];
 }

@@ -5,7 +5,7 @@ import type { ConnectionServer } from '../common/ports/streams.ts';
 import { ShoalError } from '../common/pure/errors.ts';
 import { awaitSignal } from '../common/run/await-signal.ts';
 import { sleepAwake } from '../common/run/awake-sleep.ts';
-import { withDeadline } from '../common/run/deadline.ts';
+import { withStallLimit } from '../common/run/deadline.ts';
 import { TaskGroup } from '../common/run/task-group.ts';
 import { Wakeup } from '../common/run/wakeup.ts';
 import { Table } from '../proto/gen/objects.ts';
@@ -132,6 +132,7 @@ export class Manager implements AsyncDisposable {
     await this.#components.proposer.ready(signal);
     if (bootstrap !== undefined) {
       this.#noteEvents();
+      await this.#awaitOwnElection(signal);
       await this.#commitFirstSet(bootstrapSet(bootstrap), signal);
     } else if (recoversAs !== undefined) {
       await this.#awaitOwnElection(signal);
@@ -221,12 +222,12 @@ export class Manager implements AsyncDisposable {
     await awaitSignal(promise, signal).finally(end);
   }
 
-  /** The proposer counts the log's replay as time without a leader, so after a long one it would refuse at once. */
+  /** The proposer counts the start of consensus as time without a leader, so after a long one it would refuse at once. */
   async #awaitOwnElection(signal: AbortSignal): Promise<void> {
     const error = (): Error =>
       new ShoalError('lostQuorum', 'this manager did not become the leader');
     const deadline = { clock: this.#parts.clock, durationMs: leaderlessMs, signal, error };
-    await withDeadline(deadline, (inner) => this.#awaitLeadership(({ self }) => self, inner));
+    await withStallLimit(deadline, (inner) => this.#awaitLeadership(({ self }) => self, inner));
   }
 
   /** Commits the first change set of a new or recovered cluster. */

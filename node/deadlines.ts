@@ -1,12 +1,15 @@
 /**
  * The deadlines of the daemon and its API that fail a command or stop a container. Each comment says what is awaited, and what happens
  * on expiry. A name with `Stall` counts from the last progress. Deadlines that two components share are in `common/pure/limits.ts`.
+ * Those that pass through `withStallLimit`, as all API requests and calls to nodes do, grow on a machine that is short of CPU.
  */
 export const deadlines = {
   // ---- Requests to the API ----
 
-  /** A cluster request gets its response. It then fails with "context deadline exceeded". */
+  /** A cluster request ends, or commits a change. It then fails with "context deadline exceeded". */
   apiRequestMs: 20_000,
+  /** The same for a request that waits for nodes: a join, the doctor, a one-off, or a change of a stack. */
+  longRequestMs: 55_000,
   /** A manager makes a backup of the cluster's state. The request then fails. */
   backupMs: 50_000,
   /** The engine answers a request whose result the API's response needs. The request then fails. */
@@ -24,6 +27,8 @@ export const deadlines = {
 
   // ---- Membership ----
 
+  /** The roles of a node that has joined advance in their start. The join then fails, and goes on in the background. */
+  joinStallMs: 20_000,
   /** At a leave, a container whose task the journal has lost exits after its stop signal. It is then killed. */
   leaveStopMs: 60_000,
 } as const;

@@ -1,6 +1,7 @@
 /**
  * The deadlines of a worker that stop a container, fail a command or move data. Each comment says what is awaited, and what happens
  * on expiry. A name with `Stall` counts from the last progress. Deadlines that two components share are in `common/pure/limits.ts`.
+ * Those that pass through `withStallLimit`, as all API requests and calls to nodes do, grow on a machine that is short of CPU.
  */
 export const deadlines = {
   // ---- Tasks ----

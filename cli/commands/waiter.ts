@@ -38,6 +38,8 @@ interface Condition {
   /** Returns what is missing, or undefined once the condition holds. */
   readonly whyNot: (isResumed: boolean) => Promise<string | undefined>;
   readonly timeoutMs: number;
+  /** Counts `timeoutMs` from the last reason that was new, because that is progress. */
+  readonly isStallLimit?: boolean;
   /** Precedes the last reason in the error of a timeout. */
   readonly prefix?: string;
   readonly pollMs?: number;
@@ -87,14 +89,20 @@ export async function waitUntil(
   const startMs = context.clock.nowMs();
   let missing: string | undefined;
   let shown = '';
+  let advancedAtMs = startMs;
+  const reasons = new Set<string | undefined>();
   const observe = async (isResumed: boolean): Promise<Observation<true>> => {
     missing = await whyNot(isResumed);
+    if (condition.isStallLimit === true && !reasons.has(missing)) {
+      reasons.add(missing);
+      advancedAtMs = context.clock.nowMs();
+    }
     return { result: missing === undefined ? true : undefined };
   };
   const checkLimit = (outage: CliError | undefined): void => {
     const reason = outage === undefined ? printable(missing ?? '') : reasonOf(outage);
     const waitedMs = context.clock.nowMs() - startMs;
-    if (waitedMs >= timeoutMs) throw new CliError(prefix + reason);
+    if (context.clock.nowMs() - advancedAtMs >= timeoutMs) throw new CliError(prefix + reason);
     if (expectsRestart && waitedMs >= quietMs && reason !== shown)
       context.err(`  waiting: ${(shown = reason)}\n`);
   };

@@ -12,6 +12,8 @@ export interface RequestContext {
   readonly traceId: string;
   /** Aborts when the client is gone or the request's deadline passed. */
   readonly signal: AbortSignal;
+  /** Reports progress, such as a commit, which starts the request's deadline again. */
+  readonly advanced?: (() => void) | undefined;
 }
 
 /**

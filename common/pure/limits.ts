@@ -158,6 +158,8 @@ export const limits = {
   joinAttemptMs: 5000,
   /** How long a manager waits for a leader before it rejects a join request. */
   joinLeaderMs: 3000,
+  /** How long an admitted node has for its first session. Its entry is then removed. */
+  failedJoinMs: 600_000,
 
   // ---- Certificates ----
 

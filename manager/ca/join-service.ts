@@ -6,7 +6,7 @@ import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { asId } from '../../common/pure/ids.ts';
 import type { NodeId, SetId } from '../../common/pure/ids.ts';
 import { limits } from '../../common/pure/limits.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
+import { withStallLimit } from '../../common/run/deadline.ts';
 import { newClaim, type Op, type Read } from '../../proto/gen/changeset.ts';
 import { newJoinResponse, newRootResponse } from '../../proto/gen/managers.ts';
 import type {
@@ -189,7 +189,7 @@ export class JoinService {
     const { proposer, clock } = this.#parts;
     const deadline = { clock, durationMs: limits.joinLeaderMs, signal };
     try {
-      await withDeadline(deadline, (inner) => proposer.barrier(inner));
+      await withStallLimit(deadline, (inner) => proposer.barrier(inner));
     } catch (error) {
       if (!isShoalError(error, 'timeout')) throw error;
       throw new ShoalError(

@@ -70,6 +70,7 @@ export async function submitAnyway<Result>(
       },
       context.signal,
     );
+    context.advanced?.();
     if (outcome.kind === 'done') return change.result;
     if (outcome.kind === 'unknown')
       throw new ShoalError('unknownOutcome', 'the change may or may not have been made');
@@ -88,7 +89,7 @@ export async function submitAnyway<Result>(
  */
 async function computeSoundly<Result>(
   proposer: ProposerPort,
-  { signal }: RequestContext,
+  { signal, advanced }: RequestContext,
   compute: Compute<Result>,
 ): Promise<Change<Result>> {
   try {
@@ -99,6 +100,7 @@ async function computeSoundly<Result>(
     if (!isShoalError(error)) throw error;
   }
   await proposer.barrier(signal);
+  advanced?.();
   return await compute(proposer.view);
 }
 

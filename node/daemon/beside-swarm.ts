@@ -11,7 +11,7 @@ import {
   isDefaultPool,
   spansOf,
 } from '../../common/pure/subnet-search.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
+import { withStallLimit } from '../../common/run/deadline.ts';
 import { hostPortText, type HostPort } from './addresses.ts';
 
 /** A node can be initialized while its engine does not answer. */
@@ -32,7 +32,7 @@ export async function checkBesideSwarm(
   wanted: Wanted,
   signal: AbortSignal,
 ): Promise<void> {
-  const flags = await withDeadline({ clock, durationMs: engineMs, signal }, async (timed) => {
+  const flags = await withStallLimit({ clock, durationMs: engineMs, signal }, async (timed) => {
     const { Swarm } = await engine.info(timed);
     if (Swarm === undefined) return [];
     const networks = await engine.listNetworks({}, timed);

@@ -3,11 +3,12 @@ import { timingSafeEqual } from 'node:crypto';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Entropy } from '../../common/ports/entropy.ts';
 import type { Log } from '../../common/ports/log.ts';
+import type { RequestContext } from '../../proto/ports/cluster-api.ts';
 import type { JoinRequest } from '../../proto/ports/node-control.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { asId } from '../../common/pure/ids.ts';
 import { limits } from '../../common/pure/limits.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
+import { withStallLimit } from '../../common/run/deadline.ts';
 import { parseJoinToken, rootDigestText } from '../../manager/ca/join-token.ts';
 import { toPem } from '../../manager/ca/pem.ts';
 import { newestLevel } from '../../manager/store/levels.ts';
@@ -23,7 +24,6 @@ import {
   succeedsRoots,
 } from '../identity/certificate.ts';
 import { dataKeyBytes } from '../identity/identity.ts';
-import { newNodeKey } from '../identity/node-key.ts';
 import type { NodeKey } from '../identity/node-key.ts';
 import type { Credentials, Identity } from '../roles/identity.ts';
 import {
@@ -38,11 +38,9 @@ import { clockFault, clockFaultOfTls, isClockFault } from './certificates/clock-
 import type { ClusterNets } from './cluster-net.ts';
 import { maxJoinRemotes } from './config.ts';
 
-/** Join requests to one manager that is alive but slow. */
-const maxJoinRequests = 6;
-/** Managers that were too slow get further turns for this long, so that the last turn ends before the join's own deadline. */
-const turnsMs = 12_000;
-const maxTurns = 3;
+/** A join starts no further round after this many late attempts in a row without any response, or this many in all. */
+const maxSilentAttempts = 4;
+const maxLateAttempts = 24;
 const tokenNeeded = 'A valid join token is necessary to join this cluster';
 
 /** The validated parameters of `swarm join`. */
@@ -101,28 +99,30 @@ export function planJoin(request: JoinRequest, interfaces: Interfaces): JoinPlan
 }
 
 /**
- * Asks each given manager in turn to admit this node. Writes nothing to disk.
+ * Asks each given manager in turn to admit this node, and again for as long as one is alive but slow. Writes nothing to disk.
  *
- * The private key is generated here and never leaves the node. The token's secret is sent only
+ * The private key never leaves the node. The token's secret is sent only
  * after the cluster's root CA matches the digest in the token.
  * @throws ShoalError `invalidArgument {field: JoinToken}`; `unavailable` if no manager admitted the
  *   node; or the cluster's own error
  */
 export async function enrol(
   parts: JoinParts,
-  plan: JoinPlan,
-  signal: AbortSignal,
+  { plan, key }: Pick<Attempt, 'plan' | 'key'>,
+  { signal, advanced }: Pick<RequestContext, 'signal' | 'advanced'>,
 ): Promise<Identity> {
-  const key = await newNodeKey();
+  const limit = { clock: parts.clock, durationMs: limits.joinAttemptMs, signal };
   const failures = new Map<string, ShoalError>();
-  const endMs = parts.clock.nowMs() + turnsMs;
   let advice = '; check the addresses, and that the port can be reached from here';
-  for (const remote of Array.from({ length: maxTurns }, () => plan.remotes).flat()) {
-    const address = hostPortText(remote);
-    const earlier = failures.get(address);
-    if (earlier !== undefined && (!isLate(earlier) || parts.clock.nowMs() >= endMs)) continue;
+  let [silent, late, hasResponse] = [0, 0, false];
+  const open = new Set(plan.remotes.map(hostPortText));
+  const tryAt = async (address: string): Promise<Identity | undefined> => {
+    const attempt = { plan, key, address };
+    let isAlive = false;
     try {
-      return await enrolAt(parts, { plan, key, address }, signal);
+      const rootPem = await withStallLimit(limit, (inner) => fetchRoot(parts, attempt, inner));
+      isAlive = true;
+      return await withStallLimit(limit, (inner) => askToJoin(parts, attempt, rootPem, inner));
     } catch (error) {
       signal.throwIfAborted();
       if (!isShoalError(error) || !isOfOneManager(error)) throw error;
@@ -130,7 +130,21 @@ export async function enrol(
       const cause = clockFaultOfTls(error, parts.clock.wallMs()) ?? error;
       if (isClockFault(cause)) advice = '';
       failures.set(address, cause);
+      // A manager cannot tell a slow leader from none, and closes the connection of a slow caller.
+      if (isLate(cause) || (isAlive && !isClockFault(cause)))
+        [silent, late] = [silent + 1, late + 1];
+      else open.delete(address);
+      hasResponse ||= isAlive && isLate(cause);
+      return undefined;
     }
+  };
+  while (open.size > 0 && silent < maxSilentAttempts && late < maxLateAttempts) {
+    for (const address of open) {
+      const identity = await tryAt(address);
+      advanced?.();
+      if (identity !== undefined) return identity;
+    }
+    if (hasResponse) [silent, hasResponse] = [0, false];
   }
   const causes = [...failures].map(([address, { message }]) => `${address} (${message})`);
   throw new ShoalError(
@@ -163,22 +177,6 @@ interface Attempt {
   readonly address: string;
 }
 
-/**
- * A manager that has sent its root CA is alive, so a request that times out is repeated. The manager may have admitted the node
- * already, and giving up would leave that entry behind.
- */
-async function enrolAt(parts: JoinParts, attempt: Attempt, signal: AbortSignal): Promise<Identity> {
-  const deadline = { clock: parts.clock, durationMs: limits.joinAttemptMs, signal };
-  const rootPem = await withDeadline(deadline, (inner) => fetchRoot(parts, attempt, inner));
-  for (let count = 1; ; count += 1) {
-    try {
-      return await withDeadline(deadline, (inner) => askToJoin(parts, attempt, rootPem, inner));
-    } catch (error) {
-      if (!isLate(error) || count === maxJoinRequests) throw error;
-    }
-  }
-}
-
 async function askToJoin(
   parts: JoinParts,
   { plan, key, address }: Attempt,
@@ -196,8 +194,7 @@ async function askToJoin(
     address: plan.advertise?.host ?? '',
     port: (plan.advertise ?? plan.listen).port,
   });
-  const options = { signal, deadlineMs: limits.joinAttemptMs };
-  const response = await translated(joiningClient(channel).join(request, options));
+  const response = await translated(joiningClient(channel).join(request, { signal }));
   const dataKey = parts.entropy.bytes(dataKeyBytes);
   return identityOf(response, { plan, key, dataKey, trustRootPem });
 }
@@ -211,8 +208,9 @@ async function fetchRoot(
   signal: AbortSignal,
 ): Promise<string> {
   await using channel = nets.dialJoin(address);
-  const options = { signal, deadlineMs: limits.joinAttemptMs };
-  const { trustRootPem, wallMs } = await joiningClient(channel).root(newRootRequest({}), options);
+  const { trustRootPem, wallMs } = await joiningClient(channel).root(newRootRequest({}), {
+    signal,
+  });
   const digest = Buffer.from(rootDigestText(certificateDigest(trustRootPem)));
   const expected = Buffer.from(plan.rootDigest);
   if (digest.length !== expected.length || !timingSafeEqual(digest, expected)) {

@@ -94,6 +94,10 @@ export class ManagerRole implements LocalManager {
     return this.#manager.api;
   }
 
+  get revision(): number {
+    return this.#manager.view.revision;
+  }
+
   get warning(): string | undefined {
     return this.#manager.warning;
   }

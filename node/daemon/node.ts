@@ -15,7 +15,7 @@ import type {
 } from '../../proto/ports/node-control.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { parseUnlockKey } from '../../common/pure/unlock-key.ts';
-import { awaitWithin, withDeadline } from '../../common/run/deadline.ts';
+import { withStallLimit } from '../../common/run/deadline.ts';
 import { EventHistory } from '../../manager/controlapi/events/event-history.ts';
 import type { Bootstrap } from '../../manager/bootstrap/bootstrap.ts';
 import type { Agent } from '../../worker/agent/agent.ts';
@@ -45,12 +45,12 @@ import type { RestoreLocation } from './restore-location.ts';
 import { prepareStop } from './prepare-stop.ts';
 import { readMarks, recognizeMachine } from '../identity/machine.ts';
 import { saveMachine } from '../roles/machine-claim.ts';
+import { awaitSignal } from '../../common/run/await-signal.ts';
+import { deadlines } from '../deadlines.ts';
+import { joinKeyFor, type JoinKey } from './join-key.ts';
 
 const noManagerWarning =
   'this node has no manager, so it gets no changes and its routes may be out of date: check that a majority of the managers runs, and that this node reaches their cluster port. If the managers have new addresses, restart this daemon with --managers NEW_ADDRESS:2377 (SHOAL_MANAGERS in /etc/default/shoal)';
-
-/** How long `swarm join` waits for the node's roles to start. They keep starting afterwards. */
-const joinWaitMs = 20_000;
 
 /**
  * How long the proxy may drain open connections when the node leaves the swarm, in milliseconds.
@@ -83,6 +83,8 @@ export class Node implements NodeControl, AsyncDisposable {
   /** Resolves to the error that kept the roles from starting, if any. Never rejects. */
   #resuming: Promise<unknown> = Promise.resolve();
   #location: RestoreLocation | undefined;
+  /** Set from the start of a join until one succeeds. */
+  #joinKey: JoinKey | undefined;
   #isDisposed = false;
   /**
    * True while the roles are being stopped. An interrupted start then fails, and that failure is
@@ -265,16 +267,16 @@ export class Node implements NodeControl, AsyncDisposable {
     await requireManagerPorts(plan.listen);
     const dataPath = plan.dataPath || (plan.advertise?.host ?? '');
     const encryptionError = await probeEncryption(this.#parts.commands, dataPath, context.signal);
-    const { clock } = this.#parts;
-    const untilMs = clock.nowMs() + joinWaitMs;
     this.#step({ kind: 'joinRequested' });
-    const deadline = { clock, durationMs: joinWaitMs, signal: context.signal };
-    await this.#enrol(() =>
-      withDeadline(deadline, (inner) => enrol(this.#parts, { ...plan, encryptionError }, inner)),
-    );
+    await this.#enrol(async () => {
+      this.#joinKey = await joinKeyFor(plan, this.#joinKey, this.#parts.clock.nowMs());
+      const { key } = this.#joinKey;
+      return await enrol(this.#parts, { plan: { ...plan, encryptionError }, key }, context);
+    });
+    this.#joinKey = undefined;
     this.#step({ kind: 'enrolled' });
     this.#resuming = this.#resume();
-    await this.#awaitRoles(Math.max(0, untilMs - clock.nowMs()), context.signal);
+    await this.#awaitRoles(deadlines.joinStallMs, context);
   }
 
   async restore({ signal }: RequestContext, request: RestoreRequest): Promise<Restored> {
@@ -339,7 +341,7 @@ export class Node implements NodeControl, AsyncDisposable {
     this.#identity = new PersistedIdentity(this.#identityFile, identity, true);
     this.#step({ kind: 'started', hasIdentity: true });
     this.#resuming = this.#resume();
-    await this.#awaitRoles(unlockWaitMs, context.signal).catch((error: unknown) => {
+    await this.#awaitRoles(unlockWaitMs, context).catch((error: unknown) => {
       if (!isShoalError(error, 'timeout')) throw error;
     });
   }
@@ -486,12 +488,18 @@ export class Node implements NodeControl, AsyncDisposable {
 
   /**
    * Waits for the roles to start.
-   * @throws ShoalError `timeout {reason: join}` after `durationMs`, while the start continues in
+   * @throws ShoalError `timeout {reason: join}` after `durationMs` without progress, while the start continues in
    *   the background; or the start's error
    */
-  async #awaitRoles(durationMs: number, signal: AbortSignal): Promise<void> {
-    const deadline = { clock: this.#parts.clock, durationMs, signal };
-    const failure = await awaitWithin(deadline, this.#resuming).catch((error: unknown) => {
+  async #awaitRoles(durationMs: number, { signal, advanced }: RequestContext): Promise<void> {
+    const progress = (): string | undefined => {
+      // This wait has its own limit, so the request's must not end it.
+      advanced?.();
+      return this.#roles?.progress;
+    };
+    const limit = { clock: this.#parts.clock, durationMs, signal, progress };
+    const started = withStallLimit(limit, (inner) => awaitSignal(this.#resuming, inner));
+    const failure = await started.catch((error: unknown) => {
       if (!isShoalError(error, 'timeout')) throw error;
       throw new ShoalError('timeout', 'the node has joined, but its roles have not started yet', {
         fields: { reason: 'join' },

@@ -1,7 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
+import { withStallLimit } from '../../common/run/deadline.ts';
 import type { Attempt } from './judge/observation.ts';
 
 /** Runs `work` within a deadline, even if it ignores its signal, and turns an expected failure into text. @throws the signal's reason */
@@ -10,7 +10,7 @@ export async function attempt<Value>(
   work: (signal: AbortSignal) => Promise<Value>,
 ): Promise<Attempt<Value>> {
   try {
-    return { value: await withDeadline(deadline, (inner) => awaitSignal(work(inner), inner)) };
+    return { value: await withStallLimit(deadline, (inner) => awaitSignal(work(inner), inner)) };
   } catch (error) {
     if (!isShoalError(error) || deadline.signal.aborted) throw error;
     const late = `no response within ${deadline.durationMs / 1000} s`;

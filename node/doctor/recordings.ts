@@ -4,6 +4,7 @@ import type { Log } from '../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { KernelTools } from '../../worker/network/kernel-tools.ts';
+import { untilStalled } from '../../common/run/deadline.ts';
 
 /** How long a node records the probes of one `shoal doctor` run. */
 export const doctorRecordingMs = 15_000;
@@ -93,7 +94,8 @@ export class Recordings implements AsyncDisposable {
   async #keep(token: number, created: Promise<void>, ended: AbortSignal): Promise<void> {
     const [{ status }] = await Promise.allSettled([created]);
     if (status === 'fulfilled') {
-      await this.#parts.clock.sleep(doctorRecordingMs, ended).catch(() => undefined);
+      const limit = { clock: this.#parts.clock, durationMs: doctorRecordingMs };
+      await untilStalled(limit, ended).catch(() => undefined);
       await this.#remove(token);
     }
     this.#recordings.delete(token);

@@ -2,7 +2,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { EngineApi } from '../../common/ports/engine-api.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
+import { maxStretch, withStallLimit } from '../../common/run/deadline.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import type {
   CollectTrafficResponse,
@@ -73,7 +73,7 @@ export class TrafficProber implements AsyncDisposable {
         ready.resolve('');
       },
     };
-    const released = withDeadline(
+    const released = withStallLimit(
       { clock, durationMs: doctorRecordingMs, signal: ended },
       async (inner) => {
         await trial.hold(holding, inner).catch((error: unknown) => {
@@ -81,7 +81,7 @@ export class TrafficProber implements AsyncDisposable {
           ready.resolve(error.message);
         });
         // The node's containers are tested even without the trial network.
-        await clock.sleep(doctorRecordingMs, inner);
+        await clock.sleep(maxStretch * doctorRecordingMs, inner);
       },
     )
       .catch((error: unknown) => {

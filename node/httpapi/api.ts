@@ -1,5 +1,5 @@
 import { type ErrorCodeName, isShoalError, type ShoalError } from '../../common/pure/errors.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
+import { withStallLimit } from '../../common/run/deadline.ts';
 import { responseFor } from './access/hidden-env.ts';
 import { requireRole } from './access/require-role.ts';
 import { requireRoute } from './access/require-route.ts';
@@ -15,6 +15,7 @@ import { allRoutes } from './route-table.ts';
 import { isClusterPath, Router } from './router.ts';
 import { StartupHold } from './startup-hold.ts';
 import { apiVersionText, isBeyond, negotiateMinor } from './versions.ts';
+import { limits } from '../../common/pure/limits.ts';
 
 /**
  * Creates the handler of the node's Docker Engine API. It serves swarm routes from the cluster,
@@ -72,9 +73,9 @@ async function answer(
     requireRoute(caller, route, params);
     const held = hold.pending(match, request.signal);
     if (held !== undefined) await held;
-    return await withRouteDeadline(parts, request.signal, route, async (signal) => {
+    return await withRouteDeadline(parts, request, route, async (signal, advanced) => {
       const { actor, role, scope, traceId } = caller;
-      const context = { actor, role, scope, traceId, signal };
+      const context = { actor, role, scope, traceId, signal, advanced };
       const call: Call = { request, caller, params, minor, context };
       const response = await route.handle(call);
       if (response === undefined) requireRole(caller, 'admin', engineAction);
@@ -88,12 +89,22 @@ async function answer(
 
 async function withRouteDeadline<T>(
   { clock }: ApiParts,
-  signal: AbortSignal,
+  { signal, keepWaiting }: Request,
   { deadlineMs }: Route,
-  work: (signal: AbortSignal) => Promise<T>,
+  work: (signal: AbortSignal, advanced?: () => void) => Promise<T>,
 ): Promise<T> {
   if (deadlineMs === undefined) return await work(signal);
-  return await withDeadline({ clock, durationMs: deadlineMs, signal }, work);
+  let steps = 0;
+  let toldAtMs = clock.nowMs();
+  const progress = (): number => {
+    if (clock.nowMs() - toldAtMs >= limits.clientAnswerMs / 2) {
+      toldAtMs = clock.nowMs();
+      keepWaiting?.();
+    }
+    return steps;
+  };
+  const limit = { clock, durationMs: deadlineMs, signal, progress };
+  return await withStallLimit(limit, (inner) => work(inner, () => void (steps += 1)));
 }
 
 /**

@@ -3,7 +3,7 @@ import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { decodeUtf8 } from '../../common/pure/utf8.ts';
 import type { Clock } from '../../common/ports/clock.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
+import { withStallLimit } from '../../common/run/deadline.ts';
 import { type JsonValue, parseExactJson } from '../../common/pure/json.ts';
 import type { Call } from './call.ts';
 import type { EngineHttp, EngineRequest, EngineResponse } from './engine-port.ts';
@@ -52,7 +52,7 @@ export class EngineCalls {
    */
   async ask(call: Call, deadlineMs: number, body?: Uint8Array): Promise<EngineAnswer> {
     const { clock, signal } = { clock: this.#clock, signal: call.context.signal };
-    return await withDeadline({ clock, durationMs: deadlineMs, signal }, async (inner) => {
+    return await withStallLimit({ clock, durationMs: deadlineMs, signal }, async (inner) => {
       const response = await this.#send(this.#request(call, body), inner);
       return await readWhole(response, inner);
     });

@@ -22,6 +22,8 @@ export interface Request {
   readonly body: (bytesMax: number) => Promise<Uint8Array | undefined>;
   /** Streams the body instead, with backpressure. Whatever the reader leaves is discarded. */
   readonly pieces?: () => AsyncIterable<Uint8Array>;
+  /** Tells the client that the request is still being worked on. */
+  readonly keepWaiting?: () => void;
   /** Aborts when the client is gone. */
   readonly signal: AbortSignal;
 }

@@ -10,7 +10,7 @@ import type {
   LogSelector,
   RequestContext,
 } from '../../proto/ports/cluster-api.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
+import { withStallLimit } from '../../common/run/deadline.ts';
 import type { Call } from './call.ts';
 import { errorReply, incompleteLogs } from './errors.ts';
 import type { Response } from './http.ts';
@@ -60,7 +60,9 @@ export async function logReply(
   const { context, minor, request } = call;
   const streams = streamParameters(request.query);
   const deadline = { clock, durationMs: deadlines.apiRequestMs, signal: context.signal };
-  const { selector, tty } = await withDeadline(deadline, (signal) => find({ ...context, signal }));
+  const { selector, tty } = await withStallLimit(deadline, (signal) =>
+    find({ ...context, signal }),
+  );
   const options = { ...streams, ...rangeParameters(request.query), filter };
   if (options.follow && filter?.until)
     throw new ShoalError('invalidArgument', 'logs cannot be followed until a time');

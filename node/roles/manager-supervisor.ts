@@ -48,6 +48,11 @@ export class ManagerSupervisor {
     return this.#manager?.isServing === true ? this.#manager : undefined;
   }
 
+  /** The revision of the manager's store, also while it starts. */
+  get revision(): number | undefined {
+    return this.#manager?.revision;
+  }
+
   /**
    * Starts the manager of a node whose roles are starting.
    * @returns false if no manager serves: the node lost the role meanwhile, or a failure was reported

@@ -76,6 +76,8 @@ export interface LocalManager extends AsyncDisposable {
   /** Resolves once the manager serves users and other nodes. @throws ShoalError if it cannot */
   start(): Promise<void>;
   readonly api: ClusterApi;
+  /** The revision of the store, which rises while a new manager catches up. */
+  readonly revision?: number;
   readonly isServing: boolean;
   /** Like `isServing`, but false while the manager has lost contact with its peers. */
   readonly servesNodes: boolean;

@@ -139,6 +139,12 @@ export class Roles implements AsyncDisposable {
     }
   }
 
+  /** A value that changes with each step of the start. */
+  get progress(): string {
+    const { hasLog } = this.#parts.identity.current;
+    return [this.#agent !== undefined, hasLog, this.#manager.revision].join();
+  }
+
   /** The cluster API, while this node's manager serves. */
   get api(): ClusterApi | undefined {
     return this.#manager.serving?.api;

@@ -63,6 +63,8 @@ export interface NodeCall {
   /** The manager that made the call. */
   readonly managerId: string;
   readonly clusterId: string;
+  /** The manager waits longer if the node answers with `is_working`. */
+  readonly mayExtend: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -76,6 +78,7 @@ export function newNodeCall(fields: Partial<NodeCall> = {}): NodeCall {
     deadlineMs: fields.deadlineMs ?? 0,
     managerId: fields.managerId ?? '',
     clusterId: fields.clusterId ?? '',
+    mayExtend: fields.mayExtend ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -99,10 +102,11 @@ export function writeNodeCall(writer: Writer, value: NodeCall): void {
   if (value.deadlineMs !== 0) writer.uint32(32, value.deadlineMs, 'NodeCall.deadlineMs');
   if (value.managerId !== '') writer.string(42, value.managerId);
   if (value.clusterId !== '') writer.string(50, value.clusterId);
+  if (value.mayExtend) writer.bool(56, value.mayExtend);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const nodeCallFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const nodeCallFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
 
 export function readNodeCall(reader: Reader): NodeCall {
   const value: Draft<NodeCall> = {
@@ -112,6 +116,7 @@ export function readNodeCall(reader: Reader): NodeCall {
     deadlineMs: 0,
     managerId: '',
     clusterId: '',
+    mayExtend: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -134,6 +139,9 @@ export function readNodeCall(reader: Reader): NodeCall {
         break;
       case 50:
         value.clusterId = reader.string('clusterId');
+        break;
+      case 56:
+        value.mayExtend = reader.bool('mayExtend');
         break;
       default:
         unknown = reader.skip(tag, nodeCallFields, unknown);
@@ -214,6 +222,8 @@ export interface AnswerCallRequest {
   readonly sessionId: string;
   readonly callId: string;
   readonly result: CallResult | undefined;
+  /** Instead of a result: the node is short of CPU and needs more time. Only for a call with `may_extend`. */
+  readonly isWorking: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -224,6 +234,7 @@ export function newAnswerCallRequest(fields: Partial<AnswerCallRequest> = {}): A
     sessionId: fields.sessionId ?? '',
     callId: fields.callId ?? '',
     result: fields.result,
+    isWorking: fields.isWorking ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -248,16 +259,18 @@ export function writeAnswerCallRequest(writer: Writer, value: AnswerCallRequest)
     writeCallResult(writer, value.result);
     writer.finish(mark);
   }
+  if (value.isWorking) writer.bool(32, value.isWorking);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const answerCallRequestFields: readonly number[] = [1, 2, 3];
+const answerCallRequestFields: readonly number[] = [1, 2, 3, 4];
 
 export function readAnswerCallRequest(reader: Reader): AnswerCallRequest {
   const value: Draft<AnswerCallRequest> = {
     sessionId: '',
     callId: '',
     result: undefined,
+    isWorking: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -275,6 +288,9 @@ export function readAnswerCallRequest(reader: Reader): AnswerCallRequest {
         reader.leave(outerEnd);
         break;
       }
+      case 32:
+        value.isWorking = reader.bool('isWorking');
+        break;
       default:
         unknown = reader.skip(tag, answerCallRequestFields, unknown);
     }

@@ -9,6 +9,7 @@ import { connectionSteps } from './slow/connection-steps.ts';
 import { hungSteps } from './slow/hung-steps.ts';
 import { electionSteps } from './slow/election-steps.ts';
 import { lifeCycleSteps } from './slow/life-cycle.ts';
+import { starvedSteps } from './slow/starved-steps.ts';
 
 describe('three managers and a worker', { timeout: 600_000 }, () => {
   const cluster = slowCluster();
@@ -24,4 +25,8 @@ describe('three managers and a worker', { timeout: 600_000 }, () => {
   hungSteps(cluster);
   electionSteps(cluster);
   lifeCycleSteps(cluster);
+});
+
+describe('three starved managers with slow disks', { timeout: 900_000 }, () => {
+  starvedSteps();
 });

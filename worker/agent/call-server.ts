@@ -5,12 +5,13 @@ import type { RpcChannel, RpcHandler } from '../../common/ports/rpc.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { asId } from '../../common/pure/ids.ts';
 import { limits } from '../../common/pure/limits.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
+import { withStallLimit } from '../../common/run/deadline.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import {
   newAnswerCallRequest,
   newCallResult,
   newListenCallsRequest,
+  type AnswerCallRequest,
   type CallResult,
   type NodeCall,
 } from '../../proto/gen/calls.ts';
@@ -64,9 +65,12 @@ export class CallServer {
       for await (const call of calls) {
         group.spawn(call.method, async (inner) => {
           const handler = served.find(({ method }) => method.name === call.method);
-          const result = await this.#resultOf(call, handler, inner);
-          const answer = newAnswerCallRequest({ sessionId, callId: call.callId, result });
-          await client.answerCall(answer, { signal: inner });
+          const answer = async (fields: Partial<AnswerCallRequest>): Promise<void> => {
+            const request = newAnswerCallRequest({ sessionId, callId: call.callId, ...fields });
+            await client.answerCall(request, { signal: inner });
+          };
+          const extend = (): void => group.spawn('extension', () => answer({ isWorking: true }));
+          await answer({ result: await this.#resultOf(call, handler, extend, inner) });
         });
       }
       group.abort();
@@ -81,12 +85,22 @@ export class CallServer {
   async #resultOf(
     call: NodeCall,
     handler: RpcHandler | undefined,
+    extend: () => void,
     signal: AbortSignal,
   ): Promise<CallResult> {
     const { clock, log } = this.#parts;
+    let askedAtMs = clock.nowMs();
+    const stretched = (): void => {
+      if (!call.mayExtend || signal.aborted || clock.nowMs() - askedAtMs < call.deadlineMs / 3)
+        return;
+      askedAtMs = clock.nowMs();
+      extend();
+    };
     try {
-      const deadline = { clock, durationMs: call.deadlineMs, signal };
-      const response = await withDeadline(deadline, (inner) => this.#handle(call, handler, inner));
+      const deadline = { clock, durationMs: call.deadlineMs, signal, stretched };
+      const response = await withStallLimit(deadline, (inner) =>
+        this.#handle(call, handler, inner),
+      );
       return newCallResult({ response });
     } catch (error) {
       signal.throwIfAborted();

@@ -2,7 +2,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { NetworkSink } from '../../proto/ports/network-sink.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
+import { withStallLimit } from '../../common/run/deadline.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { newNetworkUpdate } from '../../proto/gen/dispatcher.ts';
@@ -95,7 +95,7 @@ export class EndpointApplier {
    */
   async whenRouted(member: MemberKey, signal: AbortSignal): Promise<void> {
     const deadline = { clock: this.#parts.clock, durationMs: deadlines.routedMs, signal };
-    const isRouted = await withDeadline(deadline, async (inner) => {
+    const isRouted = await withStallLimit(deadline, async (inner) => {
       if (!(await this.#until(() => this.#missing(member) === '', inner))) return false;
       const { sequence } = this.#wanted;
       return await this.#until(() => this.#applied.sequence >= sequence, inner);

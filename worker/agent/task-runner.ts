@@ -3,7 +3,7 @@ import { limits } from '../../common/pure/limits.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { TaskSockets } from '../../common/ports/task-sockets.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
+import { withDeadline, withStallLimit } from '../../common/run/deadline.ts';
 import type { Permit, Semaphore } from '../../common/run/semaphore.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { Assignment, FoundIdentity } from '../../proto/gen/dispatcher.ts';
@@ -497,7 +497,9 @@ export class TaskRunner {
     await this.#hooks.preStop(this.#assignment, graceMs, signal);
     this.#stopRetry.begin();
     const deadline = { clock, durationMs: graceMs + deadlines.engineStopMs, signal };
-    await withDeadline(deadline, (inner) => executor.stop(this.#assignment.taskId, graceMs, inner));
+    await withStallLimit(deadline, (inner) =>
+      executor.stop(this.#assignment.taskId, graceMs, inner),
+    );
   }
 
   /**

@@ -1,6 +1,6 @@
 import type { RpcChannel } from '../../common/ports/rpc.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
+import { withDeadline, withStallLimit } from '../../common/run/deadline.ts';
 import type { NodeAttachment } from '../../proto/gen/attachments.ts';
 import type { NodeNetwork } from '../../proto/gen/dispatcher.ts';
 import { type AttachmentSpec, newAttachmentSpec } from '../../proto/gen/specs.ts';
@@ -68,7 +68,7 @@ export class NodeAttachments implements ContainerAttachments {
     if (!isKnown && this.#link.client === undefined) return undefined;
     const durationMs = isKnown ? deadlines.attachMs : deadlines.unknownNameMs;
     try {
-      const { network } = await withDeadline({ clock, durationMs, signal }, async (inner) => {
+      const { network } = await withStallLimit({ clock, durationMs, signal }, async (inner) => {
         const client = await this.#link.connected(inner);
         return await client.findNetwork({ ref }, { signal: inner });
       });

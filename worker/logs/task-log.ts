@@ -9,7 +9,7 @@ import { backoffMs } from '../../common/pure/backoff.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
+import { withStallLimit } from '../../common/run/deadline.ts';
 import { isPastEnd, passesFilter } from '../../proto/streams/log-filter.ts';
 import { LogSource, newLogLine } from '../../proto/gen/logs.ts';
 import type { LogLine, LogRead } from '../../proto/gen/logs.ts';
@@ -84,7 +84,7 @@ async function findContainer(
 ): Promise<TaskContainer | undefined> {
   const deadline = { clock, durationMs: limits.engineLogMs, signal };
   try {
-    return await withDeadline(deadline, (inner) => inspect(taskId, inner));
+    return await withStallLimit(deadline, (inner) => inspect(taskId, inner));
   } catch (error) {
     if (!isShoalError(error, 'timeout')) throw error;
     throw new ShoalError('engineUnavailable', 'the engine does not answer', { cause: error });

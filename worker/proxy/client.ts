@@ -7,7 +7,7 @@ import { backoffMs, jitterBelow } from '../../common/pure/backoff.ts';
 import type { Random } from '../../common/pure/random.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
+import { withStallLimit } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { EndpointSet, NetworkUpdate } from '../../proto/gen/dispatcher.ts';
 import {
@@ -268,7 +268,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
       signal,
     };
     try {
-      await withDeadline(deadline, async (inner) => {
+      await withStallLimit(deadline, async (inner) => {
         while (!isDone()) await this.#changed.next(inner);
       });
     } catch (cause) {
@@ -343,7 +343,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
 
   async #dialNew(signal: AbortSignal): Promise<ByteStream> {
     const { clock } = this.#dependencies;
-    return await withDeadline(
+    return await withStallLimit(
       { clock, durationMs: deadlines.proxyStartMs, signal },
       async (inner) => {
         for (;;) {
@@ -380,7 +380,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
     );
     try {
       const deadline = { clock, durationMs: deadlines.proxyHelloMs, signal };
-      const hello = await withDeadline(deadline, (inner) => awaitSignal(session.hello, inner));
+      const hello = await withStallLimit(deadline, (inner) => awaitSignal(session.hello, inner));
       this.#watchdog.reset();
       if (hello.protocol !== proxyProtocol) {
         await this.#replace(session, hello, signal);

@@ -1,7 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { HostVolume, VolumeHost } from '../../proto/ports/volume-host.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
+import { withStallLimit } from '../../common/run/deadline.ts';
 import type { CopyDigest } from '../../proto/gen/volumes.ts';
 import { deadlines } from '../deadlines.ts';
 
@@ -20,7 +20,7 @@ export async function digestsOf(
       if (signal.aborted || !isShoalError(error)) throw error;
     }
   };
-  await withDeadline({ clock, durationMs: deadlines.digestMs, signal }, (inner) =>
+  await withStallLimit({ clock, durationMs: deadlines.digestMs, signal }, (inner) =>
     Promise.all(volumes.map((volume) => add(volume, inner))),
   );
   return digests;

@@ -17,6 +17,11 @@ export function isMember(host: Host, survey: Survey): boolean {
   return memberOf(host, survey) !== undefined;
 }
 
+/** True for the entry that a failed join has left. The host's next join takes it over, or the cluster removes it. */
+export function isFailedJoin({ id, hostname }: Member, hosts: readonly Host[]): boolean {
+  return hostname === '' && !hosts.some(({ info }) => info?.nodeId === id);
+}
+
 export function needsInstallation(host: Host, { version }: ShoalPackages): boolean {
   return host.version !== version || !host.hasEngine || host.isHalfInstalled;
 }

@@ -3,11 +3,11 @@ import { rotateLogsLabel } from '../../../common/pure/labels.ts';
 import { defaultListenAddress } from '../../../common/pure/node-address.ts';
 import { printable } from '../../render/text.ts';
 import type { InfoView } from '../../render/views.ts';
-import { CliError, type CommandContext } from '../context.ts';
+import { CliError, type CommandContext, DaemonError } from '../context.ts';
 import { lastLine } from '../ssh-port.ts';
 import { waitUntil } from '../waiter.ts';
 import { installShoal, installTools, logPath } from './install.ts';
-import { readCluster, type RunningCluster } from './membership.ts';
+import { type Member, readCluster, type RunningCluster } from './membership.ts';
 import { askInfo } from './node-hosts.ts';
 import type { ClusterPorts } from './ports.ts';
 import { grantScript, isGrantable } from './socket-access.ts';
@@ -19,6 +19,8 @@ import { deadlines } from '../../deadlines.ts';
 
 const joinHint =
   "The nodes must reach each other at the addresses in the plan. Check your provider's firewall, or choose others with --advertise-addr.";
+
+const hostWait = { timeoutMs: deadlines.hostStallMs, isStallLimit: true, expectsRestart: true };
 
 interface Decisions {
   readonly survey: Survey;
@@ -87,8 +89,15 @@ export class ClusterBuilder {
     };
     // The first record lets a run after an interruption recognise the cluster.
     await record();
+    // An earlier run has left these joins going on.
+    const pending = plan.hosts.filter(
+      ({ isNew, host }) => !isNew && host.info?.swarmState === 'pending',
+    );
     try {
-      await this.#join(cluster, survey.cluster === undefined ? fresh.slice(1) : fresh);
+      await this.#join(
+        cluster,
+        survey.cluster === undefined ? fresh.slice(1) : [...pending, ...fresh],
+      );
     } finally {
       if (fresh.length > 0 && !this.#signal.aborted) await record();
     }
@@ -98,11 +107,7 @@ export class ClusterBuilder {
     );
     const whyNot = (): Promise<string | undefined> =>
       missingTunnel(this.#ports.ssh, cluster.api, planned, this.#signal);
-    await waitUntil(
-      this.#context,
-      { whyNot, timeoutMs: deadlines.hostReadyMs, pollMs: 1000, expectsRestart: true },
-      this.#signal,
-    );
+    await waitUntil(this.#context, { ...hostWait, whyNot, pollMs: 1000 }, this.#signal);
   }
 
   async openFirewalls(hosts: readonly HostPlan[]): Promise<void> {
@@ -122,20 +127,15 @@ export class ClusterBuilder {
     const joinHost = async (plan: HostPlan): Promise<void> => {
       const body = { ...addressesOf(plan), RemoteAddrs, JoinToken: cluster.tokens[plan.role] };
       const request = { method: 'POST', path: '/swarm/join', body } as const;
-      await this.#ports.ssh.api(plan.destination).call(request, this.#signal);
+      const api = this.#ports.ssh.api(plan.destination);
+      if (plan.isNew) await api.call(request, this.#signal).catch(unlessJoinGoesOn);
       let nodeId = '';
-      await this.#until(
-        plan,
-        'it has joined, but is not ready; see "shoal status" there',
-        async () => {
-          nodeId ||= (await this.#info(plan)).nodeId;
-          const { members } = await read();
-          const { state, manager } = members.find(({ id }) => id === nodeId) ?? {};
-          return (
-            state === 'ready' && (plan.role === 'worker' || manager?.reachability === 'reachable')
-          );
-        },
-      );
+      await this.#until(plan, async () => {
+        nodeId ||= (await this.#info(plan)).nodeId;
+        const member = (await read()).members.find(({ id }) => id === nodeId);
+        const lack = lackOf(member, plan);
+        return lack && `it has joined, but ${lack}; see "shoal status" there`;
+      });
       this.#report(plan, `joined as a ${plan.role}`);
     };
     const managers = hosts.filter(({ role }) => role === 'manager').map((plan) => [plan]);
@@ -164,10 +164,10 @@ export class ClusterBuilder {
     if (!plan.isNew) return;
     // The unit also starts the engine.
     await this.#run(plan, 'cannot start Shoal', 'systemctl -q enable --now shoal');
-    await this.#until(
-      plan,
-      'its Docker Engine does not respond; see "systemctl status docker" there',
-      async () => (await this.#info(plan)).engineVersion !== '',
+    await this.#until(plan, async () =>
+      (await this.#info(plan)).engineVersion === ''
+        ? 'its Docker Engine does not respond; see "systemctl status docker" there'
+        : undefined,
     );
   }
 
@@ -207,18 +207,12 @@ export class ClusterBuilder {
     if (code !== 0) throw new CliError(`${failure}: ${lastLine(stderr)}`);
   }
 
-  /** Polls `holds`. @throws CliError after `deadlines.hostReadyMs`, with the last error of `holds` or else with `failure` */
-  #until(plan: HostPlan, failure: string, holds: () => Promise<boolean>): Promise<void> {
-    const whyNot = async (): Promise<string | undefined> => ((await holds()) ? undefined : failure);
+  #until(plan: HostPlan, whyNot: () => Promise<string | undefined>): Promise<void> {
     const context = {
       ...this.#context,
       err: (text: string): void => this.#report(plan, text.trim()),
     };
-    return waitUntil(
-      context,
-      { whyNot, timeoutMs: deadlines.hostReadyMs, expectsRestart: true },
-      this.#signal,
-    );
+    return waitUntil(context, { ...hostWait, whyNot }, this.#signal);
   }
 
   #report({ destination }: HostPlan, text: string): void {
@@ -228,6 +222,20 @@ export class ClusterBuilder {
 
 export function addressesOf({ address }: HostPlan): Readonly<Record<string, string>> {
   return { ListenAddr: defaultListenAddress, AdvertiseAddr: address };
+}
+
+/** Says what a node that has joined still lacks. */
+function lackOf(member: Member | undefined, { role }: HostPlan): string | undefined {
+  if (member === undefined || member.hostname === '') return 'has not connected';
+  if (member.state !== 'ready') return 'is not ready';
+  const isDone = role === 'worker' || member.manager?.reachability === 'reachable';
+  return isDone ? undefined : 'its manager cannot be reached';
+}
+
+/** Rethrows an error of a join, unless the node has been admitted and is still starting. */
+function unlessJoinGoesOn(error: unknown): void {
+  if (!(error instanceof DaemonError && error.code === 'timeout' && error.status === 503))
+    throw error;
 }
 
 function stop(failures: readonly string[]): never {

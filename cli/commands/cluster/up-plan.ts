@@ -10,7 +10,13 @@ import { type AddressInput, type AddressPlan, planAddresses } from './address-pl
 import { AddressTest } from './address-test.ts';
 import { isPrivate } from './addresses.ts';
 import { type Opening, openingCommands, type PortPair } from './firewall.ts';
-import { hostProblems, isMember, memberOf, needsInstallation } from './host-checks.ts';
+import {
+  hostProblems,
+  isFailedJoin,
+  isMember,
+  memberOf,
+  needsInstallation,
+} from './host-checks.ts';
 import type { ClusterPorts, ShoalPackages } from './ports.ts';
 import { grantWarning, isGrantable } from './socket-access.ts';
 import type { Host, Survey } from './survey.ts';
@@ -67,7 +73,7 @@ export async function planCluster(
 ): Promise<Plan> {
   refuseAny(hostProblems(survey, packages));
   const { cluster } = survey;
-  const members = cluster?.members ?? [];
+  const members = (cluster?.members ?? []).filter((one) => !isFailedJoin(one, survey.hosts));
   const fresh = survey.hosts.filter((host) => !isMember(host, survey));
   const isEncrypted =
     cluster === undefined ? wishes.encrypts : await isClusterEncrypted(cluster.api, signal);
@@ -180,7 +186,7 @@ function networkWarnings(
   const portList = clusterPorts(cluster).map(
     ({ first, protocol }) => `${first}-${first + 1}/${protocol}`,
   );
-  const members = cluster?.members ?? [];
+  const members = (cluster?.members ?? []).filter((one) => !isFailedJoin(one, test.hosts));
   const warnings = members
     .filter(({ id }) => !test.hosts.some(({ info }) => info?.nodeId === id))
     .map(

@@ -23,6 +23,7 @@ import {
 } from './up-plan.ts';
 import { restoreOnHosts } from './up-restore.ts';
 import { parseWishes, type Wishes, type WishFlags } from './wishes.ts';
+import { isFailedJoin } from './host-checks.ts';
 
 export interface UpFlags extends Omit<LocationFlags, 'nodes' | 'advertiseAddr'>, WishFlags {
   readonly context?: string | undefined;
@@ -101,7 +102,7 @@ async function findHosts(
   return { survey: await surveyHosts(ports, hosts, current, signal), name: current };
 }
 
-/** Runs the doctor. A run that has added hosts does not fail because of a node that was down before. */
+/** Runs the doctor. A run that has added hosts does not fail because of a node that was down before, and no run because of a failed join's entry. */
 async function checkCluster(
   context: CommandContext,
   { cluster, plan }: { readonly cluster: RunningCluster; readonly plan: Plan },
@@ -110,17 +111,22 @@ async function checkCluster(
   const report = await askReport({ ...context, api: cluster.api }, signal);
   context.out(renderDoctor(report));
   if (report.Status !== 'fail') return;
-  const dead = cluster.members.filter(({ state }) => state === 'down');
+  const hasAdded = plan.hosts.some(({ isNew }) => isNew);
+  const dead = cluster.members.filter(
+    ({ state, hostname }) => hasAdded && state === 'down' && hostname !== '',
+  );
+  const { members } = await readCluster(cluster.api, signal);
+  const excused = [...dead, ...members.filter((one) => isFailedJoin(one, []))];
   const names = new Set(
-    report.Nodes.filter(({ ID }) => dead.some(({ id }) => id === ID)).map(({ Name }) => Name),
+    report.Nodes.filter(({ ID }) => excused.some(({ id }) => id === ID)).map(({ Name }) => Name),
   );
   const isExcused = report.Checks.flatMap(({ Findings }) => Findings)
     .filter(({ Status }) => Status === 'fail')
     .every(({ Nodes }) => Nodes.length > 0 && Nodes.every((name) => names.has(name)));
-  if (!isExcused || !plan.hosts.some(({ isNew }) => isNew)) throw new CliError('');
+  if (!isExcused) throw new CliError('');
   for (const { id, hostname } of dead)
     context.out(
-      `${printable(`The old node ${hostname || id} is still down. If it is gone for good, run: shoal cluster rm ${id}`)}\n`,
+      `${printable(`The old node ${hostname} is still down. If it is gone for good, run: shoal cluster rm ${id}`)}\n`,
     );
 }
 

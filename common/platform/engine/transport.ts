@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { ShoalError } from '../../pure/errors.ts';
 import { limits } from '../../pure/limits.ts';
-import { withDeadline } from '../../run/deadline.ts';
+import { withStallLimit } from '../../run/deadline.ts';
 import { NodeClock } from '../clock.ts';
 import type { ActivationGuard } from './activation-guard.ts';
 import { ConnectionPool } from './connection-pool.ts';
@@ -142,7 +142,7 @@ async function withEngineDeadline<T>(
   action: (bounded: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const deadline = { clock, durationMs: limitMs, signal, error: noAnswer };
-  return await withDeadline(deadline, async (bounded) => {
+  return await withStallLimit(deadline, async (bounded) => {
     try {
       return await action(bounded);
     } catch (error) {

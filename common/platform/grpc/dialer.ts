@@ -89,5 +89,5 @@ export function dialForJoining(address: string, trustRootPem?: string): DialedCh
       ? identityCheck(({ role }) => role === 'manager')
       : () => undefined,
   });
-  return new GrpcChannel(address, credentials, joinServername);
+  return new GrpcChannel(address, credentials, joinServername, true);
 }

@@ -4,7 +4,7 @@ import { isErrorCode, isShoalError, ShoalError } from '../../../common/pure/erro
 import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
-import { withDeadline } from '../../../common/run/deadline.ts';
+import { maxStretch, untilStalled, withStallLimit } from '../../../common/run/deadline.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import {
   newAnswerCallResponse,
@@ -21,9 +21,14 @@ import {
 import { NodeRole } from '../../../proto/gen/specs.ts';
 import { nodeCallsClient, type NodeCallsServer } from '../../../proto/rpc/calls.ts';
 import type { StoreView } from '../../store/view.ts';
+import { NodeState } from '../../../proto/gen/objects.ts';
+import { deadlines } from '../../deadlines.ts';
 
 /** Calls in flight from one manager to one node. */
 export const maxNodeCalls = 32;
+/** A call with a shorter deadline is a poll, which rather does without a slow node. */
+const extensibleMs = 5000;
+const resendMs = 250;
 
 export interface CallBrokerParts {
   /** Id of this manager's node. */
@@ -40,11 +45,16 @@ export interface CallBrokerParts {
   readonly sessionSignal: (sessionId: string, call: ServerCall) => AbortSignal;
 }
 
+interface PendingCall extends PromiseWithResolvers<CallResult> {
+  /** How often the node has asked for more time. */
+  extensions: number;
+}
+
 /** One `ListenCalls` stream. */
 interface Listener {
   /** Calls that the node has not received yet. */
   readonly unsent: Set<NodeCall>;
-  readonly unanswered: Map<string, PromiseWithResolvers<CallResult>>;
+  readonly unanswered: Map<string, PendingCall>;
   readonly wakeup: Wakeup;
 }
 
@@ -74,7 +84,7 @@ export class CallBroker implements NodeCallsServer {
           managerId,
           clusterId,
         });
-        const { response, errorCode, errorMessage } = await this.#route(nodeId, call, signal);
+        const { response, errorCode, errorMessage } = await this.#send(nodeId, call, signal);
         if (errorCode === '') return method.decodeResponse(response);
         throw new ShoalError(isErrorCode(errorCode) ? errorCode : 'internal', errorMessage);
       },
@@ -114,7 +124,8 @@ export class CallBroker implements NodeCallsServer {
   async answerCall(request: AnswerCallRequest, call: ServerCall): Promise<AnswerCallResponse> {
     this.#parts.sessionSignal(request.sessionId, call);
     const pending = this.#listeners.get(call.peer.nodeId)?.unanswered.get(request.callId);
-    pending?.resolve(request.result ?? newCallResult());
+    if (!request.isWorking) pending?.resolve(request.result ?? newCallResult());
+    else if (pending !== undefined) pending.extensions += 1;
     return await Promise.resolve(newAnswerCallResponse());
   }
 
@@ -127,12 +138,28 @@ export class CallBroker implements NodeCallsServer {
     return await this.#deliver(asId(request.nodeId), forwarded, call.signal);
   }
 
+  /** Repeats a call that has not reached a ready node, which is probably moving its session to another manager. */
+  async #send(nodeId: NodeId, call: NodeCall, signal: AbortSignal): Promise<CallResult> {
+    const { clock, view } = this.#parts;
+    for (let leftMs = deadlines.nextSessionMs; ; leftMs -= resendMs) {
+      try {
+        return await this.#route(nodeId, call, signal);
+      } catch (error) {
+        const isUnsent = isShoalError(error) && error.fields['noSession'] === true;
+        if (!isUnsent || leftMs <= 0 || call.deadlineMs < extensibleMs) throw error;
+        if (view().node(nodeId)?.status.state !== NodeState.nodeReady) throw error;
+      }
+      await untilStalled({ clock, durationMs: resendMs }, signal);
+    }
+  }
+
   async #route(nodeId: NodeId, call: NodeCall, signal: AbortSignal): Promise<CallResult> {
     const manager = this.otherManagerOf(nodeId);
     if (manager === undefined) return await this.#deliver(nodeId, call, signal);
     try {
       const request = newForwardCallRequest({ nodeId, call });
-      const { deadlineMs } = call;
+      // The other manager ends a call to a silent node.
+      const deadlineMs = call.deadlineMs * (call.deadlineMs >= extensibleMs ? maxStretch : 1);
       return await nodeCallsClient(manager).forwardCall(request, { signal, deadlineMs });
     } catch (cause) {
       if (!isShoalError(cause, 'notImplemented')) throw cause;
@@ -147,19 +174,23 @@ export class CallBroker implements NodeCallsServer {
       throw new ShoalError(
         'unavailable',
         'the node has no session that takes calls, and may be reconnecting: try again, and see "shoal status" if this lasts',
+        { fields: { noSession: true } },
       );
     if (listener.unanswered.size >= maxNodeCalls)
       throw new ShoalError('tooBusy', 'too many calls to the node are pending');
     signal.throwIfAborted();
     this.#callCount += 1;
-    const call = { ...unnamed, callId: String(this.#callCount) };
-    const pending = Promise.withResolvers<CallResult>();
+    const mayExtend = unnamed.deadlineMs >= extensibleMs;
+    const call = { ...unnamed, callId: String(this.#callCount), mayExtend };
+    const pending = { ...Promise.withResolvers<CallResult>(), extensions: 0 };
     listener.unanswered.set(call.callId, pending);
     listener.unsent.add(call);
     listener.wakeup.notify();
     try {
-      const deadline = { clock: this.#parts.clock, durationMs: call.deadlineMs, signal };
-      return await withDeadline(deadline, (inner) => awaitSignal(pending.promise, inner));
+      // A node asks three times in each period, and cannot hold a call for ever.
+      const progress = (): number => Math.min(pending.extensions, mayExtend ? 3 * maxStretch : 0);
+      const deadline = { clock: this.#parts.clock, durationMs: call.deadlineMs, signal, progress };
+      return await withStallLimit(deadline, (inner) => awaitSignal(pending.promise, inner));
     } finally {
       listener.unsent.delete(call);
       listener.unanswered.delete(call.callId);

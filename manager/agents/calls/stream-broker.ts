@@ -11,7 +11,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
-import { awaitWithin, withDeadline } from '../../../common/run/deadline.ts';
+import { awaitWithin, withStallLimit } from '../../../common/run/deadline.ts';
 import { acceptedStream, connectWithHello } from '../../../proto/streams/connect.ts';
 import { FramedStream } from '../../../proto/streams/framed-stream.ts';
 import { closeFrame, FrameReader, FrameType } from '../../../proto/streams/frames.ts';
@@ -162,7 +162,7 @@ export class StreamBroker implements StreamOpener {
     if (manager !== undefined) return await connectWithHello(manager, request, signal);
     const error = (): Error => new ShoalError('timeout', 'the node does not respond');
     const deadline = { clock, durationMs: limits.streamOpenMs, signal, error };
-    return await withDeadline(deadline, (inner) => this.#askToConnect(request, inner));
+    return await withStallLimit(deadline, (inner) => this.#askToConnect(request, inner));
   }
 
   async #askToConnect(request: StreamRequest, signal: AbortSignal): Promise<NodeConnection> {

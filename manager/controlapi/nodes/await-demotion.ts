@@ -1,5 +1,5 @@
 import type { Clock } from '../../../common/ports/clock.ts';
-import { withDeadline } from '../../../common/run/deadline.ts';
+import { withStallLimit } from '../../../common/run/deadline.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { deadlines } from '../../deadlines.ts';
 
@@ -28,7 +28,7 @@ export async function awaitDemotion(
     changed.notify();
   });
   try {
-    await withDeadline({ clock, durationMs: deadlines.demotionMs, signal }, async (inner) => {
+    await withStallLimit({ clock, durationMs: deadlines.demotionMs, signal }, async (inner) => {
       while (!inner.aborted && isLeaving()) await changed.wait(inner);
     });
   } finally {

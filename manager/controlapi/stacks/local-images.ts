@@ -2,7 +2,6 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import type { ImageAnswer } from '../../../proto/ports/stack-api.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { withDeadline } from '../../../common/run/deadline.ts';
 import { newDescribeImageRequest } from '../../../proto/gen/images.ts';
 import { nodeImagesClient } from '../../../proto/rpc/images.ts';
 import { isReporting, nodeName } from '../../volumes/rules/copies.ts';
@@ -10,7 +9,7 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { deadlines } from '../../deadlines.ts';
 
-/** Nodes that are asked for an image, and the time that they have to respond. */
+/** Nodes that are asked for an image. */
 export const nodesAsked = 32;
 
 export interface Nodes extends Pick<ClusterApi, 'channelTo'> {
@@ -53,9 +52,8 @@ export async function nodesWithImage(
 async function hasImage(nodes: Nodes, { id }: NodeRow, reference: string): Promise<boolean> {
   const request = newDescribeImageRequest({ reference });
   try {
-    await withDeadline({ ...nodes, durationMs: deadlines.imageSearchMs }, (signal) =>
-      nodeImagesClient(nodes.channelTo(id)).describeImage(request, { signal }),
-    );
+    const options = { signal: nodes.signal, deadlineMs: deadlines.imageSearchMs };
+    await nodeImagesClient(nodes.channelTo(id)).describeImage(request, options);
     return true;
   } catch (error) {
     nodes.signal.throwIfAborted();

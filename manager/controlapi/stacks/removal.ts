@@ -31,6 +31,7 @@ import { busyText, putMemory, StackLock, stagingChange, type StagingParts } from
 import { isExpired } from '../../releases/previews.ts';
 import { deadlines } from '../../deadlines.ts';
 import { isDown } from '../../store/node-status.ts';
+import { withStallLimit } from '../../../common/run/deadline.ts';
 
 const taskPollMs = 100;
 /** Marks a removal's lock, which a resumed removal takes over instead of waiting for it to expire. */
@@ -84,7 +85,7 @@ export async function removeStack(
     for (const { kind, spec, removal } of objectsOfStack(view, stack))
       await remove(`the ${kind} ${spec.name}`, lock.write(removal));
     const doomed = volumes.filter((name) => withVolumes && !spared.includes(name));
-    if (doomed.length > 0) await awaitTasks(parts, stack, caller.context.signal);
+    if (doomed.length > 0) await awaitTasks(parts, stack, lock, caller.context.signal);
     const seeds = [...new Set([...doomed, ...seeded])].filter(
       (name) => withVolumes && !spared.includes(name) && hasUnneededSeed(view, stack, name),
     );
@@ -95,6 +96,7 @@ export async function removeStack(
       (name) => !isStored(view, name),
     );
     for (const name of existing.filter((one) => doomed.includes(one))) {
+      await lock.renew();
       const reason = whyKept(view, { stack, resumed }, name);
       if (reason !== undefined) Warnings.push(`the volume ${name} stays: ${reason}`);
       else if (await remove(`the volume ${name}`, removeVolume(parts, caller, name)))
@@ -181,23 +183,38 @@ function noteKept(warnings: string[], what: string, error: unknown): false {
 
 /** True while a task of a removed service still runs on a node that is up. */
 export function hasStoppingTasks(view: StoreView, stack: string): boolean {
+  return countStoppingTasks(view, stack) > 0;
+}
+
+function countStoppingTasks(view: StoreView, stack: string): number {
   return [...view.servicesWithTasks()]
     .filter((id) => view.row(Table.services, id) === undefined)
     .flatMap((id) => view.tasksOfService(id))
-    .some(
+    .filter(
       (task) =>
         stackOf(task.revision.spec) === stack && !isOver(task) && !isDown(view.node(task.nodeId)),
-    );
+    ).length;
 }
 
-async function awaitTasks(parts: RemovalParts, stack: string, signal: AbortSignal): Promise<void> {
+async function awaitTasks(
+  parts: RemovalParts,
+  stack: string,
+  lock: StackLock,
+  signal: AbortSignal,
+): Promise<void> {
   const {
     clock,
     proposer: { view },
   } = parts;
-  const untilMs = clock.nowMs() + deadlines.stackStopMs;
-  while (hasStoppingTasks(view, stack) && clock.nowMs() < untilMs)
-    await clock.sleep(taskPollMs, signal);
+  const progress = (): number => countStoppingTasks(view, stack);
+  if (progress() === 0) return;
+  const limit = { clock, durationMs: deadlines.stackStopMs, signal, progress };
+  await withStallLimit(limit, async (stalled) => {
+    while (progress() > 0 && !stalled.aborted) {
+      await lock.renew();
+      await clock.sleep(taskPollMs, signal);
+    }
+  });
 }
 
 /** A volume without a home has independent copies, which are removed one by one. */

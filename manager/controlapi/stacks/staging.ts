@@ -98,12 +98,15 @@ export function busyText(
   return `${busy}${awaited && ` and waits for ${awaited}`}: wait for it, fix what "shoal status" names, or stop it with "shoal stack rollback ${stack.id}"${undoes}`;
 }
 
+type LockedChange<Result> = (view: StoreView, stack: StackRow) => Change<Result>;
+
 /** The exclusive right to change a stack. Every write under it fails once the leader has taken it away. */
 export class StackLock {
   readonly id: string;
   readonly #parts: StagingParts;
   readonly #context: RequestContext;
   readonly #stack: string;
+  #renewal: Promise<void> | undefined;
 
   constructor(parts: StagingParts, context: RequestContext, stack: string, idPrefix = '') {
     this.id = idPrefix + parts.newId();
@@ -133,10 +136,26 @@ export class StackLock {
   }
 
   /** Submits a change on the condition that the lock is still held. */
-  write<Result>(
-    compute: (view: StoreView, stack: StackRow) => Change<Result>,
-    context: RequestContext = this.#context,
-  ): Promise<Result> {
+  async write<Result>(compute: LockedChange<Result>): Promise<Result> {
+    await this.renew();
+    return await this.#submit(compute, this.#context);
+  }
+
+  /** Reports progress: the request lives on, and so does its lock. Writes only once a third of the lock's time has passed. */
+  async renew(): Promise<void> {
+    this.#context.advanced?.();
+    const held = this.#parts.proposer.view.row(Table.stacks, this.#stack)?.releases.lock;
+    const untilMs = this.#parts.nowMs() + deadlines.stackLockMs;
+    if (held?.id !== this.id || untilMs - held.untilMs < deadlines.stackLockMs / 3) return;
+    const extend: LockedChange<void> = (_, stack) =>
+      stagingChange([putReleases(stack, { lock: { ...held, untilMs } })]);
+    this.#renewal ??= this.#submit(extend, this.#context).finally(
+      () => (this.#renewal = undefined),
+    );
+    await this.#renewal;
+  }
+
+  #submit<Result>(compute: LockedChange<Result>, context: RequestContext): Promise<Result> {
     return submitAnyway(this.#parts, context, (view) => {
       const stack = view.row(Table.stacks, this.#stack);
       if (stack?.releases.lock?.id !== this.id)
@@ -169,7 +188,7 @@ export class StackLock {
     if (view.row(Table.stacks, this.#stack)?.releases.lock?.id !== this.id) return;
     const context = { ...this.#context, signal: new AbortController().signal };
     try {
-      await this.write(
+      await this.#submit(
         (_, stack) => stagingChange([putReleases(stack, { lock: undefined })]),
         context,
       );

@@ -5,7 +5,7 @@ import type { TreeApi } from '../../../proto/ports/tree-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { decodeTree, setIdBits } from '../../../common/pure/file-tree.ts';
 import { isTreeHash } from '../../../common/pure/tree-mounts.ts';
-import { withDeadline } from '../../../common/run/deadline.ts';
+import { withStallLimit } from '../../../common/run/deadline.ts';
 import { newSeed, Table } from '../../../proto/gen/objects.ts';
 import {
   newEndSeedResponse,
@@ -147,7 +147,7 @@ export class TreeControl implements TreeApi, SeedsServer {
     const text =
       'a majority of the managers has not stored the files yet: see their logs, and try again';
     const error = (): Error => new ShoalError('unavailable', text);
-    await withDeadline(
+    await withStallLimit(
       { clock: ca.clock, durationMs: deadlines.treeCopiesMs, signal, error },
       async (inner) => {
         for (; ; await keeper.changed.next(inner)) {

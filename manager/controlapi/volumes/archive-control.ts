@@ -29,6 +29,7 @@ import { hasFeature } from '../../store/levels.ts';
 import { checkMayFill } from '../limits/volumes.ts';
 import { restoredPair } from '../../volumes/backup/pair-restore.ts';
 import { deadlines } from '../../deadlines.ts';
+import { withStallLimit } from '../../../common/run/deadline.ts';
 
 const taskPollMs = 100;
 
@@ -119,8 +120,11 @@ export class ArchiveControl implements VolumeArchiveApi {
     const { id } = exportNode(proposer.view, query);
     const isStopping = (): boolean =>
       tasksMounting(proposer.view, query.name, id).some((task) => !isLive(task));
-    const untilMs = ca.clock.nowMs() + deadlines.exportStopMs;
-    while (isStopping() && ca.clock.nowMs() < untilMs) await ca.clock.sleep(taskPollMs, signal);
+    if (!isStopping()) return;
+    const limit = { clock: ca.clock, durationMs: deadlines.exportStopMs, signal };
+    await withStallLimit(limit, async (stalled) => {
+      while (isStopping() && !stalled.aborted) await ca.clock.sleep(taskPollMs, signal);
+    });
   }
 
   /** An import is a restore whose files are staged already, so it begins by stopping the tasks at the home. */

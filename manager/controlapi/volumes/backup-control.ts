@@ -5,7 +5,7 @@ import { encodeBase64 } from '../../../common/pure/base64.ts';
 import type { Calendar } from '../../../common/pure/calendar.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { withDeadline } from '../../../common/run/deadline.ts';
+import { withStallLimit } from '../../../common/run/deadline.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
 import { newBackupRepository, type BackupRepositorySpec } from '../../../proto/gen/objects.ts';
 import type {
@@ -283,7 +283,7 @@ export class BackupControl implements VolumeBackupApi {
     const durationMs = limits.backupQueryMs;
     const error = (): Error =>
       new ShoalError('unavailable', `the repository did not respond within ${durationMs / 1000} s`);
-    return withDeadline({ clock, durationMs, signal, error }, (inner) =>
+    return withStallLimit({ clock, durationMs, signal, error }, (inner) =>
       jobs.run((client) => job(client, inner), inner),
     );
   }

@@ -36,6 +36,8 @@ const byAction: ReadonlyMap<string, string> = new Map(
     'risk unaccept': 'the risk {detail} is no longer accepted',
 
     'node joined': 'node {nodes} joined the cluster',
+    'join given up': 'node {nodes} is being demoted, because it never completed its join',
+    'failed join removed': 'node {nodes} was removed, because it never completed its join',
     'node promoted': 'node {nodes} became a manager',
     'node demoted': 'node {nodes} became a worker',
     'node has another address': 'node {nodes} changed its address',

@@ -3,7 +3,7 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import type { NodeControl } from '../../../proto/ports/node-control.ts';
 import type { Credential, TokenView } from '../../../proto/ports/token-api.ts';
-import { withDeadline } from '../../../common/run/deadline.ts';
+import { withStallLimit } from '../../../common/run/deadline.ts';
 import { errorReply } from '../errors.ts';
 import type { Headers, Response } from '../http.ts';
 import { messageReply, withHeaders } from '../reply.ts';
@@ -79,7 +79,7 @@ export class Authenticator {
 
   #verify(credential: Credential, signal: AbortSignal): Promise<TokenView | undefined> {
     const { control, clock } = this.#parts;
-    return withDeadline({ clock, durationMs: deadlines.tokenCheckMs, signal }, (inner) =>
+    return withStallLimit({ clock, durationMs: deadlines.tokenCheckMs, signal }, (inner) =>
       control.cluster().tokens.verify(credential, inner),
     );
   }

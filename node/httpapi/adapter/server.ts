@@ -26,6 +26,7 @@ import { requestBody, requestPieces } from './request-body.ts';
 import { respondOnSocket } from './serve-hijack.ts';
 import { prepareSocketPath, publishSocket, type SocketOptions } from './socket-file.ts';
 import { readUpgradeBody } from './upgrade-body.ts';
+import { sendInterimResponse } from './interim-responses.ts';
 
 /** The dependencies of `ApiServer`. */
 export interface ApiServerParts {
@@ -184,7 +185,9 @@ export class ApiServer implements AsyncDisposable {
       }
       this.#gates.get(request.socket)?.open();
       const caller = callerOf(admission, traceId);
-      const answer = await this.#parts.handler(portRequest(request, gone.signal), caller);
+      const keepWaiting = sendInterimResponse.bind(undefined, request, response);
+      const asked = { ...portRequest(request, gone.signal), keepWaiting };
+      const answer = await this.#parts.handler(asked, caller);
       if (response.destroyed) return;
       if (answer !== undefined) await writeResponse(answer, request, response);
       else this.#pass(request, response);

@@ -8,7 +8,7 @@ import type { NodeControl } from '../../../proto/ports/node-control.ts';
 import type { ByteStream, StreamHandler } from '../../../common/ports/streams.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { withDeadline } from '../../../common/run/deadline.ts';
+import { withStallLimit } from '../../../common/run/deadline.ts';
 import {
   type ContainerRequest,
   decodeContainerRequest,
@@ -53,7 +53,7 @@ export function taskContainerHandler(parts: TaskContainerHandlerParts): StreamHa
         new ShoalError('engineUnavailable', 'the Docker Engine does not respond');
       const deadline = { clock, durationMs: limits.streamOpenMs, signal: stream.signal, error };
       const asked = { ...request, operation, nodeId: parts.node().facts().nodeId };
-      await withDeadline(deadline, (signal) => requireOwnTask(engine, asked, signal));
+      await withStallLimit(deadline, (signal) => requireOwnTask(engine, asked, signal));
       const { role, isStreamed = false } = containerOperations[operation];
       const isReader = isStreamed && role !== 'admin';
       if (isReader && readerCount >= maxNodeReaderStreams)

@@ -8,7 +8,7 @@ import type { NodeControl } from '../../../proto/ports/node-control.ts';
 import type { ByteStream, StreamHandler } from '../../../common/ports/streams.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { withDeadline } from '../../../common/run/deadline.ts';
+import { withStallLimit } from '../../../common/run/deadline.ts';
 import { joinStreams } from '../../../proto/streams/join.ts';
 import { decodePortRequest, type PortRequest } from '../../../proto/gen/containers.ts';
 import { requireOwnTask } from '../containers/own-task.ts';
@@ -103,7 +103,7 @@ async function inspect(
     new ShoalError('engineUnavailable', 'the Docker Engine does not respond');
   const deadline = { clock, durationMs: limits.streamOpenMs, signal, error };
   const asked = { operation: 'inspect', id, taskId, nodeId: node().facts().nodeId } as const;
-  return runOf(await withDeadline(deadline, (inner) => requireOwnTask(engine, asked, inner)));
+  return runOf(await withStallLimit(deadline, (inner) => requireOwnTask(engine, asked, inner)));
 }
 
 /** Tries each address, because a program may listen on only one of the container's networks. */
@@ -118,7 +118,7 @@ async function connect(
     const socket = net.connect({ host, port, allowHalfOpen: true, noDelay: true });
     try {
       const deadline = { clock, durationMs: deadlines.forwardConnectMs, signal };
-      await withDeadline(deadline, (inner) => once(socket, 'connect', { signal: inner }));
+      await withStallLimit(deadline, (inner) => once(socket, 'connect', { signal: inner }));
       return socketStream(socket);
     } catch (error) {
       socket.on('error', () => undefined).destroy();

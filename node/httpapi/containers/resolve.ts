@@ -2,7 +2,7 @@ import type { TaskContainer, TaskContainerApi } from '../../../proto/ports/task-
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { StackScope } from '../../../common/pure/stack-scope.ts';
-import { withDeadline } from '../../../common/run/deadline.ts';
+import { withStallLimit } from '../../../common/run/deadline.ts';
 import type { Call } from '../call.ts';
 import { readWhole } from '../engine-calls.ts';
 import type { ApiParts } from '../parts.ts';
@@ -117,7 +117,7 @@ async function isLocalContainer(
   const request = { method: 'GET', path, headers: new Map(), body: undefined };
   const deadline = { clock, durationMs: limits.streamOpenMs, signal: call.request.signal };
   try {
-    return await withDeadline(deadline, async (signal) => {
+    return await withStallLimit(deadline, async (signal) => {
       const { status } = await readWhole(await engine.request(request, signal), signal);
       return status !== 404;
     });

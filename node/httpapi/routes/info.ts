@@ -2,7 +2,7 @@ import { isShoalError } from '../../../common/pure/errors.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { RequestContext } from '../../../proto/ports/cluster-api.ts';
 import type { NodeControl, NodeFacts } from '../../../proto/ports/node-control.ts';
-import { withDeadline } from '../../../common/run/deadline.ts';
+import { withStallLimit } from '../../../common/run/deadline.ts';
 import { writeCluster } from '../shapes/cluster.ts';
 import { isJsonObject, type JsonRecord, type JsonValue } from '../../../common/pure/json.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
@@ -87,7 +87,7 @@ async function swarmBlock(
     const deadline = { clock, durationMs: apiEngineMs, signal: context.signal };
     const work = async (signal: AbortSignal): Promise<JsonRecord> =>
       await clusterFacts(control, { ...context, signal });
-    return { ...block, ...(await withDeadline(deadline, work)) };
+    return { ...block, ...(await withStallLimit(deadline, work)) };
   } catch (error) {
     context.signal.throwIfAborted();
     if (!isShoalError(error)) throw error;

@@ -1,6 +1,6 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { parseCidr, subnetsOverlap } from '../../../common/pure/ipv4.ts';
-import { withDeadline } from '../../../common/run/deadline.ts';
+import { withStallLimit } from '../../../common/run/deadline.ts';
 import type { HostNetwork } from '../../../proto/gen/objects.ts';
 import type { ManagerInfo, ManagerList } from '../../../proto/http/managers.ts';
 import type { RequestContext } from '../../../proto/ports/cluster-api.ts';
@@ -30,7 +30,7 @@ export function managersRoute(parts: ApiParts): Route {
         durationMs: deadlines.quorumMs,
         signal: context.signal,
       };
-      const Managers = await withDeadline(deadline, (signal) =>
+      const Managers = await withStallLimit(deadline, (signal) =>
         listManagers(parts, { ...context, signal }),
       );
       return { ...node, State: 'ready', Managers };

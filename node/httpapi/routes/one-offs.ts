@@ -12,6 +12,7 @@ import type { ApiParts } from '../parts.ts';
 import { encodeText, streamReply } from '../reply.ts';
 import { readReleaseOptions } from '../shapes/release-reader.ts';
 import { rawShoalRoute, shoalRoute } from '../shoal-route.ts';
+import { deadlines } from '../../deadlines.ts';
 
 const unlimited = { deadlineMs: undefined };
 
@@ -33,7 +34,7 @@ export function oneOffRoutes(
         const { stacks } = control.cluster();
         return await stacks.createOneOff(callerOf(call), call.params.name, project, options);
       },
-      { deadlineMs: 55_000 },
+      { deadlineMs: deadlines.longRequestMs },
     ),
     rawShoalRoute(
       'POST /shoal/one-offs/:id/follow',

@@ -5,16 +5,17 @@ import type { Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
 import { filtersParameter, type Query, timeParameter } from '../query.ts';
 import { shoalRoute } from '../shoal-route.ts';
+import { deadlines } from '../../deadlines.ts';
 
 const usageFilters: ReadonlySet<string> = new Set(['service', 'node']);
 
 /** The routes that only report on the cluster. */
 export function reportRoutes({ control, doctor }: ApiParts): readonly Route[] {
   // The doctor limits each of its steps. With slow nodes, their sum exceeds the default deadline.
-  const noDeadline = { deadlineMs: undefined };
+  const slow = { deadlineMs: deadlines.longRequestMs };
   return [
     ...(doctor
-      ? [shoalRoute('GET /shoal/doctor', ({ context }) => doctor.run(context), noDeadline)]
+      ? [shoalRoute('GET /shoal/doctor', ({ context }) => doctor.run(context), slow)]
       : []),
     shoalRoute('GET /shoal/services/:id/explain', ({ params, context }) =>
       control.cluster().explainService(context, params.id),

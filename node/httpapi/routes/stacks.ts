@@ -18,9 +18,10 @@ import { readProject, readReleaseOptions } from '../shapes/release-reader.ts';
 import { specDifference } from '../shapes/spec-difference.ts';
 import { rawShoalRoute, shoalRoute } from '../shoal-route.ts';
 import { oneOffRoutes } from './one-offs.ts';
+import { deadlines } from '../../deadlines.ts';
 
 /** A plan waits for registries, and a removal for tasks to stop. The CLI waits a little longer. */
-const slow = { deadlineMs: 55_000 };
+const slow = { deadlineMs: deadlines.longRequestMs };
 
 /** `/shoal/stacks`: plans, releases and their history. */
 export function stackRoutes(parts: ApiParts, registries: RegistryLookups): readonly Route[] {

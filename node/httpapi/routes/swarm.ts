@@ -27,14 +27,10 @@ export function swarmRoutes(parts: ApiParts): readonly Route[] {
   });
   return [
     route('POST', '/swarm/init', async (call) => await initSwarm(parts, call)),
-    // No route deadline: `join` has its own timeout, whose error says that the join continues in
-    // the background.
+    // `join` ends sooner by itself, with an error that says whether it continues in the background.
     {
-      method: 'POST',
-      path: '/swarm/join',
-      role: 'admin',
-      deadlineMs: undefined,
-      handle: async (call) => await joinSwarm(parts, call),
+      ...route('POST', '/swarm/join', (call) => joinSwarm(parts, call)),
+      deadlineMs: deadlines.longRequestMs,
     },
     route('POST', '/swarm/leave', async ({ request, context }) => {
       const Warnings = await control.leave(context, flagParameter(request.query, 'force'));

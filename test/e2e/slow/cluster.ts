@@ -13,7 +13,7 @@ export interface SlowCluster {
 }
 
 /** Starts hosts whose daemons run the bundled build, and can take every fault of slow-host.ts. */
-async function startSlowHosts(hosts: number): Promise<Testbed> {
+export async function startSlowHosts(hosts: number): Promise<Testbed> {
   await using started = new AsyncDisposableStack();
   const bed = started.use(await Testbed.start({ hosts, withDaemons: false, diskBytes: 2 ** 30 }));
   const program = await installClient(dirname(bed.host(1).node.directory));

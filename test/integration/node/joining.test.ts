@@ -3,6 +3,13 @@
 import { afterEach, describe, expect, test } from 'vitest';
 
 import { MemberDaemon } from './lib/member-daemon.ts';
+import { NodeClock } from '../../../common/platform/clock.ts';
+import { NodeEntropy } from '../../../common/platform/entropy.ts';
+import { dialForJoining } from '../../../common/platform/grpc/dialer.ts';
+import { enrol, planJoin } from '../../../node/daemon/joining.ts';
+import { newNodeKey } from '../../../node/identity/node-key.ts';
+import { NodeAvailability } from '../../../proto/gen/specs.ts';
+import { KeptLog } from '../../lib/fakes/kept-log.ts';
 
 const stack: MemberDaemon[] = [];
 
@@ -59,6 +66,41 @@ describe('a node joins', () => {
     expect(refused.status).toBe(503);
     expect(JSON.stringify(refused.json)).toContain("Worker nodes can't be used to view or modify");
   });
+
+  test(
+    'after a join that its daemon has forgotten: that entry goes',
+    { timeout: 180_000 },
+    async () => {
+      const [founder, second] = [await founded(), await another('two')];
+      const { Manager: token } = await founder.tokens();
+      const request = {
+        token,
+        listenAddress: second.address,
+        advertiseAddress: second.address,
+        dataPathAddress: '',
+        remoteAddresses: [founder.address],
+        availability: NodeAvailability.active,
+      };
+      const nets = { dialJoin: dialForJoining };
+      const parts = {
+        nets,
+        clock: new NodeClock(),
+        entropy: new NodeEntropy(),
+        log: new KeptLog(),
+      };
+      await enrol(
+        parts,
+        { plan: planJoin(request, {}), key: await newNodeKey() },
+        new AbortController(),
+      );
+      expect(await founder.swarm()).toMatchObject({ Nodes: 2 });
+      expect(await second.join([founder.address], token)).toMatchObject({ status: 200 });
+      await expect
+        .poll(() => founder.swarm(), { timeout: 90_000, interval: 1000 })
+        .toMatchObject({ Nodes: 2, Managers: 2 });
+      expect(await second.create('web')).toBe(201);
+    },
+  );
 
   test('as a manager: it serves the same cluster', async () => {
     const founder = await founded();

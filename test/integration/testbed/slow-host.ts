@@ -5,6 +5,7 @@ import { readdirSync, readFileSync, readlinkSync, rmSync, writeFileSync } from '
 import { dirname, join } from 'node:path';
 
 import { processesInCgroup } from '../lib/processes.ts';
+import { limitCpu } from './cpu-limit.ts';
 import type { Host } from './host.ts';
 
 /** Makes the host's next daemons run `program` in a way that `slowSyncs` can delay. Needs `gcc`. */
@@ -23,6 +24,19 @@ export function slowSyncs({ node }: Host, addedMs: number): Disposable {
   const path = join(node.directory, 'sync-ms');
   writeFileSync(path, String(addedMs));
   return { [Symbol.dispose]: () => rmSync(path, { force: true }) };
+}
+
+/** Holds the engine, the daemon and the programs that they start to `cores` together. */
+export function starveHost(host: Host, cores: number): Disposable {
+  const limit = host.limitCpu(cores);
+  for (const pid of processesInNetwork(host)) {
+    try {
+      limitCpu(pid, `${host.cgroup}-daemon`, cores);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
+    }
+  }
+  return limit;
 }
 
 /** Stops all processes of the host, and pulls its cable, or its kernel would still answer probes. */

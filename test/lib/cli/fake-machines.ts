@@ -178,7 +178,9 @@ export class FakeMachines {
       const [, id, role] = (body.JoinToken ?? `SWMTKN-${created()}-manager`).split('-');
       own.identity = own.nodeId = `node${this.changes.length}`;
       const node = { id: own.identity, host, address: body.AdvertiseAddr, role, state: 'ready' };
-      return this.clusters.find((each) => each.id === id).nodes.push(node);
+      this.clusters.find((each) => each.id === id).nodes.push(node);
+      if (this.failing.has(`${host} roles`)) throw new DaemonError(503, 'it goes on', 'timeout');
+      return node.id;
     }
     const cluster = this.clusters.find(({ nodes }) => nodes.some(({ id }) => id === own.nodeId));
     const self = cluster?.nodes.find(({ id }) => id === own.nodeId);

@@ -4,7 +4,7 @@ import { isShoalError } from '../../../common/pure/errors.ts';
 import { registryOf } from '../../../common/pure/image-reference.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { Log } from '../../../common/ports/log.ts';
-import { withDeadline } from '../../../common/run/deadline.ts';
+import { withStallLimit } from '../../../common/run/deadline.ts';
 import { deadlines } from '../../deadlines.ts';
 
 const tagRefreshPauseMs = 60_000;
@@ -43,7 +43,7 @@ export class TagRefresh {
     let hasAnswered = false;
     try {
       // Only the first line has a deadline: a download may take long.
-      let next = await withDeadline(
+      let next = await withStallLimit(
         { clock, durationMs: deadlines.tagRefreshMs, signal },
         (inner) => {
           inner.addEventListener('abort', () => ending.abort(inner.reason), { once: true });

@@ -7,6 +7,8 @@ import type { Command, CommandResult, Commands, Program } from '../../../common/
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { Launcher } from './launcher.ts';
 import { deadlines } from '../../deadlines.ts';
+import { maxStretch, withStallLimit } from '../../../common/run/deadline.ts';
+import { NodeClock } from '../../../common/platform/clock.ts';
 
 const maxCommandOutputBytes = 268_435_456;
 /** The programs that run often. They leave no process behind, and get no key. */
@@ -37,15 +39,21 @@ export class ProcessCommands implements Commands {
     this.#launchers = Array.from({ length: launcherCount }, () => new Launcher(this.#env));
   }
 
-  async run(command: Command, signal: AbortSignal): Promise<CommandResult> {
-    signal.throwIfAborted();
+  run(command: Command, signal: AbortSignal): Promise<CommandResult> {
+    const error = (): Error =>
+      failure(command, Object.assign(new Error('stalled'), { killed: true }));
+    const limit = { clock: new NodeClock(), durationMs: deadlines.networkCommandMs, signal, error };
+    return withStallLimit(limit, (inner) => this.#run(command, inner));
+  }
+
+  async #run(command: Command, signal: AbortSignal): Promise<CommandResult> {
     const pipe = command.needsPipe === true ? ['sh', '-c', 'cat | "$@"', 'sh'] : [];
     const [file = '', ...args] = [...this.#prefix, ...pipe, command.program, ...command.args];
     const options = {
       env: this.#env,
       input: command.input ?? '',
       signal,
-      timeout: deadlines.networkCommandMs,
+      timeout: maxStretch * deadlines.networkCommandMs,
       killSignal: 'SIGKILL',
       maxBuffer: maxCommandOutputBytes,
     } as const;

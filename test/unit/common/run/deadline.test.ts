@@ -1,6 +1,6 @@
 // Shows that a deadline aborts the work's signal, and then waits for the work to stop.
 import { describe, expect, it } from 'vitest';
-import { awaitWithin, withDeadline } from '../../../../common/run/deadline.ts';
+import { awaitWithin, withDeadline, withStallLimit } from '../../../../common/run/deadline.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 const never = new AbortController().signal;
@@ -61,5 +61,24 @@ describe('awaitWithin', () => {
     await clock.settle();
     process.off('unhandledRejection', record);
     expect(unhandled).toEqual([]);
+  });
+});
+
+describe('a stall limit of 1 s', () => {
+  it.each([
+    ['a healthy machine', () => 0, 0, 1000],
+    ['progress for 5 s', () => 0, 5000, 6000],
+    ['a pause of a minute', (nowMs) => (nowMs === 0 ? 60_000 : 0), 0, 61_225],
+    ['timers that are always late', () => 50, 0, 12_000],
+  ])('ends the work, with %s', async (_, lateMs, advancesMs, endMs) => {
+    const time = new VirtualClock();
+    const nowMs = () => time.nowMs();
+    const clock = { nowMs, sleep: (ms, signal) => time.sleep(ms + lateMs(nowMs()), signal) };
+    const progress = () => Math.min(nowMs(), advancesMs);
+    const ended = withStallLimit({ clock, durationMs: 1000, signal: never, progress }, (signal) =>
+      time.sleep(1e6, signal),
+    ).catch((error: unknown) => [error.code, nowMs()]);
+    await time.advance(1e5);
+    expect(await ended).toEqual(['timeout', endMs]);
   });
 });

@@ -7,9 +7,9 @@ import { limits } from '../../../../common/pure/limits.ts';
 import { asId } from '../../../../common/pure/ids.ts';
 import { JoinService } from '../../../../manager/ca/join-service.ts';
 import type { CertificateTemplate, NodeSigner } from '../../../../manager/ca/port.ts';
-import { renumber } from '../../../../manager/membership/roles.ts';
+import { planRole, renumber } from '../../../../manager/membership/roles.ts';
 import type { SetOutcome } from '../../../../manager/proposer/port.ts';
-import { createOp, deleteOp } from '../../../../manager/store/ops.ts';
+import { createOp, deleteOp, homeOf, putOp } from '../../../../manager/store/ops.ts';
 import { raftIdSpace, removedRaftIds } from '../../../../manager/store/raft-ids.ts';
 import { newClaim } from '../../../../proto/gen/changeset.ts';
 import {
@@ -25,7 +25,9 @@ import {
   newAuthorityKeys,
   newCluster,
   newClusterLifecycle,
+  newNodeDescription,
   newNodeLifecycle,
+  NodeState,
   Table,
 } from '../../../../proto/gen/objects.ts';
 import { newNodeSpec, NodeAvailability, NodeRole } from '../../../../proto/gen/specs.ts';
@@ -33,6 +35,8 @@ import { putValue } from '../../../lib/manager/store-fixture.ts';
 import { nodeId, StoreProposer } from '../../../lib/manager/store-proposer.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 import { markRehearsal } from '../../../lib/manager/rehearsal.ts';
+import { FailedJoinDecider } from '../../../../manager/ca/failed-joins.ts';
+import { emptyConfState } from '../../../../manager/raft/snapshot.ts';
 
 const digest = 'd'.repeat(50);
 const workerToken = `SWMTKN-1-${digest}-${'w'.repeat(25)}`;
@@ -599,5 +603,54 @@ describe('a node that is too old for the level of the cluster', () => {
     const { nodeId: id } = await join({ token: managerToken });
     raiseLevel();
     await expect(renew(id, { logLost: true })).rejects.toMatchObject({ code: 'levelTooLow' });
+  });
+});
+
+describe('the entry of a failed join', () => {
+  const connected = { description: newNodeDescription() };
+
+  /** Admits a node, which is then marked down. */
+  async function admit(token: string, address: string, status = {}): Promise<string> {
+    const { fixture, view } = proposer;
+    fixture.wallMs += 1000;
+    const { nodeId: key } = await join({
+      token,
+      address,
+      publicKey: keyOf(view.nodes().length + 1),
+    });
+    const value = { ...view.node(key).status, state: NodeState.nodeDown, ...status };
+    fixture.change({ ops: [putOp({ ...homeOf.nodeStatus, key }, { kind: 'nodeStatus', value })] });
+    return key;
+  }
+
+  function decide(afterMs: number): string[] {
+    const [{ fixture, view }, decider] = [proposer, new FailedJoinDecider()];
+    const now = { nowMs: 0, clusterMs: view.clusterMs + afterMs };
+    const sets = [...decider.allKeys(view)]
+      .flat()
+      .flatMap((key) => decider.decide(view, key, now).sets);
+    for (const set of sets) fixture.change(set);
+    return sets.map(({ reason }) => reason);
+  }
+
+  test('is removed after its time, unlike a node that has connected and the only manager', async () => {
+    const kept = [
+      await admit(managerToken, '10.0.0.1'),
+      await admit(workerToken, '10.0.0.2', connected),
+    ];
+    await admit(workerToken, '10.0.0.3');
+    expect(decide(limits.failedJoinMs / 2)).toEqual([]);
+    expect(decide(limits.failedJoinMs)).toEqual(['failed join removed']);
+    expect(proposer.view.nodes().map(({ id }) => id)).toEqual(kept);
+  });
+
+  test('leaves the Raft group and goes at once when its manager has joined again', async () => {
+    await admit(managerToken, '10.0.0.2');
+    const kept = await admit(managerToken, '10.0.0.2', connected);
+    expect(decide(0)).toEqual(['join given up']);
+    expect(decide(0)).toEqual([]);
+    proposer.fixture.change(planRole(proposer.view, emptyConfState, 1));
+    expect(decide(0)).toEqual(['failed join removed']);
+    expect(proposer.view.nodes().map(({ id }) => id)).toEqual([kept]);
   });
 });

@@ -420,6 +420,16 @@ describe('staging', () => {
     ).toBeLessThan(20_000);
   });
 
+  it('keeps the lock of a request whose writes are slow', async () => {
+    const rig = new ReleasesRig();
+    for (const share of [0.5, 0.3, 0.3])
+      rig.proposer.answerOnce((set) => {
+        rig.run(deadlines.stackLockMs * share);
+        return rig.proposer.commit(set);
+      });
+    await expect(rig.start(shop(), secrets('one'))).resolves.toBeDefined();
+  });
+
   it.each([2, 3, 4, 6])(
     'cleans up after a manager that dies before its write %d',
     async (writes) => {

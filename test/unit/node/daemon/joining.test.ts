@@ -16,6 +16,8 @@ import { NodeAvailability, NodeRole } from '../../../../proto/gen/specs.ts';
 import { FakeManagers } from '../../../lib/fakes/fake-cluster-net.ts';
 import { KeptLog } from '../../../lib/fakes/kept-log.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
+import { newNodeKey } from '../../../../node/identity/node-key.ts';
+import { joinKeyFor } from '../../../../node/daemon/join-key.ts';
 
 const entropy = { bytes: (length: number): Uint8Array => new Uint8Array(length).fill(7) };
 const never = new AbortController().signal;
@@ -42,7 +44,8 @@ function request(fields: Partial<JoinRequest> = {}): JoinRequest {
 
 async function join(fields: Partial<JoinRequest> = {}): Promise<Identity> {
   const parts = { nets: managers, clock, entropy, log: new KeptLog() };
-  return await enrol(parts, planJoin(request(fields), {}), never);
+  const plan = planJoin(request(fields), {});
+  return await enrol(parts, { plan, key: await newNodeKey() }, { signal: never });
 }
 
 async function refusal(joining: Promise<unknown>): Promise<ShoalError> {
@@ -72,9 +75,9 @@ async function ignoreRequests(count: number): Promise<void> {
 describe('a node is taken in', () => {
   test('by a slow manager, with one key for all requests', async () => {
     const joining = join();
-    await ignoreRequests(2);
+    await ignoreRequests(10);
     await joining;
-    expect(managers.joined).toHaveLength(3);
+    expect(managers.joined).toHaveLength(11);
     expect(new Set(managers.joined.map(({ publicKey }) => String(publicKey))).size).toBe(1);
   });
 
@@ -224,9 +227,9 @@ describe('a node does not join', () => {
     );
   });
 
-  test('where a manager says nothing: it has six times five seconds', async () => {
+  test('where a manager sends its root and then says nothing, for two minutes', async () => {
     const joining = refusal(join());
-    await ignoreRequests(6);
+    await ignoreRequests(24);
     expect((await joining).message).toContain('m1:2377 (');
   });
 
@@ -258,4 +261,13 @@ describe('a node does not join', () => {
 test('a root tells its subject and key as the signer does', () => {
   const { trustRootPem, issuerSubject, issuerPublicKey } = managers.foundation;
   expect(issuerFacts(trustRootPem)).toEqual({ issuerSubject, issuerPublicKey });
+});
+
+test('a repeated join has the same key, unless it asks for another entry or comes late', async () => {
+  const first = await joinKeyFor(planJoin(request(), {}), undefined, 0);
+  const again = (fields, atMs = 1000) => joinKeyFor(planJoin(request(fields), {}), first, atMs);
+  expect(await again({ remoteAddresses: ['m2'] })).toBe(first);
+  expect(await again({ advertiseAddress: '10.1.1.1' })).not.toBe(first);
+  expect(await again({ token: managers.foundation.keys.managerJoinToken })).not.toBe(first);
+  expect(await again({}, limits.failedJoinMs / 2)).not.toBe(first);
 });

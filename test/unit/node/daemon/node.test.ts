@@ -110,8 +110,11 @@ test.each([
   for (const fault of faults) disk.failOn(fault);
   await expect(join()).rejects.toMatchObject({ code: 'storageFailed' });
   expect(node.facts()).toMatchObject({ swarmState: 'inactive', nodeId: '' });
-  managers.failures.set('m1:2377', new ShoalError('unavailable', 'no'));
+  managers.spoil = () => Promise.reject(new ShoalError('unavailable', 'no'));
   await expect(join()).rejects.toMatchObject({ code: 'unavailable' });
+  await expect(join()).rejects.toMatchObject({ code: 'unavailable' });
+  // The managers know a node by its key, so they have made one entry.
+  expect(new Set(managers.joined.map(({ publicKey }) => String(publicKey))).size).toBe(1);
   expect(node.facts().swarmState).toBe('inactive');
   expect(await disk.exists(paths.node)).toBe(false);
 });

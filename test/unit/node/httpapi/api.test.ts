@@ -331,6 +331,20 @@ describe('/swarm', () => {
     expect(outside.control.lastJoin).toBeUndefined();
   });
 
+  test.each([
+    [50_000, 200],
+    [60_000, 500],
+  ])('a request that advances every %d ms ends with %d', async (stepMs, status) => {
+    const outside = new ApiFixture(new FakeNodeControl());
+    outside.control.join = async ({ signal, advanced }) => {
+      for (let step = 0; step < 3; step += 1)
+        await outside.clock.sleep(stepMs, signal).then(advanced);
+    };
+    const answer = outside.ask('POST', '/swarm/join', { body: join });
+    await outside.clock.advance(3 * stepMs);
+    expect((await answer).status).toBe(status);
+  });
+
   test('a join that goes on in the background says so', async () => {
     const outside = new ApiFixture(new FakeNodeControl());
     outside.control.joinFailure = new ShoalError('timeout', 'late', { fields: { reason: 'join' } });

@@ -15,6 +15,7 @@ import { ResticLocks, type SeenLocks } from './restic-locks.ts';
 import { ResticProcess, type ResticExit } from './restic-process.ts';
 import { ResticRuns } from './restic-runs.ts';
 import { deadlines } from '../../../deadlines.ts';
+import { withStallLimit } from '../../../../common/run/deadline.ts';
 
 /** Together with `deadlines.backupOpenMs`, less than `limits.backupQueryMs`. */
 const quickMs = 3000;
@@ -97,13 +98,21 @@ export class ResticRunner {
       const message = `cannot reach the repository within ${afterMs / 1000} s${detail && `: ${detail}`}`;
       restic.stop(new ShoalError('unavailable', message + missingKeysHint(this.access)));
     };
-    const timer = limitMs === undefined ? undefined : setTimeout(giveUp, limitMs, limitMs);
-    try {
+    const finish = async (): Promise<Outcome> => {
       const stdout = await readText(restic.stdout).catch(() => '');
       return { ...(await restic.exit()), stdout };
-    } finally {
-      clearTimeout(timer);
-    }
+    };
+    if (limitMs === undefined) return await finish();
+    // restic honours `signal` by itself.
+    const limit = {
+      clock: new NodeClock(),
+      durationMs: limitMs,
+      signal: new AbortController().signal,
+    };
+    return await withStallLimit(limit, (stalled) => {
+      stalled.addEventListener('abort', () => giveUp(limitMs));
+      return finish();
+    });
   }
 
   /** For a command whose input or output is a stream. */

@@ -215,6 +215,27 @@ describe('a later run', () => {
     expect((await machines.up('h1 h4')).changes).toContain('h4 join');
   });
 
+  test('waits for a join that goes on in the background', async () => {
+    const machines = new FakeMachines();
+    machines.failing.add('h2 roles');
+    expect((await machines.up('h1 h2 h3')).error).toBe('');
+  });
+
+  test('does not count the entries of failed joins', async () => {
+    const machines = await cluster('h1');
+    for (const [number, state] of [
+      [2, 'down'],
+      [3, 'unknown'],
+    ]) {
+      const address = `10.0.0.${number}`;
+      machines.clusters[0].nodes.push({ id: address, host: '', address, role: 'manager', state });
+    }
+    const { error, out } = await machines.up('h1 h2 h3');
+    expect([error, out]).toEqual(['', expect.not.stringContaining('cluster rm')]);
+    expect(machines.nodes().slice(3)).toEqual(['h2 manager 10.0.0.2', 'h3 manager 10.0.0.3']);
+    expect(await machines.up('h1 h2 h3')).toMatchObject({ error: '', changes: [] });
+  });
+
   test.each(['h3 install', 'h2 firewall', 'h4 start', 'h1 init', 'h2 join', 'h4 join'])(
     'continues after %s has failed',
     async (step) => {

@@ -17,8 +17,10 @@ import { nodeCallsHandlers } from '../../../../../proto/rpc/calls.ts';
 import { CallServer } from '../../../../../worker/agent/call-server.ts';
 import { KeptLog } from '../../../../lib/fakes/kept-log.ts';
 import { maxNodeCalls } from '../../../../../manager/agents/calls/call-broker.ts';
+import { VirtualClock } from '../../../../lib/fakes/virtual-clock.ts';
+import { NodeState } from '../../../../../proto/gen/objects.ts';
+import { deadlines } from '../../../../../manager/deadlines.ts';
 
-const clock = new NodeClock();
 const signal = new AbortController().signal;
 const same = (bytes: Uint8Array): Uint8Array => bytes;
 const echo: RpcMethod<Uint8Array, Uint8Array> = {
@@ -39,16 +41,26 @@ interface Options {
   readonly callerRole?: 'manager' | 'worker';
   readonly storedRole?: NodeRole;
   readonly isNearOld?: boolean;
+  readonly clock?: NodeClock | VirtualClock;
+  /** How late the node's timers are. */
+  readonly lateMs?: number;
 }
 
 /** Node `w` has its session with manager `near`; manager `far` forwards to `near`. */
 async function rig(
   handle: (request: Uint8Array, call: ServerCall) => Promise<Uint8Array>,
-  { callerRole = 'manager', storedRole = NodeRole.manager, isNearOld = false }: Options = {},
+  {
+    callerRole = 'manager',
+    storedRole = NodeRole.manager,
+    isNearOld = false,
+    clock = new NodeClock(),
+    lateMs = 0,
+  }: Options = {},
 ) {
-  const session = new AbortController();
+  let session = new AbortController();
   const listening = Promise.withResolvers<void>();
-  const view = { clusterId: () => 'c', node: () => ({ lifecycle: { role: storedRole } }) };
+  const status = { state: NodeState.nodeDown };
+  const view = { clusterId: () => 'c', node: () => ({ lifecycle: { role: storedRole }, status }) };
   const parts = {
     clock,
     view: () => view as unknown as ReturnType<CallBrokerParts['view']>,
@@ -64,7 +76,11 @@ async function rig(
   const toNear = channel('far', callerRole, isNearOld ? new MemoryRpcServer([], clock) : server);
   const far = new CallBroker({ ...parts, nodeId: asId('far'), managerOf: () => toNear });
   const handlers = [{ kind: 'unary', method: echo, handle }] as RpcHandler[];
-  const node = new CallServer({ handlers, clock, log: new KeptLog() });
+  const late = {
+    nowMs: () => clock.nowMs(),
+    sleep: (ms, inner) => clock.sleep(ms + lateMs, inner),
+  };
+  const node = new CallServer({ handlers, clock: late, log: new KeptLog() });
   const serving = node.serve(channel('w', 'worker'), 's', session.signal).catch(() => undefined);
   ends.push(async () => {
     session.abort();
@@ -74,7 +90,11 @@ async function rig(
   await listening.promise;
   const call = (broker: CallBroker, request = Uint8Array.of(1), deadlineMs = 20_000) =>
     broker.channelTo(asId('w')).unary(echo, request, { signal, deadlineMs });
-  return { near, far, call, session };
+  const reconnect = () => {
+    session = new AbortController();
+    node.serve(channel('w', 'worker'), 's', session.signal).catch(() => undefined);
+  };
+  return { near, far, call, session, status, reconnect };
 }
 
 const hang = (_: Uint8Array, call: ServerCall) =>
@@ -128,4 +148,37 @@ test.for([{ callerRole: 'worker' }, { storedRole: NodeRole.worker }] as const)(
 test('a manager of an older release is named as the reason', async () => {
   const { far, call } = await rig(hang, { isNearOld: true });
   await expect(call(far)).rejects.toThrow('its session is with a manager of an older release');
+});
+
+test.each([
+  ['a starved node', 50, 8000, 'done'],
+  ['a starved node, if it is a poll', 50, 2000, 'timeout'],
+  ['an idle node', 0, 8000, 'timeout'],
+  ['a frozen node', 1e6, 8000, 'timeout'],
+])('a call that takes five times its deadline on %s', async (_, lateMs, deadlineMs, outcome) => {
+  const clock = new VirtualClock();
+  const slow = (request, inner) => clock.sleep(5 * deadlineMs, inner.signal).then(() => request);
+  const { far, call } = await rig(slow, { clock, lateMs });
+  const ended = call(far, undefined, deadlineMs).then(
+    () => 'done',
+    (error: unknown) => error.code,
+  );
+  await clock.advance(6 * deadlineMs);
+  expect(await ended).toBe(outcome);
+});
+
+test('a call waits for a ready node that is between two sessions, but not for long', async () => {
+  const clock = new VirtualClock();
+  const { far, call, session, status, reconnect } = await rig(async (bytes) => bytes, { clock });
+  status.state = NodeState.nodeReady;
+  session.abort(new ShoalError('notFound', 'session over'));
+  await clock.settle();
+  const early = call(far).catch((error: unknown) => error);
+  await clock.advance(2 * deadlines.nextSessionMs);
+  expect(await early).toMatchObject({ code: 'unavailable' });
+  const late = call(far);
+  await clock.advance(deadlines.nextSessionMs / 2);
+  reconnect();
+  await clock.advance(deadlines.nextSessionMs / 2);
+  expect(await late).toHaveLength(1);
 });
