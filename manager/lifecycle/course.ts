@@ -13,6 +13,7 @@ import { tieOf, type Tie } from './tie.ts';
 import { healthOf } from './node-health.ts';
 import { isSticky } from './sticky-node.ts';
 import { isGrouped } from '../volumes/rules/groups.ts';
+import { isJobSpec } from '../store/job.ts';
 
 /**
  * Why a task must leave its node: the node has left the cluster, is down, is draining, or no longer
@@ -121,10 +122,12 @@ function hasOnlyNode(one: Case): boolean {
   return hasContainer && restartsInPlace(view, task) && !hasOtherNode(view, task);
 }
 
+/** The node may start the task before it learns of the move, so a job and a writer stay. */
 function mayStartElsewhere(one: Case): boolean {
   const { view, task, tie } = one;
   if (task.slot === 0 || !isPlaced(task) || hasStarted(one)) return false;
-  if (tie.home !== 'free' || tie.writes || task.revision.spec.oneOff !== undefined) return false;
+  if (tie.home !== 'free' || tie.writes || tie.writesRemotely || isJobSpec(task.revision.spec))
+    return false;
   const service = view.service(task.serviceId);
   return !isGrouped(view, service) && !isSticky(service);
 }

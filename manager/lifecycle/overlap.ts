@@ -65,11 +65,12 @@ export function whyNeverMoved(view: StoreView, service: ServiceRow): string | un
  */
 export function mayHaveStandIn(view: StoreView, service: ServiceRow, task: TaskRow): boolean {
   const { spec } = service.current;
-  if (spec.mode?.mode?.kind !== 'replicated') return false;
+  if (spec.mode?.mode?.kind !== 'replicated' || asksToStopFirst(spec)) return false;
   const { writes, writesRemotely } = tieOf(view, task);
   if (!writes && !writesRemotely) return true;
-  if (isExclusive(spec)) return false;
-  return spec.update?.order === UpdateOrder.startFirst || (replicasOf(service) ?? 0) > 1;
+  // A template may give each slot a volume of its own.
+  const isPerSlot = spec.task?.container?.mounts.some(({ source }) => source.includes('{{'));
+  return (replicasOf(service) ?? 0) > 1 && !isExclusive(spec) && isPerSlot !== true;
 }
 
 /** True when the task may still be running on a node that can report when it has stopped. */

@@ -26,16 +26,17 @@ export function isNearlyFull({ status }: NodeRow): boolean {
 }
 
 /**
- * How much the scheduler avoids a node: 0 not at all, 1 for a nearly full disk, 2 for the service's failures there, 3 if its peers cannot
- * reach it, 4 if it is slow, 5 if it is stalled.
+ * How much the scheduler avoids a node: 0 not at all, 1 for a nearly full disk, 2 if it is slow, 3 for the service's failures there, 4 if
+ * its peers cannot reach it, 5 if it is stalled.
  */
 export const reluctances = [0, 1, 2, 3, 4, 5] as const;
 export type Reluctance = (typeof reluctances)[number];
 
 export function reluctanceOf({ row, failures, isUnreached }: NodeScore): Reluctance {
-  if (healthOf(row) === 'impaired') return isStalled(row) ? 5 : 4;
-  if (isUnreached === true) return 3;
-  if (failures > 0) return 2;
+  if (isStalled(row)) return 5;
+  if (isUnreached === true) return 4;
+  if (failures > 0) return 3;
+  if (healthOf(row) === 'impaired') return 2;
   return isNearlyFull(row) ? 1 : 0;
 }
 

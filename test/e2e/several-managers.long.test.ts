@@ -372,6 +372,7 @@ test(
     try {
       const hasMoved = async (): Promise<true | undefined> =>
         ((await nodeOfTask()) ?? 'n4') === 'n4' ? undefined : true;
+      await swarm.vacated(worker, via, 'roaming');
       await eventually('another node takes over', hasMoved, minuteMs);
       expect(await life.running([worker])).toHaveLength(1);
     } finally {

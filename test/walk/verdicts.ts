@@ -93,11 +93,13 @@ function blameOf(
   if (verdict.includes('listens on port 22')) return 'another port opens first';
   if (project.worker?.isSingleton && /worker failed.*code 9\b/.test(verdict))
     return 'the program allows one instance';
-  if (project.sidecar && project.web.startSeconds > 0 && /web failed: the new tasks/.test(verdict))
-    return 'a slow starter has a sidecar';
   // The figures of the traffic may name nodes too.
   const [reason] = verdict.split(/; \d+ requests? served/);
-  if (/\b(?:n\d+|nodes?|engine|registry|pull(?:ed)?|fetch(?:ed)?)\b/.test(reason)) return undefined;
+  if (
+    faults.length > 0 &&
+    /\b(?:n\d+|nodes?|engine|registry|pull(?:ed)?|fetch(?:ed)?)\b/.test(reason)
+  )
+    return undefined;
   if (hadLongStop && reason.includes('is not ready after')) return 'a long stop';
   if (faults.some((kind) => likeCrashes.test(kind))) return undefined;
   return faults.length > 0 ? 'the fault of a machine' : 'unexplained';

@@ -77,7 +77,7 @@ export function drainedTasks(view: StoreView, node: NodeRow): readonly DrainedTa
         Name: task.slot === 0 ? name : taskName(view, task),
         StopsFirst: task.move === undefined ? (whyStopsFirst(view, task) ?? '') : '',
         State: stateOf(task, node),
-        Obstacle: drainObstacle(view, task),
+        Obstacle: drainObstacle(view, task, view.clusterMs),
         ...(replacement && { Replacement: replacement }),
       };
     })

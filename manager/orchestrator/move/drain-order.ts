@@ -84,8 +84,9 @@ export function nodeAwaitedByDrain(view: StoreView, task: TaskRow): NodeRow | un
   return fitting.find((node) => healthOf(node) === 'healthy') ?? fitting[0];
 }
 
-/** A node that was given up for its engine is still connected. */
+/** A node that was given up for its engine is still connected, until its silence gives its status a message. */
 function mayRecover(node: NodeRow): boolean {
   if (node.spec.availability !== NodeAvailability.active) return false;
-  return healthOf(node) !== 'down' || node.status.description?.engineAvailable === false;
+  const { description, message } = node.status;
+  return healthOf(node) !== 'down' || (description?.engineAvailable === false && message === '');
 }

@@ -32,8 +32,6 @@ import { isUnconfirmed, planMove } from './plan-move.ts';
 import { tasksRegroupedBy } from '../../lifecycle/affected.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { healthOf } from '../../lifecycle/node-health.ts';
-import { readJob } from '../job/runs.ts';
-import { restartableSlots } from '../job/run-slots.ts';
 import type { MoveInput, MoveStep } from './move-step.ts';
 
 /**
@@ -79,9 +77,8 @@ export class MoveDecider implements Decider {
     const scope = parseKey(key);
     if (scope?.kind !== 'slot') return noDecision;
     const service = view.service(scope.serviceId);
-    if (service === undefined || scope.slot.number === 0) return noDecision;
-    const slot = restartableSlots(service, slotIn(view, service.id, scope.slot)).at(-1);
-    if (slot === undefined) return noDecision;
+    if (service?.current.spec.mode?.mode?.kind !== 'replicated') return noDecision;
+    const slot = slotIn(view, service.id, scope.slot);
     budget.spend(slot.tasks.length + 1);
     const input = { view, service, slot, freshness: new Freshness(view, service) };
     const { step, wakeAtMs } = planMove(input, now);
@@ -119,7 +116,6 @@ function draftOf(input: MoveInput, step: MoveStep, now: DecideTime): Draft {
   const nodeIds = new Set(wanted.map(({ nodeId }) => nodeId).filter((id) => id !== ''));
   const reads = [
     readServiceSpec(service.id, service),
-    ...readJob(service),
     ...wanted.flatMap((task) => [readDesired(task), readStatus(task)]),
     ...[...nodeIds].flatMap((id) => readNode(id, view.node(id))),
   ];

@@ -15,7 +15,7 @@ import {
 } from './move-step.ts';
 import { planReturn, planStandIn } from './stand-in.ts';
 import { deadlines } from '../../deadlines.ts';
-import { healthOf } from '../../lifecycle/node-health.ts';
+import { healthOf, isStalled } from '../../lifecycle/node-health.ts';
 import { hasRoom } from '../../scheduler/has-room.ts';
 import { isDown } from '../../store/node-status.ts';
 import { isStopped } from '../../store/replicas.ts';
@@ -57,6 +57,10 @@ function planUnstarted({ view, service, slot }: MoveInput, now: DecideTime): Mov
   const task = slot.tasks.findLast(isLive);
   if (task === undefined || courseOf(view, task).cause !== 'impaired') return {};
   if (isStopped(service.current.spec)) return {};
+  // The scheduler has had the choice, and has found the healthy nodes worse than this slow one.
+  const before = slot.tasks[slot.tasks.indexOf(task) - 1];
+  const wasMoved = before?.move !== undefined && before.runningSinceMs === 0;
+  if (wasMoved && !isStalled(view.node(task.nodeId))) return {};
   const delayMs = deadlines.impairedStartMs;
   const waitMs = remainingMs({ sinceMs: task.placedAtMs, delayMs }, now);
   const takesIt = (node: NodeRow): boolean =>

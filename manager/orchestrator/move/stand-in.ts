@@ -12,15 +12,16 @@ import { awaitsStopFirstUpdate } from './drain-order.ts';
 import { isOfMove, lacksReplacement, type MoveInput, type MovePlan } from './move-step.ts';
 import { deadlines } from '../../deadlines.ts';
 
-/** Starts a stand-in for a task on a suspect node, if the restart policy would replace that task. */
+/** Marks a task on a suspect node, and starts a stand-in if that is safe and the restart policy would replace the task. */
 export function planStandIn(input: MoveInput, old: TaskRow, now: DecideTime): MovePlan {
   const { view, service, slot } = input;
   const begun = old.move?.standIn === true ? old.move : undefined;
-  if (isStopped(service.current.spec) || !mayHaveStandIn(view, service, old)) return {};
-  if (!replacesLost(service) && !shouldRestart(slot, old, now.clusterMs)) return {};
-  if (!lacksReplacement(input, old, begun)) return {};
-  const start = { create: true, continues: old };
-  if (awaitsStopFirstUpdate(view, service, old))
+  if (isStopped(service.current.spec) || !lacksReplacement(input, old, begun)) return {};
+  const isOwed = replacesLost(service) || shouldRestart(slot, old, now.clusterMs);
+  const create = isOwed && mayHaveStandIn(view, service, old);
+  if (begun !== undefined && !create) return {};
+  const start = { create, continues: old };
+  if (create && awaitsStopFirstUpdate(view, service, old))
     return { step: { ...start, reason: 'node is down', stop: [old] } };
   const move = begun ?? newTaskMove({ sinceMs: now.clusterMs, standIn: true });
   return { step: { ...start, reason: 'node is silent', stop: [], mark: { task: old, move } } };

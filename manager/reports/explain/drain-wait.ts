@@ -1,4 +1,4 @@
-import { TaskState } from '../../../proto/gen/objects.ts';
+import { TaskState, taskStateName } from '../../../proto/gen/objects.ts';
 import { healthOf, describeImpairment } from '../../lifecycle/node-health.ts';
 import { isDrainMove, nodeAwaitedByDrain } from '../../orchestrator/move/drain-order.ts';
 import { slotIdOf, slotIn } from '../../orchestrator/slot/slot.ts';
@@ -6,13 +6,16 @@ import { unreadinessOf } from '../../specs/readiness.ts';
 import { lastExitOf } from '../../specs/exits.ts';
 import { endedByItself } from '../../specs/serving.ts';
 import type { TaskRow } from '../../store/rows.ts';
-import { isUp, taskError } from '../../store/task-state.ts';
+import { isUp, shownState, taskError } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeNameOf } from '../timeline/names.ts';
 import { endOf } from './waits.ts';
 
+/** How long a start counts as normal. */
+const startMs = 300_000;
+
 /** Says why a drain cannot replace a last serving replica. Undefined for any other task, and while the replacement starts normally. */
-export function drainObstacle(view: StoreView, task: TaskRow): string | undefined {
+export function drainObstacle(view: StoreView, task: TaskRow, nowMs: number): string | undefined {
   if (!isDrainMove(task) || !isUp(task) || task.desiredState !== TaskState.running)
     return undefined;
   const node = nodeAwaitedByDrain(view, task);
@@ -27,5 +30,7 @@ export function drainObstacle(view: StoreView, task: TaskRow): string | undefine
   if (ended !== undefined) return `its replacement ${endOf(view, ended)}`;
   const unready = last && unreadinessOf(last);
   const error = unready?.isLasting === true ? unready.text : last && taskError(last, view);
-  return error ? `its replacement does not start: ${error}` : undefined;
+  if (error) return `its replacement does not start: ${error}`;
+  const isLate = last !== undefined && nowMs - last.createdAtMs > startMs;
+  return isLate ? `its replacement is still ${taskStateName(shownState(last))}` : undefined;
 }

@@ -173,7 +173,7 @@ function blockedDrain({ view, service, clusterMs }: StuckScope): ServiceFinding 
   for (const task of view.tasksOfService(service.id)) {
     const sinceMs = task.move?.sinceMs ?? clusterMs;
     const obstacle =
-      clusterMs - sinceMs > deadlines.drainReplacementMs && drainObstacle(view, task);
+      clusterMs - sinceMs > deadlines.drainReplacementMs && drainObstacle(view, task, clusterMs);
     if (!obstacle) continue;
     const node = nodeNameOf(view, task.nodeId);
     return {

@@ -54,7 +54,10 @@ const predicates: ReadonlyMap<string, Predicates> = new Map(
     'task failed': { ...because('it failed'), stopped: 'was not restarted after it failed' },
     'task completed': { ...because('it exited'), stopped: '' },
     'node is down': because('{node} was down'),
-    'node is silent': always('got a stand-in because {node} was down', 'task-replaced'),
+    'node is silent': {
+      ...always('got a stand-in because {node} was down', 'task-replaced'),
+      stopped: '',
+    },
     'node has returned': always('stayed in place because {node} returned', 'task-changed'),
     'node is impaired': because('{node} was impaired'),
     'node is drained': because('{node} was drained'),

@@ -41,19 +41,18 @@ export function lifeCycleSteps(cluster: SlowCluster): void {
         }
         await cluster.swarm.settled();
         await sleep(8000);
-        await expect.poll(running, soon).toEqual(before);
+        await expect.poll(() => running(), soon).toEqual(before);
       }
-      expect((await shoal('timeline')).stdout).toContain('got a stand-in');
+      expect((await shoal('timeline web')).stdout).toContain('got a stand-in');
       await expect.poll(status, soon).toContain('No problems');
     });
 
     test('replaces the replicas of a lost host, and names them once they could spread again', async () => {
-      await expect.poll(running, soon).toEqual([]);
+      await expect.poll(() => running(), soon).toEqual([]);
       await create('web', `--replicas 2 -p 8080:80 ${onTwo}`);
       {
         await using _paused = await pauseHost(host(4));
-        const wanted = () => docker('node ps n4 -q -f desired-state=running');
-        await expect.poll(wanted, soon).toBe('');
+        await cluster.swarm.vacated(host(4), host(1), 'web');
         await expect.poll(() => running([host(3)]), soon).toHaveLength(2);
       }
       await expect.poll(status, soon).toContain('shoal rebalance web');
@@ -64,7 +63,7 @@ export function lifeCycleSteps(cluster: SlowCluster): void {
     });
 
     test("keeps the only replica through a drain while the target's engine hangs", async () => {
-      await expect.poll(running, soon).toEqual([]);
+      await expect.poll(() => running(), soon).toEqual([]);
       await create('web', `--update-order start-first -p 8080:80 ${onTwo}`);
       const before = await running();
       const [from, to] = (await running([host(3)])).length > 0 ? [3, 4] : [4, 3];

@@ -158,6 +158,7 @@ async function pullCable({ bed, swarm }: Cluster, mesh: MeshService): Promise<vo
     // The proxy retries on another task, so only the requests that were under way fail.
     expect(byProxy.failures.length).toBeLessThan(4);
     await printMove(mesh, { cutMs, old: all, count: behind.length });
+    await swarm.vacated(lost, bed.host(1), 'mesh');
   } finally {
     await lost.heal();
   }

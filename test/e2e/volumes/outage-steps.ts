@@ -30,7 +30,7 @@ export function outageSteps(db: Database): void {
     try {
       await db.expectWaitsFor(old.host);
       // A service without a home would be replaced within this time.
-      await sleep(10_000);
+      await sleep(25_000);
     } finally {
       db.runs.watch(old.host);
       await old.host.powerOn();

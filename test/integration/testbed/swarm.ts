@@ -176,6 +176,14 @@ export class Swarm {
     await this.agreedLeader(via);
   }
 
+  /** Waits until no task of the service should run on `host`, as once that node is given up. */
+  async vacated(host: Host, via: Host, service: string): Promise<void> {
+    const flags = ['-q', '-f', 'desired-state=running', '-f', `node=${host.name}`];
+    await this.#until(`${service} has left ${host.name}`, async () =>
+      (await this.must(via, 'service', 'ps', ...flags, service)) === '' ? true : undefined,
+    );
+  }
+
   async #until<T>(what: string, look: () => Promise<T | undefined>): Promise<T> {
     const deadlineMs = performance.now() + formLimitMs;
     for (;;) {

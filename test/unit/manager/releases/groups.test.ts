@@ -247,6 +247,18 @@ describe('a running group', () => {
     expect([rig.where(), rig.live().length]).toEqual(['n2', 5]);
   });
 
+  it('keeps its tasks through a pause of its node', async () => {
+    const single = { ...site, deploy: { labels: { 'shoal.drain': 'stop-first' } } };
+    const { rig } = await deployed({ traefik, web: site, single });
+    const before = rig.ids();
+    rig.nodeState('n1', NodeState.nodeDown, true);
+    rig.run(10_000);
+    expect([rig.where('web'), rig.where('single')]).toEqual(['n1 n2', 'n1']);
+    rig.nodeState('n1', NodeState.nodeReady);
+    rig.run(60_000);
+    expect(rig.ids()).toEqual(before);
+  });
+
   it('runs on a drained node until its volumes have moved', async () => {
     const { rig } = await deployed();
     const before = rig.ids();
