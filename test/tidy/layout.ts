@@ -212,7 +212,7 @@ function pureManager(): Folder[] {
         ...aboveReports.slice(0, index),
       ]),
     ),
-    folder('pure', 'manager/reports/risks', [...shapes, ...model, ...aboveReports]),
+    folder('pure', 'manager/reports/risks', [...shapes, ...model, ...deciders, ...aboveReports]),
     folder('pure', 'manager/controlapi/validate', [...shapes, ...managerPure]),
   ];
 }

@@ -5,7 +5,7 @@ import { hasRoom } from '../../scheduler/has-room.ts';
 import { replicasOf } from '../../store/replicas.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
-import { nodeNameOf } from '../timeline/names.ts';
+import { nodeName } from '../../volumes/rules/copies.ts';
 import { serviceSubject } from '../problems/finding.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 
@@ -14,11 +14,11 @@ export function crowdedReplicaRisks({ view }: RiskSources): readonly RiskFinding
   return view.services().flatMap((service) => {
     if ((replicasOf(service) ?? 0) < 2 || isRebalancing(service)) return [];
     const tasks = view.tasksOfService(service.id).filter(isLive);
-    const nodeId = tasks[1]?.nodeId;
-    if (nodeId === undefined || tasks.some((task) => task.nodeId !== nodeId)) return [];
+    const only = tasks[1] && view.node(tasks[1].nodeId);
+    if (only === undefined || tasks.some(({ nodeId }) => nodeId !== only.id)) return [];
     if ((whyNeverMoved(view, service) ?? whyUnsettled(view, service)) !== undefined) return [];
     const isFree = (node: NodeRow): boolean =>
-      node.id !== nodeId &&
+      node.id !== only.id &&
       healthOf(node) === 'healthy' &&
       hasRoom(view, service, { nodeId: node.id, without: [] });
     if (!view.nodes().some(isFree)) return [];
@@ -27,7 +27,7 @@ export function crowdedReplicaRisks({ view }: RiskSources): readonly RiskFinding
       kind: 'replicas-on-one-node',
       subject: serviceSubject(service),
       instance: service.id,
-      cause: `all ${tasks.length} replicas of service ${name} run on ${nodeNameOf(view, nodeId)}, and would stop with that node`,
+      cause: `all ${tasks.length} replicas of service ${name} run on ${nodeName(only)}, and would stop with that node`,
       remedy: `run "shoal rebalance ${name}"`,
     };
   });
