@@ -76,6 +76,8 @@ export function electionSteps(cluster: SlowCluster): void {
         await pauseLeader();
       }
       await cluster.swarm.settled();
+      const status = async () => (await managers[0].shoal('status')).stdout;
+      await expect.poll(status, { timeout: 180_000, interval: 2000 }).toContain('No problems');
     });
   });
 }

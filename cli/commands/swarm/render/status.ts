@@ -81,6 +81,8 @@ function swarmText(info: InfoView): string {
   if (info.swarmState === 'inactive') return 'inactive: start one with "shoal init"';
   if (info.swarmState !== 'active') return info.swarmState;
   if (!info.isManager) return 'active, this node is a worker: ask a manager for more';
+  // A manager that is waiting for a leader reports no counts.
+  if (info.nodes === 0) return 'active';
   const cluster = info.clusterId === '' ? '' : ` ${info.clusterId}`;
   return `active${cluster}, ${countText(info.nodes, 'node')}, ${countText(info.managers, 'manager')}`;
 }
