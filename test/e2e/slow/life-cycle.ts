@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, onTestFinished, test } from 'vitest';
 
-import { testImage } from '../../integration/lib/test-image.ts';
 import type { Host } from '../../integration/testbed/host.ts';
 import { hangEngine, pauseHost } from '../../integration/testbed/slow-host.ts';
 import type { SlowCluster } from './cluster.ts';
@@ -22,7 +21,7 @@ export function lifeCycleSteps(cluster: SlowCluster): void {
 
   async function create(name: string, flags: string): Promise<void> {
     onTestFinished(async () => void (await docker(`service rm ${name}`)));
-    await docker(`service create --name ${name} ${flags} ${testImage}`);
+    await docker(`service create --name ${name} ${flags} ${cluster.bed.image}`);
   }
 
   describe('the life cycle', () => {
