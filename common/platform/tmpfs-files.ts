@@ -5,10 +5,12 @@ import { dirname } from 'node:path';
 import type { TaskFile, TaskFiles } from '../ports/task-files.ts';
 import { ShoalError } from '../pure/errors.ts';
 import { runProgram } from './programs.ts';
+import { NodeClock } from './clock.ts';
+import { limits } from '../pure/limits.ts';
+import { withStallLimit } from '../run/deadline.ts';
 
 /** `f_type` of a tmpfs; see statfs(2). */
 const tmpfsMagic = 0x01_02_19_94;
-const mountDeadlineMs = 10_000;
 const readableByAll = 0o004;
 const executableByAny = 0o111;
 /** The file in a task's folder that marks its files as placeholders. */
@@ -206,7 +208,12 @@ async function removeTree(path: string): Promise<void> {
 }
 
 async function run(program: string, ...args: readonly string[]): Promise<void> {
-  await runProgram(program, args, { timeout: mountDeadlineMs });
+  const limit = {
+    clock: new NodeClock(),
+    durationMs: limits.tmpfsMountMs,
+    signal: new AbortController().signal,
+  };
+  await withStallLimit(limit, (signal) => runProgram(program, args, { signal }));
 }
 
 function isMissing(error: unknown): boolean {

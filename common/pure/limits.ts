@@ -211,6 +211,8 @@ export const limits = {
   enginePingMs: 5000,
   /** Timeout of an engine request that creates, starts or removes. A stop adds its grace period. */
   engineWorkMs: 180_000,
+  /** Timeout for mounting the tmpfs of a task's secrets. The task then fails. */
+  tmpfsMountMs: 10_000,
   /** Size of one engine response. */
   engineAnswerBytes: 67_108_864,
   /** Characters of one line in the engine's event or pull stream. */

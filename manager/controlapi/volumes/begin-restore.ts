@@ -24,10 +24,10 @@ import { restoredPair } from '../../volumes/backup/pair-restore.ts';
 import { pairReportOf } from '../../volumes/rules/standby/pairs.ts';
 import { requirePairSpace } from '../../../common/pure/pair-space.ts';
 import { manualLoadSteps } from '../../volumes/rules/dumps.ts';
+import { deadlines } from '../../deadlines.ts';
 
 /** How long the listing of a dry run serves the request that follows it. */
 const listingKeepMs = 60_000;
-const spaceQueryMs = 3000;
 
 interface RestoreStarterParts extends VolumeParts {
   readonly ownNodeId: () => string;
@@ -125,7 +125,10 @@ export class RestoreStarter {
     try {
       const client = nodeVolumesClient(this.#parts.channelTo(node.id));
       const request = newInspectVolumesRequest({ names: [name] });
-      ({ freeBytes } = await client.inspectVolumes(request, { signal, deadlineMs: spaceQueryMs }));
+      ({ freeBytes } = await client.inspectVolumes(request, {
+        signal,
+        deadlineMs: deadlines.volumeInspectMs,
+      }));
     } catch (error) {
       if (signal.aborted || !isShoalError(error)) throw error;
       return;
