@@ -5,7 +5,6 @@ import { NodeRole } from '../../proto/gen/specs.ts';
 import { nodeBucket } from '../store/buckets.ts';
 import { noDecision, type Decider, type DecideTime, type Decision } from '../store/decider.ts';
 import type { StoreEvent } from '../store/events.ts';
-import { isDown } from '../store/node-status.ts';
 import { deleteOp, giveBack, homeOf, putOp, readBucket, readOf } from '../store/ops.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
@@ -33,10 +32,7 @@ export class FailedJoinDecider implements Decider {
     const row = view.node(asId<'node'>(key.slice(keyPrefix.length)));
     if (row === undefined || !isUnused(view, row)) return noDecision;
     const managers = view.nodes().filter((one) => isManager(one) && hasConnected(one));
-    const isReplaced = managers.some(
-      ({ status, createdAtMs }) =>
-        status.address === row.status.address && createdAtMs > row.createdAtMs,
-    );
+    const isReplaced = managers.some((manager) => replaces(manager, row));
     const leftMs = row.createdAtMs + limits.failedJoinMs - now.clusterMs;
     if (leftMs > 0 && !isReplaced) return { ...noDecision, wakeAtMs: now.nowMs + leftMs };
     const { id, spec, lifecycle } = row;
@@ -67,8 +63,20 @@ function keysAmong(view: StoreView, rows: readonly NodeRow[]): readonly string[]
 }
 
 function isUnused(view: StoreView, row: NodeRow): boolean {
-  if (hasConnected(row) || !isDown(row)) return false;
+  if (hasConnected(row)) return false;
   return view.claimsOf(row.id).some(({ space }) => space === nodeKeySpace);
+}
+
+/** Nodes behind NAT may share an address, but no two managers share their port too. */
+function replaces(manager: NodeRow, row: NodeRow): boolean {
+  if (manager.createdAtMs <= row.createdAtMs || manager.status.address !== row.status.address)
+    return false;
+  const { managerAddress, role } = row.lifecycle;
+  // A demotion writes the spec, and then clears the manager's address.
+  const isDemoted = role === NodeRole.worker && row.lifecycleVersion > row.specVersion;
+  return (
+    isDemoted || (managerAddress !== '' && managerAddress === manager.lifecycle.managerAddress)
+  );
 }
 
 function hasConnected({ status }: NodeRow): boolean {

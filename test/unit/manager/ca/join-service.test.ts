@@ -27,7 +27,6 @@ import {
   newClusterLifecycle,
   newNodeDescription,
   newNodeLifecycle,
-  NodeState,
   Table,
 } from '../../../../proto/gen/objects.ts';
 import { newNodeSpec, NodeAvailability, NodeRole } from '../../../../proto/gen/specs.ts';
@@ -609,7 +608,6 @@ describe('a node that is too old for the level of the cluster', () => {
 describe('the entry of a failed join', () => {
   const connected = { description: newNodeDescription() };
 
-  /** Admits a node, which is then marked down. */
   async function admit(token: string, address: string, status = {}): Promise<string> {
     const { fixture, view } = proposer;
     fixture.wallMs += 1000;
@@ -618,7 +616,7 @@ describe('the entry of a failed join', () => {
       address,
       publicKey: keyOf(view.nodes().length + 1),
     });
-    const value = { ...view.node(key).status, state: NodeState.nodeDown, ...status };
+    const value = { ...view.node(key).status, ...status };
     fixture.change({ ops: [putOp({ ...homeOf.nodeStatus, key }, { kind: 'nodeStatus', value })] });
     return key;
   }
@@ -646,11 +644,12 @@ describe('the entry of a failed join', () => {
 
   test('leaves the Raft group and goes at once when its manager has joined again', async () => {
     await admit(managerToken, '10.0.0.2');
+    const joiningBehindNat = await admit(workerToken, '10.0.0.2');
     const kept = await admit(managerToken, '10.0.0.2', connected);
     expect(decide(0)).toEqual(['join given up']);
     expect(decide(0)).toEqual([]);
     proposer.fixture.change(planRole(proposer.view, emptyConfState, 1));
     expect(decide(0)).toEqual(['failed join removed']);
-    expect(proposer.view.nodes().map(({ id }) => id)).toEqual([kept]);
+    expect(proposer.view.nodes().map(({ id }) => id)).toEqual([joiningBehindNat, kept]);
   });
 });
