@@ -48,7 +48,7 @@ sed "s|^exec postgres|& -c walk.mount=$mount -c walk.image=$IMAGE -c shared_buff
 exec start-stop-daemon -S -c postgres -p /none -x /bin/sh -- -e /tmp/start
 `,
   '/health': `#!/bin/sh
-[ -z "$IMAGE" ] || exec pg_isready -h 127.0.0.1
+[ -z "$IMAGE" ] || exec pg_isready -h 127.0.0.1 -U postgres
 [ "$DEFECT" != unhealthy ] && netstat -ltn | grep -q ':80 '
 `,
 };
