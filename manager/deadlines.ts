@@ -18,6 +18,12 @@ export const deadlines = {
   drainReplacementMs: 60_000,
   /** The replacement in a rebalance runs. It is then stopped, and the old task stays. */
   rebalanceStartMs: 300_000,
+  /** The scheduler confirms the node that a rebalance chose. The replacement is then given up. */
+  chosenNodeMs: 10_000,
+  /** An old task stops, counted from the start of the restart delay; a grace period adds time. Its replacement then starts, unless a volume holds it. */
+  oldTaskStopMs: 60_000,
+  /** A paused or stalled node starts a global service's new task, for longer than an engine restart. The update then moves on to other nodes. */
+  updateNodeAwayMs: 60_000,
   /** A node acknowledges that a task has left its endpoint set. The task is then stopped without that node's word. */
   endpointRemovalMs: 2_000,
   /** The manager of an attached one-off's client renews its lease. The one-off is then removed. */

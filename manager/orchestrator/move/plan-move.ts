@@ -20,9 +20,6 @@ import { hasRoom } from '../../scheduler/has-room.ts';
 import { isDown } from '../../store/node-status.ts';
 import { isStopped } from '../../store/replicas.ts';
 
-/** How long a replacement waits for the scheduler to confirm the node that a rebalance chose. */
-const confirmMs = 10_000;
-
 export function planMove(input: MoveInput, now: DecideTime): MovePlan {
   const own = planRunning(input, now);
   if (own.step !== undefined) return own;
@@ -104,7 +101,9 @@ function planOptional(input: MoveInput, old: TaskRow, now: DecideTime): MovePlan
   const others = input.slot.tasks.filter((task) => task !== old && isWanted(task));
   const [replacement] = others;
   if (old.move?.byRebalance === true && replacement !== undefined) {
-    const delayMs = isUnconfirmed(replacement) ? confirmMs : deadlines.rebalanceStartMs;
+    const delayMs = isUnconfirmed(replacement)
+      ? deadlines.chosenNodeMs
+      : deadlines.rebalanceStartMs;
     const waitMs = remainingMs({ sinceMs: old.move.sinceMs, delayMs }, now);
     if (waitMs > 0) return { wakeAtMs: now.nowMs + waitMs };
   }
@@ -117,7 +116,7 @@ function planUnconfirmed({ view, slot }: MoveInput, now: DecideTime): MovePlan {
   let wakeAtMs: number | undefined;
   for (const task of slot.tasks.filter(isUnconfirmed)) {
     if (nodeLoss(view, task) !== undefined) continue;
-    const waitMs = remainingMs({ sinceMs: task.createdAtMs, delayMs: confirmMs }, now);
+    const waitMs = remainingMs({ sinceMs: task.createdAtMs, delayMs: deadlines.chosenNodeMs }, now);
     const create = task === slot.tasks.at(-1);
     if (waitMs === 0) return { step: { reason: 'chosen node has no room', stop: [task], create } };
     wakeAtMs = earlier(wakeAtMs, now.nowMs + waitMs);

@@ -18,12 +18,8 @@ import { replacesLost, shouldRestart } from './policy.ts';
 import { isDown } from '../../store/node-status.ts';
 import { mustStop } from '../../lifecycle/overlap.ts';
 import { tieOf } from '../../lifecycle/tie.ts';
+import { deadlines } from '../../deadlines.ts';
 
-/**
- * Minimum timeout for the old task to stop before its replacement starts anyway, counted from the
- * start of the restart delay.
- */
-const oldTaskStopMs = 60_000;
 /** Extra time allowed for stopping a task, on top of its grace periods. */
 const stopSlackMs = 30_000;
 
@@ -126,7 +122,7 @@ function restOfDelayMs(task: TaskRow, now: DecideTime): number {
  */
 export function stopMsMax({ revision }: TaskRow): number {
   const graceNs = revision.spec.task?.container?.stopGracePeriodNs ?? 0;
-  return Math.max(oldTaskStopMs, Math.ceil((2 * graceNs) / 1e6) + stopSlackMs);
+  return Math.max(deadlines.oldTaskStopMs, Math.ceil((2 * graceNs) / 1e6) + stopSlackMs);
 }
 
 /** True when the task ended or has to leave its node. */

@@ -35,15 +35,10 @@ import {
   startedStatus,
 } from './update-status.ts';
 import { disputeHold } from '../../lifecycle/disputes.ts';
+import { deadlines } from '../../deadlines.ts';
 
 /** Failed slots that an update's status lists. More failures exceed any `max-failure-ratio`. */
 const maxUpdateFailedSlots = 5000;
-
-/**
- * How long an update waits for a node that is paused or whose engine is unavailable before moving
- * on to other nodes. Longer than an engine restart.
- */
-const engineAwayMs = 60_000;
 
 export interface UpdateInput {
   readonly view: StoreView;
@@ -391,7 +386,7 @@ function busySlots(
  */
 function engineMs({ awaySinceMs }: SlotProgress, now: DecideTime): number {
   if (awaySinceMs === undefined) return Number.POSITIVE_INFINITY;
-  return remainingMs({ sinceMs: awaySinceMs, delayMs: engineAwayMs }, now);
+  return remainingMs({ sinceMs: awaySinceMs, delayMs: deadlines.updateNodeAwayMs }, now);
 }
 
 /**

@@ -13,7 +13,11 @@ type Managers = Readonly<Record<'all' | 'slow' | 'lost', readonly NodeRow[]>>;
 /** A missing leader, and managers that are slow or cannot be reached. */
 export function quorumFindings(sources: ProblemSources): readonly Finding[] {
   const { view, nowMs, hasLeader, isReachable, consensus } = sources;
-  const all = view.nodes().filter(({ lifecycle }) => lifecycle.role === NodeRole.manager);
+  const isFailedJoin = ({ status, lifecycle }: NodeRow): boolean =>
+    status.description === undefined && consensus?.voters.includes(lifecycle.raftId) === false;
+  const all = view
+    .nodes()
+    .filter((node) => node.lifecycle.role === NodeRole.manager && !isFailedJoin(node));
   const { slow = [], lost = [] } = Object.groupBy(
     all.filter((node) => !isReachable(node) && !(hasLeader && isConnecting(node, nowMs))),
     ({ lifecycle }) => (consensus?.heard.includes(lifecycle.raftId) === true ? 'slow' : 'lost'),
