@@ -132,7 +132,9 @@ function mayRunExtra({ current: { spec } }: ServiceRow): boolean {
   );
 }
 
-function isServing({ desiredState, reportedState }: TaskRow): boolean {
+/** A container that restarts in place keeps its state, and has an error until it serves again. */
+function isServing({ desiredState, reportedState, restart, error }: TaskRow): boolean {
+  if (restart !== undefined && error !== '') return false;
   return desiredState === TaskState.running && reportedState === TaskState.running;
 }
 
