@@ -27,7 +27,7 @@ export const deadlines = {
   blockedVolumeMs: 10_000,
   /** A replacement reports an error, which the end of the old task may still resolve. The drain then fails. */
   stuckReplacementMs: 2000,
-  /** What keeps a last serving replica on a drained node goes away. The command then fails, and the drain goes on. */
+  /** What keeps a last serving replica or a volume on a drained node goes away. The command then fails, and the drain goes on. */
   blockedDrainMs: 120_000,
   /** The floating addresses leave a drained node. The drain then fails. */
   addressMoveMs: 60_000,

@@ -6,6 +6,7 @@ import type { StoreView } from '../store/view.ts';
 import { isWanted } from '../orchestrator/slot/slot.ts';
 import { nodeName } from '../volumes/rules/copies.ts';
 import type { Condition } from './condition.ts';
+import { nodeHold } from '../lifecycle/update-hold.ts';
 
 /** Names the impaired nodes on which a service's tasks fail, start or stop, so that a verdict does not blame the version alone. */
 export function withImpairedNodes(
@@ -14,6 +15,8 @@ export function withImpairedNodes(
   condition: Condition,
 ): Condition {
   if (condition.isUp || condition.cause === 'node-down') return condition;
+  const hold = condition.cause === 'updating' ? nodeHold(view, service) : undefined;
+  if (hold !== undefined) return { ...condition, message: `${hold.reason}; ${condition.message}` };
   const tasks = view
     .tasksOfService(service.id)
     .filter((task) => condition.taskIds.includes(task.id) || !(isWanted(task) || isTerminal(task)));

@@ -41,6 +41,8 @@ export const swarmLocked =
   'Swarm is encrypted and needs to be unlocked before it can be used. Please use "docker swarm unlock" to unlock it.';
 const leaveLocked =
   'Swarm is encrypted and locked. Please unlock it first or use `--force` to ignore this message.';
+const stillEntering =
+  ' An earlier init or join may still be running: wait first, and repeat this command if "shoal status" then says inactive.';
 const alreadyInSwarm =
   'This node is already part of a swarm. Use "docker swarm leave" to leave this swarm and join another one.';
 const noLeader =
@@ -90,7 +92,10 @@ const rows: Readonly<Record<ErrorCodeName, Row>> = {
   unavailable: (error) => ({ status: 503, message: error.message, retryAfterSeconds: 1 }),
   notSwarmManager: (_, situation) => ({ status: 503, ...notManager(situation) }),
   notInSwarm: () => ({ status: 503, message: 'This node is not part of a swarm' }),
-  alreadyInSwarm: () => ({ status: 503, message: alreadyInSwarm }),
+  alreadyInSwarm: ({ fields: { state } }) => ({
+    status: 503,
+    message: state === 'pending' ? alreadyInSwarm + stillEntering : alreadyInSwarm,
+  }),
   locked: ({ fields: { reason } }) => ({
     status: 503,
     message: reason === 'leave' ? leaveLocked : swarmLocked,

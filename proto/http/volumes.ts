@@ -181,6 +181,8 @@ export interface HomeChange extends VolumePlan {
 /** A volume of the node, and what a drain does with it. */
 export interface DrainedVolume {
   readonly Name: string;
+  /** Present while its move waits for a stalled or suspect node, and its tasks stay. Says why. */
+  readonly Obstacle?: string | undefined;
   readonly Services: readonly string[];
   /**
    * - `moves`: it moves to another node with its tasks.

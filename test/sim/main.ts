@@ -5,7 +5,7 @@ import { runBatches, seedsPerProcess } from './runner/batches.ts';
 import { fixedFailures, knownFailures } from '../walk/known-failures.ts';
 import { describePlan } from './clients/plan.ts';
 import { firstComposeSeed } from './runner/options.ts';
-import { optionsOf, parseReplay, replayCommand, type Replay } from './runner/replay.ts';
+import { optionsOf, parseReplay, replayCommand, UsageError, type Replay } from './runner/replay.ts';
 import { failureReport, successLine } from './runner/report.ts';
 import { planOf, runSeed, type RunResult } from './runner/run-seed.ts';
 import { shrink } from './runner/shrink.ts';
@@ -78,6 +78,7 @@ async function main(): Promise<number> {
     process.stdout.write(usage);
     return 0;
   }
+  checkValues(values);
   const known = values.known === undefined ? undefined : findKnown(values.known);
   const seeds = seedsOf(known === undefined ? values : { seed: String(known.seed) });
   const replay = known ?? parseReplay(seeds.first, values);
@@ -94,12 +95,25 @@ async function main(): Promise<number> {
   return tally.findings.length === 0 ? 0 : 1;
 }
 
+function checkValues(values: Values): void {
+  for (const name of ['count', 'jobs'] as const)
+    if (!(Number(values[name] ?? 1) > 0))
+      throw new UsageError(`--${name} must be a number above 0`);
+  if (Number.isNaN(Number(values.minutes ?? 1))) throw new UsageError('--minutes must be a number');
+  if (!/^\d+$/.test(values.seed ?? '0')) throw new UsageError('--seed must be a whole number');
+  const [, first, last] = /^(\d+)\.\.(\d+)$/.exec(values.seeds ?? '0..0') ?? [];
+  if (!(Number(first) <= Number(last)))
+    throw new UsageError('--seeds must be a range such as 1..200');
+  if (values.compose === true && seedsOf(values).first < firstComposeSeed)
+    throw new UsageError(`the seeds with a Compose user begin at ${firstComposeSeed}`);
+}
+
 function findKnown(name: string): Replay {
   const known = [...knownFailures, ...fixedFailures].find(
     (one) => `${one.invariant} ${one.cause}` === name,
   );
   if (known !== undefined) return known;
-  throw new Error(
+  throw new UsageError(
     `the known failures are: ${knownFailures.map((one) => `${one.invariant} ${one.cause}`).join('; ')}`,
   );
 }
@@ -167,4 +181,8 @@ function cpuMs(): number {
   return (user + system) / 1000;
 }
 
-process.exitCode = await main();
+process.exitCode = await main().catch((error) => {
+  if (!(error instanceof UsageError) && !/^(?:ERR_PARSE_ARGS|ENOENT)/.test(error.code)) throw error;
+  process.stderr.write(`${error.message}\n`);
+  return 2;
+});

@@ -76,7 +76,11 @@ export class DrainVolumes {
       const now = volumes.find((volume) => volume.Name === Name);
       if (Fate !== 'stays' && now === undefined)
         this.#lines.set(Name, `volume ${Name}: ${await this.#whereabouts(Name, signal)}`);
-      if (Fate === 'moves' && now?.Fate === 'stays')
+      if (
+        Fate === 'moves' &&
+        now !== undefined &&
+        (now.Fate === 'stays' || now.Obstacle !== undefined)
+      )
         this.#lines.set(Name, `volume ${drainedVolumeLine(now)}`);
     }
     for (const { Name, Busy } of volumes)

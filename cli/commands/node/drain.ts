@@ -2,7 +2,12 @@ import { keepVolumesLabel } from '../../../common/pure/labels.ts';
 import type { NodeSpec } from '../../../proto/http/docker-objects.ts';
 import type { DrainedTask } from '../../../proto/http/moves.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';
-import { drainProgress, renderDrainedVolumes, renderDrainPlan } from './render/moves.ts';
+import {
+  drainedVolumeLine,
+  drainProgress,
+  renderDrainedVolumes,
+  renderDrainPlan,
+} from './render/moves.ts';
 import { printable } from '../../render/text.ts';
 import { whyAddressWaits } from '../address/moving.ts';
 import { CliError, type CommandContext } from '../context.ts';
@@ -151,12 +156,15 @@ class Drain {
   }
 
   #checkBlocked(nowMs: number): void {
-    const blocked = this.tasks.filter(({ Obstacle }) => Obstacle !== undefined);
+    const blocked = [
+      ...this.tasks.filter(({ Obstacle }) => Obstacle).map(drainProgress),
+      ...this.#volumes.volumes.filter(({ Obstacle }) => Obstacle).map(drainedVolumeLine),
+    ];
     this.#blockedSinceMs = blocked.length > 0 ? (this.#blockedSinceMs ?? nowMs) : undefined;
     if (nowMs - (this.#blockedSinceMs ?? nowMs) < deadlines.blockedDrainMs) return;
     const lines = [
       'the node is not empty. Keep it on: the drain continues, and "shoal status" has the remedy',
-      ...blocked.map(drainProgress),
+      ...blocked,
     ];
     throw new CliError(lines.map(printable).join('\n'));
   }

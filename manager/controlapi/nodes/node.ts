@@ -25,6 +25,8 @@ import { checkSpecSize } from '../validate/spec-size.ts';
 import { isFormerNode } from '../../store/cluster-restore.ts';
 import { refuseIfCopyNeeded } from './leaving-pairs.ts';
 import { nodesNamed } from '../../volumes/rules/copies.ts';
+import { healthOf } from '../../lifecycle/node-health.ts';
+import { homeKey } from '../../store/tables/volumes.ts';
 
 /**
  * Finds a node by id, name, hostname or id prefix. The name of a node that has joined again means its new entry.
@@ -154,6 +156,13 @@ export function removeNodeChange(view: StoreView, ref: string, force: boolean): 
   if (shownStatus(status).state === NodeState.nodeReady && !force)
     throw refuse('up', 'the node is not down and cannot be removed');
   if (!force && !isFormerNode(view, id)) refuseIfCopyNeeded(view, row);
+  const [volume] =
+    force || healthOf(row) !== 'suspect' ? [] : view.rowsBy(Table.volumes, homeKey(id));
+  if (volume !== undefined)
+    throw refuse(
+      'suspect',
+      `node ${nodeName(row)} has the data of ${volume.id}, and may only have paused: try again in half a minute, or run "shoal node rm --force"`,
+    );
   const attachments = releaseAttachments(view, view.attachmentsOfNode(id));
   reads.push(readBucket(nodeBucket(id), view.bucketVersion(nodeBucket(id))));
   return {

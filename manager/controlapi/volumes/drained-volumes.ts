@@ -6,7 +6,7 @@ import { isStranded, keepsVolumes } from '../../volumes/rules/holds.ts';
 import { usesOfTask } from '../../volumes/rules/mounts.ts';
 import { slotsBoundTo, volumeRow } from '../../volumes/rules/users.ts';
 import { pickTarget } from '../../volumes/placement/standby-swap.ts';
-import { whyImmovable } from '../../volumes/placement/eviction.ts';
+import { whyImmovable, whyMoveWaits } from '../../volumes/placement/eviction.ts';
 import { compareText } from '../../store/order.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { homeKey, type VolumeRow } from '../../store/tables/volumes.ts';
@@ -38,6 +38,10 @@ export function drainedVolumes(
         Fate: 'kept',
         Text: `stays, and its tasks wait until the node is active${orOff}`,
       };
+    const isIdle = !isDown(node) && !isStranded(row) && activeOperation(row) === undefined;
+    const Obstacle = isIdle && whyMoveWaits({ view, volumes: tiedVolumes(view, row), node });
+    if (Obstacle)
+      return { ...about, Fate: 'moves', Text: `moves later, because ${Obstacle}`, Obstacle };
     const why = whyBlocked(view, row, node);
     if (why === undefined) return { ...about, Fate: 'moves', Text: 'moves to another node' };
     return { ...about, Fate: 'blocked', Text: `cannot move, so its tasks stop and wait: ${why}` };

@@ -12,7 +12,7 @@ import type { ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Slot } from './slot.ts';
-import { disputeHold } from '../../lifecycle/disputes.ts';
+import { nodeHold } from '../../lifecycle/update-hold.ts';
 
 /** Returns the outdated `revision` if a replacement of its tasks keeps it, or undefined if that gets the current spec. */
 export function keptRevision(
@@ -74,7 +74,7 @@ function isHeld(view: StoreView, service: ServiceRow): boolean {
   return (
     (updateHold(view, service, view.clusterMs) ??
       allocationHold(view, service) ??
-      disputeHold(view, service)) !== undefined
+      nodeHold(view, service)) !== undefined
   );
 }
 

@@ -34,7 +34,7 @@ import {
   pausedStatus,
   startedStatus,
 } from './update-status.ts';
-import { disputeHold } from '../../lifecycle/disputes.ts';
+import { nodeHold } from '../../lifecycle/update-hold.ts';
 import { deadlines } from '../../deadlines.ts';
 
 /** Failed slots that an update's status lists. More failures exceed any `max-failure-ratio`. */
@@ -101,7 +101,7 @@ export function planUpdate(input: UpdateInput, now: DecideTime): UpdatePlan {
     ? (fetching ??
       updateHold(view, service, now.clusterMs) ??
       allocationHold(view, service) ??
-      disputeHold(view, service))
+      nodeHold(view, service))
     : undefined;
   const noted = input.judge?.noted(status, slots.some(hasOldTask)) ?? status;
   return proceed({ ...input, before, status: withHold(view, noted, hold), slots, hold }, now);

@@ -24,6 +24,7 @@ import { unreadinessOf } from '../../specs/readiness.ts';
 import { lacksEngine } from '../../specs/serving.ts';
 import { engineDoubt } from '../timeline/engine-outage.ts';
 import { isDown } from '../../store/node-status.ts';
+import { describeImpairment } from '../../lifecycle/node-health.ts';
 
 export type Wait = Pick<WaitingTasks, 'Cause' | 'Blocked' | 'Message'>;
 
@@ -76,7 +77,9 @@ export function waitOf(
       return { Cause: 'predecessor', Blocked: false, Message: 'waits for the old task to stop' };
   }
   const state = taskStateName(taskState(task));
-  const remark = withHealthNote(task.error || (startingRemarks[state] ?? ''), task);
+  const impairment = describeImpairment(view.node(task.nodeId));
+  const ofNode = impairment && `node ${nodeNameOf(view, task.nodeId)} is impaired (${impairment})`;
+  const remark = withHealthNote(task.error || ofNode || (startingRemarks[state] ?? ''), task);
   const Message = remark === '' ? `is ${state}` : `is ${state}: ${remark}`;
   return { Cause: 'starting', Blocked: false, Message };
 }

@@ -1,6 +1,6 @@
 import { isDisputed } from '../../store/node-machines.ts';
 import { countNodes, type Filter } from './filter.ts';
-import { hasWritableMount } from '../../lifecycle/disputes.ts';
+import { hasWritableMount } from '../../lifecycle/update-hold.ts';
 
 /** Filter that keeps new data off a node whose machine an admin may yet replace. */
 export const disputedFilter: Filter = {

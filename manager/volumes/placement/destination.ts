@@ -16,6 +16,7 @@ import { nodeHasFeature } from '../../store/levels.ts';
 import { companionsOf, usersOf } from '../rules/group-volumes.ts';
 import { groupsAmong, placedTasks } from '../rules/groups.ts';
 import { whyNotTogether } from '../../scheduler/fit-together.ts';
+import { healthOf, isStalled } from '../../lifecycle/node-health.ts';
 
 /** How many nodes a refusal names. */
 const nodesShownMax = 3;
@@ -56,7 +57,7 @@ function whyGroupStays(
 
 /**
  * Picks the node to which a drain or a constraint moves the volumes, or says why there is none.
- * Nodes on which earlier attempts failed go last, and nodes with the rest of a placement group or a stale copy to build on go first.
+ * Impaired nodes and those on which earlier attempts failed go last, and nodes with the rest of a placement group or a stale copy to build on go first.
  */
 export function pickDestination(
   view: StoreView,
@@ -79,7 +80,9 @@ export function pickDestination(
     -fellows.filter(({ nodeId }) => nodeId === id).length;
   const [best] = fitting.toSorted(
     (left, right) =>
+      Number(isStalled(left)) - Number(isStalled(right)) ||
       failedNodeIds.lastIndexOf(left.id) - failedNodeIds.lastIndexOf(right.id) ||
+      Number(healthOf(left) === 'impaired') - Number(healthOf(right) === 'impaired') ||
       lacksGroup(left) - lacksGroup(right) ||
       lacksBase(left) - lacksBase(right) ||
       loadOf(view, left) - loadOf(view, right),

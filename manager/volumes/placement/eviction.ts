@@ -20,9 +20,12 @@ import { hasBehaviour } from '../../specs/behaviours.ts';
 import { nodeMatcher } from '../../specs/constraint.ts';
 import { ComposeLabel } from '../../../common/pure/labels.ts';
 import { whichVanished } from '../rules/vanished.ts';
-import { tiedVolumes } from '../rules/group-volumes.ts';
+import { tiedVolumes, usersOf } from '../rules/group-volumes.ts';
 import { asksForReboot } from '../../specs/reboot.ts';
 import { pickTarget, readyStandby } from './standby-swap.ts';
+import { asId } from '../../../common/pure/ids.ts';
+import { describeImpairment, healthOf, isStalled } from '../../lifecycle/node-health.ts';
+import { wouldFit } from '../../scheduler/has-room.ts';
 
 /** The pause after an automatic move has failed. It grows with each further failure. */
 const retryMs = 30_000;
@@ -38,7 +41,7 @@ interface Group {
 /**
  * Moves a volume, with those tied to it, off a home that is drained or that the constraints of one
  * of its services exclude. If no move is possible, it stores a failed one with the reason, which
- * stops the tasks. It withdraws either when the home is acceptable again.
+ * stops the tasks. It withdraws either when the home is acceptable again, and a move whose destination stalls.
  */
 export function planEviction(view: StoreView, volume: VolumeRow, now: DecideTime): Decision {
   const node = homeNode(view, volume);
@@ -47,7 +50,10 @@ export function planEviction(view: StoreView, volume: VolumeRow, now: DecideTime
   const own = { view, volumes: volumeGroup(view, volume), node };
   if (!mustLeave(own) && !own.volumes.some(isWithdrawable)) return noDecision;
   const group = { view, volumes: tiedVolumes(view, volume), node };
-  if (!mustLeave(group)) return withdraw(group);
+  const hasStalledTarget = group.volumes.some((row) =>
+    isStalled(view.node(asId<'node'>(activeOperation(row)?.toNodeId ?? ''))),
+  );
+  if (!mustLeave(group) || hasStalledTarget) return withdraw(group);
   if (group.volumes.some((row) => activeOperation(row) !== undefined)) return noDecision;
   const failed = group.volumes.find(isStranded)?.operation;
   const hasTried = failed !== undefined && failed.toNodeId !== '';
@@ -61,6 +67,7 @@ export function planEviction(view: StoreView, volume: VolumeRow, now: DecideTime
 function attempt(group: Group, failedNodeIds: readonly string[], now: DecideTime): Decision {
   const { view, volumes, node } = group;
   const target = whyImmovable(group) ?? pickTarget(view, volumes, failedNodeIds);
+  if (whyMoveWaits(group) !== undefined) return { ...noDecision, wakeAtMs: now.nowMs + retryMs };
   const fields = {
     id: placeholderId(0),
     kind: VolumeOperationKind.operationMove,
@@ -81,6 +88,27 @@ function attempt(group: Group, failedNodeIds: readonly string[], now: DecideTime
   const failure = { ...fields, state, error: target, endedAtMs: now.clusterMs };
   const reason = { action: 'volume cannot move', suffix: ` (${target})` };
   return { ...decision(group, reason, beginOperation(volumes, failure)), wakeAtMs };
+}
+
+/** Names the stalled or suspect node without which the volumes cannot move. Their tasks run until it has recovered or is given up. */
+export function whyMoveWaits(group: Group): string | undefined {
+  const { view, volumes, node: home } = group;
+  if (whyImmovable(group) !== undefined) return undefined;
+  const target = pickTarget(view, volumes, []);
+  const mayFit = (node: NodeRow): boolean =>
+    node.id !== home.id &&
+    node.spec.availability === NodeAvailability.active &&
+    usersOf(view, volumes).every((service) => wouldFit(view, service, node));
+  const isAway = (node: NodeRow): boolean => isStalled(node) || healthOf(node) === 'suspect';
+  // A standby can take over from a stalled home.
+  const source = volumes.some((row) => row.home.standby === undefined) ? [home] : [];
+  const targets =
+    typeof target === 'string' ? view.nodes().filter(isAway).filter(mayFit) : [target];
+  const awaited = [...source, ...targets].find(isAway);
+  return (
+    awaited &&
+    `it waits for ${nodeName(awaited)}: ${describeImpairment(awaited) || 'that node does not answer'}`
+  );
 }
 
 /** A move whose tasks have stopped is nearly done, so it is left to finish. */

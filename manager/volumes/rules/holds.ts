@@ -91,7 +91,7 @@ export function lostHomeHold(view: StoreView, row: VolumeRow): VolumeHold | unde
     remedy:
       node?.status.mayReturn === true
         ? awaitReturn(name)
-        : `${wait}${orAdoptTwin(view, row)}, or ${isDown(node) ? '' : `shut ${name} down and `}${withoutHome(view, row)}`,
+        : `${wait}${orAdoptTwin(view, row)}, or ${node !== undefined && isDown(node) ? '' : `shut ${name} down and `}${withoutHome(view, row)}`,
   });
   const ofRestore = clusterRestoreHold(view, row);
   if (ofRestore !== undefined) return ofRestore;

@@ -52,9 +52,7 @@ export function swarmRoutes(parts: ApiParts): readonly Route[] {
 async function initSwarm({ control }: ApiParts, call: Call): Promise<Response> {
   const body = await readJsonBody(call);
   const isForced = new JsonFields(body).flag('ForceNewCluster');
-  if (control.facts().swarmState !== 'inactive' && !isForced) {
-    throw new ShoalError('alreadyInSwarm', 'this node is already part of a swarm');
-  }
+  if (!isForced) requireInactive(control);
   const request = readInitRequest(body);
   if (isForced && request.encrypt === true)
     throw new ShoalError(
@@ -104,11 +102,17 @@ function readInitRequest(body: JsonValue): InitRequest {
 
 async function joinSwarm({ control }: ApiParts, call: Call): Promise<Response> {
   const body = await readJsonBody(call);
-  if (control.facts().swarmState !== 'inactive') {
-    throw new ShoalError('alreadyInSwarm', 'this node is already part of a swarm');
-  }
+  requireInactive(control);
   await control.join(call.context, readJoinRequest(new JsonFields(body)));
   return emptyReply(200);
+}
+
+function requireInactive(control: ApiParts['control']): void {
+  const state = control.facts().swarmState;
+  if (state !== 'inactive')
+    throw new ShoalError('alreadyInSwarm', 'this node is already part of a swarm', {
+      fields: { state },
+    });
 }
 
 function readJoinRequest(fields: JsonFields): JoinRequest {

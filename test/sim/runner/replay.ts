@@ -1,6 +1,8 @@
 import type { Walk } from '../../walk/plan.ts';
 import { drawOptions, type SimOptions } from './options.ts';
 
+export class UsageError extends Error {}
+
 /** Identifies one reproducible simulation, as given on the command line or in `seeds.txt`. */
 export interface Replay {
   readonly seed: number;
@@ -25,7 +27,8 @@ export function parseReplay(
   for (const part of words(set)) {
     const [name = '', value = ''] = part.split('=');
     const isNumber = typeof Reflect.get(drawn, name) === 'number' && value !== '';
-    if (!isNumber || Number.isNaN(Number(value))) throw new Error(`no such option: ${part}`);
+    if (!isNumber || Number.isNaN(Number(value)))
+      throw new UsageError(`no such option, or not a number: ${part}`);
     changes[name] = Number(value);
   }
   return { seed, changes, ...(keep === undefined ? {} : { keep: new Set(words(keep)) }) };

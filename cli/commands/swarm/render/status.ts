@@ -78,7 +78,8 @@ function nodeText(info: InfoView): string {
 }
 
 function swarmText(info: InfoView): string {
-  if (info.swarmState === 'inactive') return 'inactive: start one with "shoal init"';
+  if (info.swarmState === 'inactive')
+    return 'inactive: start one with "shoal init", or join one with "shoal join"';
   if (info.swarmState !== 'active') return info.swarmState;
   if (!info.isManager) return 'active, this node is a worker: ask a manager for more';
   // A manager that is waiting for a leader reports no counts.

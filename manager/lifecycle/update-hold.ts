@@ -1,14 +1,15 @@
-// A node that two machines claim gets no new task with data, because an admin may yet choose the other machine.
 import { MountType, type TaskSpec } from '../../proto/gen/specs.ts';
 import type { Hold } from '../specs/dependencies.ts';
 import { isDisputed } from '../store/node-machines.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
-import { isLive, isPlaced } from '../store/task-state.ts';
+import { isLive, isPlaced, isUp } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { nodeName } from '../volumes/rules/copies.ts';
 import { usesOfTask } from '../volumes/rules/mounts.ts';
+import { describeImpairment, isStalled } from './node-health.ts';
+import { tieOf } from './tie.ts';
 
-/** How often a waiting update checks whether an admin has chosen. */
+/** How often a waiting update checks the node again. */
 const pollMs = 2000;
 
 export function hasWritableMount(spec: TaskSpec | undefined): boolean {
@@ -18,7 +19,28 @@ export function hasWritableMount(spec: TaskSpec | undefined): boolean {
 }
 
 /** Keeps an update from stopping a task whose replacement could not start. */
-export function disputeHold(view: StoreView, { id, current }: ServiceRow): Hold | undefined {
+export function nodeHold(view: StoreView, service: ServiceRow): Hold | undefined {
+  return disputeHold(view, service) ?? stallHold(view, service);
+}
+
+function stallHold(view: StoreView, { id }: ServiceRow): Hold | undefined {
+  const isHeld = (task: TaskRow): boolean =>
+    task.serviceId === id &&
+    task.slot > 0 &&
+    isLive(task) &&
+    isUp(task) &&
+    tieOf(view, task).home === 'anchored';
+  const node = view.nodes().find((one) => isStalled(one) && view.tasksOfNode(one.id).some(isHeld));
+  return (
+    node && {
+      reason: `waiting for node ${nodeName(node)}, which has its data: ${describeImpairment(node)}`,
+      restMs: pollMs,
+    }
+  );
+}
+
+/** A node that two machines claim gets no new task with data, because an admin may yet choose the other machine. */
+function disputeHold(view: StoreView, { id, current }: ServiceRow): Hold | undefined {
   const isHeld = (task: TaskRow): boolean =>
     task.serviceId === id &&
     isLive(task) &&

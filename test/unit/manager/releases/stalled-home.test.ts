@@ -1,0 +1,58 @@
+// A database keeps running while the node that it would need next is stalled or suspect.
+import { expect, test } from 'vitest';
+import { removeNodeChange } from '../../../../manager/controlapi/nodes/node.ts';
+import { drainedVolumes } from '../../../../manager/controlapi/volumes/drained-volumes.ts';
+import { isLive } from '../../../../manager/store/task-state.ts';
+import { activeOperation } from '../../../../manager/volumes/rules/changes.ts';
+import { Impairment, NodeState, Table } from '../../../../proto/gen/objects.ts';
+import { NodeAvailability } from '../../../../proto/gen/specs.ts';
+import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+
+const stalled = { impairment: Impairment.diskStalled };
+const live = ({ view }) => [...view.tasks()].filter(isLive).map(({ id }) => id);
+const target = ({ view }) => activeOperation(view.rows(Table.volumes)[0])?.toNodeId;
+
+async function deployed() {
+  const rig = Object.assign(new ReleasesRig(), { imageVolumes: { 'db:1': ['/data/'] } });
+  await rig.deploy({ db: {} });
+  return { rig, before: live(rig) };
+}
+
+test.for([
+  ['has a hung disk', (rig) => rig.nodeDescription('n2', stalled)],
+  ['has no engine', (rig) => rig.nodeDescription('n2', { engineAvailable: false })],
+  ['is suspect', (rig) => rig.nodeState('n2', NodeState.nodeDown, true)],
+])('a drain waits while the only destination %s', async ([, fail]) => {
+  const { rig, before } = await deployed();
+  const { description } = rig.view.node('n2').status;
+  fail(rig);
+  rig.nodeSpec('n1', { availability: NodeAvailability.drain });
+  rig.run(90_000);
+  expect([live(rig), target(rig)]).toEqual([before, undefined]);
+  expect(drainedVolumes(rig.view, rig.view.node('n1'))[0].Obstacle).toContain('waits for n2');
+  rig.node('n3', { description: { ...description, hostname: 'n3' } });
+  rig.run(1000);
+  expect(target(rig)).toBe('n3');
+  rig.nodeDescription('n3', stalled);
+  rig.run(1000);
+  expect([live(rig), target(rig)]).toEqual([before, undefined]);
+});
+
+test('a release stops nothing on a stalled home, and its verdict names the node', async () => {
+  const { rig, before } = await deployed();
+  rig.nodeDescription('n1', stalled);
+  const started = await rig.start({ db: { environment: { A: '1' } } });
+  rig.run(610_000);
+  expect(await rig.finish(started)).toMatchObject({
+    State: 'rolled-back',
+    Failure: { Cause: expect.stringContaining('waiting for node n1') },
+  });
+  expect(live(rig)).toEqual(before);
+});
+
+test('a suspect home is removed only by force', async () => {
+  const { rig } = await deployed();
+  rig.nodeState('n1', NodeState.nodeDown, true);
+  expect(() => removeNodeChange(rig.view, 'n1', false)).toThrow('may only have paused');
+  expect(removeNodeChange(rig.view, 'n1', true).ops).not.toEqual([]);
+});
