@@ -181,7 +181,7 @@ function cpuMs(): number {
   return (user + system) / 1000;
 }
 
-process.exitCode = await main().catch((error) => {
+process.exitCode = await main().catch((error: unknown) => {
   if (!(error instanceof UsageError) && !/^(?:ERR_PARSE_ARGS|ENOENT)/.test(error.code)) throw error;
   process.stderr.write(`${error.message}\n`);
   return 2;
