@@ -14,6 +14,7 @@ import { healthOf } from './node-health.ts';
 import { isSticky } from './sticky-node.ts';
 import { isGrouped } from '../volumes/rules/groups.ts';
 import { isJobSpec } from '../store/job.ts';
+import { hasFeature } from '../store/levels.ts';
 
 /**
  * Why a task must leave its node: the node has left the cluster, is down, is draining, or no longer
@@ -125,6 +126,7 @@ function hasOnlyNode(one: Case): boolean {
 /** The node may start the task before it learns of the move, so a job and a writer stay. */
 function mayStartElsewhere(one: Case): boolean {
   const { view, task, tie } = one;
+  if (!hasFeature(view, 'nodeHealth')) return false;
   if (task.slot === 0 || !isPlaced(task) || hasStarted(one)) return false;
   if (tie.home !== 'free' || tie.writes || tie.writesRemotely || isJobSpec(task.revision.spec))
     return false;
