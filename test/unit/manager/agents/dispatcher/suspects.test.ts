@@ -66,7 +66,7 @@ test('without probes, the pause may have begun just before the next heartbeat', 
   expect(await healthAfter(1000)).toBe('down');
 });
 
-test('a suspect returns with one write, and its next silence counts anew', async () => {
+test('a suspect returns with one write, and its next silence counts again', async () => {
   await start();
   expect(await healthAfter(26_000)).toBe('suspect');
   const writes = rig.proposer.requests.length;
