@@ -97,3 +97,10 @@ export class LazyCommands {
     fill?.();
   }
 }
+
+export function acceptOption(): Option {
+  return new Option(
+    '--accept <id>',
+    'answer yes to the question with this id (repeatable)',
+  ).argParser(collect);
+}

@@ -5,7 +5,7 @@ import type { PlannedStandby } from './standbys.ts';
 
 /** The options of everything that starts a release. */
 export interface ReleaseOptions {
-  /** The `ID` of each question of the plan to which the answer is yes. A release needs all of them. */
+  /** The `ID` of each question of the plan to which the answer is yes. A release needs all but the optional ones. */
   readonly Answers?: readonly string[] | undefined;
   /** The `Basis` of the plan that was accepted. The release is refused with 409 if the stack has changed since. */
   readonly Basis?: string | undefined;
@@ -95,12 +95,23 @@ export interface StackPlan {
   /** The daemon knows a service's `RegistryAuth`. */
   readonly SupportsRegistryAuth?: boolean | undefined;
   readonly Preview?: PlannedPreview | undefined;
-  readonly Questions: readonly { readonly ID: string; readonly Text: string }[];
+  readonly Questions: readonly PlanQuestion[];
   /** A release is refused unless this is empty. */
   readonly Errors: readonly PlanNote[];
   /** True if some of the errors say what the caller's token may not do. */
   readonly Denied?: boolean | undefined;
   readonly Warnings: readonly PlanNote[];
+}
+
+export interface PlanQuestion {
+  /** Such as `mount/db//data`. The same question has the same id in every plan. */
+  readonly ID: string;
+  readonly Text: string;
+  /**
+   * `explicit`: a node has seen the data at stake, so `--yes` is no answer. `optional`: the question rests on a guess, and
+   * a release needs no answer.
+   */
+  readonly Consent?: 'explicit' | 'optional' | undefined;
 }
 
 export interface EmptyVolume {

@@ -59,7 +59,11 @@ const reports = [
   'manager/mesh',
 ];
 /** Each may import those before it. */
-const aboveReports = ['manager/volumes/placement', 'manager/reports/problems'];
+const aboveReports = [
+  'manager/volumes/transition',
+  'manager/volumes/placement',
+  'manager/reports/problems',
+];
 const managerPure = [
   ...model,
   'manager/agents/liveness',

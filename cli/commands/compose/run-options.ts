@@ -2,7 +2,7 @@ import { type Command, Option } from 'commander';
 
 import { addLoginOption } from '../stack/image-options.ts';
 import type { RunFlags } from './run.ts';
-import { choiceOption, collect, type RunBody, yesOption } from '../../verbs.ts';
+import { acceptOption, choiceOption, collect, type RunBody, yesOption } from '../../verbs.ts';
 
 /** Adds `compose run`. */
 export function addRunVerb(compose: Command, run: RunBody): void {
@@ -38,6 +38,7 @@ export function addRunVerb(compose: Command, run: RunBody): void {
     )
     .option('--quiet-pull', 'do not say what it waits for')
     .addOption(yesOption())
+    .addOption(acceptOption())
     .passThroughOptions()
     .action(async (service: string, words: string[], flags: RunFlags) => {
       const { runOneOff } = await import('./run.ts');

@@ -18,6 +18,7 @@ interface Shipment extends Pick<DeployArgs, 'disk' | 'archives' | 'docker'> {
   readonly stack: Stack | undefined;
   readonly flags: {
     readonly yes?: boolean;
+    readonly accept?: readonly string[];
     readonly build?: boolean;
     readonly withRegistryAuth?: boolean;
   };
@@ -36,7 +37,7 @@ export async function shipServices(
   const { project, disk, archives, docker } = shipment;
   const { request, paths, classes, recipes: built } = shipment.prepared;
   const part = { ...shipment, name: project.model.name, part: shipment.prepared };
-  const flags = { yes: shipment.flags.yes === true };
+  const flags = { yes: shipment.flags.yes === true, accept: shipment.flags.accept };
   const { Services = request.Services } = more;
   const body: DeployRequest = {
     ...request,

@@ -46,6 +46,7 @@ export interface RunFlags {
   readonly pull?: string;
   readonly quietPull?: boolean;
   readonly yes?: boolean;
+  readonly accept?: readonly string[];
 }
 
 interface RunArgs extends ProjectArgs, Pick<DeployArgs, 'disk' | 'archives' | 'docker'> {

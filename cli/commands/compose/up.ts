@@ -25,6 +25,7 @@ export interface UpFlags {
   readonly dryRun?: boolean;
   readonly timestamps?: boolean;
   readonly yes?: boolean;
+  readonly accept?: readonly string[];
 }
 
 type UpArgs = ChangeArgs & Pick<DeployArgs, 'archives' | 'docker'> & { readonly flags: UpFlags };
@@ -48,6 +49,7 @@ export async function runComposeUp(
     build: flags.build,
     withRegistryAuth: flags.withRegistryAuth,
     yes: flags.yes === true,
+    accept: flags.accept,
     ...(Number(flags.waitTimeout) > 0 && { timeout: `${flags.waitTimeout}s` }),
   };
   const startMs = context.clock.nowMs();

@@ -1,7 +1,14 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 
 import type { ComposeOptions } from '../../compose/load/discover.ts';
-import { choiceOption, collect, type CommandBody, type RunBody, yesOption } from '../../verbs.ts';
+import {
+  acceptOption,
+  choiceOption,
+  collect,
+  type CommandBody,
+  type RunBody,
+  yesOption,
+} from '../../verbs.ts';
 import type { CommandContext } from '../context.ts';
 import type { StackRmFlags } from '../stack/remove.ts';
 import type { ComposeExecFlags } from './containers.ts';
@@ -88,6 +95,7 @@ function addUpAndDown(compose: Command, runner: Runner): void {
     .option('--dry-run', 'print the plan and change nothing')
     .option('--timestamps', 'print the time of each log line')
     .addOption(yesOption())
+    .addOption(acceptOption())
     .addOption(always('--quiet-pull', 'pulls print no progress'))
     .addOption(always('--no-color', 'Shoal adds no colours'))
     .action(async (services: string[], flags: UpFlags) => {

@@ -10,6 +10,7 @@ import { addComposeOptions } from '../compose/options.ts';
 import { addImageOptions } from './image-options.ts';
 import { addLogOptions } from '../service/spec-options.ts';
 import {
+  acceptOption,
   collect,
   jsonOption,
   listFormatOption,
@@ -59,6 +60,7 @@ function addReleaseOptions(command: Command): Command {
     .option('-d, --detach', 'do not wait for the verdict')
     .option('--timeout <duration>', 'fail the release after this time (default 10m)')
     .addOption(yesOption())
+    .addOption(acceptOption())
     .addOption(jsonOption('print the verdict, or with --plan the plan, as JSON'));
 }
 

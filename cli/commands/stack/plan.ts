@@ -1,15 +1,14 @@
-import type { StackPlan } from '../../../proto/http/stacks.ts';
+import type { PlanQuestion, StackPlan } from '../../../proto/http/stacks.ts';
 import { noteText } from './render/stacks.ts';
 import { printable } from '../../render/text.ts';
-import { confirm } from '../confirm.ts';
+import { askQuestions, questionLine, type ConsentFlags } from './questions.ts';
 import { CliError, type CommandContext, usageError } from '../context.ts';
 import { parseDurationNanoseconds } from '../service/spec/quantities.ts';
 import type { FollowFlags } from './follow.ts';
 
 /** The flags of the commands that start a release. */
-export interface ReleaseFlags extends FollowFlags {
+export interface ReleaseFlags extends FollowFlags, ConsentFlags {
   readonly plan?: boolean;
-  readonly yes?: boolean;
   readonly timeout?: string;
 }
 
@@ -36,7 +35,7 @@ export async function acceptPlan(
   }: {
     readonly plan: StackPlan;
     readonly flags: ReleaseFlags;
-    readonly more?: readonly string[];
+    readonly more?: readonly PlanQuestion[];
     readonly locate?: (service: string) => string;
   },
   signal: AbortSignal,
@@ -47,12 +46,11 @@ export async function acceptPlan(
     );
     throw new CliError([...lines, 'nothing was changed'].join('\n'));
   }
-  const consequences = [...plan.Questions.map(({ Text }) => Text), ...more];
+  const questions = [...plan.Questions, ...more];
   if (flags.plan === true) {
-    context.err(consequences.map((line) => `? ${printable(line)}\n`).join(''));
+    context.err(questions.map((one) => `? ${printable(questionLine(one))}\n`).join(''));
     return undefined;
   }
-  if (consequences.length > 0)
-    await confirm(context, { consequences, question: 'Continue?', yes: flags.yes }, signal);
-  return plan.Questions.map(({ ID }) => ID);
+  await askQuestions(context, questions, flags, signal);
+  return [...new Set([...plan.Questions.map(({ ID }) => ID), ...(flags.accept ?? [])])];
 }

@@ -14,6 +14,7 @@ import { withInheritedMounts } from '../../compose/translate/sharing.ts';
 import { translateProject, type Translation } from '../../compose/translate/translate.ts';
 import { printable } from '../../render/text.ts';
 import { CliError } from '../context.ts';
+import type { PlanQuestion } from '../../../proto/http/stacks.ts';
 
 /** No secret, config or seccomp profile may be larger. */
 const maxFileBytes = 1024 * 1024;
@@ -139,14 +140,20 @@ export function pathText({ path, pathClass, reason, volume, tree, large }: Proje
 }
 
 /** What the user must agree to before a path is shipped. */
-export function pathQuestions({ path, pathClass, isGuess, volume }: ProjectPath): string[] {
+export function pathQuestions({ path, pathClass, isGuess, volume }: ProjectPath): PlanQuestion[] {
   if (pathClass === 'data')
     return [
-      `${path} will be uploaded into ${volume}, once. Stop whatever writes to it first. To start empty, set x-shoal.mounts in the service to { ${path}: empty }.`,
+      {
+        ID: `upload/${path}`,
+        Text: `${path} will be uploaded into ${volume}, once. Stop whatever writes to it first. To start empty, set x-shoal.mounts in the service to { ${path}: empty }.`,
+      },
     ];
   return isGuess === true
     ? [
-        `${path} will be shipped as configuration with every release. If it is data, set x-shoal.mounts in the service to { ${path}: data }.`,
+        {
+          ID: `config/${path}`,
+          Text: `${path} will be shipped as configuration with every release. If it is data, set x-shoal.mounts in the service to { ${path}: data }.`,
+        },
       ]
     : [];
 }

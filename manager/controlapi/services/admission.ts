@@ -29,7 +29,7 @@ import { scalingWarnings, withScaling } from './scaling.ts';
 import { shareWarnings, withShareAuthor, withShares } from './shares.ts';
 import { withTrees, type TreeAdmission } from './trees.ts';
 import { previousSpec, updateWrite } from './update.ts';
-import { checkRunsAtHome, withVolumeSettings } from './volumes.ts';
+import { withVolumeSettings } from './volumes.ts';
 import { createWrite, findService } from './service.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { checkCron, cronWarnings } from '../validate/cron.ts';
@@ -39,19 +39,14 @@ import { checkRunnable } from '../validate/runnable.ts';
 import { checkServiceSpec } from '../validate/service-spec.ts';
 import { checkServiceUpdate } from '../validate/service-update.ts';
 import { volumeWarnings } from '../validate/volume-labels.ts';
-import {
-  checkImageWriters,
-  checkWriters,
-  pendingReplicaWarning,
-  withDeclaredPolicy,
-  type WriterAdmission,
-} from './writers.ts';
+import { pendingReplicaWarning, withDeclaredPolicy, type WriterAdmission } from './writers.ts';
 import { withShareLink } from './share-link.ts';
 import type { StackScope } from '../../../common/pure/stack-scope.ts';
 import { checkVolumesApart } from '../limits/volumes.ts';
 import { withBarredProxies } from './barred-proxies.ts';
 import { withStandbys } from './standby-labels.ts';
 import { admitStandbys } from './standbys.ts';
+import { admitData } from './data.ts';
 
 /** `version` is the spec version that the client read; only a spec change since then is a conflict. */
 export type ServiceRequest =
@@ -86,10 +81,9 @@ export function admitService(
 ): Change<readonly string[]> & { readonly spec: ServiceSpec } {
   const { id, row, given } = subjectOf(view, request, parts);
   const before = row?.current.spec;
-  if (row !== undefined) checkRunsAtHome(view, row, given);
-  if (before && request.kind !== 'restore' && parts.declaresPolicy === undefined)
-    checkWriters(view, given, before);
-  if (request.kind !== 'restore') checkImageWriters(view, given, before);
+  // A release checks all its services together.
+  if (request.kind !== 'restore' && parts.declaresPolicy === undefined)
+    admitData(view, id, given, row);
   checkDependencies(view, given, before);
   const networks = resolveNetworks(view, given, before);
   const isBack = request.kind === 'rollback' || request.kind === 'restore';

@@ -1,21 +1,10 @@
-import { ShoalError } from '../../../common/pure/errors.ts';
 import { ScaleLabel } from '../../../common/pure/labels.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { newVolumeSettings, VolumePolicy, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { homeName, nodeRefOf } from '../../volumes/rules/copies.ts';
-import {
-  firstSlotOf,
-  localMountsOf,
-  needsHome,
-  usesOfTask,
-  usesUnder,
-} from '../../volumes/rules/mounts.ts';
-import { describeVolume, pathsLabel, policyLabel } from '../../volumes/rules/policy.ts';
-import { volumeRow } from '../../volumes/rules/users.ts';
-import { nodeNameOf } from '../../reports/timeline/names.ts';
+import { firstSlotOf, localMountsOf } from '../../volumes/rules/mounts.ts';
+import { pathsLabel, policyLabel } from '../../volumes/rules/policy.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { ServiceRow } from '../../store/rows.ts';
-import { isLive, isPlaced } from '../../store/task-state.ts';
+import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { labelsInEffect } from '../validate/dormant-labels.ts';
 import { checkLabelLevel } from '../validate/labels.ts';
@@ -88,24 +77,4 @@ function firstSlotIn(view: StoreView, { id, current }: ServiceRow): number {
   return slots.includes(stored)
     ? stored
     : (slots.toSorted((left, right) => left - right)[0] ?? stored);
-}
-
-/** Refuses a policy that would silently take a running task from its own copy to the home's. @throws ShoalError `failedPrecondition` */
-export function checkRunsAtHome(view: StoreView, row: ServiceRow, spec: ServiceSpec): void {
-  if (spec.volumes === undefined) return;
-  // The first replica of such a service is at the home already, and the warning about its other replicas asks for the label.
-  if (firstSlotOf(row.current.spec) !== undefined) return;
-  for (const task of view.tasksOfService(row.id).filter((one) => isLive(one) && isPlaced(one))) {
-    const own = usesOfTask(view, task).filter(({ bond }) => bond === 'per-node');
-    for (const { name } of usesUnder(task, spec).filter(needsHome)) {
-      const volume = volumeRow(view, name);
-      const isAway = volume !== undefined && volume.home.nodeId !== task.nodeId;
-      if (!isAway || !own.some((use) => use.name === name)) continue;
-      const [here, home] = [nodeNameOf(view, task.nodeId), homeName(view, volume)];
-      throw new ShoalError(
-        'failedPrecondition',
-        `the service runs on ${here}, but the home of ${describeVolume(name)} is ${home}: to use the copy on ${here}, first run "shoal volume adopt ${shellQuote(name)} ${nodeRefOf(view, task.nodeId)}"; to use the one on ${home}, first scale the service to 0`,
-      );
-    }
-  }
 }

@@ -6,7 +6,7 @@ import { withImageMounts } from '../../volumes/rules/slots.ts';
 import type { StoreView } from '../../store/view.ts';
 import { removeServiceChange, serviceNamed } from '../services/service.ts';
 import { attempt } from './draft.ts';
-import { contestedData } from './plan-data.ts';
+import { contestedData } from '../../volumes/transition/hidden-data.ts';
 import {
   planService,
   type ServiceContext,
@@ -63,7 +63,13 @@ export class Handovers {
     } as const;
     const dependsOn = [...other.dependsOn, successor];
     const changes = [`before ${dependsOn.map(({ Service }) => Service).join(' or ')} starts`];
-    this.others[this.others.indexOf(other)] = { ...other, dependsOn, changes, downtime: 'brief' };
+    this.others[this.others.indexOf(other)] = {
+      ...other,
+      dependsOn,
+      changes,
+      downtime: 'brief',
+      leavesFirst: true,
+    };
   }
 }
 

@@ -28,6 +28,7 @@ import { isOfStopped } from '../../specs/stopped.ts';
 import { unbuiltId } from './plan-images.ts';
 import { isSameButIdleLinks } from './plan-links.ts';
 import { isDown } from '../../store/node-status.ts';
+import type { ServiceChange } from '../../volumes/transition/transition.ts';
 
 const unwatchedWarning =
   'without a health check or a route, Shoal does not notice a version that answers with errors';
@@ -37,16 +38,9 @@ export interface WantedService extends ProjectService {
   readonly pendingImage?: string | undefined;
 }
 
-export interface ServicePlan extends Pick<
-  ProjectService,
-  'name' | 'spec' | 'dependsOn' | 'volumeFacts' | 'groupFacts'
-> {
-  readonly action: PlannedService['Action'];
-  readonly id: string;
-  readonly before: ServiceRow | undefined;
+export interface ServicePlan
+  extends ServiceChange, Pick<ProjectService, 'dependsOn' | 'groupFacts'> {
   readonly changes: readonly string[];
-  /** True if the service gets new tasks. */
-  readonly restarts: boolean;
   readonly downtime: PlannedService['Downtime'];
   readonly isReadinessUnknown?: boolean;
   readonly isFinished?: boolean;

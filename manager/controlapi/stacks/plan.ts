@@ -18,9 +18,8 @@ import { errorText, type PlanDraft } from './draft.ts';
 import { Handovers } from './handovers.ts';
 import { inDependencyOrder } from './order.ts';
 import { checkOrigin } from './origin.ts';
-import { checkData } from './plan-data.ts';
+import { planData } from './plan-data.ts';
 import { checkGuards } from './plan-guards.ts';
-import { checkImageVolumes } from './plan-image-volumes.ts';
 import type { ImageChoice } from './plan-images.ts';
 import {
   hashOfText,
@@ -37,9 +36,7 @@ import {
   type ServicePlan,
   type WantedService,
 } from './plan-service.ts';
-import { checkPlannedWriters } from './plan-writers.ts';
 import { askEmptyStarts, type Losses } from '../volumes/empty-start.ts';
-import { askAboutNames } from './plan-names.ts';
 import { warnOfSleepers } from './plan-sleep.ts';
 import { warnOfFailingVisits } from './plan-visitors.ts';
 import { emptyVolumes } from './plan-empty-volumes.ts';
@@ -154,16 +151,14 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   const members = planMembers(context, wanted, handovers);
   const { others } = handovers;
   const services = [...members, ...others];
-  checkData(draft, stored, services);
+  const kind = context.runsJobs ? 'deploy' : 'rollback';
+  planData(draft, { kind, view: stored, stack: draft.stack, services });
   checkGuards(draft, services);
-  checkPlannedWriters(draft, services, !context.runsJobs);
   if (others.filter(({ action }) => action === 'remove').length > removalsMax) {
     const Message = `a release may remove at most ${removalsMax} services: first remove some with "shoal service rm"`;
     draft.errors.push({ Message });
   }
   askEmptyStarts(draft, stored, members, context.losses);
-  checkImageVolumes(draft, stored, members);
-  askAboutNames(draft, stored, services);
   warnOfSleepers(draft, members);
   warnOfFailingVisits(draft, stored, members);
   const { outcomes, groups, complete } = planNodes(context, members, others);

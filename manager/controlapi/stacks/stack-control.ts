@@ -475,7 +475,9 @@ function checkAccepted({ plan }: Planned, { Basis, Answers = [] }: http.ReleaseO
   );
   if (errors.length > 0)
     throw new ShoalError(isDenied ? 'permissionDenied' : 'invalidArgument', errors.join('\n'));
-  const open = plan.Questions.filter(({ ID }) => !Answers.includes(ID)).map(({ Text }) => Text);
+  const open = plan.Questions.filter(
+    ({ ID, Consent }) => Consent !== 'optional' && !Answers.includes(ID),
+  ).map(({ Text }) => Text);
   if (open.length > 0)
     throw new ShoalError('invalidArgument', `the release needs an answer: ${open.join(' ')}`);
 }

@@ -3,39 +3,39 @@ import { databaseAtPath, hostnameInData } from '../../../common/pure/databases.t
 import { splitImageReference } from '../../../common/pure/image-reference.ts';
 import { volumeNameAt } from '../../../common/pure/image-volumes.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { copiesOf } from '../../volumes/rules/copies.ts';
-import { mainSlotOf } from '../../volumes/rules/mounts.ts';
-import { withImageMounts, imageVolumesOf, slotHostname } from '../../volumes/rules/slots.ts';
-import { commonMounts, volumeOf } from '../../volumes/rules/writers.ts';
+import { copiesOf } from '../rules/copies.ts';
+import { mainSlotOf } from '../rules/mounts.ts';
+import { withImageMounts, imageVolumesOf, slotHostname } from '../rules/slots.ts';
+import { commonMounts, volumeOf } from '../rules/writers.ts';
 import { replicasUnder } from '../../store/replicas.ts';
 import type { StoreView } from '../../store/view.ts';
-import type { PlanDraft } from './draft.ts';
-import type { ServicePlan } from './plan-service.ts';
+import type { Finding, ServiceChange, Transition } from './transition.ts';
 
 /** Asks before a new name or host name makes a service start empty. */
-export function askAboutNames(
-  draft: PlanDraft,
-  stored: StoreView,
-  services: readonly ServicePlan[],
-): void {
+export function* formerNames({ view, services }: Transition): Iterable<Finding> {
   const absent = services.filter(({ action }) => action === 'remove' || action === 'orphan');
   const mounted = services
     .filter((one) => !absent.includes(one))
     .flatMap(({ spec }) => commonMounts(spec).map(({ source }) => source));
   for (const service of services.filter(({ restarts }) => restarts)) {
-    askAboutHostname(draft, stored, service);
+    yield* askAboutHostname(view, service);
     if (service.action !== 'create') continue;
     for (const former of absent.filter(({ spec }) => imageOf(spec) === imageOf(service.spec))) {
-      for (const { target, name } of anonymousVolumesOf(stored, former.spec)) {
-        const Text = `If ${service.name} is ${former.name} under a new name, it will start EMPTY in ${target}: that data stays in ${name}. To keep it, mount that volume there as an external one.`;
+      for (const { target, name } of anonymousVolumesOf(view, former.spec)) {
+        const text = `If ${service.name} is ${former.name} under a new name, it will start EMPTY in ${target}: that data stays in ${name}. To keep it, mount that volume there as an external one.`;
         if (!mounted.includes(name))
-          draft.questions.push({ ID: `rename/${service.name}/${name}`, Text });
+          yield {
+            effect: 'ask',
+            service: service.name,
+            id: `rename/${service.name}/${name}`,
+            text,
+          };
       }
     }
   }
 }
 
-function askAboutHostname(draft: PlanDraft, view: StoreView, service: ServicePlan): void {
+function* askAboutHostname(view: StoreView, service: ServiceChange): Iterable<Finding> {
   const { name, spec, before } = service;
   const { env = [] } = spec.task?.container ?? {};
   const hostname = hostnameOf(view, spec);
@@ -51,8 +51,8 @@ function askAboutHostname(draft: PlanDraft, view: StoreView, service: ServicePla
       (one) => one === 'localhost' || `${hostname}.`.startsWith(`${one}.`),
     );
     if (owners.length === 0 || isFound) continue;
-    const Text = `${name} will start EMPTY: RabbitMQ has filed the data in ${volume} under the host name ${owners[0]}, and gets ${hostname}. To keep the data, set hostname: "${owners[0]}".`;
-    draft.questions.push({ ID: `hostname/${name}/${volume}`, Text });
+    const text = `${name} will start EMPTY: RabbitMQ has filed the data in ${volume} under the host name ${owners[0]}, and gets ${hostname}. To keep the data, set hostname: "${owners[0]}".`;
+    yield { effect: 'ask', service: name, id: `hostname/${name}/${volume}`, text };
   }
 }
 

@@ -1,0 +1,28 @@
+import { ShoalError } from '../../../common/pure/errors.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { shortName, stackOf } from '../../releases/stack.ts';
+import type { ServiceRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import { checkTransition } from '../../volumes/transition/check.ts';
+
+/** Passes a change of one service through the transition check. @throws ShoalError `failedPrecondition` */
+export function admitData(
+  view: StoreView,
+  id: string,
+  spec: ServiceSpec,
+  before: ServiceRow | undefined,
+): void {
+  const stack = stackOf(spec);
+  const action = before ? 'update' : 'create';
+  const change = {
+    id,
+    name: shortName(stack, spec),
+    action,
+    before,
+    spec,
+    restarts: true,
+  } as const;
+  const findings = checkTransition({ kind: 'update', view, stack, services: [change] });
+  const refusal = findings.find(({ effect }) => effect === 'refuse');
+  if (refusal !== undefined) throw new ShoalError('failedPrecondition', refusal.text);
+}

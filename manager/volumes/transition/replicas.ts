@@ -1,0 +1,147 @@
+// Several tasks of one service that write to the same directory, or to copies of it.
+import {
+  newMount,
+  UpdateOrder,
+  VolumePolicy,
+  type Mount,
+  type ServiceSpec,
+} from '../../../proto/gen/specs.ts';
+import { conflictWarning } from '../../releases/file-conflicts.ts';
+import { isExclusive, localMountsOf } from '../rules/mounts.ts';
+import { describeVolume, labelledPolicy } from '../rules/policy.ts';
+import { imageVolumesOf } from '../rules/slots.ts';
+import {
+  allowsCopies,
+  allowsWriters,
+  databaseIn,
+  isTranslated,
+  commonMounts,
+  isShipped,
+  replicasAtMost,
+  volumeOf,
+} from '../rules/writers.ts';
+import { isJobSpec } from '../../store/job.ts';
+import { hasFeature } from '../../store/levels.ts';
+import type { StoreView } from '../../store/view.ts';
+import { membersOf, type Finding, type ServiceChange, type Transition } from './transition.ts';
+
+/** Refuses a second task on a database. What runs already is only warned about, unless the project changes that service. */
+export function* extraReplicas(transition: Transition): Iterable<Finding> {
+  const { view, kind } = transition;
+  for (const change of membersOf(transition)) {
+    const { name: service, action, before } = change;
+    const copies = imageCopiesRisk(view, change);
+    if (copies !== undefined) yield { effect: 'refuse', service, text: copies };
+    const conflict = action === 'unchanged' ? conflictWarning(view, before) : undefined;
+    if (conflict !== undefined) yield { effect: 'warn', service, text: conflict };
+    if (kind !== 'update' || isGuarded(view, change)) yield* commonWriters(transition, change);
+  }
+}
+
+/** Outside a release, only a deployed service is checked. Below its level, a changed policy label is the user's choice. */
+function isGuarded(view: StoreView, { spec, before }: ServiceChange): boolean {
+  if (before === undefined || !isTranslated(spec)) return false;
+  const isChosen = labelledPolicy(spec) !== labelledPolicy(before.current.spec);
+  return !isChosen || hasFeature(view, 'singleWriters') || !allowsWriters(spec, true);
+}
+
+function commonWriters({ view, kind }: Transition, change: ServiceChange): readonly Finding[] {
+  const { name: service, action, spec, before, volumeFacts } = change;
+  const isChanged = action !== 'unchanged' && action !== 'restart';
+  const risk = isAllowed(change) ? undefined : databaseRisk(view, spec, volumeFacts?.databases);
+  if (risk === undefined)
+    return isChanged ? sharingNotes(change).map((text) => ({ effect: 'warn', service, text })) : [];
+  const isOld = kind !== 'deploy' && before && !addsRisk(view, spec, before.current.spec);
+  const hint = volumeFacts || kind !== 'deploy' ? '' : ' (if it is set, upgrade the shoal command)';
+  const text = risk + hint;
+  if (!isChanged || isOld) return [{ effect: 'warn', service, text }];
+  return [{ effect: 'refuse', service, text, isSecondWriter: !hasSeparateCopies(spec) }];
+}
+
+/** Says how more replicas would split a database whose volume only the image declares. */
+function imageCopiesRisk(view: StoreView, { spec, before }: ServiceChange): string | undefined {
+  const allowed = Math.max(1, before ? replicasAtMost(before.current.spec) : 0);
+  if (replicasAtMost(spec) <= allowed || allowsCopies(spec)) return undefined;
+  // The slots of a replicated service count even if it is to become global.
+  for (const { name: source, target } of imageVolumesOf(view, { ...spec, mode: undefined })) {
+    const database = databaseIn(view, spec, newMount({ source, target }));
+    if (database !== undefined)
+      return `${replicasText(spec)} would write to separate copies of the ${database} data in ${target}, a VOLUME of the image: run one replica, or set x-shoal.volumes to per-node if that is intended`;
+  }
+  return undefined;
+}
+
+/** True when the user has allowed several writers. */
+export function isAllowed({
+  spec,
+  volumeFacts,
+}: Pick<ServiceChange, 'spec' | 'volumeFacts'>): boolean {
+  if (isJobSpec(spec) && volumeFacts?.isDeclared === false) return false;
+  return allowsWriters(spec, volumeFacts?.isDeclared);
+}
+
+function sharingNotes(service: ServiceChange): readonly string[] {
+  const { spec, volumeFacts } = service;
+  if (replicasAtMost(spec) < 2) return [];
+  const local = localMountsOf(spec).map(({ name }) => name);
+  const isData = (mount: Mount): boolean =>
+    isShipped(spec, mount.source)
+      ? volumeFacts?.dataCopies.includes(mount.source) === true
+      : local.includes(volumeOf(spec, mount));
+  return commonMounts(spec)
+    .filter(isData)
+    .flatMap(({ source, target }) => {
+      const [who, what] = [replicasText(spec), `${target} (${describeVolume(source)})`];
+      const hint = isShipped(spec, source) ? '; if they only read it, mount it with :ro' : '';
+      if (!hasSeparateCopies(spec)) return `${who} share ${what}, so they run on one node${hint}`;
+      return isAllowed(service)
+        ? []
+        : `${who} do not share ${what}: each node has its own copy; set x-shoal.volumes to per-node if that is intended${hint}`;
+    });
+}
+
+/** Says how several tasks of the spec would harm a database. `seen` names the databases in the project's files, by volume. */
+function databaseRisk(
+  view: StoreView,
+  spec: ServiceSpec,
+  seen?: ReadonlyMap<string, string>,
+): string | undefined {
+  if (writersAtMost(spec) < 2) return undefined;
+  for (const mount of commonMounts(spec)) {
+    const database = databaseIn(view, spec, mount) ?? seen?.get(mount.source);
+    if (database === undefined) continue;
+    const data = `the ${database} data in ${mount.target} (${describeVolume(mount.source)})`;
+    if (replicasAtMost(spec) === 1)
+      return `an update would run two tasks on ${data}: set the update and rollback order to stop-first, or set x-shoal.volumes to shared if that is safe`;
+    return hasSeparateCopies(spec)
+      ? `${replicasText(spec)} would write to separate copies of ${data}: run one replica, or set x-shoal.volumes to per-node if that is intended`
+      : `${replicasText(spec)} would all write to ${data}, which can destroy it: run one replica, or set x-shoal.volumes to shared if that is safe, or to per-node for a separate copy on each node`;
+  }
+  return undefined;
+}
+
+/** True when `spec` harms a database in a way that `before` did not. */
+function addsRisk(view: StoreView, spec: ServiceSpec, before: ServiceSpec): boolean {
+  return (
+    replicasAtMost(spec) > replicasAtMost(before) ||
+    (replicasAtMost(spec) > 1 && hasSeparateCopies(spec) !== hasSeparateCopies(before)) ||
+    databaseRisk(view, before) === undefined
+  );
+}
+
+function hasSeparateCopies(spec: ServiceSpec): boolean {
+  return replicasAtMost(spec) === Infinity || labelledPolicy(spec) === VolumePolicy.volumesPerNode;
+}
+
+function replicasText(spec: ServiceSpec): string {
+  const count = replicasAtMost(spec);
+  if (count === Infinity) return 'the tasks on all nodes';
+  return `${spec.scaling === undefined ? '' : 'up to '}${count} replicas`;
+}
+
+function writersAtMost(spec: ServiceSpec): number {
+  const isStartFirst = [spec.update, spec.rollback].some(
+    (one) => one?.order === UpdateOrder.startFirst,
+  );
+  return replicasAtMost(spec) + Number(isStartFirst && !isExclusive(spec));
+}

@@ -1,0 +1,53 @@
+// The input and the findings of `checkTransition`.
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import type { PlannedService, PlanQuestion } from '../../../proto/http/stacks.ts';
+import type { ServiceRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+
+/** A change to the services that use data. */
+export interface Transition {
+  /** An `update` changes one service outside a release, as scaling does. */
+  readonly kind: 'deploy' | 'rollback' | 'automatic-rollback' | 'update';
+  /** The store before the change. */
+  readonly view: StoreView;
+  /** Empty for a service outside every stack. */
+  readonly stack: string;
+  readonly services: readonly ServiceChange[];
+}
+
+export interface ServiceChange {
+  /** The service's name in the Compose file. */
+  readonly name: string;
+  readonly id: string;
+  readonly action: PlannedService['Action'];
+  readonly before: ServiceRow | undefined;
+  /** The new spec, or the current one of a service that is removed or left alone. */
+  readonly spec: ServiceSpec;
+  /** What the client has seen in the project. */
+  readonly volumeFacts?:
+    | {
+        readonly isDeclared: boolean;
+        readonly dataCopies: readonly string[];
+        readonly databases: ReadonlyMap<string, string>;
+      }
+    | undefined;
+  /** True if the service gets new tasks. */
+  readonly restarts: boolean;
+  /** True for a removed service that ends before its successor starts. */
+  readonly leavesFirst?: boolean;
+}
+
+export type Finding = { readonly service: string; readonly text: string } & (
+  | { readonly effect: 'warn' }
+  /** Only a second writer blocks an automatic rollback. */
+  | { readonly effect: 'refuse'; readonly isSecondWriter?: boolean }
+  /** Scripts pass `id` to `--accept`: never change its form. */
+  | { readonly effect: 'ask'; readonly id: string; readonly consent?: PlanQuestion['Consent'] }
+);
+
+export type Rule = (transition: Transition) => Iterable<Finding>;
+
+/** The services that the transition gives a spec, changed or not. */
+export function membersOf({ services }: Transition): readonly ServiceChange[] {
+  return services.filter(({ action }) => action !== 'remove' && action !== 'orphan');
+}
