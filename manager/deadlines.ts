@@ -30,6 +30,8 @@ export const deadlines = {
   oneOffLeaseMs: 60_000,
   /** A ready node without a session opens one. A call to the node then fails. */
   nextSessionMs: 3000,
+  /** A node that is not down opens a stream. The command or the job then fails. */
+  slowStreamMs: 30_000,
   /** A demoted node leaves the Raft group. A removal or a promotion that waits for it is then refused. */
   demotionMs: 15_000,
   /** The leader answers forwarded change sets. Those whose own timeout has not passed are then sent again. */
@@ -94,7 +96,7 @@ export const deadlines = {
   backupRunMs: 86_400_000,
   /** A backup with stopped tasks ends. It then fails, and the tasks start again. */
   backupStoppedMs: 3_600_000,
-  /** A backup, a check or the download of a restore reaches its node. It then fails. */
+  /** A backup, a check or the download of a restore reaches its node, unless that is suspect. It then fails. */
   backupNodeMs: 10_000,
   /**
    * The swap of a restore reaches its node. It then fails. Long, because only a repetition tells whether an unanswered swap has

@@ -130,8 +130,10 @@ async function checkNothingLeft(cluster: WalkCluster): Promise<void> {
   cluster.fail('C9', left[0].split(' ')[0], left.join(', '));
 }
 
-function problemsOf(cluster: WalkCluster): Promise<readonly Problem[] | undefined> {
-  return cluster.get('/shoal/problems');
+/** Leaves out the report of a slow node while the slowness lasts. */
+async function problemsOf(cluster: WalkCluster): Promise<readonly Problem[] | undefined> {
+  const problems = await cluster.get('/shoal/problems');
+  return problems?.filter(({ Kind }) => Kind !== 'node-impaired' || !slownessOf(cluster));
 }
 
 function textOf(problems: readonly Problem[] | undefined): string {

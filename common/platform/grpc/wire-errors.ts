@@ -36,6 +36,10 @@ export function fromStatus(error: StatusObject): ShoalError {
         fields: {
           ...(details.includes('ECONNREFUSED') ? { refused: true } : {}),
           ...(details.includes('Connection dropped') ? { dropped: true } : {}),
+          // A paused host answers no ARP request.
+          ...(/EHOSTUNREACH|ETIMEDOUT|The operation was aborted/.test(details)
+            ? { late: true }
+            : {}),
         },
       },
     );

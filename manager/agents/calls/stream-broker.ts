@@ -15,7 +15,6 @@ import { awaitWithin, withStallLimit } from '../../../common/run/deadline.ts';
 import { acceptedStream, connectWithHello } from '../../../proto/streams/connect.ts';
 import { FramedStream } from '../../../proto/streams/framed-stream.ts';
 import { closeFrame, FrameReader, FrameType } from '../../../proto/streams/frames.ts';
-import { NodeState } from '../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
 import {
   decodeStreamHello,
@@ -26,6 +25,9 @@ import {
 import { nodeStreamsClient } from '../../../proto/rpc/streams.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { CallBroker } from './call-broker.ts';
+import { healthOf } from '../../lifecycle/node-health.ts';
+import { deadlines } from '../../deadlines.ts';
+import { isDown } from '../../store/node-status.ts';
 
 /** Serves the streams of one name on the manager itself. It authorizes the peer. */
 interface ManagerStreamHandler {
@@ -66,8 +68,7 @@ export class StreamBroker implements StreamOpener {
     const relay = calls.otherManagerOf(nodeId);
     // A node that has changed its manager has lost the stream.
     const isNodeUp = (): boolean =>
-      (view().node(nodeId)?.status.state ?? NodeState.nodeDown) !== NodeState.nodeDown &&
-      calls.otherManagerOf(nodeId) === relay;
+      healthOf(view().node(nodeId)) !== 'down' && calls.otherManagerOf(nodeId) === relay;
     const caller = { nodeId: this.#parts.nodeId, isManager: true };
     const connection = await this.#connect({ ...target, caller }, signal);
     return await acceptedStream(
@@ -90,7 +91,10 @@ export class StreamBroker implements StreamOpener {
     };
     const limit = { clock: this.#parts.clock, durationMs: limits.streamOpenMs };
     try {
-      const hello = await awaitWithin(limit, readHello(reader));
+      const hello = await awaitWithin(
+        { ...limit, durationMs: deadlines.slowStreamMs },
+        readHello(reader),
+      );
       if (hello.streamId === '') await this.#relay(connection, hello, peer);
       else this.#take(`${peer.nodeId}/${hello.streamId}`)(connection);
     } catch (error) {
@@ -161,7 +165,11 @@ export class StreamBroker implements StreamOpener {
       throw new ShoalError('unavailable', 'the node has moved to another manager');
     if (manager !== undefined) return await connectWithHello(manager, request, signal);
     const error = (): Error => new ShoalError('timeout', 'the node does not respond');
-    const deadline = { clock, durationMs: limits.streamOpenMs, signal, error };
+    const endMs = clock.nowMs() + deadlines.slowStreamMs - limits.streamOpenMs;
+    // A node whose heartbeats arrive is only slow.
+    const progress = (): number =>
+      isDown(view().node(nodeId)) ? 0 : Math.min(clock.nowMs(), endMs);
+    const deadline = { clock, durationMs: limits.streamOpenMs, signal, error, progress };
     return await withStallLimit(deadline, (inner) => this.#askToConnect(request, inner));
   }
 

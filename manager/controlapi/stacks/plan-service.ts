@@ -29,6 +29,7 @@ import { unbuiltId } from './plan-images.ts';
 import { isSameButIdleLinks } from './plan-links.ts';
 import { isDown } from '../../store/node-status.ts';
 import type { ServiceChange } from '../../volumes/transition/transition.ts';
+import { nodeHold } from '../../lifecycle/update-hold.ts';
 
 const unwatchedWarning =
   'without a health check or a route, Shoal does not notice a version that answers with errors';
@@ -158,6 +159,9 @@ function planUpdate(
   const downtime = restarts ? downtimeOf(draft.view, before, change.spec) : 'none';
   const isReadinessUnknown =
     restarts && downtime === 'none' && !awaitsReadiness(draft.view, before, change.spec);
+  const hold = restarts ? nodeHold(draft.view, before) : undefined;
+  if (hold !== undefined)
+    draft.warnings.push({ Service: wanted.name, Message: `its update will be ${hold.reason}` });
   accept(draft, wanted, change);
   if (
     restarts &&

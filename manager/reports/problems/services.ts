@@ -24,7 +24,7 @@ import { repeatedCrashes } from './crashes.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
 import { seeExplain, stuckTasks, suggestedChange, type StuckScope } from './stuck-tasks.ts';
 import { lastExitOf } from '../../specs/exits.ts';
-import { hasCrashed, isKnownToWork } from '../../specs/serving.ts';
+import { hasCrashed, isKnownToWork, lacksEngine } from '../../specs/serving.ts';
 import { isInCrashLoop } from '../../orchestrator/restart/backoff.ts';
 import { isFinishedOneShot } from '../../releases/current-condition.ts';
 import { isDown } from '../../store/node-status.ts';
@@ -138,10 +138,11 @@ function missingReplicas(scope: StuckScope): ServiceFinding | undefined {
   const [first] = stuck;
   if (first === undefined)
     return replicas === undefined && wanted === 0 ? emptyGlobal(scope) : undefined;
+  const runs = stuck.some(({ task }) => lacksEngine(view, task)) ? 'is known to run' : 'runs';
   return {
     ...first,
     kind: served.size === 0 ? 'service-down' : 'service-degraded',
-    cause: `service ${name} runs ${served.size} of ${counted(wanted, 'task')}: ${first.cause}`,
+    cause: `service ${name} ${runs} ${served.size} of ${counted(wanted, 'task')}: ${first.cause}`,
   };
 }
 

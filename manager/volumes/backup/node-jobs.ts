@@ -13,6 +13,7 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { NodeBackupClient } from './node-client.ts';
 import { volumeRepository } from './repositories.ts';
+import { healthOf } from '../../lifecycle/node-health.ts';
 
 const retryMs = 1000;
 /** How often the end of a session renews a job's time for retries. */
@@ -70,16 +71,21 @@ export class NodeJobs {
 
   /**
    * @param retryForMs how long after the start a job that could not reach the node is repeated. The
-   *   node's session may be moving to another manager. That time begins again when the end of a session cuts the job off.
+   *   node's session may be moving to another manager. That time begins again when the end of a session cuts the job off,
+   *   and when a suspect node returns.
    */
   async run<Result>(
     job: (client: NodeBackupClient) => Promise<Result>,
     signal: AbortSignal,
     retryForMs = 0,
   ): Promise<Result> {
-    const { clock } = this.#parts;
+    const { clock, proposer } = this.#parts;
     let untilMs = clock.nowMs() + retryForMs;
     for (let cutOffs = 0; ; await clock.sleep(retryMs, signal)) {
+      if (retryForMs > 0 && healthOf(proposer.view.node(asId(this.#node.nodeId))) === 'suspect') {
+        untilMs = clock.nowMs() + retryForMs;
+        continue;
+      }
       const name = this.#requireNode();
       try {
         return await job(this.#client);

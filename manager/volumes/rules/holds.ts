@@ -102,8 +102,11 @@ export function lostHomeHold(view: StoreView, row: VolumeRow): VolumeHold | unde
   if (node.status.state !== NodeState.nodeReady) {
     return hold(isDown(node) ? 'which is down' : 'which is not connected', bringBack(name));
   }
-  if (node.status.description?.engineAvailable !== true)
-    return hold('whose Docker Engine does not respond', 'start the engine');
+  if (node.status.description?.engineAvailable !== true) {
+    // The data is within reach, and its server may still run.
+    const remedy = `start or restart the engine on ${name}`;
+    return { ...hold('whose Docker Engine does not respond', remedy), remedy };
+  }
   return isMovedAway(row, copyOn(node, volume))
     ? hold('but was moved away from there', 'bring back the node that it was moved to')
     : laterPairHold(view, row);

@@ -7,6 +7,7 @@ import { activeOperation } from '../../../../manager/volumes/rules/changes.ts';
 import { Impairment, NodeState, Table } from '../../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../../proto/gen/specs.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+import { lostHomeHold } from '../../../../manager/volumes/rules/holds.ts';
 
 const stalled = { impairment: Impairment.diskStalled };
 const live = ({ view }) => [...view.tasks()].filter(isLive).map(({ id }) => id);
@@ -42,6 +43,7 @@ test('a release stops nothing on a stalled home, and its verdict names the node'
   const { rig, before } = await deployed();
   rig.nodeDescription('n1', stalled);
   const started = await rig.start({ db: { environment: { A: '1' } } });
+  expect(JSON.stringify(started.Plan.Warnings)).toContain('waiting for node n1');
   rig.run(610_000);
   expect(await rig.finish(started)).toMatchObject({
     State: 'rolled-back',
@@ -55,4 +57,11 @@ test('a suspect home is removed only by force', async () => {
   rig.nodeState('n1', NodeState.nodeDown, true);
   expect(() => removeNodeChange(rig.view, 'n1', false)).toThrow('may only have paused');
   expect(removeNodeChange(rig.view, 'n1', true).ops).not.toEqual([]);
+});
+
+test('a hung engine is no reason to give up data', async () => {
+  const { rig } = await deployed();
+  rig.nodeDescription('n1', { engineAvailable: false });
+  const [row] = rig.view.rows(Table.volumes);
+  expect(lostHomeHold(rig.view, row).remedy).toBe('start or restart the engine on n1');
 });

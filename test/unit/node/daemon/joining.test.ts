@@ -84,11 +84,9 @@ describe('a node is taken in', () => {
   test.each([
     new ShoalError('timeout', 'deadline passed'),
     new ShoalError('unavailable', 'no connection in time', { fields: { late: true } }),
-    fromStatus({
-      code: 14,
-      details: 'Connection dropped',
-      metadata: { get: () => [] },
-    }),
+    ...['Connection dropped', 'connect EHOSTUNREACH', 'The operation was aborted'].map((details) =>
+      fromStatus({ code: 14, details, metadata: { get: () => [] } }),
+    ),
   ])('after the other managers, by one whose root CA was late: $message', async (error) => {
     const errors = [error, error];
     managers.failures.get = (address) => (address === 'm1:2377' ? errors.pop() : undefined);

@@ -7,6 +7,7 @@ import { newResticRepository } from '../../../../../proto/gen/backups.ts';
 import { NodeState } from '../../../../../proto/gen/objects.ts';
 import { frameHeader, FrameType } from '../../../../../proto/streams/frames.ts';
 import { VirtualClock } from '../../../../lib/fakes/virtual-clock.ts';
+import { NodeJobs } from '../../../../../manager/volumes/backup/node-jobs.ts';
 
 /** A node behind another manager that accepts one stream and then stalls. */
 function stalledNode() {
@@ -14,7 +15,10 @@ function stalledNode() {
   const clock = new VirtualClock();
   const [near, far] = memoryConnection(signal);
   const node = { status: { state: NodeState.nodeReady }, manager: { connect: async () => near } };
-  const calls = { otherManagerOf: () => node.manager };
+  const calls = {
+    otherManagerOf: () => node.manager,
+    channelTo: () => ({ unary: async () => ({}) }),
+  };
   const broker = new StreamBroker({
     nodeId: 'm',
     view: () => ({ node: () => node }),
@@ -39,6 +43,7 @@ test('a restore survives a stall of its node', async () => {
 test.for([
   ['is down', { status: { state: NodeState.nodeDown } }, 8000],
   ['has changed its manager', { manager: undefined }, 8000],
+  ['stays suspect', { status: { state: NodeState.nodeDown, mayReturn: true } }, 30_000],
   ['stays silent', {}, 30_000],
 ])('a restore fails if its node %s', async ([, change, afterMs]) => {
   const { clock, node, restore } = stalledNode();
@@ -61,4 +66,31 @@ test('other streams do not wait for a stalled node', async () => {
   );
   await clock.advance(8000);
   expect(stream.signal.aborted).toBe(true);
+});
+
+test.for([
+  [NodeState.nodeReady, 30_000],
+  [NodeState.nodeDown, 5000],
+])('a node in state %i has %i ms to open a stream', async ([state, afterMs]) => {
+  const { clock, node, restore } = stalledNode();
+  Object.assign(node, { manager: undefined, status: { state } });
+  const startMs = clock.nowMs();
+  const failure = restore().catch(() => clock.nowMs() - startMs);
+  await clock.advance(60_000);
+  expect(await failure).toBe(afterMs);
+});
+
+test('a job waits for a suspect node', async () => {
+  const { clock, signal } = stalledNode();
+  const node = {
+    id: 'w',
+    spec: { name: 'w' },
+    status: { state: NodeState.nodeDown, mayReturn: true },
+  };
+  const jobs = new NodeJobs({ clock, proposer: { view: { node: () => node } } }, { nodeId: 'w' });
+  const result = jobs.run(async () => node.status.state, signal, 10_000);
+  await clock.advance(18_000);
+  node.status = { state: NodeState.nodeReady };
+  await clock.advance(1000);
+  expect(await result).toBe(NodeState.nodeReady);
 });
