@@ -227,6 +227,13 @@ groups:
         annotations:
           summary: The latest release of stack {{ $labels.stack }} has failed or is stuck. Run shoal status.
 
+      - alert: ShoalJobUndone
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="job-undone"}[45s]))
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Restored data is older than the last run of job {{ $labels.service }}. Run shoal status.
+
       - alert: ShoalPreviewStuck
         expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="preview-stuck"}[45s]))
         for: 10m

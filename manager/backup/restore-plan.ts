@@ -18,16 +18,9 @@ import { isBound } from '../volumes/rules/mounts.ts';
 import { cleanPath, describeVolume, homedPaths, isHostPath } from '../volumes/rules/policy.ts';
 import { unkeptPathsOf } from '../volumes/rules/slots.ts';
 import { isRestorable, restoreGap } from '../volumes/rules/unrestored.ts';
-import { servicesWithMounts, slotsUsing, slotUsesOf, volumeRow } from '../volumes/rules/users.ts';
+import { servicesWithMounts, slotUsesOf, volumeRow } from '../volumes/rules/users.ts';
 import { describeContent } from '../releases/contents.ts';
-import {
-  activeRelease,
-  currentRelease,
-  partsOf,
-  releaseTitle,
-  serviceOfPart,
-  stackOf,
-} from '../releases/stack.ts';
+import { activeRelease, releaseTitle } from '../releases/stack.ts';
 import { whyNotRehearsed } from '../specs/rehearsal-mounts.ts';
 import { hasFeature } from '../store/levels.ts';
 import type { NodeRow, ServiceRow } from '../store/rows.ts';
@@ -36,6 +29,7 @@ import { counted, listed } from '../reports/timeline/names.ts';
 import { shrinkWarning, snapshotText } from '../volumes/backup/shrunk-snapshot.ts';
 import { nodeAddresses, rehearsalWarnings } from './rehearsal.ts';
 import type { Survey, SurveyedVolume } from './survey.ts';
+import { migrationsAfter } from '../releases/missed-jobs.ts';
 
 /** The request, and what the restoring node has found out. */
 export interface RestoreSetting {
@@ -249,10 +243,12 @@ function volumeWarnings(
       `${what} has a newer snapshot, ${snapshotText(newest)}, from another cluster or from after its data was replaced; to use it, ${other(newest.id.slice(0, 8))}`,
     localVolumes.includes(row.id) &&
       `this machine already has data in ${what}, which the restore does not overwrite; to get the snapshot instead, first run "docker volume rm ${row.id}"`,
-    ...migrationsAfter(view, row.id, chosen.timeMs).map(
-      (job) =>
-        `the snapshot of ${what} is older than the last run of ${job}; to repeat that run, use "shoal job run ${job}" afterwards`,
-    ),
+    ...migrationsAfter(view, row.id, chosen.timeMs)
+      .map(({ job }) => job.current.spec.name)
+      .map(
+        (job) =>
+          `the snapshot of ${what} is older than the last run of ${job}; to repeat that run, use "shoal job run ${job}" afterwards`,
+      ),
   ].filter((line) => line !== false);
 }
 
@@ -263,23 +259,6 @@ function standbyWarning({ row }: SurveyedVolume, { rehearse }: RestoreSetting): 
   return [
     `volume ${row.id} comes back without its standby, unless ${row.home.nodeName} or ${pair.nodeName} has survived; with three managers, its label shoal.standby adds one again, or else "shoal volume standby add ${shellQuote(row.id)} --size ${pair.sizeBytes / 2 ** 20}M"`,
   ];
-}
-
-/** The jobs that the stacks of a volume's services wait for, and whose work a snapshot of that time lacks. */
-function migrationsAfter(view: StoreView, volume: string, timeMs: number): readonly string[] {
-  const stacks = new Set(
-    slotsUsing(view, volume).map(({ service }) => stackOf(service.current.spec)),
-  );
-  return [...stacks].flatMap((stack) => {
-    const release = currentRelease(view.row(Table.stacks, stack));
-    const parts = release === undefined ? [] : partsOf(view, release);
-    const awaited = new Set(parts.flatMap(({ spec }) => spec.dependsOn.map(({ name }) => name)));
-    return parts
-      .filter(({ spec }) => awaited.has(spec.name))
-      .flatMap((part) => serviceOfPart(view, part) ?? [])
-      .filter(({ job }) => (job?.runs.at(-1)?.endedAtMs ?? 0) > timeMs)
-      .map(({ current }) => current.spec.name);
-  });
 }
 
 function nodeWarnings(view: StoreView, { nodes }: RestoreSetting): readonly string[] {

@@ -167,6 +167,8 @@ export const featureLevel = {
   standbyChecks: 5,
   /** A backup records whether it holds files or a dump, and a label says which volumes a dump replaces. */
   dumpScopes: 5,
+  /** A restored volume records the runs of jobs that its data lacks. */
+  missedJobs: 5,
   /** A request for the cluster's backup can waive reading it back. */
   quickBackups: 5,
   /** Cluster time steps forward and back, and the stored times move with it. */

@@ -25,6 +25,7 @@ import {
   readVolume,
   setHome,
   stopsTasks,
+  withMissedRuns,
 } from './rules/changes.ts';
 import { copyOn, homeName, homeNode, isReporting } from './rules/copies.ts';
 import { isHostPath } from './rules/policy.ts';
@@ -148,7 +149,11 @@ export class VolumeKeeper {
     }
   }
 
-  #finish(row: VolumeRow, { kind, toNodeId }: VolumeOperation, nowMs: number): readonly Op[] {
+  #finish(
+    row: VolumeRow,
+    { kind, toNodeId, missedRuns }: VolumeOperation,
+    nowMs: number,
+  ): readonly Op[] {
     const { view } = this.#parts.proposer;
     const state = VolumeOperationState.operationDone;
     const done = row.operation
@@ -159,9 +164,10 @@ export class VolumeKeeper {
     if (toNodeId === '' || isSwap) return done;
     const node = view.node(asId<'node'>(toNodeId));
     if (node === undefined) throw new ShoalError('notFound', 'the destination was removed');
-    const isRecovery =
-      kind === VolumeOperationKind.operationRestore && row.home.nodeId !== toNodeId;
-    return [...done, (isRecovery ? setPlainHome : setHome)(view, row.id, node, nowMs)];
+    if (kind !== VolumeOperationKind.operationRestore)
+      return [...done, setHome(view, row.id, node, nowMs)];
+    const home = (row.home.nodeId === toNodeId ? setHome : setPlainHome)(view, row.id, node, nowMs);
+    return [...done, withMissedRuns(home, missedRuns)];
   }
 
   async #stopTasks(id: string, signal: AbortSignal): Promise<void> {

@@ -6540,6 +6540,8 @@ export interface VolumeHome {
   readonly givenUpCopyIds: readonly string[];
   /** The `Machine.id` of the node's holder, which outlasts the node's removal. Empty if unknown. Level 5. */
   readonly machineId: string;
+  /** The runs of jobs, as `<service id>/<iteration>`, that are later than the restored data. Level 5. */
+  readonly missedRuns: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -6562,6 +6564,7 @@ export function newVolumeHome(fields: Partial<VolumeHome> = {}): VolumeHome {
     standbyImageError: fields.standbyImageError ?? '',
     givenUpCopyIds: fields.givenUpCopyIds ?? noItems,
     machineId: fields.machineId ?? '',
+    missedRuns: fields.missedRuns ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -6598,10 +6601,11 @@ export function writeVolumeHome(writer: Writer, value: VolumeHome): void {
   if (value.standbyImageError !== '') writer.string(2562, value.standbyImageError);
   for (const item of value.givenUpCopyIds) writer.string(2642, item);
   if (value.machineId !== '') writer.string(4402, value.machineId);
+  for (const item of value.missedRuns) writer.string(4882, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeHomeFields: readonly number[] = [1, 2, 3, 4, 5, 6, 140, 141, 142, 300, 301, 315, 320, 330, 550];
+const volumeHomeFields: readonly number[] = [1, 2, 3, 4, 5, 6, 140, 141, 142, 300, 301, 315, 320, 330, 550, 610];
 
 export function readVolumeHome(reader: Reader): VolumeHome {
   const value: Draft<VolumeHome> = {
@@ -6620,6 +6624,7 @@ export function readVolumeHome(reader: Reader): VolumeHome {
     standbyImageError: '',
     givenUpCopyIds: noItems,
     machineId: '',
+    missedRuns: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -6672,6 +6677,9 @@ export function readVolumeHome(reader: Reader): VolumeHome {
         break;
       case 4402:
         value.machineId = reader.string('machineId');
+        break;
+      case 4882:
+        value.missedRuns = reader.added('missedRuns', value.missedRuns, reader.string('missedRuns'));
         break;
       default:
         unknown = reader.skip(tag, volumeHomeFields, unknown);
@@ -7380,6 +7388,8 @@ export interface VolumeOperation {
   readonly errorCode: string;
   /** Set for a move within the home. Needs the feature `standbys`. */
   readonly conversion: Conversion;
+  /** What a restore sets `VolumeHome.missed_runs` to. Level 5. */
+  readonly missedRuns: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -7404,6 +7414,7 @@ export function newVolumeOperation(fields: Partial<VolumeOperation> = {}): Volum
     stack: fields.stack ?? '',
     errorCode: fields.errorCode ?? '',
     conversion: fields.conversion ?? Conversion.conversionNone,
+    missedRuns: fields.missedRuns ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -7438,10 +7449,11 @@ export function writeVolumeOperation(writer: Writer, value: VolumeOperation): vo
   if (value.stack !== '') writer.string(1530, value.stack);
   if (value.errorCode !== '') writer.string(2242, value.errorCode);
   if (value.conversion !== Conversion.conversionNone) writer.int32(2400, value.conversion, 'VolumeOperation.conversion');
+  for (const item of value.missedRuns) writer.string(4882, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeOperationFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 160, 190, 191, 280, 300];
+const volumeOperationFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 160, 190, 191, 280, 300, 610];
 
 export function readVolumeOperation(reader: Reader): VolumeOperation {
   const value: Draft<VolumeOperation> = {
@@ -7462,6 +7474,7 @@ export function readVolumeOperation(reader: Reader): VolumeOperation {
     stack: '',
     errorCode: '',
     conversion: Conversion.conversionNone,
+    missedRuns: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -7517,6 +7530,9 @@ export function readVolumeOperation(reader: Reader): VolumeOperation {
         break;
       case 2400:
         value.conversion = reader.int32('conversion') as Conversion;
+        break;
+      case 4882:
+        value.missedRuns = reader.added('missedRuns', value.missedRuns, reader.string('missedRuns'));
         break;
       default:
         unknown = reader.skip(tag, volumeOperationFields, unknown);

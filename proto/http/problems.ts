@@ -48,6 +48,7 @@ export const problemKinds = {
   'files-missing': 'warning',
   'files-conflict': 'warning',
   'job-failed': 'warning',
+  'job-undone': 'warning',
   'job-stuck': 'warning',
   'update-paused': 'warning',
   'update-held': 'warning',

@@ -10,7 +10,8 @@ const agreeing = { saysYes: true };
 /** How long a healthy cluster may take to start what it lacks, or to notice that a problem is over. */
 const settleMs = 180_000;
 /** The commands of remedies that change something. The user skips the others. */
-const repairs = /^(?:volume (?:adopt|recover|move|backup|prune|rm)|node update|compose start)\b/;
+const repairs =
+  /^(?:volume (?:adopt|recover|move|backup|prune|rm)|node update|compose start|job run)\b/;
 
 /**
  * Checks invariants C2 and C7 to C9.

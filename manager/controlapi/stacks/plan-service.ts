@@ -30,6 +30,7 @@ import { isSameButIdleLinks } from './plan-links.ts';
 import { isDown } from '../../store/node-status.ts';
 import type { ServiceChange } from '../../volumes/transition/transition.ts';
 import { nodeHold } from '../../lifecycle/update-hold.ts';
+import { rerunCauses } from './plan-reruns.ts';
 
 const unwatchedWarning =
   'without a health check or a route, Shoal does not notice a version that answers with errors';
@@ -240,7 +241,10 @@ function restartCauses(
     .filter(({ Service, Restart }) => Restart && planned.get(Service)?.restarts === true)
     .map(({ Service }) => `${Service} changes`);
   const { state, message } = conditionOf(draft.view, service, { sinceRevision: Infinity, nowMs });
-  return state === 'failed' ? [...restarting, message] : restarting;
+  const dependencies = dependsOn.flatMap(({ Service }) => planned.get(Service) ?? []);
+  return state === 'failed'
+    ? [...restarting, message]
+    : [...restarting, ...rerunCauses(draft, service, dependencies)];
 }
 
 function isFinished({ draft, nowMs }: ServiceContext, service: ServiceRow): boolean {

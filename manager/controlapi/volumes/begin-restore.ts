@@ -25,6 +25,7 @@ import { pairReportOf } from '../../volumes/rules/standby/pairs.ts';
 import { requirePairSpace } from '../../../common/pure/pair-space.ts';
 import { manualLoadSteps } from '../../volumes/rules/dumps.ts';
 import { deadlines } from '../../deadlines.ts';
+import { missedJobNotes, runsAfter } from '../../releases/missed-jobs.ts';
 
 /** How long the listing of a dry run serves the request that follows it. */
 const listingKeepMs = 60_000;
@@ -68,11 +69,18 @@ export class RestoreStarter {
         const plan = planRestore(view, { ...target, to: node.id });
         const startedAtMs = Math.max(view.clusterMs, Math.floor(wallMs()));
         const stack = hasFeature(view, 'restoreUndo') ? Stack : '';
+        const missedRuns = runsAfter(view, name, snapshot.timeMs);
         return {
           reason: reasonWith('volume restore', `${name} from snapshot ${snapshot.id.slice(0, 8)}`),
           reads: readVolume(view, name),
           claims: [],
-          ops: restoreOps(view, plan, { id, snapshot: snapshot.id, startedAtMs, stack }),
+          ops: restoreOps(view, plan, {
+            id,
+            snapshot: snapshot.id,
+            startedAtMs,
+            stack,
+            missedRuns,
+          }),
           result: undefined,
         };
       });
@@ -83,8 +91,11 @@ export class RestoreStarter {
       Name: name,
       Node: nodeName(node),
       Snapshot: snapshotView(snapshot),
-      Consequences:
-        warning === undefined ? consequences : [...consequences, `WARNING: ${warning}.`],
+      Consequences: [
+        ...consequences,
+        ...missedJobNotes(proposer.view, name, snapshot.timeMs),
+        ...(warning === undefined ? [] : [`WARNING: ${warning}.`]),
+      ],
       KeepsReplaced: keepsReplaced(proposer.view, name, node),
       OperationID: id,
     };

@@ -4,7 +4,12 @@ import type { VolumeRequest } from '../../../proto/ports/volume-api.ts';
 import { CopyState, Table } from '../../../proto/gen/objects.ts';
 import type { HomeChange, VolumeCopyInfo } from '../../../proto/http/volumes.ts';
 import { beginSeries } from '../../volumes/rules/backups.ts';
-import { activeOperation, failOperation, readVolume } from '../../volumes/rules/changes.ts';
+import {
+  activeOperation,
+  failOperation,
+  readVolume,
+  withMissedRuns,
+} from '../../volumes/rules/changes.ts';
 import { nodeName, nodeRef } from '../../volumes/rules/copies.ts';
 import { isBound } from '../../volumes/rules/mounts.ts';
 import { describeVolume, isHostPath } from '../../volumes/rules/policy.ts';
@@ -23,6 +28,7 @@ import {
   setPlainHome,
 } from '../../volumes/rules/standby/lost.ts';
 import { adoptableImages, adoptImage } from './adopt-image.ts';
+import { runsAfter } from '../../releases/missed-jobs.ts';
 
 /** `from` is absent for an adoption. */
 type HomeRequest = VolumeRequest & { readonly from?: 'stale' | 'empty' };
@@ -173,12 +179,18 @@ function homeChange(
   );
   const source = { stale: ', from its stale copy', empty: ', empty', adopt: '' }[from ?? 'adopt'];
   const names = new Set([name, ...cancelled.map(({ id }) => id)]);
+  const home = setPlainHome(view, name, findNode(view, node.id), nowMs);
+  const dataMs = from === 'stale' ? (survey.row?.home.sinceMs ?? 0) : 0;
   const series = beginSeries(view, name, nowMs);
   return {
     reason: reasonWith(`volume ${verb}`, `${name} on ${nodeName(node)}${source}`),
     reads: [...[...names].flatMap((each) => readVolume(view, each)), ...series.reads],
     claims: [],
-    ops: [...failures, setPlainHome(view, name, findNode(view, node.id), nowMs), ...series.ops],
+    ops: [
+      ...failures,
+      from === undefined ? home : withMissedRuns(home, runsAfter(view, name, dataMs)),
+      ...series.ops,
+    ],
     result: undefined,
     needsFreshView: true,
   };

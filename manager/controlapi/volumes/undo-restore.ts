@@ -23,6 +23,8 @@ import { checkAnswered, checkUnchanged, refused } from './checks.ts';
 import { canUndo, checkVolumeName, planRestore, restoreOps } from './restore-plan.ts';
 import { surveyVolume, type VolumeParts } from './survey.ts';
 import type { StoreView } from '../../store/view.ts';
+import { missedJobNotes, runsAfter } from '../../releases/missed-jobs.ts';
+import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 
 /** Implements `VolumeApi.undoRestore`. */
 export async function undoRestore(
@@ -52,11 +54,19 @@ export async function undoRestore(
   const chosen = wanted || latest;
   const Content = kept.find(({ ID }) => ID === chosen);
   if (Content === undefined) throw notAtHome(parts.proposer.view, survey.volume, chosen);
+  const timeMs = parseRfc3339(Content.Time ?? '') ?? Infinity;
+  const Consequences = [...consequences, ...missedJobNotes(parts.proposer.view, name, timeMs)];
   const id = isDryRun ? '' : parts.newSetId();
   if (!isDryRun)
     await submitChange(parts, context, (view) => {
       checkUnchanged(view, survey);
-      const fields = { id, snapshot: '', replacedId: Content.ID, startedAtMs: nowMs(parts) };
+      const fields = {
+        id,
+        snapshot: '',
+        replacedId: Content.ID,
+        startedAtMs: nowMs(parts),
+        missedRuns: runsAfter(view, name, timeMs),
+      };
       return {
         reason: reasonWith('volume restore', `${name} from its replaced content ${Content.ID}`),
         reads: readVolume(view, name),
@@ -66,7 +76,7 @@ export async function undoRestore(
       };
     });
   const Others = kept.filter((one) => one !== Content);
-  return { Node: Home.Node, Content, Others, Consequences: consequences, OperationID: id };
+  return { Node: Home.Node, Content, Others, Consequences, OperationID: id };
 }
 
 function notAtHome(

@@ -15,6 +15,7 @@ import { memoryFindings } from './memory.ts';
 import { networkFindings } from './networks.ts';
 import { nodeFindings } from './nodes.ts';
 import { quorumFindings } from './quorum.ts';
+import { missedJobFindings } from './missed-jobs.ts';
 import { notifierFindings } from './notifiers.ts';
 import { pathFindings } from './paths.ts';
 import { refusalFindings } from './refusals.ts';
@@ -49,6 +50,7 @@ const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
   routeFindings,
   refusalFindings,
   releaseFindings,
+  missedJobFindings,
   previewFindings,
   treeFindings,
   missingImageFindings,

@@ -38,8 +38,9 @@ export const volumes: TableDescription<VolumeRow, Volume> = plainTable({
       property: 'operation',
       versionProperty: 'desiredVersion',
       isDeletable: true,
-      levelOf: ({ replacedId, stack, errorCode, conversion }: VolumeOperation) =>
+      levelOf: ({ replacedId, stack, errorCode, conversion, missedRuns }: VolumeOperation) =>
         levelNeeded({
+          missedJobs: missedRuns.length > 0,
           statusCodes: errorCode !== '',
           standbys: conversion !== Conversion.conversionNone,
           restoreUndo: replacedId !== '' || stack !== '',
@@ -54,6 +55,7 @@ export const volumes: TableDescription<VolumeRow, Volume> = plainTable({
       empty: newVolumeHome,
       levelOf: (value: VolumeHome) =>
         levelNeeded({
+          missedJobs: value.missedRuns.length > 0,
           vanishedData: value.hadData,
           standbyChecks: value.standby?.check !== undefined,
           nodeMachines: value.machineId !== '',

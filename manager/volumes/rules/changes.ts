@@ -79,9 +79,16 @@ export function plainHome(
     sinceMs: before?.nodeId === node.id ? before.sinceMs : clusterMs,
     established: copy !== undefined,
     givenUpCopyIds: before?.givenUpCopyIds ?? [],
+    missedRuns: before?.missedRuns ?? [],
     staleCopyIds: before?.staleCopyIds ?? [],
     discardedCopyIds: before?.discardedCopyIds ?? [],
   });
+}
+
+/** Replaces `missedRuns` in an op that puts a home. */
+export function withMissedRuns(put: Op, missedRuns: readonly string[]): Op {
+  const { key = '', value } = put.op?.kind === 'put' ? put.op.value : {};
+  return value?.kind === 'volumeHome' ? putHome(key, { ...value.value, missedRuns }) : put;
 }
 
 /** The volume's operation while it has not ended. */

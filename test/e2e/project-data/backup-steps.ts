@@ -70,8 +70,43 @@ export function backupSteps(cluster: Cluster): void {
     },
   );
 
+  migrationStep(cluster);
+
   test('the repaired backups are no problem', async () => {
     expect((await cluster.problems()).filter(({ Kind }) => Kind.startsWith('backup'))).toEqual([]);
     await cluster.must('shoal stack rm blog');
+  });
+}
+
+function migrationStep(cluster: Cluster): void {
+  test('a restore from before a migration names the job', { tags: ['long'] }, async () => {
+    const image = `${cluster.registry}/postgres`;
+    const migrate = async (table: string): Promise<void> => {
+      const sql = `until psql -h db -c 'create table ${table} ()'; do sleep 1; done`;
+      const services = {
+        db: { image, volumes: ['data:/var/lib/postgresql/data'] },
+        migrate: { image, entrypoint: ['sh', '-c', sql], depends_on: ['db'] },
+        app: {
+          image: `${cluster.registry}/sqlite`,
+          depends_on: { migrate: { condition: 'service_completed_successfully' } },
+        },
+      };
+      const project = { name: 'crm', services, volumes: { data: {} } };
+      writeFileSync(cluster.path('crm.yaml'), JSON.stringify(project));
+      await cluster.must('shoal deploy --yes -f crm.yaml');
+    };
+    const kinds = async () => (await cluster.problems()).map(({ Kind }) => Kind);
+    await migrate('people');
+    await cluster.must('shoal volume backup crm_data');
+    await migrate('orders');
+    const remedy = 'shoal job run crm_migrate';
+    expect(await cluster.must('shoal volume restore crm_data --yes 2>&1')).toContain(remedy);
+    await expect.poll(kinds, patience).toContain('job-undone');
+    await cluster.must(remedy);
+    await expect
+      .poll(() => cluster.exec('crm_db', 'pg_dumpall'), patience)
+      .toMatch(/public.orders[^]*public.people/);
+    await expect.poll(kinds, patience).not.toContain('job-undone');
+    await cluster.must('shoal stack rm --volumes --yes crm');
   });
 }

@@ -1,0 +1,85 @@
+// Finds the jobs of a stack, such as migrations, whose work its data lacks.
+import { JobRunState, Table, type ReleasePartSpec } from '../../proto/gen/objects.ts';
+import { isScheduled } from '../specs/cron-labels.ts';
+import { latestRun } from '../specs/job.ts';
+import { hasFeature } from '../store/levels.ts';
+import type { ServiceRow } from '../store/rows.ts';
+import type { StoreView } from '../store/view.ts';
+import { slotUsesOf, volumeRow } from '../volumes/rules/users.ts';
+import { currentRelease, isMember, partsOf, serviceOfPart, stackOf } from './stack.ts';
+
+/** A completed job that other services of its stack wait for. */
+export interface Migration {
+  readonly job: ServiceRow;
+  /** Identifies the job's last run in `VolumeHome.missedRuns`. */
+  readonly runId: string;
+  readonly endedAtMs: number;
+  /** The volumes of the job and of all that it depends on. Without dependencies or volumes, those of the whole stack. */
+  readonly volumes: readonly string[];
+}
+
+export function migrationsOf(view: StoreView, stack: string): readonly Migration[] {
+  const release = currentRelease(view.row(Table.stacks, stack));
+  const parts = (release === undefined ? [] : partsOf(view, release)).filter(isMember);
+  const awaited = new Set(parts.flatMap(({ spec }) => dependenciesOf(spec)));
+  const volumesIn = (some: typeof parts): readonly string[] =>
+    some.flatMap((part) => volumesOf(view, serviceOfPart(view, part)));
+  return parts.flatMap((part) => {
+    const job = awaited.has(part.spec.name) ? serviceOfPart(view, part) : undefined;
+    const run = job && !isScheduled(job.current.spec) ? latestRun(job) : undefined;
+    if (job === undefined || run?.state !== JobRunState.runComplete) return [];
+    const reached = new Set([part]);
+    for (const { spec } of reached)
+      for (const one of parts) if (dependenciesOf(spec).includes(one.spec.name)) reached.add(one);
+    const own = volumesIn([...reached]);
+    const volumes = own.length === 0 && reached.size === 1 ? volumesIn(parts) : own;
+    return { job, runId: `${job.id}/${run.iteration}`, endedAtMs: run.endedAtMs, volumes };
+  });
+}
+
+/** The migrations whose work the volume's data of that time lacks. */
+export function migrationsAfter(
+  view: StoreView,
+  volume: string,
+  timeMs: number,
+): readonly Migration[] {
+  return view
+    .rows(Table.stacks)
+    .flatMap(({ id }) => migrationsOf(view, id))
+    .filter(({ volumes, endedAtMs }) => volumes.includes(volume) && endedAtMs > timeMs);
+}
+
+/** The value of `missedRuns` for a volume that returns to that time. */
+export function runsAfter(view: StoreView, volume: string, timeMs: number): readonly string[] {
+  if (!hasFeature(view, 'missedJobs')) return [];
+  return migrationsAfter(view, volume, timeMs).map(({ runId }) => runId);
+}
+
+/** What a user must know before the volume returns to that time. */
+export function missedJobNotes(view: StoreView, volume: string, timeMs: number): readonly string[] {
+  return migrationsAfter(view, volume, timeMs).map(
+    ({ job }) =>
+      `That data is older than the last run of job ${job.current.spec.name}. Afterwards, ${missedJobRemedy(job)}.`,
+  );
+}
+
+export function missedJobRemedy({ current: { spec } }: ServiceRow): string {
+  return `repeat the run with "shoal job run ${spec.name}", or return to the release of that time with "shoal stack rollback ${stackOf(spec)}"`;
+}
+
+/** A volume that has returned to a time before the migration. */
+export function volumeWithout(view: StoreView, { runId, volumes }: Migration): string | undefined {
+  return volumes.find((name) => volumeRow(view, name)?.home.missedRuns.includes(runId));
+}
+
+/** The volumes that a service may write to. */
+export function volumesOf(view: StoreView, service: ServiceRow | undefined): readonly string[] {
+  if (service === undefined) return [];
+  return slotUsesOf(view, service).flatMap(({ uses }) =>
+    uses.filter((use) => !use.isReadOnly).map(({ name }) => name),
+  );
+}
+
+function dependenciesOf({ dependsOn }: ReleasePartSpec): readonly string[] {
+  return dependsOn.map(({ name }) => name);
+}

@@ -1,0 +1,69 @@
+import { expect, test } from 'vitest';
+import { missedJobNotes, runsAfter } from '../../../../manager/releases/missed-jobs.ts';
+import { missedJobFindings } from '../../../../manager/reports/problems/missed-jobs.ts';
+import { putHome } from '../../../../manager/volumes/rules/changes.ts';
+import { volumeRow } from '../../../../manager/volumes/rules/users.ts';
+import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+
+const mount = (text) => {
+  const [source, target] = text.split(':');
+  return { type: 'volume', source, target };
+};
+const project = (version, { volumes = ['data:/data'], ...db } = {}) => ({
+  db: { volumes: volumes.map(mount), ...db },
+  migrate: { image: `migrate:${version}`, depends_on: { db: { condition: 'service_started' } } },
+  web: {
+    volumes: [mount('uploads:/uploads')],
+    depends_on: { migrate: { condition: 'service_completed_successfully' } },
+  },
+});
+const more = {
+  volumes: Object.fromEntries(
+    ['data', 'other', 'uploads'].map((key) => [key, { name: `shop_${key}` }]),
+  ),
+};
+const actionOf = ({ Services }) => Services.find(({ Name }) => Name === 'migrate').Action;
+
+async function restored() {
+  const rig = new ReleasesRig();
+  await rig.deploy(project(1), more);
+  const snapshotMs = rig.view.clusterMs;
+  rig.run(5000);
+  await rig.deploy(project(2), more);
+  rig.run(5000);
+  const missedRuns = runsAfter(rig.view, 'shop_data', snapshotMs);
+  const home = { ...volumeRow(rig.view, 'shop_data').home, missedRuns };
+  rig.fixture.change({ ops: [putHome('shop_data', home)] });
+  return { rig, snapshotMs };
+}
+
+test('a restore names the later jobs that work on its volume', async () => {
+  const { rig, snapshotMs } = await restored();
+  expect(missedJobNotes(rig.view, 'shop_data', snapshotMs).join()).toContain(
+    'job run shop_migrate',
+  );
+  expect(missedJobNotes(rig.view, 'shop_uploads', snapshotMs)).toEqual([]);
+  expect(missedJobNotes(rig.view, 'shop_data', rig.view.clusterMs)).toEqual([]);
+});
+
+test.for([
+  ['a deploy', (rig) => rig.deploy(project(2), more)],
+  ['a rollback', (rig) => rig.rollBack()],
+])('an undone job is a problem until %s', async ([, repair]) => {
+  const { rig } = await restored();
+  expect(missedJobFindings(rig)).toMatchObject([{ kind: 'job-undone' }]);
+  await repair(rig);
+  expect(missedJobFindings(rig)).toEqual([]);
+});
+
+test.for([
+  [{}, { image: 'db:2' }, 'unchanged'],
+  [{}, { volumes: ['data:/data', 'other:/dumps'] }, 'unchanged'],
+  [{}, { volumes: ['other:/data'] }, 'restart'],
+  [{ volumes: [] }, { volumes: [] }, 'unchanged'],
+  [{ volumes: [] }, { volumes: [], image: 'db:2' }, 'restart'],
+])('when its database goes from %j to %j, the job is planned as %s', async ([from, to, action]) => {
+  const rig = new ReleasesRig();
+  await rig.deploy(project(1, from), more);
+  expect(actionOf(await rig.plan(project(1, to), more))).toBe(action);
+});
