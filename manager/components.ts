@@ -66,6 +66,8 @@ import { PairServer } from './volumes/standby/pair-server.ts';
 import type { ClockReading } from './specs/clock-vote.ts';
 import { ClusterClock } from './time/cluster-clock.ts';
 import { TimeKeeper } from './time/time-keeper.ts';
+import { Disturbances } from './orchestrator/update/disturbances.ts';
+import { probeCalls } from './releases/driver/probe-calls.ts';
 
 /** What the components need of the running manager. */
 interface Lifecycle {
@@ -520,21 +522,19 @@ export class Components {
   controlLoop(): ControlLoop {
     const { clock, random, log, turn, loopOptions, metrics = noMetrics } = this.#parts;
     const { calendar, deciders: standard = standardDeciders } = this.#parts;
-    const releases = new ReleaseDecider(
-      { calendar, secrets: this.#certificates?.secrets },
-      this.#traffic.figures,
-      this.#images,
-    );
     const { cpu, callers } = this;
     const scale = new ScaleDecider({ traffic: this.#traffic.figures, cpu, callers });
+    const startProbe = probeCalls((id) => this.#calls.channelTo(id), this.#lifecycle.spawn);
     const traffic = {
+      startProbe,
+      disturbances: new Disturbances(startProbe),
       figures: this.#traffic.figures,
       term: `${this.#parts.nodeId}/${clock.wallMs()}`,
     };
     const deciders = [
       ...standard(traffic, this.#images),
       new CronDecider(calendar),
-      releases,
+      new ReleaseDecider({ calendar, secrets: this.#certificates?.secrets }, traffic, this.#images),
       new OneOffDecider(),
       scale,
     ];

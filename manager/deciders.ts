@@ -9,7 +9,7 @@ import { RebalanceDecider } from './orchestrator/rebalance/rebalance.ts';
 import { ReplicatedDecider } from './orchestrator/replicated/replicated.ts';
 import { RestartDecider } from './orchestrator/restart/restart.ts';
 import type { ImageFetches } from './orchestrator/update/image-needs.ts';
-import type { TrafficSource } from './orchestrator/update/traffic-judge.ts';
+import type { TrafficSource } from './orchestrator/update/update-watch.ts';
 import { UpdateDecider } from './orchestrator/update/update.ts';
 import { spreadPlanner } from './volumes/placement/rebalance-plan.ts';
 import { VolumeDecider } from './volumes/placement/volume-decider.ts';

@@ -19,7 +19,7 @@ import type { HttpsPlatform } from './https/port.ts';
 import type { LoopOptions } from './loop/ports.ts';
 import type { SendWebhook } from './reports/notify/port.ts';
 import type { ImageFetches } from './orchestrator/update/image-needs.ts';
-import type { TrafficSource } from './orchestrator/update/traffic-judge.ts';
+import type { TrafficSource } from './orchestrator/update/update-watch.ts';
 import type { Decider } from './store/decider.ts';
 import type { TreeArchives } from './trees/tree-archives.ts';
 

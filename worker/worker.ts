@@ -74,6 +74,7 @@ import { tasksWithTrees } from './volumes/trees/settled-copies.ts';
 import { mayRestart } from './task/restart.ts';
 import { HealthWatch } from './usage/health-watch.ts';
 import type { DiskProbe } from '../common/ports/disk-probe.ts';
+import { routeProbeCalls } from './agent/route-probes.ts';
 
 /** The capabilities that every worker of this release has, regardless of its host. */
 const capabilities = [
@@ -245,11 +246,12 @@ function withOptional(
 ): NodeDescription {
   const fetches = parts.callHandlers && parts.engineImages ? [Capability.imageFetches] : [];
   const paths = parts.peerSockets ? [Capability.paths] : [];
+  const probes = parts.callHandlers && parts.taskSockets ? [Capability.routeProbes] : [];
   const listens = listeners ? [Capability.listeners] : [];
   return {
     ...description,
     listeners: listeners?.report,
-    capabilities: [...description.capabilities, ...fetches, ...paths, ...listens],
+    capabilities: [...description.capabilities, ...fetches, ...paths, ...probes, ...listens],
   };
 }
 
@@ -337,6 +339,7 @@ function newSessionServers(
     ...(listeners === undefined ? [] : listenerReportsHandlers(listeners)),
     ...(pushed?.calls ?? []),
     ...fetches,
+    ...routeProbeCalls(parts.taskSockets, (id) => journal.content.assignments.get(id)),
     ...(floating === undefined ? [] : addressChecksHandlers(floating)),
     ...(volumes?.calls ?? []),
     ...routeReportsHandlers(routeReports(publishedPorts, () => ports.failures)),

@@ -4,10 +4,13 @@ import { connect } from 'node:net';
 import type { TaskSockets } from '../ports/task-sockets.ts';
 import { parseListeners } from '../pure/listeners.ts';
 import { readKernelFile } from './host-gauges.ts';
+import { statusOf } from './http-probe.ts';
 
 const connectMs = 1000;
 
 export const taskSockets: TaskSockets = {
+  statusOf,
+
   async listeners(pid) {
     const read = (name: string): Promise<string> =>
       readFile(`/proc/${pid}/net/${name}`, 'latin1').catch(() => '');

@@ -67,6 +67,8 @@ export const Capability = {
   mountOwners: 'mount-owners',
   /** The node reports the traffic of its HTTP routes (`proto/traffic.proto`). */
   traffic: 'traffic',
+  /** The node sends the leader's probes to its tasks (`proto/routes.proto`). No task needs it. */
+  routeProbes: 'route-probes',
   /** The node enforces the guards of HTTP routes and reads the PROXY protocol. No task needs it: any other node answers 503 for a guarded route. */
   routeGuards: 'route-guards',
   /** The node serves the default route and the health path. No task needs it: any other node answers 404. */

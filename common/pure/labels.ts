@@ -87,6 +87,12 @@ const groups = {
       tls: { name: 'shoal.http.tls', values: 'off, auto, internal or secret:NAME', default: 'off' },
     },
   },
+  probes: {
+    page: 'rollouts.md#a-site-without-visitors',
+    feature: 'routeProbes',
+    hasParser: true,
+    labels: { path: { name: 'shoal.http.probe', values: 'off, or a path such as /login' } },
+  },
   scale: {
     page: 'autoscaling.md',
     feature: 'autoscaling',
@@ -409,6 +415,7 @@ export const dependsOnLabel: string = groups.startOrder.labels.dependsOn.name;
 export const BalancingLabel: Names<'balancing'> = namesOf('balancing');
 export const CronLabel: Names<'cron'> = namesOf('cron');
 export const RouteLabel: Names<'routes'> = namesOf('routes');
+export const ProbeLabel: Names<'probes'> = namesOf('probes');
 export const ScaleLabel: Names<'scale'> = namesOf('scale');
 export const RolloutLabel: Names<'rollouts'> = namesOf('rollouts');
 export const GuardLabel: Names<'guards'> = namesOf('guards');

@@ -36,6 +36,7 @@ import {
 import { seededByStack, volumesOfStack } from './stack-volumes.ts';
 import { pathWarning } from '../specs/path-warning.ts';
 import { isVisiblePreview, previewView } from './previews.ts';
+import { probedOf, probeWarning } from './route-probes.ts';
 
 const stateNames: Readonly<Record<ReleaseState, http.ReleaseStateName>> = {
   [ReleaseState.releaseRunning]: 'running',
@@ -165,7 +166,12 @@ function concluded(
     ...succeeded(progress),
   };
   const conflict = shown.Changed ? conflictWarning(view, progress.service) : undefined;
-  const warnings = [pathWarning(view, progress.service), conflict, shown.Warning].filter(Boolean);
+  const warnings = [
+    pathWarning(view, progress.service),
+    conflict,
+    probeWarning(release, progress.part),
+    shown.Warning,
+  ].filter(Boolean);
   return warnings.length === 0 ? shown : { ...shown, Warning: warnings.join('. ') };
 }
 
@@ -192,14 +198,15 @@ function succeeded(progress: PartProgress): http.ServiceProgress {
   return { ...advancing(progress), State, Message: '' };
 }
 
-/** Without a health check, only clients show whether a routed service works. */
+/** Without a health check, only clients and probes show whether a routed service works. */
 function untriedWarning(release: Release, { part, service }: PartProgress): { Warning?: string } {
   const { traffic } = service?.lifecycle ?? {};
   if (release.state !== ReleaseState.releaseSucceeded || !service || !traffic) return {};
   const { served = 0, failed = 0, unanswered = 0 } = traffic.tally ?? {};
   const isUntried =
     traffic.startedAtMs >= release.startedAtMs && served + failed + unanswered === 0;
-  if (!isUntried || hasHealthCheck(service.current.spec)) return {};
+  if (!isUntried || probedOf(release, part)?.after || hasHealthCheck(service.current.spec))
+    return {};
   return {
     Warning: `${part.spec.name} had no request during its update and has no health check, so only its port was checked`,
   };

@@ -13,6 +13,7 @@ interface Unreadiness {
 export const obstacleCauses: ReadonlyMap<string, Unreadiness['cause']> = new Map([
   ['port', 'not-listening'],
   ['check-program', 'no-check-program'],
+  ['route', 'starting'],
   ['hook', 'starting'],
   ['share', 'held'],
 ]);

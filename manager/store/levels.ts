@@ -151,6 +151,8 @@ export const featureLevel = {
   stackTokens: 4,
   /** Nodes report the ports on which their hosts listen. */
   hostListeners: 5,
+  /** A release tries its quiet routes, and stores the results. */
+  routeProbes: 5,
   /** A seed records the stack whose deploy has sent it. */
   seedStacks: 4,
   /** A pushed image records the inputs of its build. */

@@ -1,6 +1,16 @@
-import type { ServiceId } from '../../common/pure/ids.ts';
+import { asId, type ServiceId } from '../../common/pure/ids.ts';
+import type { VersionTraffic } from '../../proto/gen/traffic.ts';
+import { upSinceMs } from '../specs/exits.ts';
+import { isServing } from '../specs/serving.ts';
 import type { StoreView } from '../store/view.ts';
-import type { FailureStreak } from './failure-streaks.ts';
+import {
+  allFailed,
+  judgeRoute,
+  manyRequests,
+  momentMs,
+  recentMs,
+  servedIn,
+} from './route-judge.ts';
 import {
   noTaskVersion,
   trafficWindowMsMax,
@@ -8,15 +18,10 @@ import {
   type TrafficView,
 } from './traffic-view.ts';
 
-/** A route begins to fail with this many errors that are this share of its requests. */
-const errorsMin = 20;
-const failingShare = 0.1;
-/** It has recovered below this share. */
-const recoveredShare = 0.05;
-/** A route with `errorsMin` requests in this window is judged by it, and any other by the longest window. */
-const shortWindowMs = 10_000;
-/** Reports trigger at most one judgement of a route in this time. */
-const judgeEveryMs = 1_000;
+/** A streak without a request for this long is forgotten. */
+const keptMs = 86_400_000;
+/** A client that leaves sooner says nothing about the service. */
+const patienceMsMin = 900;
 
 export type FailingRoute = FailingShare | (Failing & { readonly streak: FailureStreak });
 
@@ -33,41 +38,70 @@ interface FailingShare extends Failing {
   readonly isUnready?: true;
 }
 
-interface Verdict {
+/** The requests that a route has failed since it last served one. Times are on the manager's monotonic clock. */
+export interface FailureStreak {
+  readonly firstMs: number;
+  readonly lastMs: number;
+  /** Requests that got a 5xx status from a task, or from the proxy because the task did not answer. */
+  readonly errors: number;
+  /** Requests whose client gave up. */
+  readonly abandoned: number;
+  /** Requests that no task was available for. */
+  readonly taskless: number;
+  /** Requests that got a 4xx status for a page that worked before. Any other 4xx status neither extends a streak nor ends it. */
+  readonly missing: number;
+}
+
+interface Watched {
+  readonly serviceId: ServiceId;
+  streak?: FailureStreak | undefined;
   judgedMs: number;
-  failingSinceMs: number | undefined;
+  failingSinceMs?: number | undefined;
   /** The errors before this time belong to a failure that is over. */
   recoveredMs: number;
 }
 
-/** Tracks which routes fail too many requests. Requests that found no task count only in `FailureStreaks`. */
+/** Follows the requests of every route, for `shoal status`. */
 export class FailingRoutes {
   readonly #traffic: TrafficView;
-  readonly #verdicts = new Map<ServiceId, Verdict>();
+  readonly #routes = new Map<ServiceId, Watched>();
 
   constructor(traffic: TrafficView) {
     this.#traffic = traffic;
   }
 
-  /** Called when a service's figures have changed. */
-  note(view: StoreView, serviceId: ServiceId, nowMs: number): void {
-    const judgedMs = this.#verdicts.get(serviceId)?.judgedMs ?? -Infinity;
-    if (nowMs - judgedMs >= judgeEveryMs) this.#judge(view, serviceId, nowMs);
+  /** Called with each entry of a report, once the figures include it. */
+  note(view: StoreView, traffic: VersionTraffic, nowMs: number): void {
+    const serviceId = asId<'service'>(traffic.serviceId);
+    const route: Watched = this.#routes.get(serviceId) ?? {
+      serviceId,
+      judgedMs: -Infinity,
+      recoveredMs: -Infinity,
+    };
+    this.#routes.set(serviceId, route);
+    route.streak = servedIn(traffic) > 0 ? undefined : extended(route.streak, traffic, nowMs);
+    if (nowMs - route.judgedMs >= momentMs) this.#share(view, route, nowMs);
   }
 
-  list(view: StoreView, nowMs: number): FailingRoute[] {
-    this.prune(view);
-    return [...this.#verdicts.keys()].flatMap(
-      (id) => this.#judge(view, id, nowMs) ?? this.#unready(view, id, nowMs) ?? [],
+  list(view: StoreView, nowMs: number, clusterMs: number): FailingRoute[] {
+    this.prune(view, nowMs);
+    return [...this.#routes.values()].flatMap(
+      (route) =>
+        outageOf(view, route, nowMs, clusterMs) ??
+        this.#share(view, route, nowMs) ??
+        this.#unready(view, route, nowMs) ??
+        [],
     );
   }
 
-  prune(view: StoreView): void {
-    for (const id of this.#verdicts.keys())
-      if (view.service(id)?.current.spec.route === undefined) this.#verdicts.delete(id);
+  prune(view: StoreView, nowMs: number): void {
+    for (const [id, route] of this.#routes) {
+      if (view.service(id)?.current.spec.route === undefined) this.#routes.delete(id);
+      if (route.streak && nowMs - route.streak.lastMs > keptMs) route.streak = undefined;
+    }
   }
 
-  #unready(view: StoreView, serviceId: ServiceId, nowMs: number): FailingRoute | undefined {
+  #unready(view: StoreView, { serviceId }: Watched, nowMs: number): FailingRoute | undefined {
     if (view.service(serviceId)?.current.spec.scaling?.min !== 0) return undefined;
     const windowMs = trafficWindowMsMax;
     const { byVersion } = this.#traffic.read(view, { serviceId, nowMs, windowMs });
@@ -76,29 +110,65 @@ export class FailingRoutes {
     return { serviceId, forMs: 0, windowMs, figures, isUnready: true };
   }
 
-  #judge(view: StoreView, serviceId: ServiceId, nowMs: number): FailingRoute | undefined {
-    const known = this.#verdicts.get(serviceId);
-    const verdict = known ?? { judgedMs: nowMs, failingSinceMs: undefined, recoveredMs: -Infinity };
-    this.#verdicts.set(serviceId, verdict);
-    verdict.judgedMs = nowMs;
+  /** Requests that found no task count only in a streak. */
+  #share(view: StoreView, route: Watched, nowMs: number): FailingRoute | undefined {
+    const { serviceId, failingSinceMs, recoveredMs } = route;
+    route.judgedMs = nowMs;
     const read = (wantedMs: number): Pick<FailingShare, 'windowMs' | 'figures'> => {
-      const windowMs = Math.min(wantedMs, Math.max(1, nowMs - verdict.recoveredMs));
+      const windowMs = Math.min(wantedMs, Math.max(1, nowMs - recoveredMs));
       const query = { serviceId, nowMs, windowMs, versions: isOfTask };
       return { windowMs, figures: this.#traffic.read(view, query).sum };
     };
-    const [short, long] = [read(shortWindowMs), read(trafficWindowMsMax)];
-    const { windowMs, figures } = short.figures.requests >= errorsMin ? short : long;
-    const share = figures.errors > 0 ? figures.errors / figures.requests : 0;
-    if (verdict.failingSinceMs === undefined) {
-      if (share < failingShare || long.figures.errors < errorsMin) return undefined;
-      verdict.failingSinceMs = nowMs;
-    } else if (share < recoveredShare) {
-      verdict.failingSinceMs = undefined;
-      verdict.recoveredMs = nowMs - windowMs;
-      return undefined;
-    }
-    return { serviceId, forMs: nowMs - verdict.failingSinceMs, windowMs, figures };
+    const [short, long] = [read(recentMs), read(trafficWindowMsMax)];
+    const { windowMs, figures } = short.figures.requests >= manyRequests ? short : long;
+    const verdict = judgeRoute(failingSinceMs === undefined ? 'degraded' : 'stillDegraded', {
+      latest: { attempts: figures.requests, failures: figures.errors },
+      totals: [{ attempts: long.figures.requests, failures: long.figures.errors }],
+    });
+    route.failingSinceMs = verdict === 'failing' ? (failingSinceMs ?? nowMs) : undefined;
+    if (route.failingSinceMs !== undefined)
+      return { serviceId, forMs: nowMs - route.failingSinceMs, windowMs, figures };
+    if (failingSinceMs !== undefined) route.recoveredMs = nowMs - windowMs;
+    return undefined;
   }
+}
+
+export function failuresOf({ errors, abandoned, taskless, missing }: FailureStreak): number {
+  return errors + abandoned + taskless + missing;
+}
+
+function extended(
+  streak: FailureStreak | undefined,
+  traffic: VersionTraffic,
+  nowMs: number,
+): FailureStreak | undefined {
+  const { requests, errors, latencySumMs, newlyRefused } = traffic;
+  const waitedMs = requests > 0 ? latencySumMs / requests : 0;
+  const abandoned = waitedMs >= patienceMsMin ? traffic.abandoned : 0;
+  if (errors + abandoned + newlyRefused === 0) return streak;
+  const fresh = { firstMs: nowMs - waitedMs, errors: 0, abandoned: 0, taskless: 0, missing: 0 };
+  const known = streak ?? fresh;
+  const added = isOfTask(traffic.specVersion)
+    ? { errors: known.errors + errors, abandoned: known.abandoned + abandoned }
+    : { taskless: known.taskless + errors + abandoned };
+  return { ...known, ...added, missing: known.missing + newlyRefused, lastMs: nowMs };
+}
+
+/** A streak is left out while a task that started after its last failure has had no request. */
+function outageOf(
+  view: StoreView,
+  { serviceId, streak }: Watched,
+  nowMs: number,
+  clusterMs: number,
+): FailingRoute | undefined {
+  if (streak === undefined) return undefined;
+  const { firstMs, lastMs } = streak;
+  const evidence = { latest: allFailed(failuresOf(streak)), forMs: lastMs - firstMs };
+  if (judgeRoute('outage', evidence) !== 'failing') return undefined;
+  const hasNewTask = view
+    .tasksOfService(serviceId)
+    .some((task) => isServing(view, task) && clusterMs - upSinceMs(task) < nowMs - lastMs);
+  return hasNewTask ? undefined : { serviceId, forMs: nowMs - firstMs, streak };
 }
 
 function isOfTask(specVersion: number): boolean {

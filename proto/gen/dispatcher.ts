@@ -25,6 +25,11 @@ import {
   writeTcpPort,
 } from './objects.ts';
 import {
+  readRouteProbe,
+  type RouteProbe,
+  writeRouteProbe,
+} from './routes.ts';
+import {
   type GenericResource,
   type HttpRoute,
   type PortConfig,
@@ -1455,6 +1460,8 @@ export interface ReadinessChecks {
   readonly hasDeadline: boolean;
   /** Another container starts in the same network namespace, so a listener on another port does not show that the program has started. */
   readonly sharesPorts: boolean;
+  /** A task that has not run yet stays STARTING while this request gets a 5xx status. */
+  readonly probe: RouteProbe | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1468,6 +1475,7 @@ export function newReadinessChecks(fields: Partial<ReadinessChecks> = {}): Readi
     isProven: fields.isProven ?? false,
     hasDeadline: fields.hasDeadline ?? false,
     sharesPorts: fields.sharesPorts ?? false,
+    probe: fields.probe,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1499,10 +1507,15 @@ export function writeReadinessChecks(writer: Writer, value: ReadinessChecks): vo
   if (value.isProven) writer.bool(32, value.isProven);
   if (value.hasDeadline) writer.bool(40, value.hasDeadline);
   if (value.sharesPorts) writer.bool(4720, value.sharesPorts);
+  if (value.probe !== undefined) {
+    const mark = writer.begin(6002);
+    writeRouteProbe(writer, value.probe);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const readinessChecksFields: readonly number[] = [1, 2, 3, 4, 5, 590];
+const readinessChecksFields: readonly number[] = [1, 2, 3, 4, 5, 590, 750];
 
 export function readReadinessChecks(reader: Reader): ReadinessChecks {
   const value: Draft<ReadinessChecks> = {
@@ -1512,6 +1525,7 @@ export function readReadinessChecks(reader: Reader): ReadinessChecks {
     isProven: false,
     hasDeadline: false,
     sharesPorts: false,
+    probe: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1541,6 +1555,12 @@ export function readReadinessChecks(reader: Reader): ReadinessChecks {
       case 4720:
         value.sharesPorts = reader.bool('sharesPorts');
         break;
+      case 6002: {
+        const outerEnd = reader.enter('probe');
+        value.probe = readRouteProbe(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, readinessChecksFields, unknown);
     }

@@ -8249,6 +8249,8 @@ export interface Release {
   /** The requests to the routes of its services while they were updated. Set when it succeeds. */
   readonly tally: RequestTally | undefined;
   readonly origin: StackOrigin | undefined;
+  /** Level 5. */
+  readonly probed: readonly ProbedRoute[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -8272,6 +8274,7 @@ export function newRelease(fields: Partial<Release> = {}): Release {
     rollbackFailure: fields.rollbackFailure,
     tally: fields.tally,
     origin: fields.origin,
+    probed: fields.probed ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8321,10 +8324,15 @@ export function writeRelease(writer: Writer, value: Release): void {
     writeStackOrigin(writer, value.origin);
     writer.finish(mark);
   }
+  for (const item of value.probed) {
+    const mark = writer.begin(6002);
+    writeProbedRoute(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150];
+const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150, 750];
 
 export function readRelease(reader: Reader): Release {
   const value: Draft<Release> = {
@@ -8344,6 +8352,7 @@ export function readRelease(reader: Reader): Release {
     rollbackFailure: undefined,
     tally: undefined,
     origin: undefined,
+    probed: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8409,8 +8418,82 @@ export function readRelease(reader: Reader): Release {
         reader.leave(outerEnd);
         break;
       }
+      case 6002: {
+        const outerEnd = reader.enter('probed');
+        value.probed = reader.added('probed', value.probed, readProbedRoute(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, releaseFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The HTTP statuses that a quiet route gave before a release's first step, and at its success. 0 if there was none. */
+export interface ProbedRoute {
+  /** The service's name in the Compose file. */
+  readonly service: string;
+  readonly before: number;
+  readonly after: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ProbedRoute of `fields`, with defaults for the rest. */
+export function newProbedRoute(fields: Partial<ProbedRoute> = {}): ProbedRoute {
+  const value: ProbedRoute = {
+    service: fields.service ?? '',
+    before: fields.before ?? 0,
+    after: fields.after ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeProbedRoute(value: ProbedRoute): Uint8Array {
+  const writer = new Writer();
+  writeProbedRoute(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeProbedRoute(bytes: Uint8Array): ProbedRoute {
+  return readProbedRoute(new Reader(bytes, 'ProbedRoute'));
+}
+
+export function writeProbedRoute(writer: Writer, value: ProbedRoute): void {
+  if (value.service !== '') writer.string(10, value.service);
+  if (value.before !== 0) writer.uint32(16, value.before, 'ProbedRoute.before');
+  if (value.after !== 0) writer.uint32(24, value.after, 'ProbedRoute.after');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const probedRouteFields: readonly number[] = [1, 2, 3];
+
+export function readProbedRoute(reader: Reader): ProbedRoute {
+  const value: Draft<ProbedRoute> = {
+    service: '',
+    before: 0,
+    after: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.service = reader.string('service');
+        break;
+      case 16:
+        value.before = reader.uint32('before');
+        break;
+      case 24:
+        value.after = reader.uint32('after');
+        break;
+      default:
+        unknown = reader.skip(tag, probedRouteFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -11024,7 +11107,7 @@ export function readTaskStatus(reader: Reader): TaskStatus {
 
 /** What a node has seen of a container's ports and of its health check's program. */
 export interface TaskReadiness {
-  /** Why the container is not ready: `port`, `check-program`, `hook` or `share`; otherwise empty. It stays on a task that is shut down meanwhile. */
+  /** Why the container is not ready: `port`, `route`, `check-program`, `hook` or `share`; otherwise empty. It stays on a task that is shut down meanwhile. */
   readonly obstacle: string;
   /** The obstacle as a clause about the task. */
   readonly detail: string;

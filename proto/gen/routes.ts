@@ -218,3 +218,212 @@ export function readRouteLatencyBucket(reader: Reader): RouteLatencyBucket {
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
   return value;
 }
+
+/** A GET request with which a release tries a route. */
+export interface RouteProbe {
+  readonly host: string;
+  readonly path: string;
+  readonly port: number;
+  readonly h2c: boolean;
+  /** The route's visitors use HTTPS. */
+  readonly isSecure: boolean;
+  readonly timeoutMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A RouteProbe of `fields`, with defaults for the rest. */
+export function newRouteProbe(fields: Partial<RouteProbe> = {}): RouteProbe {
+  const value: RouteProbe = {
+    host: fields.host ?? '',
+    path: fields.path ?? '',
+    port: fields.port ?? 0,
+    h2c: fields.h2c ?? false,
+    isSecure: fields.isSecure ?? false,
+    timeoutMs: fields.timeoutMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeRouteProbe(value: RouteProbe): Uint8Array {
+  const writer = new Writer();
+  writeRouteProbe(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeRouteProbe(bytes: Uint8Array): RouteProbe {
+  return readRouteProbe(new Reader(bytes, 'RouteProbe'));
+}
+
+export function writeRouteProbe(writer: Writer, value: RouteProbe): void {
+  if (value.host !== '') writer.string(10, value.host);
+  if (value.path !== '') writer.string(18, value.path);
+  if (value.port !== 0) writer.uint32(24, value.port, 'RouteProbe.port');
+  if (value.h2c) writer.bool(32, value.h2c);
+  if (value.isSecure) writer.bool(40, value.isSecure);
+  if (value.timeoutMs !== 0) writer.uint32(48, value.timeoutMs, 'RouteProbe.timeoutMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const routeProbeFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+
+export function readRouteProbe(reader: Reader): RouteProbe {
+  const value: Draft<RouteProbe> = {
+    host: '',
+    path: '',
+    port: 0,
+    h2c: false,
+    isSecure: false,
+    timeoutMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.host = reader.string('host');
+        break;
+      case 18:
+        value.path = reader.string('path');
+        break;
+      case 24:
+        value.port = reader.uint32('port');
+        break;
+      case 32:
+        value.h2c = reader.bool('h2c');
+        break;
+      case 40:
+        value.isSecure = reader.bool('isSecure');
+        break;
+      case 48:
+        value.timeoutMs = reader.uint32('timeoutMs');
+        break;
+      default:
+        unknown = reader.skip(tag, routeProbeFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ProbeRouteRequest {
+  readonly taskId: string;
+  /** Without it, the call only shows that the node answers. */
+  readonly probe: RouteProbe | undefined;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ProbeRouteRequest of `fields`, with defaults for the rest. */
+export function newProbeRouteRequest(fields: Partial<ProbeRouteRequest> = {}): ProbeRouteRequest {
+  const value: ProbeRouteRequest = {
+    taskId: fields.taskId ?? '',
+    probe: fields.probe,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeProbeRouteRequest(value: ProbeRouteRequest): Uint8Array {
+  const writer = new Writer();
+  writeProbeRouteRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeProbeRouteRequest(bytes: Uint8Array): ProbeRouteRequest {
+  return readProbeRouteRequest(new Reader(bytes, 'ProbeRouteRequest'));
+}
+
+export function writeProbeRouteRequest(writer: Writer, value: ProbeRouteRequest): void {
+  if (value.taskId !== '') writer.string(10, value.taskId);
+  if (value.probe !== undefined) {
+    const mark = writer.begin(18);
+    writeRouteProbe(writer, value.probe);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const probeRouteRequestFields: readonly number[] = [1, 2];
+
+export function readProbeRouteRequest(reader: Reader): ProbeRouteRequest {
+  const value: Draft<ProbeRouteRequest> = {
+    taskId: '',
+    probe: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.taskId = reader.string('taskId');
+        break;
+      case 18: {
+        const outerEnd = reader.enter('probe');
+        value.probe = readRouteProbe(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, probeRouteRequestFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ProbeRouteResponse {
+  /** 0 without a response. */
+  readonly status: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ProbeRouteResponse of `fields`, with defaults for the rest. */
+export function newProbeRouteResponse(fields: Partial<ProbeRouteResponse> = {}): ProbeRouteResponse {
+  const value: ProbeRouteResponse = {
+    status: fields.status ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeProbeRouteResponse(value: ProbeRouteResponse): Uint8Array {
+  const writer = new Writer();
+  writeProbeRouteResponse(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeProbeRouteResponse(bytes: Uint8Array): ProbeRouteResponse {
+  return readProbeRouteResponse(new Reader(bytes, 'ProbeRouteResponse'));
+}
+
+export function writeProbeRouteResponse(writer: Writer, value: ProbeRouteResponse): void {
+  if (value.status !== 0) writer.uint32(8, value.status, 'ProbeRouteResponse.status');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const probeRouteResponseFields: readonly number[] = [1];
+
+export function readProbeRouteResponse(reader: Reader): ProbeRouteResponse {
+  const value: Draft<ProbeRouteResponse> = {
+    status: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.status = reader.uint32('status');
+        break;
+      default:
+        unknown = reader.skip(tag, probeRouteResponseFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}

@@ -169,7 +169,7 @@ export interface VersionTraffic {
   readonly specVersion: number;
   /** Requests that got their response headers, or whose client left before. */
   readonly requests: number;
-  /** Requests whose client got a 5xx status, from the task or the proxy, or a response that the task broke off. */
+  /** Requests whose client got a 5xx status, from the task or the proxy, a response that the task broke off, or a `grpc-status` that blames the server. */
   readonly errors: number;
   /** Failed connections and attempts after which the proxy tried another task. */
   readonly retried: number;

@@ -8,10 +8,16 @@ import type {
 } from '../../common/ports/rpc.ts';
 import {
   decodeNodeRouteReport,
+  decodeProbeRouteRequest,
+  decodeProbeRouteResponse,
   decodeReportRouteRequest,
   encodeNodeRouteReport,
+  encodeProbeRouteRequest,
+  encodeProbeRouteResponse,
   encodeReportRouteRequest,
   type NodeRouteReport,
+  type ProbeRouteRequest,
+  type ProbeRouteResponse,
   type ReportRouteRequest,
 } from '../gen/routes.ts';
 
@@ -63,6 +69,58 @@ export function routeReportsHandlers(
       method: routeReportsMethods.reportRoute,
       handle: (request, call) =>
         server.reportRoute(request as ReportRouteRequest, call),
+    },
+  ];
+}
+
+/** The methods of RouteProbes: names, roles and codecs. */
+export const routeProbesMethods: {
+  readonly probeRoute: RpcMethod<ProbeRouteRequest, ProbeRouteResponse>;
+} = {
+  probeRoute: {
+    name: 'RouteProbes/probeRoute',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeProbeRouteRequest,
+    decodeRequest: decodeProbeRouteRequest,
+    encodeResponse: encodeProbeRouteResponse,
+    decodeResponse: decodeProbeRouteResponse,
+  },
+};
+
+/** Served by nodes with the capability `route-probes`, through `NodeCalls`. */
+export interface RouteProbesServer {
+  /** Sends a request to one of the node's tasks. It does not pass the proxy, so no figure counts it. */
+  probeRoute(request: ProbeRouteRequest, call: ServerCall): Promise<ProbeRouteResponse>;
+}
+
+/** Served by nodes with the capability `route-probes`, through `NodeCalls`. */
+export interface RouteProbesClient {
+  /** Sends a request to one of the node's tasks. It does not pass the proxy, so no figure counts it. */
+  probeRoute(
+    request: ProbeRouteRequest,
+    options: CallOptions,
+  ): Promise<ProbeRouteResponse>;
+}
+
+/** Calls RouteProbes over `channel`. */
+export function routeProbesClient(channel: RpcChannel): RouteProbesClient {
+  return {
+    probeRoute: (request, options) =>
+      channel.unary(routeProbesMethods.probeRoute, request, options),
+  };
+}
+
+/** Returns the RPC handlers that serve RouteProbes with `server`. */
+export function routeProbesHandlers(
+  server: RouteProbesServer,
+): readonly RpcHandler[] {
+  return [
+    {
+      kind: 'unary',
+      method: routeProbesMethods.probeRoute,
+      handle: (request, call) =>
+        server.probeRoute(request as ProbeRouteRequest, call),
     },
   ];
 }

@@ -6,6 +6,7 @@
  */
 import { describe } from 'vitest';
 
+import { evidenceSteps, probeSteps } from './careless/evidence-steps.ts';
 import { failoverSteps } from './careless/failover-steps.ts';
 import { faultSteps } from './careless/fault-steps.ts';
 import { imageSteps } from './careless/image-steps.ts';
@@ -74,6 +75,11 @@ describe('faults and status', () => {
 describe('verdicts by what clients see', () => {
   verdictSteps(cluster);
   backendStep(cluster);
+});
+
+describe('probes, calls and machines', { tags: ['long'] }, () => {
+  probeSteps(cluster);
+  evidenceSteps(cluster);
 });
 
 describe('sidecars and hooks', () => {

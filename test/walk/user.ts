@@ -72,7 +72,8 @@ export class User {
     };
     if (project.db === undefined) clients.expect('db', false);
     const outcome = await this.run(['deploy', ...flags], manner, { stack, defect });
-    const known = { ...deploy, specs: isAlone ? specs : undefined };
+    const hasWarned = outcome.text.includes('Warning: web answers GET / with status 5');
+    const known = { ...deploy, hasWarned, specs: isAlone ? specs : undefined };
     const hasFailed = await judgeVerdict(cluster, clients, known, verdictOf(outcome));
     if (outcome.code !== 0) return hasFailed;
     this.suspicion = defect === undefined ? 'unexplained' : `a version that ${defect}`;

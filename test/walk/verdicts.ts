@@ -12,6 +12,8 @@ export interface Deploy {
   readonly hadLongStop: boolean;
   /** The result of `specsOf` before it. */
   readonly specs: string | undefined;
+  /** The command has warned that the site answers with a 5xx status. */
+  readonly hasWarned: boolean;
 }
 
 /** How long a fault still has effects after its end. */
@@ -62,8 +64,12 @@ export async function judgeVerdict(
 async function checkServes(
   cluster: WalkCluster,
   clients: StackClients,
-  { stack, project, defect, beganMs }: Deploy,
+  { stack, project, defect, beganMs, hasWarned }: Deploy,
 ): Promise<void> {
+  // A release only warns unless the site worked when it began. A backup may have stopped its database just then.
+  const isCalm = !project.db && cluster.faultsSince(beganMs - aftermathMs).length === 0;
+  if (defect === 'errors' && hasWarned && !(isCalm && clients.hasServedSince('web', beganMs)))
+    return;
   const [endedMs, wanted] = [cluster.nowMs(), `version ${project.web.version}`];
   let page: string | undefined;
   for (; cluster.nowMs() < endedMs + serveMs; await cluster.sleep(2000)) {

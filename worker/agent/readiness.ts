@@ -29,6 +29,7 @@ const watchedPauseMsMin = 500;
 const watchedPauseMsMax = 60_000;
 /** Each search for a missing program starts processes in the container. */
 const searchPauseMs = 5000;
+const probePauseMs = 1000;
 
 interface ReadinessParts {
   /** Without it, every port counts as open. */
@@ -62,6 +63,8 @@ export class Readiness {
   #sinceMs: number | undefined;
   #elsewhereSinceMs: number | undefined;
   #searchAtMs = 0;
+  #probeAtMs = 0;
+  #probeFault = noObstacle;
   #reports = 0;
   #reportedAtMs: number | undefined;
   #pauseMs: number | undefined;
@@ -72,9 +75,9 @@ export class Readiness {
     this.#hasRun = status.state >= TaskState.running;
   }
 
-  /** True while an awaited port accepts no connections. */
+  /** True while an awaited port accepts no connections, or the route's probe fails. */
   get isUnreachable(): boolean {
-    return this.#obstacle.obstacle === 'port';
+    return this.#obstacle.obstacle === 'port' || this.#obstacle.obstacle === 'route';
   }
 
   /** When to look at the ports again; undefined if nothing is left to see. */
@@ -104,6 +107,7 @@ export class Readiness {
     if (!isStarting) this.#pause(watchedPauseMsMin, watchedPauseMsMax);
     else if (container.health === 'none' || container.health === 'healthy') {
       this.#obstacle = await this.#closedPort(sockets, assignment, container, listeners);
+      if (!this.isUnreachable) this.#obstacle = await this.#badStatus(sockets, assignment, signal);
       if (this.isUnreachable) this.#pause(pauseMsMin, awaitedPauseMsMax);
       else if (isWatching) this.#pause(watchedPauseMsMin, watchedPauseMsMax);
     } else if (checks.findsCheckProgram && clock.nowMs() >= this.#searchAtMs) {
@@ -188,6 +192,26 @@ export class Readiness {
     return noObstacle;
   }
 
+  /** Only the release gives up on such a task, because the cause may be another service. A slow page is left to it too. */
+  async #badStatus(
+    sockets: TaskSockets,
+    assignment: Assignment,
+    signal: AbortSignal,
+  ): Promise<Obstacle> {
+    const [probe, address] = [assignment.readiness?.probe, ingressAddress(assignment)];
+    if (probe === undefined || address === undefined || this.#hasRun) return noObstacle;
+    const { clock } = this.#parts;
+    const sentMs = clock.nowMs();
+    if (sentMs < this.#probeAtMs) return this.#probeFault;
+    const status = await sockets.statusOf(address, probe, signal);
+    const isClosed = status === 0 && clock.nowMs() - sentMs < probe.timeoutMs / 2;
+    const detail = `the new task answers GET ${probe.path} with ${isClosed ? 'a closed connection' : `status ${status}`}`;
+    this.#probeAtMs = clock.nowMs() + probePauseMs;
+    this.#probeFault =
+      isClosed || status >= 500 ? { obstacle: 'route', detail, isLasting: false } : noObstacle;
+    return this.#probeFault;
+  }
+
   /** The published port to wait for when no old task shows which ones matter. */
   #firstPorts(
     { watchedPorts }: ReadinessChecks,
@@ -262,11 +286,11 @@ function isPublic(listener: Listener, port: number): boolean {
 }
 
 /** The address to which routes and published ports lead; undefined in the host's network. */
-function clientAddress(
-  { networks, addresses }: Assignment,
-  container: ContainerView,
-): string | undefined {
+function clientAddress(assignment: Assignment, container: ContainerView): string | undefined {
+  return ingressAddress(assignment) ?? container.addresses[0];
+}
+
+export function ingressAddress({ networks, addresses }: Assignment): string | undefined {
   const ingress = networks.find((network) => network.ingress)?.id;
-  const assigned = addresses.find(({ networkId }) => networkId === ingress)?.address;
-  return assigned?.split('/')[0] ?? container.addresses[0];
+  return addresses.find(({ networkId }) => networkId === ingress)?.address.split('/')[0];
 }

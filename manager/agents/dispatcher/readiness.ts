@@ -21,6 +21,7 @@ import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { servesTraffic } from '../../specs/serving.ts';
 import { sharedServices } from '../../specs/shares.ts';
 import { isHealthAwaited, networkGuests } from './sharing.ts';
+import { awaitedProbe } from '../../releases/route-probes.ts';
 
 export function readinessChecksOf(view: StoreView, task: TaskRow): ReadinessChecks | undefined {
   const { spec } = task.revision;
@@ -44,6 +45,7 @@ export function readinessChecksOf(view: StoreView, task: TaskRow): ReadinessChec
     awaitedPorts: asPorts([...new Set([...routed, ...(isLent ? [] : inheritedPorts(task, ran))])]),
     watchedPorts: asPorts(publishedTargets(front)),
     findsCheckProgram: true,
+    probe: isProven ? undefined : awaitedProbe(view, task),
     isProven,
     sharesPorts:
       hasGuests || (target !== undefined && !view.tasksOfService(target.id).some(servesTraffic)),

@@ -22,7 +22,6 @@ import { trafficClient, type TrafficServer } from '../../../proto/rpc/traffic.ts
 import type { StoreView } from '../../store/view.ts';
 import { asFirst, clampReport } from '../../traffic/clamp.ts';
 import { FailingRoutes, type FailingRoute } from '../../traffic/failing-routes.ts';
-import { FailureStreaks } from '../../traffic/failure-streaks.ts';
 import { RefusedClients, type LastingRefusal } from '../../traffic/refused-clients.ts';
 import {
   TrafficTable,
@@ -62,7 +61,6 @@ export class TrafficExchange implements TrafficServer {
   readonly #parts: TrafficExchangeParts;
   readonly #table = new TrafficTable();
   readonly #failing = new FailingRoutes(this.#table);
-  readonly #streaks = new FailureStreaks();
   readonly #refused = new RefusedClients();
   /** By the signal of their session. */
   readonly #reporters = new Map<AbortSignal, Reporter>();
@@ -82,12 +80,7 @@ export class TrafficExchange implements TrafficServer {
   failingRoutes(): FailingRoute[] {
     const { clock } = this.#parts;
     const [view, nowMs] = [this.#parts.view(), clock.nowMs()];
-    const streaks = this.#streaks
-      .list(view, nowMs, Math.max(view.clusterMs, clock.wallMs()))
-      .map((streak) => ({ serviceId: streak.serviceId, forMs: nowMs - streak.firstMs, streak }));
-    // A route is listed once, with its streak if it has one.
-    const routes = [...this.#failing.list(view, nowMs), ...streaks];
-    return [...new Map(routes.map((route) => [route.serviceId, route])).values()];
+    return this.#failing.list(view, nowMs, Math.max(view.clusterMs, clock.wallMs()));
   }
 
   refusedClients(): LastingRefusal[] {
@@ -206,18 +199,14 @@ export class TrafficExchange implements TrafficServer {
     if (nowMs - this.#prunedMs >= pruneEveryMs) {
       this.#prunedMs = nowMs;
       this.#table.prune(view);
-      this.#failing.prune(view);
-      this.#streaks.prune(view, nowMs);
+      this.#failing.prune(view, nowMs);
       this.#refused.prune(nowMs);
     }
     const change =
       report === undefined
         ? this.#table.lose(origin, nowMs)
         : this.#table.record(origin, report, nowMs);
-    for (const traffic of report?.versions ?? []) {
-      this.#failing.note(view, asId<'service'>(traffic.serviceId), nowMs);
-      this.#streaks.note(traffic, nowMs);
-    }
+    for (const traffic of report?.versions ?? []) this.#failing.note(view, traffic, nowMs);
     for (const refusal of report?.refusals ?? []) this.#refused.note(origin.nodeId, refusal, nowMs);
     for (const watcher of this.#watchers) watcher(change);
   }

@@ -1,6 +1,6 @@
 import { defaultHost } from '../../../common/pure/default-host.ts';
 import { asId } from '../../../common/pure/ids.ts';
-import { GuardLabel, labelError, RouteLabel } from '../../../common/pure/labels.ts';
+import { GuardLabel, labelError, ProbeLabel, RouteLabel } from '../../../common/pure/labels.ts';
 import type { HttpRoute, ServiceSpec } from '../../../proto/gen/specs.ts';
 import { checkWildcards } from '../../https/dns-zones.ts';
 import { guardLabelsOf } from '../../specs/guard-labels.ts';
@@ -13,6 +13,7 @@ import { withSecretId } from '../routes/route-secret.ts';
 import { keepsLabels } from '../validate/dormant-labels.ts';
 import type { SpecChange } from './ports.ts';
 import { checkLabelLevel, checkDurationLevel, checkFeatureLevel } from '../validate/labels.ts';
+import { checkProbeLabel } from '../../specs/route-probe.ts';
 
 /**
  * Sets a spec's route from its `shoal.http.*` labels.
@@ -23,6 +24,11 @@ import { checkLabelLevel, checkDurationLevel, checkFeatureLevel } from '../valid
  * @throws ShoalError `invalidSpec {field}`, `levelTooLow`
  */
 export function withRoute(view: StoreView, spec: ServiceSpec, current?: ServiceSpec): ServiceSpec {
+  const probe = spec.labels.get(ProbeLabel.path);
+  if (probe !== undefined && !keepsLabels([ProbeLabel.path], spec, current)) {
+    checkProbeLabel(probe);
+    checkLabelLevel(view, ProbeLabel.path);
+  }
   if (current !== undefined && keepsLabels(routeLabels, spec, current))
     return { ...spec, route: withSecretId(view, current.route) };
   const route = parseRouteLabels(spec.labels);

@@ -23,7 +23,7 @@ import {
   settleSteps,
   type UpdateStep,
 } from './slot-steps.ts';
-import { sampleWaitMs, type Doubt, type TrafficJudge } from './traffic-judge.ts';
+import { sampleWaitMs, type Doubt, type UpdateWatch } from './update-watch.ts';
 import { settingsOf, type UpdateSettings } from './update-config.ts';
 import {
   automaticRollback,
@@ -48,7 +48,7 @@ export interface UpdateInput {
   /** Requests budget for `count` replacements and returns how many are allowed in this call. */
   readonly grant: (count: number) => number;
   readonly hasRoom: RoomCheck;
-  readonly judge: TrafficJudge | undefined;
+  readonly judge: UpdateWatch | undefined;
   readonly images?: ImageFetches | undefined;
 }
 
@@ -198,7 +198,7 @@ function advance(
   now: DecideTime,
 ): UpdatePlan {
   const waitMs = sampleWaitMs[doubt.kind];
-  const extraMs = doubt.kind === 'suspect' || doubt.kind === 'failing' ? waitMs : 0;
+  const extraMs = doubt.kind === 'untried' || doubt.kind === 'unseen' ? 0 : waitMs;
   const canary = openCanary(work.status);
   if (canary !== undefined && work.hold !== undefined && work.slots.some(hasOldTask)) {
     const { restMs } = work.hold;

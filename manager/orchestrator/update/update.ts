@@ -39,7 +39,7 @@ import { planUpdate, type UpdatePlan } from './plan-update.ts';
 import { ProgressMemo } from './progress-memo.ts';
 import type { SlotProgress } from './slot-progress.ts';
 import type { UpdateStep } from './slot-steps.ts';
-import { TrafficJudge, type TrafficSource } from './traffic-judge.ts';
+import { UpdateWatch, type TrafficSource } from './update-watch.ts';
 import { isStopped } from '../../store/replicas.ts';
 
 /**
@@ -112,7 +112,7 @@ export class UpdateDecider implements Decider {
     const look = (status: ServiceLifecycle | undefined): readonly SlotProgress[] =>
       memo.look(view, service, status);
     const grant = (count: number): number => spendUpTo(budget, count);
-    const judge = this.#traffic && new TrafficJudge(this.#traffic, view, service, now);
+    const judge = this.#traffic && new UpdateWatch(this.#traffic, view, service, now);
     const plan = planUpdate(
       { view, service, look, grant, judge, hasRoom: this.#hasRoom, images: this.#images },
       now,

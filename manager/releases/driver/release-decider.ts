@@ -28,6 +28,7 @@ import {
   activeRelease,
   partsOf,
   predecessorsOf,
+  putRelease,
   putReleases,
   readReleases,
   readStep,
@@ -53,7 +54,7 @@ import type { StoreView } from '../../store/view.ts';
 import { removeServiceChange } from '../../controlapi/services/service.ts';
 import { nextCleanup } from '../../controlapi/stacks/cleanup.ts';
 import { attempt, errorText } from '../../controlapi/stacks/draft.ts';
-import type { TrafficView } from '../../traffic/traffic-view.ts';
+import type { TrafficSource } from '../../orchestrator/update/update-watch.ts';
 import { RouteWatch } from './route-watch.ts';
 import { forwardStep, givingUpStep, restoringStep, undoingStep, type Scope } from './steps.ts';
 import { conversionDeadlineMs } from '../standby-progress.ts';
@@ -62,15 +63,11 @@ import { conversionDeadlineMs } from '../standby-progress.ts';
 const logGraceMs = 3000;
 /** A rollback gets at least this long, however short the release's timeout was. */
 const rollbackMsMin = 120_000;
-/** The nodes report their traffic as often. */
-const routePollMs = 500;
+/** No event announces the outcome of a probe. */
+const routePollMs = 200;
 
 /** The next change set, or the cluster time at which to look again. */
 type Next = Draft | number | undefined;
-type JudgeRoutes = (
-  all: readonly PartProgress[],
-  isLate: boolean,
-) => ReturnType<RouteWatch['judge']>;
 
 /**
  * Decider that carries out releases, rolls failed ones back, and removes what no kept release needs.
@@ -82,10 +79,12 @@ export class ReleaseDecider implements Decider {
   readonly derivedIndex = undefined;
   readonly #checks: Scope['checks'];
   readonly #images: ImageFetches | undefined;
-  readonly #routes: RouteWatch;
+  readonly #traffic: TrafficSource;
+  /** By the name of the stack. */
+  readonly #routes = new Map<string, RouteWatch>();
 
-  constructor(checks: Scope['checks'], traffic: TrafficView, images?: ImageFetches) {
-    this.#routes = new RouteWatch(traffic);
+  constructor(checks: Scope['checks'], traffic: TrafficSource, images?: ImageFetches) {
+    this.#traffic = traffic;
     this.#images = images;
     this.#checks = checks;
   }
@@ -114,7 +113,7 @@ export class ReleaseDecider implements Decider {
   decide(view: StoreView, key: string, now: DecideTime, budget: Budget): Decision {
     const name = key.slice(stackKey('').length);
     const stack = view.row(Table.stacks, name);
-    this.#routes.note(view, name, activeRelease(stack), now.nowMs);
+    if (this.#routes.get(name)?.releaseId !== activeRelease(stack)?.id) this.#routes.delete(name);
     if (stack === undefined || isRestoring(view)) return noDecision;
     budget.spend(scanCost(view.rowsBy(Table.releaseParts, key).length));
     const next = this.#next(view, stack, now);
@@ -130,9 +129,15 @@ export class ReleaseDecider implements Decider {
     if (release === undefined) return nextCleanup(view, stack, nowMs);
     const scope = { view, stack, release, nowMs, checks: this.#checks };
     if (release.state !== ReleaseState.releaseRunning) return rollBack(scope);
-    const judgeRoutes: JudgeRoutes = (all, isLate) =>
-      this.#routes.judge(view, stack.id, all, { nowMs: now.nowMs, isLate });
-    return awaitImages(scope, this.#images) ?? advance(scope, judgeRoutes);
+    // A requested rollback is not judged by the routes, because the user may know that both versions fail.
+    if (release.rollbackTo === 0 && !this.#routes.has(stack.id))
+      this.#routes.set(stack.id, new RouteWatch(this.#traffic, { view, release, now }));
+    const routes = this.#routes.get(stack.id);
+    return (
+      awaitImages(scope, this.#images) ??
+      awaitProbes(scope, now, routes) ??
+      advance(scope, now, routes)
+    );
   }
 }
 
@@ -160,7 +165,16 @@ function awaitImages({ view, stack, release, nowMs }: Scope, images?: ImageFetch
   return verdictDraft(stack, afterFailure(release, fault, nowMs));
 }
 
-function advance(scope: Scope, judgeRoutes: JudgeRoutes): Next {
+/** Holds the first step until the store says which quiet routes work. */
+function awaitProbes({ view, stack, release }: Scope, now: DecideTime, routes?: RouteWatch): Next {
+  const probed = routes?.probeBefore({ view, release, now }) ?? [];
+  if (probed === 'wait') return now.clusterMs + routePollMs;
+  if (probed.length === 0) return undefined;
+  const ops = [putRelease(stack, { ...release, probed })];
+  return { reason: 'release staging', reads: [readReleases(stack)], claims: [], ops };
+}
+
+function advance(scope: Scope, now: DecideTime, routes?: RouteWatch): Next {
   const { view, stack, release, nowMs } = scope;
   const fail = (fault: ReleaseFault): Draft =>
     verdictDraft(stack, withFinalTally(afterFailure(release, fault, nowMs), all));
@@ -174,11 +188,11 @@ function advance(scope: Scope, judgeRoutes: JudgeRoutes): Next {
     conversionDeadlineMs(view, release, all, nowMs),
     restoredAtMs(view) + release.timeoutMs,
   );
+  const ofRoutes = routes?.judge({ view, release, now }, all, nowMs >= deadlineMs);
+  if (ofRoutes !== undefined) return ofRoutes === 'wait' ? nowMs + routePollMs : fail(ofRoutes);
   if (first === undefined) {
-    // A requested rollback is not judged by the routes, because the user may know that both versions fail.
-    const fault = release.rollbackTo === 0 ? judgeRoutes(all, nowMs >= deadlineMs) : undefined;
-    if (fault !== undefined) return fault === 'wait' ? nowMs + routePollMs : fail(fault);
-    return succeed({ ...scope, release: { ...release, tally: releaseTally(all) } });
+    const probed = routes?.probed(release) ?? [];
+    return succeed({ ...scope, release: { ...release, tally: releaseTally(all), probed } });
   }
   if (nowMs >= deadlineMs) {
     const slowest = open.find(({ condition }) => condition?.isUp === false) ?? first;

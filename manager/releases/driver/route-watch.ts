@@ -1,117 +1,258 @@
-// Holds the verdict of a release while a route of its stack fails. An update judges only its own route, but a database or a backend can break another's.
-import type { Release, ReleaseFault } from '../../../proto/gen/objects.ts';
+// Holds the verdict of a release while a route of its stack fails. An update judges only its own route, and only by its visitors.
+import {
+  newProbedRoute,
+  PartAction,
+  type ProbedRoute,
+  type Release,
+  type ReleaseFault,
+} from '../../../proto/gen/objects.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
-import { maxErrorsDefault } from '../../specs/rollout-labels.ts';
+import { isWanted } from '../../orchestrator/slot/slot.ts';
+import type { Inquiry } from '../../orchestrator/update/disturbances.ts';
+import type { TrafficSource } from '../../orchestrator/update/update-watch.ts';
+import { isGoodStatus, probeOf } from '../../specs/route-probe.ts';
+import type { DecideTime } from '../../store/decider.ts';
+import { hasFeature } from '../../store/levels.ts';
 import { isAsleep, isStopped, replicasOf } from '../../store/replicas.ts';
-import type { ServiceRow } from '../../store/rows.ts';
+import type { ServiceRow, TaskRow } from '../../store/rows.ts';
+import type { PartRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
-import { hasAttempts, looksWorse, type Sample } from '../../traffic/error-shares.ts';
-import { servedIn } from '../../traffic/regressions.ts';
-import { trafficWindowMsMax, type TrafficView } from '../../traffic/traffic-view.ts';
-import { faultWith, type PartProgress } from '../progress.ts';
-import { partsOf, serviceOfPart } from '../stack.ts';
+import {
+  allFailed,
+  fewRequests,
+  hasAttempts,
+  judgeRoute,
+  manyRequests,
+  momentMs,
+  quietBelow,
+  recentMs,
+  sampleOf,
+  windowsMs,
+  type Evidence,
+  type Sample,
+} from '../../traffic/route-judge.ts';
+import { trafficWindowMsMax, type TrafficReading } from '../../traffic/traffic-view.ts';
+import { faultWith, isSettled, type PartProgress } from '../progress.ts';
+import { probedOf } from '../route-probes.ts';
+import { isMember, partsOf, serviceOfPart } from '../stack.ts';
+import { RouteTrial } from './route-trial.ts';
 
-/** A service that counts as ready may need this long until it answers, as a database does for its recovery. */
-const warmUpMs = 90_000;
-/** A route that has had a request within this time gets as long to have the next one. */
-const activeMs = 10_000;
-/** Until then, the figures may be of requests from before the services settled. */
-const reportMs = 1000;
-/** The lowest limit for the rise in a route's share of failures. */
-const limitMin = 0.2;
-/** Fewer failures in the last minute do not fail a release. */
-const failuresMin = 3;
-/** The shortest of these that has a request says how a route does now. */
-const windowsMs = [2_000, 10_000, trafficWindowMsMax];
+/** A page that has worked gets this long to answer, because a new task's caches are cold. */
+const slowPageMs = 25_000;
 
-interface Watched {
-  readonly releaseId: string;
-  /** By service id: the minute before the release. */
-  readonly before: ReadonlyMap<string, Sample>;
-  settledAtMs: number | undefined;
+interface Moment {
+  readonly view: StoreView;
+  readonly release: Release;
+  readonly now: DecideTime;
 }
 
-/** Times are on the monotonic clock. A new leader starts again, and takes what it then sees for normal. */
+interface Route extends Moment, Inquiry {
+  readonly part: PartRow;
+  /** The parts that the release has written. */
+  readonly changed: readonly PartRow[];
+}
+
+/** What speaks against a route. */
+interface Complaint extends Evidence {
+  readonly cause: string;
+  /** The application may be migrating its data, so it gets the release's whole timeout. */
+  readonly mayMigrate?: boolean;
+}
+
+/** Watches one release, on the monotonic clock. A new leader starts again, and takes the visitors' figures that it then sees for normal. */
 export class RouteWatch {
-  readonly #traffic: TrafficView;
-  readonly #stacks = new Map<string, Watched>();
+  readonly releaseId: string;
+  readonly #source: TrafficSource;
+  /** By the name of the part: the visitors of the minute before the release, and the probes before and after it. */
+  readonly #visitors = new Map<string, Sample>();
+  readonly #before = new Map<string, RouteTrial>();
+  readonly #after = new Map<string, RouteTrial>();
+  #settledAtMs: number | undefined;
 
-  constructor(traffic: TrafficView) {
-    this.#traffic = traffic;
+  constructor(source: TrafficSource, moment: Moment) {
+    this.releaseId = moment.release.id;
+    this.#source = source;
+    for (const route of moment.release.hasFallback ? routesOf(moment) : [])
+      this.#visitors.set(route.part.spec.name, sampleOf(this.#read(route, trafficWindowMsMax).sum));
   }
 
-  /** Called at each decision about a stack, with its running release if it has one. */
-  note(view: StoreView, stack: string, release: Release | undefined, nowMs: number): void {
-    if (release?.hasFallback !== true) this.#stacks.delete(stack);
-    else if (this.#stacks.get(stack)?.releaseId !== release.id) {
-      const services = partsOf(view, release).flatMap((part) => serviceOfPart(view, part) ?? []);
-      const before = new Map(
-        services
-          .filter(({ current }) => current.spec.route !== undefined)
-          .map((one) => [one.id, this.#sample(view, one, nowMs, trafficWindowMsMax)] as const),
-      );
-      this.#stacks.set(stack, { releaseId: release.id, before, settledAtMs: undefined });
-    }
+  /** Tries the quiet routes before the first step. Returns the results that are yet to be stored. */
+  probeBefore(moment: Moment): readonly ProbedRoute[] | 'wait' {
+    const { view, release, now } = moment;
+    const parts = partsOf(view, release);
+    const isDue = release.hasFallback && release.probed.length === 0 && parts.some(isChanged);
+    if (!isDue || parts.some((part) => part.step !== undefined || turnsOff(view, part))) return [];
+    const open = routesOf(moment).filter((route) => {
+      const { part, service } = route;
+      // The running tasks have the old port and protocol.
+      const spec = { ...service.current.spec, labels: part.spec.service?.labels ?? new Map() };
+      const trial = maxErrorsOf(part) < 1 ? this.#trial(this.#before, route, spec) : undefined;
+      return trial?.poll(view, service, now.nowMs, false);
+    });
+    return open.length > 0 ? 'wait' : this.probed(release);
   }
 
-  /** Called when all services have settled. Returns undefined if the release may succeed. */
+  /** The results of the probes so far. */
+  probed({ probed }: Release): readonly ProbedRoute[] {
+    const stored = new Map(probed.map(({ service, before }) => [service, before]));
+    return [...new Set([...this.#before.keys(), ...this.#after.keys()])].flatMap((service) => {
+      const before = stored.get(service) ?? this.#before.get(service)?.status ?? 0;
+      const after = this.#after.get(service)?.status ?? 0;
+      return before + after === 0 ? [] : newProbedRoute({ service, before, after });
+    });
+  }
+
+  /** Judges the routes once each service has settled, or waits only for its probe. Returns undefined if they give no reason to wait or to fail. */
   judge(
-    view: StoreView,
-    stack: string,
+    moment: Moment,
     all: readonly PartProgress[],
-    { nowMs, isLate }: { readonly nowMs: number; readonly isLate: boolean },
+    isLate: boolean,
   ): ReleaseFault | 'wait' | undefined {
-    const watched = this.#stacks.get(stack);
-    if (watched === undefined || all.some(isTurnedOff)) return undefined;
-    watched.settledAtMs ??= nowMs;
-    const sinceMs = Math.max(1, nowMs - watched.settledAtMs);
-    const isOver = isLate || sinceMs >= warmUpMs;
-    for (const { part, service } of all) {
-      const before = service && watched.before.get(service.id);
-      const changed = all.filter((one) => one.part !== part && one.part.step !== undefined);
-      const limit = Math.max(
-        limitMin,
-        service?.current.spec.rollout?.maxErrors ?? maxErrorsDefault,
-      );
-      if (!service || !before || changed.length === 0 || limit >= 1) continue;
-      const samples = windowsMs.map((ms) =>
-        this.#sample(view, service, nowMs, Math.min(ms, sinceMs)),
-      );
-      const [latest, minute = before] = [samples.find(hasAttempts), samples.at(-1)];
-      const isDoubtful =
-        latest && sinceMs >= reportMs
-          ? looksWorse(latest, before, limit)
-          : sinceMs < activeMs && this.#isActive(view, service, nowMs);
-      if (isDoubtful && !isOver) return 'wait';
-      if (isDoubtful && Math.round(minute.failures) >= failuresMin)
-        return faultFor(part.spec.name, minute, changed);
+    const open = all.filter((progress) => !isSettled(progress));
+    if (!open.every(({ service }) => service && heldTask(moment.view, service))) {
+      this.#settledAtMs = undefined;
+      return undefined;
     }
-    return undefined;
+    if (all.some(({ part }) => turnsOff(moment.view, part))) return undefined;
+    this.#settledAtMs ??= moment.now.nowMs;
+    const verdicts = routesOf(moment).flatMap((route) => {
+      if (route.changed.length === 0) return [];
+      const found =
+        open.length > 0 ? [ofHeldTask(route)] : [this.#ofVisitors(route), this.#ofProbes(route)];
+      return found.map((one) => (typeof one === 'object' ? this.#weigh(route, one, isLate) : one));
+    });
+    return (
+      verdicts.find((one) => typeof one === 'object') ??
+      (isLate ? undefined : verdicts.find(Boolean))
+    );
   }
 
-  #sample(view: StoreView, { id }: ServiceRow, nowMs: number, windowMs: number): Sample {
-    const { sum } = this.#traffic.read(view, { serviceId: id, nowMs, windowMs });
-    const failures = sum.errors + sum.newlyRefused;
-    // Clients also abandon long polls, so that counts only while nothing is served.
-    const abandoned = servedIn(sum) < 0.5 ? sum.abandoned : 0;
-    return { attempts: servedIn(sum) + failures + abandoned, failures: failures + abandoned };
+  #weigh(route: Route, complaint: Complaint, isLate: boolean): ReleaseFault | 'wait' | undefined {
+    if (judgeRoute('release', complaint) === 'fine') return undefined;
+    const { isPending, note } = this.#source.disturbances.inquire(route);
+    const forMs =
+      isPending || complaint.mayMigrate
+        ? 0
+        : Math.min(this.#settledMs(route), this.#source.disturbances.calmMs(route));
+    const verdict = judgeRoute('release', { ...complaint, forMs: isLate ? Infinity : forMs });
+    if (verdict !== 'failing') return verdict === 'unproven' ? undefined : 'wait';
+    const held = heldTask(route.view, route.service);
+    return {
+      ...faultWith(route.part.spec.name, complaint.cause + note),
+      taskIds: held ? [held.id] : [],
+    };
   }
 
-  #isActive(view: StoreView, { id }: ServiceRow, nowMs: number): boolean {
-    const query = { serviceId: id, nowMs, windowMs: activeMs };
-    return nowMs - (this.#traffic.read(view, query).lastActiveMs ?? -Infinity) < activeMs;
+  #ofVisitors(route: Route): Complaint | 'wait' | undefined {
+    const { part, now } = route;
+    const [before, maxErrors] = [this.#visitors.get(part.spec.name), maxErrorsOf(part)];
+    const changed = route.changed.filter((one) => one !== part);
+    const isJudgedByUpdate =
+      changed.length === 0 && this.#source.disturbances.calmMs(route) === Infinity;
+    if (before === undefined || isJudgedByUpdate || maxErrors >= 1) return undefined;
+    const sinceMs = this.#settledMs(route);
+    const samples = windowsMs
+      .slice(1)
+      .map((ms) => sampleOf(this.#read(route, Math.min(ms, sinceMs)).sum));
+    const [latest, minute = before] = [samples.find(hasAttempts), samples.at(-1)];
+    // At first, the figures may be of requests from before the services settled.
+    if (latest === undefined || sinceMs < momentMs) {
+      const { lastActiveMs = -Infinity } = this.#read(route, recentMs);
+      return Math.max(sinceMs, now.nowMs - lastActiveMs) < recentMs ? 'wait' : undefined;
+    }
+    const count = `${Math.round(minute.failures)} of its last ${Math.round(minute.attempts)} requests`;
+    const cause = causeOf(route, `has failed ${count}`);
+    return { latest, before, totals: [minute], maxErrors, cause };
   }
+
+  #ofProbes(route: Route): Complaint | 'wait' | undefined {
+    const { view, release, part, service, now, changed } = route;
+    const before = probedOf(release, part)?.before;
+    const trial = this.#trial(this.#after, route, service.current.spec);
+    if (!trial?.poll(view, service, now.nowMs, isGoodStatus(before))) return undefined;
+    const { status, failures, probe } = trial;
+    if (status === undefined) return 'wait';
+    const answer =
+      status === 0
+        ? `has not answered GET ${probe.path}`
+        : `has answered GET ${probe.path} with status ${status} instead of ${before}`;
+    const mayMigrate = status !== 500 && changed.some(writesData);
+    return { latest: allFailed(failures), cause: causeOf(route, answer), mayMigrate };
+  }
+
+  /** Returns the route's trial, and begins one if the route has too few visitors or was tried before. */
+  #trial(trials: Map<string, RouteTrial>, route: Route, spec: ServiceSpec): RouteTrial | undefined {
+    const { view, release, part } = route;
+    const [{ name }, probe] = [part.spec, probeOf(spec)];
+    if (trials.has(name) || !probe || !hasFeature(view, 'routeProbes')) return trials.get(name);
+    const isQuiet =
+      this.#read(route, trafficWindowMsMax).sum.requests < quietBelow ||
+      this.#read(route, recentMs).sum.requests < manyRequests;
+    const hasWorked = isGoodStatus(probedOf(release, part)?.before);
+    const timeoutMs = hasWorked ? slowPageMs : probe.timeoutMs;
+    if (isQuiet || hasWorked)
+      trials.set(name, new RouteTrial({ ...probe, timeoutMs }, this.#source.startProbe));
+    return trials.get(name);
+  }
+
+  #settledMs({ now }: Moment): number {
+    return Math.max(1, now.nowMs - (this.#settledAtMs ?? now.nowMs));
+  }
+
+  #read({ view, service, now }: Route, windowMs: number): TrafficReading {
+    return this.#source.figures.read(view, { serviceId: service.id, nowMs: now.nowMs, windowMs });
+  }
+}
+
+function routesOf(moment: Moment): readonly Route[] {
+  const { view, release } = moment;
+  const parts = partsOf(view, release).filter(isMember);
+  const changed = parts.filter(({ step }) => step !== undefined);
+  return parts.flatMap((part) => {
+    const service = serviceOfPart(view, part);
+    return service?.current.spec.route
+      ? { ...moment, startedAtMs: release.startedAtMs, part, service, changed }
+      : [];
+  });
+}
+
+/** A new task that its node keeps from visitors, because it fails its probe. */
+function heldTask(view: StoreView, { id }: ServiceRow): TaskRow | undefined {
+  return view
+    .tasksOfService(id)
+    .find((task) => isWanted(task) && task.readiness?.obstacle === 'route');
+}
+
+/** The node repeats the probe for as long as it holds the task. */
+function ofHeldTask({ view, release, part, service }: Route): Complaint | undefined {
+  const detail = heldTask(view, service)?.readiness?.detail;
+  if (detail === undefined) return undefined;
+  const cause = `${part.spec.name} failed: ${detail} instead of ${probedOf(release, part)?.before}`;
+  return { latest: allFailed(fewRequests), cause, mayMigrate: writesData(part) };
+}
+
+function causeOf({ part, changed }: Route, predicate: string): string {
+  const names = shortList(changed.map(({ spec }) => spec.name));
+  return `the route of ${part.spec.name} ${predicate} since the release changed ${names}`;
+}
+
+function maxErrorsOf({ spec }: PartRow): number {
+  return spec.service?.rollout?.maxErrors ?? 0;
+}
+
+function isChanged(part: PartRow): boolean {
+  return isMember(part) && part.spec.action !== PartAction.partUnchanged;
+}
+
+function writesData({ spec }: PartRow): boolean {
+  return spec.service?.task?.container?.mounts.some(({ readOnly }) => !readOnly) === true;
 }
 
 /** True if the release stops the service or scales it to 0, so failed requests are expected. */
-function isTurnedOff({ part, service }: PartProgress): boolean {
-  if (part.step === undefined || service === undefined) return false;
-  return isStopped(service.current.spec) || (replicasOf(service) === 0 && !isAsleep(service));
-}
-
-function faultFor(name: string, sample: Sample, changed: readonly PartProgress[]): ReleaseFault {
-  const names = changed.map(({ part }) => part.spec.name);
-  const count = `${Math.round(sample.failures)} of its last ${Math.round(sample.attempts)} requests`;
-  const cause = `the route of ${name} has failed ${count} since the release changed ${shortList(names)}`;
-  return faultWith(name, cause);
+function turnsOff(view: StoreView, part: PartRow): boolean {
+  const [row, spec] = [serviceOfPart(view, part), part.spec.service];
+  if (!isChanged(part) || row === undefined || spec === undefined) return false;
+  const next = part.step ? row : { ...row, current: { ...row.current, spec } };
+  return isStopped(next.current.spec) || (replicasOf(next) === 0 && !isAsleep(next));
 }

@@ -1,14 +1,16 @@
 import { Table } from '../../../proto/gen/objects.ts';
-import { servicesOfStack, stackOf } from '../../releases/stack.ts';
+import { currentRelease, keptReleases, servicesOfStack, stackOf } from '../../releases/stack.ts';
 import { upSinceMs } from '../../specs/exits.ts';
 import { servesTraffic } from '../../specs/serving.ts';
 import { isAsleep, isStopped, replicasOf } from '../../store/replicas.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import type { FailingRoute } from '../../traffic/failing-routes.ts';
-import { failuresOf, type FailureStreak } from '../../traffic/failure-streaks.ts';
+import { failuresOf, type FailingRoute, type FailureStreak } from '../../traffic/failing-routes.ts';
 import { counted, listed } from '../timeline/names.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
+
+/** A route that begins to fail within this time after a release names it. A quiet site's first visitor may come late. */
+const afterReleaseMs = 1_800_000;
 
 type Text = Pick<Finding, 'cause' | 'remedy'>;
 
@@ -17,10 +19,11 @@ export function routeFindings({ view, nowMs, failingRoutes = [] }: ProblemSource
   return failingRoutes.flatMap((route): Finding[] => {
     const service = view.service(route.serviceId);
     if (service === undefined || isStopped(service.current.spec)) return [];
-    const plain = textOf(service.current.spec.name, route);
+    const sinceMs = nowMs - route.forMs;
+    const plain = withRelease(view, service, sinceMs, textOf(service.current.spec.name, route));
     const text = withStopped(view, service, withNewcomer(view, service, plain));
     const subject = serviceSubject(service);
-    return [{ ...text, kind: 'route-failing', subject, sinceMs: nowMs - route.forMs }];
+    return [{ ...text, kind: 'route-failing', subject, sinceMs }];
   });
 }
 
@@ -63,6 +66,19 @@ function failuresText({ errors, abandoned, taskless, missing }: FailureStreak): 
     [taskless, 'found no running task'],
   ] as const;
   return listed(kinds.filter(([count]) => count > 0).map((kind) => kind.join(' ')));
+}
+
+/** Adds a possible cause: the failures began soon after a release that can be undone. */
+function withRelease(view: StoreView, service: ServiceRow, sinceMs: number, text: Text): Text {
+  const name = stackOf(service.current.spec);
+  const stack = name === '' ? undefined : view.row(Table.stacks, name);
+  const release = currentRelease(stack);
+  if (!stack || release?.rollbackTo !== 0 || keptReleases(stack.releases).length < 2) return text;
+  if (sinceMs < release.startedAtMs || sinceMs > release.endedAtMs + afterReleaseMs) return text;
+  return {
+    cause: `${text.cause}; that began after release ${release.number} of ${stack.id}`,
+    remedy: `${text.remedy}; if the release is the cause, run "shoal stack rollback ${stack.id}"`,
+  };
 }
 
 /** Adds a possible cause: a service of the stack is younger than a task, which may know its name by a former address. */

@@ -47,6 +47,7 @@ const features: Readonly<Record<Capability, string>> = {
   standbys: 'standbys of volumes',
   'standby-checks': 'comparing the copies of a standby',
   traffic: 'traffic reports',
+  'route-probes': 'probes of routes',
   'route-guards': 'route guards',
   'default-route': 'the default route',
   'held-requests': 'scale to zero',

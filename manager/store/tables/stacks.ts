@@ -70,6 +70,7 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
         levelNeeded({
           previews: preview !== undefined,
           stackOrigins: history.some(({ origin }) => origin !== undefined),
+          routeProbes: history.some(({ probed }) => probed.length > 0),
           clientVerdicts: history.some(
             ({ tally }) => tally && tally.unanswered + tally.clientErrors > 0,
           ),

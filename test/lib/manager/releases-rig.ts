@@ -31,6 +31,7 @@ import { noCa } from '../fakes/no-signer.ts';
 import { context, ControlRig } from './control-rig.ts';
 import { putValue } from './store-fixture.ts';
 import { StoreProposer } from './store-proposer.ts';
+import { Disturbances } from '../../../manager/orchestrator/update/disturbances.ts';
 
 const sha256 = (bytes) => createHash('sha256').update(bytes).digest();
 
@@ -217,10 +218,12 @@ export class ReleasesRig extends DeciderRig {
   /** Forgets all that the deciders hold in memory, and visits every key as a new leader does. */
   newLeader() {
     this.#term += 1;
-    const traffic = { figures: this.traffic, term: String(this.#term) };
+    const startProbe = (node, request) => this.startProbe?.(node, request);
+    const disturbances = new Disturbances(startProbe);
+    const traffic = { figures: this.traffic, term: String(this.#term), startProbe, disturbances };
     this.#deciders = [
       ...standardDeciders(traffic, this.images),
-      new ReleaseDecider({ calendar: systemCalendar }, this.traffic, this.images),
+      new ReleaseDecider({ calendar: systemCalendar }, traffic, this.images),
       new OneOffDecider(),
     ];
     this.#events();

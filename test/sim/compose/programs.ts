@@ -75,6 +75,10 @@ export class Programs {
         here()
           .flatMap(({ container, ports }) => (container.pid === pid ? ports : []))
           .map((port) => ({ port, scope: 'any', isIpv6: false, queued: 0 })),
+      statusOf: async (address, { port }) => {
+        const process = here().find(({ container }) => addressesOf(container).includes(address));
+        return process?.ports.includes(port) ? Number(this.#page(process).split(' ')[1]) : 0;
+      },
       accepts: async (host, port) =>
         here().some(
           ({ container, ports }) => addressesOf(container).includes(host) && ports.includes(port),

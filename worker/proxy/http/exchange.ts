@@ -1,6 +1,7 @@
 import type { Connecting } from '../../../common/ports/net.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { otherVersion, pickBackend, type Backend } from '../../dataplane/http/backend.ts';
+import { grpcStatusIn, isGrpc } from '../../dataplane/http/grpc-status.ts';
 import { unknownLength } from '../../dataplane/http/header-fields.ts';
 import { LocalResponse, refusal } from '../../dataplane/http/local-response.ts';
 import { outcomeOf, type Outcome } from '../../dataplane/http/path-memory.ts';
@@ -50,7 +51,6 @@ const repeatable: ReadonlySet<string> = new Set([
   'PUT',
   'DELETE',
 ]);
-const grpcContentType = /^content-type:[ \t]*application\/grpc/im;
 const noTask = refusal(503, 'the service has no healthy task');
 const noBackends: readonly Backend[] = [];
 
@@ -111,6 +111,8 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
   #sentBytes = 0;
   /** When the request first had to wait for a task. */
   #heldSinceMs: number | undefined;
+  /** The latency of a gRPC call that is not counted yet: its first message or its trailers show how it went. */
+  #callLatencyMs: number | undefined;
   #isHeld = false;
   #isHanging = false;
   #hasOutcome = false;
@@ -238,8 +240,7 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
     if (this.#isHeld || this.#isOver || idleMs < httpHangingMs) return;
     // A gRPC stream may be silent in both directions before its response headers.
     const { route, request } = this.#forward;
-    const isGrpc = route.config.h2c && grpcContentType.test(request.fields.passed);
-    const isStream = this.#status !== 0 || isGrpc;
+    const isStream = this.#status !== 0 || (route.config.h2c && isGrpc(request.fields.passed));
     const awaitsBody = !isStream && this.#body?.hasEnded === false && !this.#isClientPaused;
     if (!isStream && !awaitsBody) this.#setHanging(true);
     if (idleMs < httpStallMs) return;
@@ -289,7 +290,7 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
     this.#idle.reset();
     this.#noteOutcome(outcomeOf(this.#forward.request, status));
     if (status === 404 && this.#askOtherVersion()) return;
-    const nowMs = this.#setStatus(status);
+    const nowMs = this.#setStatus(status, head.fields);
     if (status >= 502 && status <= 504) this.#backend?.failed(nowMs);
     else this.#backend?.succeeded();
     if (status === 101) this.#body = new RequestBody();
@@ -301,6 +302,7 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
 
   responseContent(bytes: Uint8Array): void {
     this.#idle.reset();
+    this.#countCall(200);
     this.#sentBytes += bytes.length;
     this.#context.traffic.carriedDown(bytes.length);
     this.#client.write(bytes);
@@ -318,6 +320,9 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
       this.#giveUpOnBackend('the response is shorter than its Content-Length');
       return;
     }
+    const outcome = trailers === '' ? undefined : grpcStatusIn(trailers);
+    if (this.#callLatencyMs !== undefined) this.#countCall(outcome ?? 200);
+    else if (outcome === 500 && this.#status === 200) this.#counter?.brokeOff();
     this.#end();
     this.#client.finish(trailers);
     this.#releaseNext('answered');
@@ -533,16 +538,25 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
   }
 
   /** Records and counts the final status. Returns the current time. */
-  #setStatus(status: number): number {
+  #setStatus(status: number, fields = ''): number {
     const nowMs = this.#context.clock.nowMs();
     this.#status = status;
     this.#setHanging(false);
     this.#forward.route.counts.add(status, nowMs - this.#startMs);
     // A client that has closed its side after waiting does not read a late response.
     const seen = this.#hasGivenUp && status < 500 ? abandonedStatus : status;
-    this.#counter?.answered(seen, nowMs - this.#startMs);
+    const isCall = seen === 200 && this.#forward.route.config.h2c && isGrpc(fields);
+    const counted = isCall ? grpcStatusIn(fields) : seen;
+    if (counted === undefined) this.#callLatencyMs = nowMs - this.#startMs;
+    else this.#counter?.answered(counted, nowMs - this.#startMs);
     if (status === 101) this.#counter?.upgraded(nowMs);
     return nowMs;
+  }
+
+  #countCall(status: number): void {
+    if (this.#callLatencyMs === undefined) return;
+    this.#counter?.answered(status, this.#callLatencyMs);
+    this.#callLatencyMs = undefined;
   }
 
   #endDial(): void {
@@ -555,6 +569,7 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
     const { backends, accessLog, clock } = this.#context;
     if (!this.#isOver) this.#pass?.release();
     this.#isOver = true;
+    this.#countCall(200);
     this.#endHold();
     if (this.#connecting !== undefined) {
       this.#connecting.cancel();

@@ -450,7 +450,7 @@ describe('scale to zero', () => {
     const failing = new FailingRoutes(traffic);
     const versions = [newVersionTraffic({ serviceId: 'web', requests: 3, errors: 3 })];
     traffic.record({ nodeId: 'n1', source: {} }, newTrafficReport({ versions }), clock.nowMs());
-    failing.note(rig.view, 'web', clock.nowMs());
+    failing.note(rig.view, versions[0], clock.nowMs());
     const causes = (laterMs) => {
       const failingRoutes = failing.list(rig.view, clock.nowMs() + laterMs);
       return routeFindings({ view: rig.view, nowMs: 0, failingRoutes }).map(({ cause }) => cause);

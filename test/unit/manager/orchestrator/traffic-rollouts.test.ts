@@ -275,6 +275,42 @@ describe('a release', () => {
     });
   });
 
+  test.each([
+    ['web:v2-e0', 'succeeded'],
+    ['web:e100', 'rolled-back'],
+  ])('of %s is judged after an outage in which a node was silent', async (image, State) => {
+    const rig = await Rig.start(2, {}, { perSecond: 20 });
+    const call = { outcome: 'pending' };
+    rig.startProbe = () => call;
+    const { Number } = await rig.release(project(image, 2), 0);
+    rig.outage = 1;
+    rig.load(40);
+    expect(await rig.status(Number)).toMatchObject({ State: 'running' });
+    [rig.outage, call.outcome] = [0, 0];
+    rig.load(30);
+    expect(await rig.status(Number)).toMatchObject({ State });
+  });
+
+  test('that fails beside a node that stays silent names the node', async () => {
+    const startProbe = () => ({ outcome: 'unreachable' });
+    const rig = await Rig.start(2, {}, { perSecond: 20, startProbe });
+    const { Failure } = await rig.release(project('web:e100', 2), 330);
+    expect(Failure.Cause).toMatch(/the new tasks failed .*, while node \S+ did not answer/);
+  });
+
+  test('is not blamed while an unchanged service of its stack is down', async () => {
+    const rig = await Rig.start(2, {}, { perSecond: 20 });
+    const withDb = (image) => ({ ...project(image, 2), db: { image: 'db:1' } });
+    await rig.release(withDb('web:e0'), 20);
+    const { Number } = await rig.release(withDb('web:v2-e0'), 1);
+    Object.assign(rig, { outage: 1, playsNodes: false });
+    rig.report(rig.tasks(rig.named('db').id)[0], TaskState.failed);
+    rig.load(20);
+    Object.assign(rig, { outage: 0, playsNodes: true });
+    rig.load(40);
+    expect(await rig.status(Number)).toMatchObject({ State: 'succeeded' });
+  });
+
   test('that goes back is not judged, and has no canary', async () => {
     const rig = await Rig.start(2, canary('5%:manual'), { image: 'web:e100' });
     await rig.release(project('web:e0', 2));

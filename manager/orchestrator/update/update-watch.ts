@@ -17,15 +17,23 @@ import { hasFeature } from '../../store/levels.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import {
+  allFailed,
   hasAttempts,
-  isSurelyWorse,
-  looksWorse,
+  judgeRoute,
+  manyRequests,
   minus,
+  momentMs,
+  quietBelow,
+  recentMs,
+  rules,
+  sampleOf,
+  servedIn,
   shareOf,
+  windowsMs,
   worstOf,
   type Sample,
-} from '../../traffic/error-shares.ts';
-import { regressionOf, servedIn } from '../../traffic/regressions.ts';
+} from '../../traffic/route-judge.ts';
+import type { StartProbe } from '../../traffic/route-probes.ts';
 import { percentText } from '../../traffic/rollout-words.ts';
 import {
   noTaskVersion,
@@ -34,19 +42,22 @@ import {
   type TrafficReading,
   type TrafficView,
 } from '../../traffic/traffic-view.ts';
+import type { Disturbances } from './disturbances.ts';
 
 /** The figures of one leader term. Totals can be compared only within a term. */
 export interface TrafficSource {
   readonly figures: TrafficView;
   readonly term: string;
+  readonly disturbances: Disturbances;
+  readonly startProbe?: StartProbe;
 }
 
 /**
  * `suspect`: the new tasks look worse, but that may be chance. `failing`: they stall or refuse requests, but may still be starting. `untried`: the
- * route has traffic, and they have served none. `unseen`: they have had too little.
+ * route has traffic, and they have served none. `unseen`: they have had too little. `disturbed`: the failures may not be theirs.
  */
 export interface Doubt {
-  readonly kind: 'fine' | 'suspect' | 'failing' | 'untried' | 'unseen';
+  readonly kind: 'fine' | 'suspect' | 'failing' | 'untried' | 'unseen' | 'disturbed';
   /** The new tasks have served nothing, and one of them could bear the whole route. */
   readonly wantsAll?: boolean;
 }
@@ -60,22 +71,18 @@ export const sampleWaitMs: Readonly<Record<Doubt['kind'], number>> = {
   failing: 60_000,
   untried: 30_000,
   unseen: 30_000,
+  disturbed: 600_000,
 };
-/** A route is in use for this long after a request. */
-const activeMs = 10_000;
-/** A route with fewer requests in a minute is quiet. */
-const quietBelow = 300;
-/** An update waits for this many requests to its new tasks, if the route had as many in the last minute. */
-const attemptsWanted = 20;
-const windowsMs = [1_000, 2_000, 10_000, trafficWindowMsMax];
 const none: Sample = { attempts: 0, failures: 0 };
 
-/** Counts and judges the traffic of one service's update. An instance is valid for one `decide` call. */
-export class TrafficJudge {
+/** Counts the traffic of one service's update, and has it judged. An instance is valid for one `decide` call. */
+export class UpdateWatch {
   readonly #source: TrafficSource;
   readonly #view: StoreView;
   readonly #service: ServiceRow;
   readonly #now: DecideTime;
+  /** The new tasks answer only for the requests of this time. */
+  #calmMs = Infinity;
 
   constructor(source: TrafficSource, view: StoreView, service: ServiceRow, now: DecideTime) {
     this.#source = source;
@@ -144,6 +151,26 @@ export class TrafficJudge {
   judge(status: ServiceLifecycle): Judgement {
     const { traffic } = status;
     if (traffic === undefined || !isJudged(status)) return { kind: 'fine' };
+    const { disturbances } = this.#source;
+    const [view, service, now] = [this.#view, this.#service, this.#now];
+    const { startedAtMs, lastOld, maxErrors } = traffic;
+    const inquiry = { view, service, now, startedAtMs, hasOldTasks: lastOld === undefined };
+    const recent = this.#read(2 * momentMs).sum;
+    const { attempts, failures } = sampleOf(recent);
+    const hidden = recent.retried + recent.newlyStalled;
+    const latest = { attempts: attempts + hidden, failures: failures + hidden };
+    if (judgeRoute('errors', { latest, maxErrors }) !== 'fine') disturbances.inquire(inquiry);
+    this.#calmMs = disturbances.calmMs(inquiry);
+    if (this.#calmMs <= 0) return { kind: 'disturbed' };
+    const judgement = this.#judgeErrors(status, traffic);
+    if (judgement.kind !== 'failed')
+      return this.#calmMs < recentMs ? { kind: 'disturbed' } : judgement;
+    const { isPending, note } = disturbances.inquire(inquiry);
+    if (isPending || disturbances.calmMs(inquiry) <= 0) return { kind: 'disturbed' };
+    return { kind: 'failed', cause: judgement.cause + note };
+  }
+
+  #judgeErrors(status: ServiceLifecycle, traffic: UpdateTraffic): Judgement {
     const { maxErrors, lastOld } = traffic;
     const windows = windowsMs.map((windowMs) => this.#sides(status, windowMs));
     // The old tasks count with their worst window, so that an outage which has just begun or ended is not held against the new ones.
@@ -158,35 +185,65 @@ export class TrafficJudge {
       { fresh: all, old: worstOf(lastOld ? [old] : [old, allOld]) },
       ...windows.map(({ fresh }) => ({ fresh, old })),
     ];
-    const proof = pairs.find((pair) => isSurelyWorse(pair.fresh, pair.old, maxErrors));
-    if (proof !== undefined && isLasting(windows, lastOld ?? none, maxErrors))
-      return { kind: 'failed', cause: causeOf(proof, maxErrors) };
-    const isWorse = pairs.some((pair) => looksWorse(pair.fresh, pair.old, maxErrors));
+    const forMs = isLasting(windows, lastOld ?? none, maxErrors) ? Infinity : 0;
+    const verdicts = pairs.map((pair) =>
+      judgeRoute('errors', { latest: pair.fresh, before: pair.old, forMs, maxErrors }),
+    );
+    const proof = pairs[verdicts.indexOf('failing')];
+    if (proof !== undefined) return { kind: 'failed', cause: causeOf(proof, maxErrors) };
+    const isWorse = verdicts.some((verdict) => verdict !== 'fine');
     return this.#judgeAnswers(status, { maxErrors, isSuspect: hasAttempts(old) && isWorse });
   }
 
   /** Judges what is no error: requests that got no response or a 4xx status, and the lack of a sample. */
   #judgeAnswers(
-    { specVersion }: ServiceLifecycle,
+    status: ServiceLifecycle,
     { maxErrors, isSuspect }: { readonly maxErrors: number; readonly isSuspect: boolean },
   ): Judgement {
-    const fresh = (windowMs: number): TrafficFigures =>
-      this.#read(windowMs, (version) => version >= specVersion).sum;
-    const old = (windowMs: number): TrafficFigures =>
-      this.#read(windowMs, (version) => version !== noTaskVersion && version < specVersion).sum;
-    const regression = regressionOf({ fresh, old }, maxErrors);
-    if (regression?.cause !== undefined) return { kind: 'failed', cause: regression.cause };
-    const all = fresh(Infinity);
+    const regressions = (['newlyStalled', 'newlyRefused'] as const).map((kind) =>
+      this.#regression(status, kind, maxErrors),
+    );
+    const failure = regressions.find((one) => one.kind === 'failed');
+    if (failure !== undefined) return failure;
+    const all = this.#fresh(status, Infinity);
     const { sum, lastActiveMs = -Infinity } = this.#read(trafficWindowMsMax);
     const isUntried = servedIn(all) < 0.5;
     const wantsAll =
       isUntried && sum.requests < quietBelow && hasFeature(this.#view, 'clientVerdicts');
-    if (regression !== undefined) return { kind: 'failing', wantsAll };
+    if (regressions.some(({ kind }) => kind === 'failing')) return { kind: 'failing', wantsAll };
     if (isSuspect) return { kind: 'suspect', wantsAll };
-    if (isUntried && this.#now.nowMs - lastActiveMs < activeMs)
+    if (isUntried && this.#now.nowMs - lastActiveMs < recentMs)
       return { kind: 'untried', wantsAll };
-    const isUnseen = sum.requests >= attemptsWanted && all.requests + all.retried < attemptsWanted;
+    const isUnseen = sum.requests >= manyRequests && all.requests + all.retried < manyRequests;
     return { kind: isUnseen ? 'unseen' : 'fine' };
+  }
+
+  /** Judges the requests that the new tasks stall or refuse, although the old tasks served their paths. The proxies make that comparison. */
+  #regression(
+    status: ServiceLifecycle,
+    kind: 'newlyStalled' | 'newlyRefused',
+    maxErrors: number,
+  ): Judgement {
+    const sample = (windowMs: number): Sample => {
+      const figures = this.#fresh(status, windowMs);
+      return { attempts: servedIn(figures) + figures[kind], failures: figures[kind] };
+    };
+    const [{ lastingMs }, isStall] = [rules[kind], kind === 'newlyStalled'];
+    const [recent, all, old] = [sample(recentMs), sample(Infinity), this.#old(status, lastingMs)];
+    const totals = [recent, sample(trafficWindowMsMax), all];
+    // A client that still waits sends no second request.
+    if (isStall && this.#fresh(status, Infinity).hanging > 0)
+      totals.push(allFailed(rules[kind].failures));
+    const isOutage = isStall && servedIn(old) < 0.5 && old.abandoned >= 0.5;
+    const forMs = !isOutage && minus(all, sample(lastingMs)).failures >= 0.5 ? lastingMs : 0;
+    const latest = hasAttempts(recent) ? recent : all;
+    const verdict = judgeRoute(kind, { latest, totals, forMs, maxErrors });
+    if (verdict !== 'failing') return { kind: verdict === 'fine' ? 'fine' : 'failing' };
+    const count = `${Math.round(all.failures)} of ${Math.round(all.attempts)} requests`;
+    const cause = isStall
+      ? `the new tasks left ${count} unanswered, which the old tasks did not`
+      : `the new tasks answered ${count} with a 4xx status, for paths that the old tasks served`;
+    return { kind: 'failed', cause };
   }
 
   #tally(traffic: UpdateTraffic): RequestTally {
@@ -231,15 +288,22 @@ export class TrafficJudge {
     return { attempts: requests, failures: errors };
   }
 
-  #sides({ specVersion }: ServiceLifecycle, windowMs: number): Sides {
-    const sample = (versions: (version: number) => boolean): Sample => {
-      const { requests, errors, retried } = this.#read(windowMs, versions).sum;
-      return { attempts: requests + retried, failures: errors + retried };
-    };
+  #sides(status: ServiceLifecycle, windowMs: number): Sides {
     return {
-      fresh: sample((version) => version >= specVersion),
-      old: sample((version) => version !== noTaskVersion && version < specVersion),
+      fresh: errorsIn(this.#fresh(status, windowMs)),
+      old: errorsIn(this.#old(status, windowMs)),
     };
+  }
+
+  #fresh({ specVersion }: ServiceLifecycle, wantedMs: number): TrafficFigures {
+    const windowMs =
+      wantedMs > this.#calmMs ? Math.min(this.#calmMs, trafficWindowMsMax) : wantedMs;
+    return this.#read(windowMs, (version) => version >= specVersion).sum;
+  }
+
+  #old({ specVersion }: ServiceLifecycle, windowMs: number): TrafficFigures {
+    return this.#read(windowMs, (version) => version !== noTaskVersion && version < specVersion)
+      .sum;
   }
 
   #read(windowMs: number, versions: (version: number) => boolean = () => true): TrafficReading {
@@ -251,6 +315,10 @@ export class TrafficJudge {
 interface Sides {
   readonly fresh: Sample;
   readonly old: Sample;
+}
+
+function errorsIn({ requests, errors, retried }: TrafficFigures): Sample {
+  return { attempts: requests + retried, failures: errors + retried };
 }
 
 function isJudged({ updateState, traffic }: ServiceLifecycle): boolean {
@@ -279,7 +347,8 @@ function isLasting(windows: readonly Sides[], lastOld: Sample, limit: number): b
   const latest = periods.filter(({ fresh }) => hasAttempts(fresh)).slice(0, 2);
   const isWorse = latest.every(({ index, fresh }) => {
     const since = periods.slice(0, index + 1).map(({ old }) => old);
-    return looksWorse(fresh, worstOf([lastOld, ...since]), limit);
+    const before = worstOf([lastOld, ...since]);
+    return judgeRoute('errors', { latest: fresh, before, maxErrors: limit }) !== 'fine';
   });
   return isWorse && latest.some(({ index }) => index > 0);
 }

@@ -1,0 +1,40 @@
+// The request with which a release tries a route.
+import { defaultHost } from '../../common/pure/default-host.ts';
+import { labelValueError, ProbeLabel } from '../../common/pure/labels.ts';
+import { newRouteProbe, type RouteProbe } from '../../proto/gen/routes.ts';
+import { RouteTls, type ServiceSpec } from '../../proto/gen/specs.ts';
+
+const probePath = /^\/[!"$-~]{0,255}$/;
+/** A slower route is not judged by probes. */
+const timeoutMs = 5000;
+
+/** @throws ShoalError `invalidSpec {field}` */
+export function checkProbeLabel(value: string): void {
+  if (!isOff(value) && !probePath.test(value.trim()))
+    throw labelValueError(ProbeLabel.path, value.slice(0, 100));
+}
+
+/** Undefined for a service without a route, or with probes turned off. */
+export function probeOf({
+  route,
+  labels,
+}: Pick<ServiceSpec, 'route' | 'labels'>): RouteProbe | undefined {
+  const value = labels.get(ProbeLabel.path)?.trim() ?? '';
+  if (route === undefined || isOff(value)) return undefined;
+  // An older release has stored the label unchecked.
+  const own = route.stripPath ? '/' : route.path;
+  const path = probePath.test(value) ? value : own;
+  const name = route.hosts.find((one) => !one.startsWith('*')) ?? route.hosts[0] ?? defaultHost;
+  const host = name === defaultHost ? 'localhost' : name.replace('*', 'www');
+  const { port, h2c, tls } = route;
+  return newRouteProbe({ host, path, port, h2c, isSecure: tls !== RouteTls.off, timeoutMs });
+}
+
+/** True for the status of a probe that got a response, and no server error. */
+export function isGoodStatus(status = 0): boolean {
+  return status > 0 && status < 500;
+}
+
+function isOff(value: string): boolean {
+  return value.trim().toLowerCase() === 'off';
+}
