@@ -30,6 +30,7 @@ import { addTaskVerbs } from './commands/task/options.ts';
 import { type CommandBody, LazyCommands, type RunBody } from './verbs.ts';
 import { addVolumeVerbs } from './commands/volume/options.ts';
 import { addDashboardVerb } from './commands/dashboard/options.ts';
+import { addEnvVerbs } from './commands/env/options.ts';
 
 /** The output streams and daemon access that the CLI gets from its process. */
 export interface ProgramPorts {
@@ -71,7 +72,7 @@ const helpGroups: Readonly<Record<string, string>> = {
     'daemon init join join-token unlock unlock-key ca encryption leave backup restore import node cluster',
   'Diagnosis:': 'status risk doctor ps top explain timeline notify dashboard',
   'Services:': 'deploy stack service compose job exec port-forward rebalance',
-  'Resources:': 'network volume route address secret config',
+  'Resources:': 'network volume route address secret config env',
   'Images:': 'push image registry',
   'Remote access:': 'token context system',
   'Help:': 'completion',
@@ -111,7 +112,7 @@ export function buildProgram(ports: ProgramPorts): Program {
   const lazy = new LazyCommands();
   addStackVerbs(program, { run, lazy });
   addServiceVerbs(program, { run, lazy });
-  addComposeVerbs(program, { run, out: ports.out, err: ports.err, lazy });
+  addComposeVerbs(program, { run, lazy });
   addJobVerbs(program, { run, lazy });
   addTaskVerbs(program, run);
   addExplainVerbs(program, run);
@@ -127,6 +128,7 @@ export function buildProgram(ports: ProgramPorts): Program {
   addRouteVerbs(program, { run, lazy });
   addAddressVerbs(program, { run, lazy });
   addDataVerbs(program, { run, lazy });
+  addEnvVerbs(program, { run, lazy });
   addImageVerbs(program, { run, lazy });
   addImportVerbs(program, { run, lazy });
   addAccessVerbs(program, { run, lazy });

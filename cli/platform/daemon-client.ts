@@ -207,6 +207,8 @@ export class DaemonClient implements DaemonApi, Disposable {
     if (code === 'ENOENT' && this.#host === defaultHost && process.platform !== 'linux')
       return new CliError(
         'no cluster is selected: set one up with "shoal cluster up USER@HOST", or choose one with "shoal context use"',
+        undefined,
+        error,
       );
     if (['ENOENT', 'ECONNREFUSED', 'ENOTSOCK', 'EPROTOTYPE'].includes(code)) {
       return new ConnectionError(

@@ -36,6 +36,7 @@ const formats = {
     tokenRemove: 'token remove {t}',
     registryLogin: 'registry login {t}',
     registryLogout: 'registry logout {t}',
+    variablesChange: 'variables change {w}: {t}',
     notifierTest: 'notifier {w} is tested',
     notifierSent: 'notifier {w} was sent a message',
     notifier: 'notifier {w} {t}',

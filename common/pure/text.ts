@@ -16,7 +16,7 @@ const advice = 'save it as UTF-8';
  *   clause to put after the file's name: `cannot read FILE: line 3 is not UTF-8; save it as UTF-8`.
  */
 export function decodeText(bytes: Uint8Array): string {
-  const text = withLineFeeds(readUnicode(bytes)).replace(/^\uFEFF+/gm, '');
+  const text = withLineFeeds(readUnicode(bytes)).replace(/(?<=^|\n)\uFEFF+/g, '');
   if (text.includes('\0')) {
     const line = lineAfter(text.slice(0, text.indexOf('\0')));
     throw refusal(`line ${line} has a NUL byte, as binary data or mixed encodings do; ${advice}`);

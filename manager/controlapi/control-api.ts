@@ -112,6 +112,7 @@ import { StandbyControl } from './volumes/standby-control.ts';
 import { checkDataFits } from './volumes/standby-fit.ts';
 import { timelineFor } from './scope/scoped-releases.ts';
 import { keepMachineChange } from './nodes/keep-machine.ts';
+import { VariableControl } from './variables/variable-control.ts';
 
 export interface ControlApiParts
   extends ManagersSeen, DaemonFacts, TrafficParts, Pick<StackParts, 'pendingView'> {
@@ -155,6 +156,7 @@ export class ControlApi implements ClusterApi {
   readonly files: SecretApis;
   readonly tokens: TokenApi;
   readonly logins: LoginControl;
+  readonly variables: VariableControl;
   readonly notifiers: NotifierControl;
   readonly images: ImageControl;
   readonly moves: MoveControl;
@@ -208,6 +210,9 @@ export class ControlApi implements ClusterApi {
     this.trees = new TreeControl(parts);
     this.tokens = new TokenControl(parts, parts.newServiceId);
     this.logins = new LoginControl(parts, parts.newServiceId);
+    this.variables = new VariableControl(parts, {
+      sha256: (bytes) => parts.ca.signer.sha256(bytes),
+    });
     this.notifiers = new NotifierControl(parts);
     this.images = new ImageControl(parts, this);
   }

@@ -18,6 +18,7 @@ const tablesWithSpecs = [
   Table.pushedImages,
   Table.registryLogins,
   Table.secrets,
+  Table.variableSets,
 ] as const;
 
 /** Undefined while a manager could not store it. */
@@ -34,7 +35,7 @@ export function followsChanges(view: StoreView): boolean {
   );
 }
 
-/** True if the repository was set, encryption was switched, a release has ended or a volume was backed up, and the stored state differs from the present one. */
+/** True if the repository was set, encryption was switched, a variable was stored, a release has ended or a volume was backed up, and the stored state differs from the present one. */
 export function isStateBehind(view: StoreView): boolean {
   const repository = backupRepository(view);
   if (repository === undefined || !followsChanges(view)) return false;
@@ -43,6 +44,7 @@ export function isStateBehind(view: StoreView): boolean {
   const isLater = (version: number): boolean => version > mark.revision;
   if (isLater(meshVersion(view))) return true;
   const hasOccasion =
+    view.rows(Table.variableSets).some((row) => isLater(row.specVersion)) ||
     view.rows(Table.stacks).some((row) => isLater(row.lifecycleVersion) && !activeRelease(row)) ||
     view
       .rows(Table.volumes)

@@ -173,6 +173,8 @@ export const featureLevel = {
   missedJobs: 5,
   /** A request for the cluster's backup can waive reading it back. */
   quickBackups: 5,
+  /** The cluster stores the variables of stacks, and a release records those that it was made from. */
+  variables: 5,
   /** Cluster time steps forward and back, and the stored times move with it. */
   timeSteps: 5,
   /** One machine holds a node, and others with its identity are refused. */

@@ -19,6 +19,7 @@ import { services } from './tables/services.ts';
 import { slots } from './tables/slots.ts';
 import { releaseParts, stacks } from './tables/stacks.ts';
 import { tasks } from './tables/tasks.ts';
+import { variableSets } from './tables/variable-sets.ts';
 import { volumes } from './tables/volumes.ts';
 
 type TableName = Exclude<keyof typeof Table, 'tableUnspecified'>;
@@ -42,6 +43,7 @@ interface Registry {
   readonly releaseParts: typeof releaseParts;
   readonly fileTrees: typeof fileTrees;
   readonly notifiers: typeof notifiers;
+  readonly variableSets: typeof variableSets;
   readonly slots: typeof slots;
   readonly acceptedRisks: typeof acceptedRisks;
   readonly services: typeof services;
@@ -67,6 +69,7 @@ const registry: Registry = {
   releaseParts,
   fileTrees,
   notifiers,
+  variableSets,
   slots,
   acceptedRisks,
   services,

@@ -46,6 +46,7 @@ import { volumeRoutes } from './routes/volumes.ts';
 import { treeRoutes } from './routes/trees.ts';
 import { volumeRemovalRoute } from './routes/volume-removal.ts';
 import { standbyRoutes } from './routes/standbys.ts';
+import { variableRoutes } from './routes/variables.ts';
 
 /** Every route that Shoal serves itself, each with the role that it needs. */
 export function allRoutes(
@@ -87,6 +88,7 @@ export function allRoutes(
     ...backupRoutes(parts),
     ...tokenRoutes(parts),
     ...registryRoutes(parts),
+    ...variableRoutes(parts),
     ...encryptionRoutes(parts),
     ...addressRoutes(parts),
     ...riskRoutes(parts),

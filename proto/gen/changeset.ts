@@ -77,6 +77,9 @@ import {
   readTaskNetwork,
   readTaskPlacement,
   readTaskStatus,
+  readVariableRecord,
+  readVariableSet,
+  readVariableSetSpec,
   readVolume,
   readVolumeHome,
   readVolumeOperation,
@@ -105,6 +108,9 @@ import {
   type TaskNetwork,
   type TaskPlacement,
   type TaskStatus,
+  type VariableRecord,
+  type VariableSet,
+  type VariableSetSpec,
   type Volume,
   type VolumeHome,
   type VolumeOperation,
@@ -158,6 +164,9 @@ import {
   writeTaskNetwork,
   writeTaskPlacement,
   writeTaskStatus,
+  writeVariableRecord,
+  writeVariableSet,
+  writeVariableSetSpec,
   writeVolume,
   writeVolumeHome,
   writeVolumeOperation,
@@ -878,7 +887,8 @@ export type CreateObject =
   | { readonly kind: 'fileTree'; readonly value: FileTree }
   | { readonly kind: 'notifier'; readonly value: Notifier }
   | { readonly kind: 'slot'; readonly value: StoredSlot }
-  | { readonly kind: 'acceptedRisk'; readonly value: AcceptedRisk };
+  | { readonly kind: 'acceptedRisk'; readonly value: AcceptedRisk }
+  | { readonly kind: 'variableSet'; readonly value: VariableSet };
 
 export interface Create {
   readonly object: CreateObject | undefined;
@@ -1034,13 +1044,19 @@ export function writeCreate(writer: Writer, value: Create): void {
       writer.finish(mark);
       break;
     }
+    case 'variableSet': {
+      const mark = writer.begin(4562);
+      writeVariableSet(writer, value.object.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 16, 17, 18, 19, 20, 21, 22, 110, 120, 200];
+const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 16, 17, 18, 19, 20, 21, 22, 110, 120, 200, 570];
 
 export function readCreate(reader: Reader): Create {
   const value: Draft<Create> = {
@@ -1176,6 +1192,12 @@ export function readCreate(reader: Reader): Create {
         reader.leave(outerEnd);
         break;
       }
+      case 4562: {
+        const outerEnd = reader.enter('variableSet');
+        value.object = { kind: 'variableSet', value: readVariableSet(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, createFields, unknown);
     }
@@ -1285,7 +1307,9 @@ export type PutValue =
   | { readonly kind: 'slotIdentity'; readonly value: SlotIdentity }
   | { readonly kind: 'riskAcceptance'; readonly value: RiskAcceptance }
   | { readonly kind: 'clusterRestore'; readonly value: ClusterRestore }
-  | { readonly kind: 'nodeMachines'; readonly value: NodeMachines };
+  | { readonly kind: 'nodeMachines'; readonly value: NodeMachines }
+  | { readonly kind: 'variableSetSpec'; readonly value: VariableSetSpec }
+  | { readonly kind: 'releaseVariables'; readonly value: VariableRecord };
 
 /** Replaces one facet whole; a put without a value deletes the facet. */
 export interface Put {
@@ -1577,13 +1601,25 @@ export function writePut(writer: Writer, value: Put): void {
       writer.finish(mark);
       break;
     }
+    case 'variableSetSpec': {
+      const mark = writer.begin(4562);
+      writeVariableSetSpec(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'releaseVariables': {
+      const mark = writer.begin(4570);
+      writeVariableRecord(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46, 47, 48, 55, 56, 57, 70, 71, 72, 73, 80, 95, 110, 120, 200, 210, 550];
+const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46, 47, 48, 55, 56, 57, 70, 71, 72, 73, 80, 95, 110, 120, 200, 210, 550, 570, 571];
 
 export function readPut(reader: Reader): Put {
   const value: Draft<Put> = {
@@ -1854,6 +1890,18 @@ export function readPut(reader: Reader): Put {
       case 4402: {
         const outerEnd = reader.enter('nodeMachines');
         value.value = { kind: 'nodeMachines', value: readNodeMachines(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 4562: {
+        const outerEnd = reader.enter('variableSetSpec');
+        value.value = { kind: 'variableSetSpec', value: readVariableSetSpec(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 4570: {
+        const outerEnd = reader.enter('releaseVariables');
+        value.value = { kind: 'releaseVariables', value: readVariableRecord(reader) };
         reader.leave(outerEnd);
         break;
       }

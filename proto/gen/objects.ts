@@ -57,6 +57,7 @@ export const Table = {
   releaseParts: 21,
   fileTrees: 22,
   notifiers: 110,
+  variableSets: 570,
   slots: 120,
   acceptedRisks: 200,
 } as const;
@@ -105,6 +106,8 @@ export function tableName(table: number): string {
       return 'fileTrees';
     case 110:
       return 'notifiers';
+    case 570:
+      return 'variableSets';
     case 120:
       return 'slots';
     case 200:
@@ -8584,6 +8587,8 @@ export interface ReleasePart {
   readonly before: ServiceSpec | undefined;
   /** The status facet. Absent until the release has touched the service. */
   readonly step: ReleaseStep | undefined;
+  /** The network facet. Absent if an older client or manager has made the release. */
+  readonly variables: VariableRecord | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -8596,6 +8601,7 @@ export function newReleasePart(fields: Partial<ReleasePart> = {}): ReleasePart {
     spec: fields.spec,
     before: fields.before,
     step: fields.step,
+    variables: fields.variables,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8630,10 +8636,15 @@ export function writeReleasePart(writer: Writer, value: ReleasePart): void {
     writeReleaseStep(writer, value.step);
     writer.finish(mark);
   }
+  if (value.variables !== undefined) {
+    const mark = writer.begin(4562);
+    writeVariableRecord(writer, value.variables);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const releasePartFields: readonly number[] = [1, 2, 3, 4, 5];
+const releasePartFields: readonly number[] = [1, 2, 3, 4, 5, 570];
 
 export function readReleasePart(reader: Reader): ReleasePart {
   const value: Draft<ReleasePart> = {
@@ -8642,6 +8653,7 @@ export function readReleasePart(reader: Reader): ReleasePart {
     spec: undefined,
     before: undefined,
     step: undefined,
+    variables: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8671,8 +8683,219 @@ export function readReleasePart(reader: Reader): ReleasePart {
         reader.leave(outerEnd);
         break;
       }
+      case 4562: {
+        const outerEnd = reader.enter('variables');
+        value.variables = readVariableRecord(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, releasePartFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The variables that a service's spec was made from. No API returns it. */
+export interface VariableRecord {
+  /** The digest of each variable's value, or an empty text if it was unset. */
+  readonly digests: ReadonlyMap<string, string>;
+  /** For each name in the environment that came from a local `env_file`: that file. */
+  readonly files: ReadonlyMap<string, string>;
+  /** The names of all variables that were stored for the stack. */
+  readonly stored: readonly string[];
+  /** The pattern whose set the stack took. */
+  readonly pattern: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A VariableRecord of `fields`, with defaults for the rest. */
+export function newVariableRecord(fields: Partial<VariableRecord> = {}): VariableRecord {
+  const value: VariableRecord = {
+    digests: fields.digests ?? noEntries,
+    files: fields.files ?? noEntries,
+    stored: fields.stored ?? noItems,
+    pattern: fields.pattern ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeVariableRecord(value: VariableRecord): Uint8Array {
+  const writer = new Writer();
+  writeVariableRecord(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeVariableRecord(bytes: Uint8Array): VariableRecord {
+  return readVariableRecord(new Reader(bytes, 'VariableRecord'));
+}
+
+export function writeVariableRecord(writer: Writer, value: VariableRecord): void {
+  writer.stringMap(10, value.digests);
+  writer.stringMap(18, value.files);
+  for (const item of value.stored) writer.string(26, item);
+  if (value.pattern !== '') writer.string(34, value.pattern);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const variableRecordFields: readonly number[] = [1, 2, 3, 4];
+
+export function readVariableRecord(reader: Reader): VariableRecord {
+  const value: Draft<VariableRecord> = {
+    digests: noEntries,
+    files: noEntries,
+    stored: noItems,
+    pattern: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.digests = reader.stringEntry('digests', value.digests);
+        break;
+      case 18:
+        value.files = reader.stringEntry('files', value.files);
+        break;
+      case 26:
+        value.stored = reader.added('stored', value.stored, reader.string('stored'));
+        break;
+      case 34:
+        value.pattern = reader.string('pattern');
+        break;
+      default:
+        unknown = reader.skip(tag, variableRecordFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** What `shoal env` stores. */
+export interface VariableSet {
+  /** A stack's name, or a pattern that ends with `*`. */
+  readonly id: string;
+  readonly createdAtMs: number;
+  readonly spec: VariableSetSpec | undefined;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A VariableSet of `fields`, with defaults for the rest. */
+export function newVariableSet(fields: Partial<VariableSet> = {}): VariableSet {
+  const value: VariableSet = {
+    id: fields.id ?? '',
+    createdAtMs: fields.createdAtMs ?? 0,
+    spec: fields.spec,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeVariableSet(value: VariableSet): Uint8Array {
+  const writer = new Writer();
+  writeVariableSet(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeVariableSet(bytes: Uint8Array): VariableSet {
+  return readVariableSet(new Reader(bytes, 'VariableSet'));
+}
+
+export function writeVariableSet(writer: Writer, value: VariableSet): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.createdAtMs !== 0) writer.uint64(16, value.createdAtMs, 'VariableSet.createdAtMs');
+  if (value.spec !== undefined) {
+    const mark = writer.begin(26);
+    writeVariableSetSpec(writer, value.spec);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const variableSetFields: readonly number[] = [1, 2, 3];
+
+export function readVariableSet(reader: Reader): VariableSet {
+  const value: Draft<VariableSet> = {
+    id: '',
+    createdAtMs: 0,
+    spec: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 16:
+        value.createdAtMs = reader.uint64('createdAtMs');
+        break;
+      case 26: {
+        const outerEnd = reader.enter('spec');
+        value.spec = readVariableSetSpec(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, variableSetFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface VariableSetSpec {
+  readonly values: ReadonlyMap<string, string>;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A VariableSetSpec of `fields`, with defaults for the rest. */
+export function newVariableSetSpec(fields: Partial<VariableSetSpec> = {}): VariableSetSpec {
+  const value: VariableSetSpec = {
+    values: fields.values ?? noEntries,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeVariableSetSpec(value: VariableSetSpec): Uint8Array {
+  const writer = new Writer();
+  writeVariableSetSpec(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeVariableSetSpec(bytes: Uint8Array): VariableSetSpec {
+  return readVariableSetSpec(new Reader(bytes, 'VariableSetSpec'));
+}
+
+export function writeVariableSetSpec(writer: Writer, value: VariableSetSpec): void {
+  writer.stringMap(10, value.values);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const variableSetSpecFields: readonly number[] = [1];
+
+export function readVariableSetSpec(reader: Reader): VariableSetSpec {
+  const value: Draft<VariableSetSpec> = {
+    values: noEntries,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.values = reader.stringEntry('values', value.values);
+        break;
+      default:
+        unknown = reader.skip(tag, variableSetSpecFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

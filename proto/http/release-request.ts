@@ -1,4 +1,5 @@
 import type { JsonRecord } from '../../common/pure/json.ts';
+import type { ServiceVariables } from './variables.ts';
 
 /** The label with which Docker's clients find the objects of a stack. */
 export const stackNamespaceLabel = 'com.docker.stack.namespace';
@@ -27,6 +28,8 @@ export interface ReleaseService {
   /** A value of `X-Registry-Auth` for the image's registry. It is stored with the service and never shown. Without it, a stored one stays. */
   readonly RegistryAuth?: string | undefined;
   readonly Volumes?: ReleaseVolumes | undefined;
+  /** Shows that the client has applied the stored variables. A stack that has some refuses a service without it. */
+  readonly Variables?: ServiceVariables | undefined;
   /** If absent, the service stays in the placement group that it is in. */
   readonly Group?: ReleaseGroup | undefined;
 }

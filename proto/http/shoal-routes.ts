@@ -45,6 +45,7 @@ import type * as volumes from './volumes.ts';
 import type { CancelledRestore, UndoRequest, UndoResponse } from './volume-restores.ts';
 import type { ServiceCondition } from './conditions.ts';
 import type { StandbyChange, StandbyRequest } from './standbys.ts';
+import type * as variables from './variables.ts';
 
 /**
  * `Response` is JSON, except that `void` is no content, `Uint8Array` is raw bytes, and `AsyncIterable` is one JSON value per line.
@@ -181,6 +182,18 @@ export const shoalRoutes = {
   'POST /shoal/stacks/:name/rollback': operator as Post<
     stacks.RollbackRequest,
     stacks.ReleaseStart
+  >,
+  /** Lists the stored variables of all stacks and patterns, without their values. */
+  'GET /shoal/variables': operator as Route<readonly variables.VariableInfo[]>,
+  /** The stored variables of a stack, or of a pattern such as `pr-*`. With `preview`, a new stack counts as a preview. */
+  'GET /shoal/stacks/:name/variables': operator as Route<
+    variables.StackVariables,
+    { query?: { preview?: boolean | undefined } }
+  >,
+  /** Stores and removes variables in one step, and names those that have changed. The stack need not exist. */
+  'POST /shoal/stacks/:name/variables': operator as Post<
+    variables.VariableChange,
+    { Changed: readonly string[] }
   >,
   /** Makes a preview an ordinary stack; 409 once its removal has begun. It is idempotent. */
   'POST /shoal/stacks/:name/keep': { ...operator, status: 204 } as Route<void>,

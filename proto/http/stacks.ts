@@ -108,7 +108,7 @@ export interface PlanQuestion {
   readonly ID: string;
   readonly Text: string;
   /**
-   * `explicit`: a node has seen the data at stake, so `--yes` is no answer. `optional`: the question rests on a guess, and
+   * `explicit`: data or a running value is known to be at stake, so `--yes` is no answer. `optional`: the question rests on a guess, and
    * a release needs no answer.
    */
   readonly Consent?: 'explicit' | 'optional' | undefined;

@@ -49,6 +49,7 @@ export type { Filters, ObjectMeta, RequestContext, RowList } from '../../common/
 import type { TreeApi } from './tree-api.ts';
 import type { ClusterRestoreApi } from './cluster-restore-api.ts';
 import type { BackupCheckApi } from './backup-check-api.ts';
+import type { VariableApi } from './variable-api.ts';
 
 export interface ClusterView {
   readonly meta: ObjectMeta;
@@ -255,6 +256,7 @@ export interface ClusterApi {
   /** Credentials of the remote API. */
   readonly tokens: TokenApi;
   readonly logins: LoginApi;
+  readonly variables: VariableApi;
   readonly notifiers: NotifierApi;
   readonly images: ImageApi;
   readonly moves: MoveApi;

@@ -6,6 +6,7 @@ import type * as http from '../http/stacks.ts';
 import type { FileKind } from '../../common/pure/file-references.ts';
 import type { RequestContext } from '../../common/ports/api-call.ts';
 import type { SecretInput } from './secret-api.ts';
+import type { ServiceVariables } from '../http/variables.ts';
 
 export interface ProjectService {
   /** The service's name in the Compose file. */
@@ -16,6 +17,8 @@ export interface ProjectService {
   /** Absent from a rollback, and from the request of a CLI before 0.4.0. */
   readonly volumeFacts?: VolumeFacts | undefined;
   readonly groupFacts?: ReleaseGroup | undefined;
+  /** Absent from a rollback, and from the request of a CLI before 0.5.0. */
+  readonly variableFacts?: ServiceVariables | undefined;
 }
 
 /** See `ReleaseVolumes`. */

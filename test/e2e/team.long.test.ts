@@ -6,6 +6,7 @@ import { admitSteps } from './team/admit-steps.ts';
 import { buildSteps } from './team/build-steps.ts';
 import { previewSteps } from './team/preview-steps.ts';
 import { tokenSteps } from './team/token-steps.ts';
+import { variableSteps } from './team/variable-steps.ts';
 
 const cluster = new Cluster({});
 
@@ -19,6 +20,10 @@ describe('stack tokens', () => {
 
 describe('previews', () => {
   previewSteps(cluster);
+});
+
+describe('variables', () => {
+  variableSteps(cluster);
 });
 
 describe('builds', () => {

@@ -189,6 +189,10 @@ function workerSteps(): void {
 }
 
 function stackSteps(): void {
+  test('a deploy does not blank a variable that the old release has deployed', async () => {
+    await stacks.expectValueKept(shoalProgram);
+  });
+
   test('unchanged deploys by an admin and a stack token restart no task, with either client', async () => {
     await stacks.expectUnchanged(oldProgram());
     await stacks.expectUnchanged(shoalProgram);

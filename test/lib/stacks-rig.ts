@@ -132,6 +132,7 @@ export class StacksRig {
     await this.cluster.deploy({ web, job }, more);
     await this.cluster.deploy({ web: { ...web, environment: { OWNER: name } }, job }, more);
     await this.must('POST', `/shoal/stacks/${name}/one-offs`, oneOffOf(name));
+    await this.must('POST', `/shoal/stacks/${name}-*/variables`, { Set: { OWNER: name } });
     this.settle();
     await this.#upload(name);
     this.#node.warnings.push(`the network ${name}_default is broken`);

@@ -21,6 +21,8 @@ export type Action =
       /** Only this deploy has it. */
       readonly defect?: Defect;
       readonly prune: boolean;
+      /** The site's version comes from a variable, which the user stores first. */
+      readonly storesVersion?: boolean;
     }
   | { readonly kind: 'drain' | 'move'; readonly node: number }
   | { readonly kind: 'fault'; readonly fault: WalkFault }
@@ -95,6 +97,7 @@ export function drawWalk(random: Random, limits: WalkLimits): Walk {
   const draw = { random: random.fork('steps'), images };
   const project = drawProject({ random: random.fork('project'), images });
   const faults = random.fork('faults');
+  const variables = random.fork('variables');
   const steps: Omit<Step, 'id'>[] = [];
   for (let number = 1; number <= limits.steps; number += 1) {
     const fault = faults.below(5) < 2 ? limits.fault(faults) : undefined;
@@ -105,7 +108,9 @@ export function drawWalk(random: Random, limits: WalkLimits): Walk {
       steps.push({ action, saysYes: false, restMs: pick(faults, [0, 0, 50_000]) });
     }
     const first = { kind: 'deploy', edit: {}, prune: false } as const;
-    steps.push(drawStep(draw.random, number === 1 ? first : drawAction(draw, number)));
+    const action = number === 1 ? first : drawAction(draw, number);
+    const storesVersion = 'edit' in action && variables.below(4) === 0;
+    steps.push(drawStep(draw.random, storesVersion ? { ...action, storesVersion } : action));
   }
   return {
     project,

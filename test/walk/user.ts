@@ -14,6 +14,8 @@ export interface Change {
   readonly stack: string;
   readonly defect?: Defect | undefined;
   readonly flags: readonly string[];
+  /** The file takes the site's version from a stored variable. */
+  readonly isStored?: boolean;
 }
 
 /** A person who runs a Compose project. The user remembers what was asked for, and so what the clients may expect. */
@@ -58,7 +60,7 @@ export class User {
   }
 
   /** Deploys the project. Returns true if a good version was blamed. */
-  async deploy({ stack, defect, flags }: Change, manner: Manner): Promise<boolean> {
+  async deploy({ stack, defect, flags, isStored }: Change, manner: Manner): Promise<boolean> {
     const [cluster, project, clients] = [this.#cluster, this.project, this.#clientsOf(stack)];
     const specs = await specsOf(cluster, stack);
     const isAlone = await this.#isAtRest();
@@ -71,7 +73,7 @@ export class User {
       hadLongStop: this.#hadLongStop,
     };
     if (project.db === undefined) clients.expect('db', false);
-    const outcome = await this.run(['deploy', ...flags], manner, { stack, defect });
+    const outcome = await this.run(['deploy', ...flags], manner, { stack, defect, isStored });
     const hasWarned = outcome.text.includes('Warning: web answers GET / with status 5');
     const known = { ...deploy, hasWarned, specs: isAlone ? specs : undefined };
     const hasFailed = await judgeVerdict(cluster, clients, known, verdictOf(outcome));
@@ -86,7 +88,7 @@ export class User {
   async run(
     words: readonly string[],
     { saysYes, vanishesAfter }: Manner,
-    { stack = production, defect }: Partial<Change> = {},
+    { stack = production, defect, isStored }: Partial<Change> = {},
   ): Promise<Outcome> {
     const ends: (() => void)[] = [];
     const answer = (printed: string): boolean => {
@@ -97,7 +99,8 @@ export class User {
     };
     const open = { defect };
     this.#open.add(open);
-    const file = composeFile(this.project, stack, defect);
+    const change = isStored ? { web: { version: '${SITE_VERSION}' } } : {};
+    const file = composeFile(edited(this.project, { change }), stack, defect);
     this.#command = this.#cluster.shoal(words, { file, answer, vanishesAfter });
     const outcome = await this.#command;
     if (outcome.isStuck)
@@ -182,7 +185,15 @@ export class User {
       action.defect && canHave(this.project, action.defect) ? action.defect : undefined;
     const isPreview = action.kind === 'preview';
     const flags = [...(action.prune ? ['--prune'] : []), ...(isPreview ? ['--expires', '3d'] : [])];
-    await this.deploy({ stack: isPreview ? preview : production, defect, flags }, manner);
+    const words = [
+      'env',
+      'set',
+      '-p',
+      isPreview ? 'pr-*' : production,
+      `SITE_VERSION=${this.project.web.version}`,
+    ];
+    const isStored = action.storesVersion && (await this.run(words, { saysYes: true })).code === 0;
+    await this.deploy({ stack: isPreview ? preview : production, defect, flags, isStored }, manner);
   }
 
   async #start(verb: 'start' | 'restart', manner: Manner): Promise<void> {

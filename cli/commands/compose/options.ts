@@ -4,8 +4,7 @@ import type { ComposeConfigFlags } from './project.ts';
 import { addRefusals } from './refusal-options.ts';
 import { addProjectVerbs } from './verb-options.ts';
 import { addRunVerb } from './run-options.ts';
-import type { CommandContext } from '../context.ts';
-import { choiceOption, collect, type VerbPorts } from '../../verbs.ts';
+import { choiceOption, collect, type RunBody, type VerbPorts } from '../../verbs.ts';
 
 /** Adds the flags that choose a Compose project. Their values are `ComposeOptions`. */
 export function addComposeOptions(command: Command): Command {
@@ -28,22 +27,19 @@ export function addComposeOptions(command: Command): Command {
 }
 
 /** Adds `compose`. Each verb reads the flags of `addComposeOptions` with `compose.opts()`. */
-export function addComposeVerbs(
-  program: Command,
-  { run, lazy, ...output }: Pick<CommandContext, 'out' | 'err'> & VerbPorts,
-): void {
+export function addComposeVerbs(program: Command, { run, lazy }: VerbPorts): void {
   const compose = program.command('compose').description('the verbs of Docker Compose, on a stack');
   lazy.add(program, compose, () => {
     // The -f of `rm -f` is not the project's file.
     addComposeOptions(compose).passThroughOptions();
     addProjectVerbs(compose, run);
     addRunVerb(compose, run);
-    addConfigVerb(compose, output);
+    addConfigVerb(compose, run);
     addRefusals(compose);
   });
 }
 
-function addConfigVerb(compose: Command, output: Pick<CommandContext, 'out' | 'err'>): void {
+function addConfigVerb(compose: Command, run: RunBody): void {
   compose
     .command('config')
     .description('check a Compose project and print it merged, with its variables filled in')
@@ -51,9 +47,12 @@ function addConfigVerb(compose: Command, output: Pick<CommandContext, 'out' | 'e
       choiceOption('--format <format>', 'format of the output (default: yaml)', ['yaml', 'json']),
     )
     .option('-q, --quiet', 'only check')
+    .option('--offline', 'do not ask the cluster for stored variables')
     .action(async (flags: ComposeConfigFlags) => {
       const { runComposeConfig } = await import('./project.ts');
       const { composeHost } = await import('./platform/compose-host.ts');
-      runComposeConfig(output, { ...compose.opts(), ...flags }, composeHost());
+      await run((context, signal) =>
+        runComposeConfig(context, { ...compose.opts(), ...flags }, composeHost(), signal),
+      );
     });
 }

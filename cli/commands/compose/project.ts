@@ -4,18 +4,24 @@ import type { ComposeHost } from '../../compose/load/sources.ts';
 import { printModel } from '../../compose/print.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext } from '../context.ts';
+import { withStoredVariables } from '../env/stored.ts';
 
 /**
  * Loads the Compose project that the flags name, and prints its warnings.
+ * @param hasPlan true if the caller prints a plan, which names the conflicts of variables
  * @throws CliError with all errors, one a line
  */
 export function loadProject(
   context: Pick<CommandContext, 'err'>,
   options: ComposeOptions,
   host: ComposeHost,
+  { hasPlan = false }: { readonly hasPlan?: boolean } = {},
 ): ComposeProject {
   const { project, errors, warnings } = loadCompose(options, host);
-  context.err(warnings.map((warning) => `WARNING: ${printable(warning)}\n`).join(''));
+  const conflicts = hasPlan ? [] : (project?.conflicts ?? []);
+  context.err(
+    [...warnings, ...conflicts].map((warning) => `WARNING: ${printable(warning)}\n`).join(''),
+  );
   if (project === undefined) throw new CliError(errors.map((error) => printable(error)).join('\n'));
   return project;
 }
@@ -23,14 +29,24 @@ export function loadProject(
 export interface ComposeConfigFlags extends ComposeOptions {
   readonly format?: 'json' | 'yaml';
   readonly quiet?: boolean;
+  readonly offline?: boolean;
 }
 
-/** `shoal compose config`. */
-export function runComposeConfig(
-  context: Pick<CommandContext, 'out' | 'err'>,
+/** `shoal compose config`, which also works without a cluster. */
+export async function runComposeConfig(
+  context: CommandContext,
   flags: ComposeConfigFlags,
-  host: ComposeHost,
-): void {
+  local: ComposeHost,
+  signal: AbortSignal,
+): Promise<void> {
+  const onError = (error: unknown): void => {
+    if (!(error instanceof CliError)) throw error;
+    // A machine without a context and without a daemon's socket has no cluster to ask.
+    if ((error.cause as { code?: unknown } | undefined)?.code !== 'ENOENT')
+      context.err(`WARNING: stored variables are left out: ${printable(error.message)}\n`);
+  };
+  const lookup = { options: flags, host: local, onError };
+  const host = flags.offline === true ? local : await withStoredVariables(context, lookup, signal);
   const { model } = loadProject(context, flags, host);
   if (flags.quiet !== true) context.out(printModel(model, flags.format ?? 'yaml'));
 }

@@ -25,6 +25,7 @@ import { shipServices } from './run-ship.ts';
 import { namedIn, dependenciesOf } from './selection.ts';
 import { asComposeFailure } from './up.ts';
 import { checkMounts, withMount } from './run-mounts.ts';
+import { withStoredVariables } from '../env/stored.ts';
 
 export interface RunFlags {
   readonly rm?: boolean;
@@ -97,7 +98,8 @@ async function createOneOff(
   signal: AbortSignal,
 ): Promise<{ readonly created: OneOffCreated; readonly loaded: Loaded }> {
   const { service, flags } = args;
-  const given = loadProject(context, { ...args.options, services: [service] }, args.host);
+  const host = await withStoredVariables(context, args, signal);
+  const given = loadProject(context, { ...args.options, services: [service] }, host);
   namedIn(given.model, [service]);
   const { directory } = args.host;
   const mounted = (flags.volume ?? []).reduce(

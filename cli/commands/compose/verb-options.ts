@@ -35,7 +35,13 @@ class Runner {
   async read<More>(verb: Verb<ProjectArgs & More>, more: More): Promise<void> {
     const { composeHost } = await import('./platform/compose-host.ts');
     const args = { options: this.#compose.opts<ComposeOptions>(), host: composeHost(), ...more };
-    const body: CommandBody = (context, signal) => verb(context, args, signal);
+    const { withStoredVariables } = await import('../env/stored.ts');
+    const body: CommandBody = async (context, signal) =>
+      await verb(
+        context,
+        { ...args, host: await withStoredVariables(context, args, signal) },
+        signal,
+      );
     await this.#run(body);
   }
 

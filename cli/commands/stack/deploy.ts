@@ -31,6 +31,7 @@ import { buildAndPlan } from './build-and-plan.ts';
 import { withLogins } from './registry-auth.ts';
 import { preferredNodes } from './preferred-nodes.ts';
 import { checkNotExpired, expiresSeconds } from './previews.ts';
+import { nameWaitingVariables, withStoredVariables } from '../env/stored.ts';
 
 export interface DeployFlags extends ComposeOptions, OfferFlags {
   readonly prune?: boolean;
@@ -58,12 +59,16 @@ export async function runDeploy(
   args: DeployArgs,
   signal: AbortSignal,
 ): Promise<StackPlan> {
-  const { stack, flags, host, disk, archives, docker } = args;
+  const { stack, flags, disk, archives, docker } = args;
   const { projectName = stack } = flags;
   if (stack !== undefined && stack !== projectName)
     throw usageError('the stack and --project-name differ: give only one');
   const TimeoutSeconds = timeoutSeconds(flags);
-  const project = loadProject(context, { ...flags, projectName }, host);
+  const ExpiresSeconds = expiresSeconds(flags.expires);
+  const options = { ...flags, projectName };
+  const lookup = { options, host: args.host, preview: ExpiresSeconds !== undefined };
+  const host = await withStoredVariables(context, lookup, signal);
+  const project = loadProject(context, options, host, { hasPlan: true });
   const { name } = project.model;
   if (stack !== undefined && stack in project.model.services && flags.file?.includes('-') !== true)
     await checkMeantAsStack(context, { stack, flags, host }, signal);
@@ -82,7 +87,7 @@ export async function runDeploy(
     ...request,
     Services: await servicesOf(args, prepared, signal),
     Prune: flags.prune,
-    ExpiresSeconds: expiresSeconds(flags.expires),
+    ExpiresSeconds,
     Origin: disk.origin(project.directory),
     NamedByFolder: project.isNamedByFolder,
     PathClasses: prepared.classes,
@@ -117,7 +122,12 @@ export async function runDeploy(
     accepted,
     signal,
   ).catch(adviseOnOutage(`The release may have started: see "shoal stack history ${name}".`));
-  await followRelease(context, { plan: started.Plan, number: started.Release }, flags, signal);
+  await followRelease(
+    context,
+    { plan: started.Plan, number: started.Release },
+    flags,
+    signal,
+  ).catch(nameWaitingVariables(context, host, signal));
   await offer.afterRelease(known.Volumes, signal);
   if (flags.detach !== true) await warnOfMissingCertificates(context, started.Plan, signal);
   return plan;

@@ -15,6 +15,9 @@ import { translateProject, type Translation } from '../../compose/translate/tran
 import { printable } from '../../render/text.ts';
 import { CliError } from '../context.ts';
 import type { PlanQuestion } from '../../../proto/http/stacks.ts';
+import { digestLength } from '../../../common/pure/variables.ts';
+import { encodeUtf8 } from '../../../common/pure/utf8.ts';
+import type { ServiceVariables } from '../../../proto/http/variables.ts';
 
 /** No secret, config or seccomp profile may be larger. */
 const maxFileBytes = 1024 * 1024;
@@ -85,15 +88,41 @@ export function prepareProject(
     return read.findings.filter(({ path }) => sharing.includes(String(path[1]))).map(text);
   };
   return {
-    request,
+    request: {
+      ...request,
+      Services: request.Services.map((one) => ({
+        ...one,
+        Variables: variablesOf(project, one.Name, disk),
+      })),
+    },
     recipes,
     paths,
     classes,
     states,
     isInProject,
-    notes: all.map(text),
-    foldedNotes,
+    notes: [...project.conflicts, ...all.map(text)],
+    foldedNotes: [...project.conflicts, ...foldedNotes],
     pathNotes,
+  };
+}
+
+function variablesOf(
+  project: ComposeProject,
+  service: string,
+  disk: ProjectDisk,
+): ServiceVariables {
+  const { reads, files, missingFiles } = project.variableUses(service);
+  const digestOf = (value: string | undefined): string =>
+    value === undefined ? '' : disk.sha256(encodeUtf8(value)).slice(0, digestLength);
+  // A line such as `A=${A:-1}` reads its own name while that is still unset.
+  const setLast = [...reads, ...reads.filter(({ value }) => value !== undefined)];
+  return {
+    Digests: Object.fromEntries(setLast.map(({ name, value }) => [name, digestOf(value)])),
+    Unset: reads.flatMap(({ name, key, value, hasDefault }) =>
+      value === undefined && hasDefault !== true ? { Name: name, Key: key } : [],
+    ),
+    Files: files,
+    MissingFiles: missingFiles,
   };
 }
 

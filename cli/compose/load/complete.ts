@@ -8,6 +8,7 @@ import {
   isMapping,
   itemsOf,
   mapChildren,
+  type Origin,
   type Plain,
   textAt,
   type Tree,
@@ -97,7 +98,7 @@ function completeService(given: Tree, name: string, found: Discovery, sources: S
   service = change(withContext(service, found.directory), 'build', (build) => {
     const resolved = change(build, 'args', (all) =>
       mapChildren(all, (arg, key) =>
-        arg.value === null ? { ...arg, value: found.variables(key) } : arg,
+        arg.value === null ? lookedUp(arg, key, found.variables(key)) : arg,
       ),
     );
     return has(build, 'dockerfile_inline')
@@ -134,24 +135,35 @@ export function withContext(service: Tree, directory: string): Tree {
 export function withVariables(service: Tree, variables: Variables): Tree {
   return change(service, 'environment', (all) =>
     mapChildren(all, (one, name) =>
-      one.value === null ? { ...one, value: variables(name) ?? null } : one,
+      one.value === null ? lookedUp(one, name, variables(name) ?? null) : one,
     ),
   );
+}
+
+function lookedUp(tree: Tree, name: string, value: string | null | undefined): Tree {
+  return {
+    ...tree,
+    value,
+    origin: { ...tree.origin, reads: [{ name, value: value ?? undefined }] },
+  };
 }
 
 function withEnvironment(service: Tree, variables: Variables, sources: Sources): Tree {
   const resolved = withVariables(service, variables);
   const files = itemsOf(treeAt(service, 'env_file')).flatMap((entry) =>
     references(treeAt(entry, 'path'))
-      .filter(({ path }) => textAt(entry, 'required') !== 'false' || sources.host.isFile(path))
+      .filter(({ path }) => textAt(entry, 'required') !== 'false' || sources.hasEnvFile(path))
       .map((file) => ({ ...file, isRaw: textAt(entry, 'format') === 'raw' })),
   );
+  const origins = new Map<string, Pick<Origin, 'reads' | 'envFile'>>();
   const values = sources.variables(
     files,
     (name) => variables(name) ?? textAt(resolved, 'environment', name),
+    new Map(),
+    origins,
   );
   return withEntry(
-    underlay(resolved, 'environment', values, treeAt(service, 'env_file')),
+    underlay(resolved, 'environment', { values, origins }, treeAt(service, 'env_file')),
     'env_file',
     undefined,
   );
@@ -162,7 +174,7 @@ function withLabelFiles(service: Tree, sources: Sources): Tree {
   return underlay(
     service,
     'labels',
-    sources.variables(references(files), () => undefined),
+    { values: sources.variables(references(files), () => undefined) },
     files,
   );
 }
@@ -171,13 +183,20 @@ function withLabelFiles(service: Tree, sources: Sources): Tree {
 function underlay(
   service: Tree,
   key: string,
-  values: ReadonlyMap<string, string>,
+  {
+    values,
+    origins,
+  }: { values: ReadonlyMap<string, string>; origins?: ReadonlyMap<string, Partial<Origin>> },
   from: Tree | undefined,
 ): Tree {
   if (from === undefined) return service;
   const own = treeAt(service, key);
   const entries = new Map<string, Tree>();
-  for (const [name, value] of values) entries.set(name, { value, origin: from.origin });
+  for (const name of (origins ?? values).keys())
+    entries.set(name, {
+      value: values.get(name),
+      origin: { ...from.origin, ...origins?.get(name) },
+    });
   for (const [name, child] of entriesOf(own))
     if (child.value !== undefined) entries.set(name, child);
   return withEntry(service, key, { value: entries, origin: (own ?? from).origin });

@@ -45,12 +45,14 @@ export function discover(options: ComposeOptions, sources: Sources): Discovery |
   const named = (options.envFile ?? split(host.variable('COMPOSE_ENV_FILES'), ',')).map(absolute);
   const withDotenv = (outer: Variables, directory: string): Variables => {
     const isDisabled = /^(?:1|t|true)$/i.test(host.variable('COMPOSE_DISABLE_ENV_FILE') ?? '');
-    const usual = [resolvePath(directory, '.env')].filter(
-      (path) => !isDisabled && host.isFile(path),
-    );
+    const path = resolvePath(directory, '.env');
+    // A file that `--env-file` names wins over the stored variables, even if it is `.env`.
+    sources.dotenvs.set(path, named.includes(path) ? 'file' : 'stored');
+    const usual = !isDisabled && host.isFile(path) ? [path] : [];
     const values = sources.variables(
-      (named.length > 0 ? named : usual).map((path) => ({ path })),
+      (named.length > 0 ? named : usual).map((one) => ({ path: one })),
       outer,
+      new Map(host.stored?.values),
     );
     return (name) => outer(name) ?? values.get(name);
   };

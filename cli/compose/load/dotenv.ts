@@ -1,6 +1,6 @@
 // The format of `.env`, `env_file` and `label_file`. No error quotes a line, which may hold a secret.
 import { interpolate, type Variables } from './interpolate.ts';
-import type { Problems } from './tree.ts';
+import type { Problems, VariableRead } from './tree.ts';
 
 export interface DotenvFile {
   readonly file: string;
@@ -26,12 +26,14 @@ const escapes: Readonly<Record<string, string>> = {
 /**
  * Adds the variables of a file to `values`. A value may refer to `outer` and, where that lacks the
  * name, to `values`. A name without a value takes that of `outer`.
+ * @returns the file's names, each with the variables that its value was made from
  */
 export function readDotenv(
   { file, text, isRaw = false, isLiteral = false }: DotenvFile,
   values: Map<string, string>,
   { outer, problems }: { readonly outer: Variables; readonly problems: Problems },
-): void {
+): ReadonlyMap<string, readonly VariableRead[]> {
+  const found = new Map<string, readonly VariableRead[]>();
   const variables: Variables = (name) => outer(name) ?? values.get(name);
   const scanner = new Scanner(text);
   for (scanner.skipComments(); !scanner.isAtEnd; scanner.skipComments()) {
@@ -51,6 +53,7 @@ export function readDotenv(
       continue;
     }
     const origin = { file, line, key: name };
+    const reads: VariableRead[] = separator ? [] : [{ name, value: outer(name) }];
     let value: string | undefined;
     if (!separator) value = outer(name);
     else if (isRaw) value = scanner.take(/[^\n]*/y)?.[0];
@@ -58,10 +61,24 @@ export function readDotenv(
       const template = takeTemplate(scanner, isLiteral);
       if (template === undefined) problems.error(origin, 'the value has no closing quote');
       else if (isLiteral) value = template;
-      else value = interpolate(template, origin, { variables, problems, isSecret: true });
+      else value = interpolate(template, origin, { variables, problems, reads, isSecret: true });
     }
     if (value !== undefined) values.set(name, value);
+    if (value !== undefined || !values.has(name)) found.set(name, reads);
   }
+  return found;
+}
+
+/** A line from which `readDotenv` and Compose read exactly `value`. */
+export function dotenvLine(name: string, value: string): string {
+  if (/^[\w.,:/@%+=-]*$/.test(value)) return `${name}=${value}\n`;
+  if (!/['\\\p{Cc}]/u.test(value)) return `${name}='${value}'\n`;
+  const escaped = value.replaceAll(/["\\$\p{Cc}]/gu, (sign) => {
+    if (sign > '\x7F') return sign;
+    const code = sign === '$' ? sign : Object.keys(escapes).find((key) => escapes[key] === sign);
+    return `\\${code ?? sign.charCodeAt(0).toString(8).padStart(4, '0')}`;
+  });
+  return `${name}="${escaped}"\n`;
 }
 
 /** Takes a value and returns it as text to interpolate, unless `isLiteral`. Undefined if a quote does not end. */

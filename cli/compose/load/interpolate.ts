@@ -1,4 +1,12 @@
-import { mapChildren, type Origin, type Problems, refuse, type Tree, withValue } from './tree.ts';
+import {
+  mapChildren,
+  type Origin,
+  type Problems,
+  refuse,
+  type Tree,
+  type VariableRead,
+  withValue,
+} from './tree.ts';
 
 /** Looks a variable up. Undefined means that it is not set. */
 export type Variables = (name: string) => string | undefined;
@@ -12,28 +20,37 @@ interface Context {
   readonly problems: Problems;
   /** The text may be a password with a dollar sign, so warnings do not name a `$NAME`. */
   readonly isSecret?: boolean;
+  /** Collects the variables that the text uses. */
+  readonly reads?: VariableRead[];
 }
 
 /** Substitutes the variables in every text of `tree`. Keys stay as they are. */
 export function interpolateTree(tree: Tree, context: Context): Tree {
   if (typeof tree.value !== 'string')
     return mapChildren(tree, (child) => interpolateTree(child, context));
-  return withValue(tree, interpolate(tree.value, tree.origin, context));
+  const reads: VariableRead[] = [];
+  const filled = withValue(tree, interpolate(tree.value, tree.origin, { ...context, reads }));
+  return reads.length === 0 ? filled : { ...filled, origin: { ...tree.origin, reads } };
 }
 
 /** Substitutes `$NAME` and `${NAME}` with its operators. Undefined after an error. */
 export function interpolate(
   text: string,
   origin: Origin,
-  { variables, problems, isSecret = false }: Context,
+  { variables, problems, isSecret = false, reads = [] }: Context,
 ): string | undefined {
   if (!text.includes('$')) return text;
   const valueOf = (name: string, isHidden = false): string => {
     const value = variables(name);
-    const warning = isHidden
-      ? 'a $ starts a variable that is not set; to keep the $, put the value in single quotes'
-      : `the variable ${name} is not set, so it is empty`;
-    if (value === undefined) problems.warn(origin, warning);
+    if (value === undefined && isHidden) {
+      problems.warn(
+        origin,
+        'a $ starts a variable that is not set; to keep the $, put the value in single quotes',
+      );
+      return '';
+    }
+    reads.push({ name, value });
+    if (value === undefined && !problems.unset.has(name)) problems.unset.set(name, origin);
     return value ?? '';
   };
   const evaluate = (expression: string, depth: number): string => {
@@ -42,6 +59,7 @@ export function interpolate(
     if (name === undefined) refuseSyntax();
     if (operator === undefined) return valueOf(name);
     const value = variables(name);
+    reads.push({ name, value, hasDefault: true });
     const isSet = value !== undefined && (colon === '' || value !== '');
     if (operator === '+') return isSet ? substitute(operand, depth + 1) : '';
     if (isSet) return value;

@@ -17,6 +17,7 @@ import {
   type Tree,
   treeAt,
 } from './tree.ts';
+import { variableConflicts, variableUses, type VariableUses } from './variable-uses.ts';
 
 export interface ComposeProject {
   readonly model: ComposeModel;
@@ -32,6 +33,9 @@ export interface ComposeProject {
   readonly isRelativeSource: (path: string) => boolean;
   /** The sources that any service mounts for writing, also one whose profile is not active. */
   readonly writtenSources: readonly string[];
+  readonly variableUses: (service: string) => VariableUses;
+  /** Sentences that name the stored variables which have another value elsewhere. */
+  readonly conflicts: readonly string[];
 }
 
 /** Errors and warnings are lines of the form `FILE:LINE: KEY: MESSAGE`, and have no variable's value. */
@@ -46,11 +50,32 @@ export interface LoadResult {
 export function loadCompose(options: ComposeOptions, host: ComposeHost): LoadResult {
   const sources = new Sources(host);
   const loaded = loadProject(options, sources);
-  const { errors, warnings } = sources.problems;
+  return { project: sources.problems.errors.length === 0 ? loaded : undefined, ...report(sources) };
+}
+
+/** Reads one file as Compose reads `.env`. */
+export function loadDotenv(
+  path: string,
+  host: ComposeHost,
+): Omit<LoadResult, 'project'> & { readonly values: ReadonlyMap<string, string> } {
+  const sources = new Sources(host);
+  return { values: sources.variables([{ path }], host.variable), ...report(sources) };
+}
+
+/** All unset variables share one warning. */
+function report({
+  problems: { errors, warnings, unset },
+  host,
+}: Sources): Omit<LoadResult, 'project'> {
+  const [first] = unset.values();
+  const names = [...unset.keys()].join(', ');
+  const folded =
+    unset.size > 1
+      ? { message: `${unset.size} variables are not set, so they are empty: ${names}` }
+      : first && { ...first, message: `the variable ${names} is not set, so it is empty` };
   return {
-    project: errors.length === 0 ? loaded : undefined,
     errors: describe(errors, host),
-    warnings: describe(warnings, host),
+    warnings: describe(warnings.concat(folded ?? []), host),
   };
 }
 
@@ -60,18 +85,29 @@ export function loadName(
   host: ComposeHost,
 ): {
   readonly found: Pick<Discovery, 'name' | 'isNamedByFolder' | 'directory'> | undefined;
+  /** The name in spite of errors, which stored variables may resolve. */
+  readonly guess: string | undefined;
   readonly errors: readonly string[];
 } {
   const sources = new Sources(host);
   const found = discover(options, sources);
   const { errors } = sources.problems;
-  return { found: errors.length === 0 ? found : undefined, errors: describe(errors, host) };
+  return {
+    found: errors.length === 0 ? found : undefined,
+    guess: found?.name,
+    errors: describe(errors, host),
+  };
 }
 
 function loadProject(options: ComposeOptions, sources: Sources): ComposeProject | undefined {
   const { problems, host } = sources;
   const found = discover(options, sources);
   if (found === undefined) return undefined;
+  if (host.stored !== undefined && host.stored.stack !== found.name)
+    problems.error(
+      undefined,
+      `the stored variables of ${host.stored.stack} give the project another name: choose the stack with -p`,
+    );
   const assembly = new Assembly(sources);
   const merged = assembly.read(
     found.files.map((path) => ({ path })),
@@ -93,6 +129,8 @@ function loadProject(options: ComposeOptions, sources: Sources): ComposeProject 
     isNamedByFolder: found.isNamedByFolder,
     locate: (path) => placeOf(nearestOrigin(tree, path), host),
     variable: (name) => found.variables(name) ?? assembly.includedVariables.get(name),
+    variableUses: (name) => variableUses(name, { tree, declared }, found, sources),
+    conflicts: variableConflicts(declared, found, sources),
     isRelativeSource: (path) => assembly.relativeSources.has(path),
     writtenSources: [...entriesOf(treeAt(declared, 'services')).values()]
       .flatMap((service) => itemsOf(treeAt(service, 'volumes')))

@@ -2,7 +2,7 @@ import { isShoalError } from '../../../common/pure/errors.ts';
 import { decodeText } from '../../../common/pure/text.ts';
 import { readDotenv } from './dotenv.ts';
 import type { Variables } from './interpolate.ts';
-import { itemsOf, type Origin, Problems, refuse, type Tree } from './tree.ts';
+import { itemsOf, type Origin, Problems, refuse, type Tree, type VariableRead } from './tree.ts';
 import { parseYaml } from './yaml-tree.ts';
 
 /** The user's machine, as the loader sees it. */
@@ -10,6 +10,8 @@ export interface ComposeHost {
   /** The working directory, as an absolute path. */
   readonly directory: string;
   readonly variable: Variables;
+  /** What `shoal env` has stored for the project's stack. */
+  readonly stored?: { readonly stack: string; readonly values: ReadonlyMap<string, string> };
   /** True if there is something other than a directory at the absolute `path`. */
   isFile(path: string): boolean;
   /**
@@ -39,6 +41,14 @@ export function references(tree: Tree | undefined): FileReference[] {
 export class Sources {
   readonly host: ComposeHost;
   readonly problems: Problems = new Problems();
+  /** The paths of the project's `.env`, for which the stored variables stand in, each with the side that wins a conflict. */
+  readonly dotenvs: Map<string, 'file' | 'stored'> = new Map();
+  /** For each `NAME=VALUE` of an env file: the variables that the value was made from. */
+  readonly derived: Map<string, readonly VariableRead[]> = new Map();
+  /** The stored variables that have another value in a `.env`. */
+  readonly shadowed: Set<string> = new Set();
+  /** The env files that name a variable. */
+  readonly filled: Set<string> = new Set();
   readonly #texts = new Map<string, string>();
   readonly #documents = new Map<string, readonly Tree[] | undefined>();
 
@@ -59,17 +69,54 @@ export class Sources {
     return /\bname\b|\\/.test(this.#text(file) ?? '');
   }
 
-  /** The variables of several files, of which later ones win. See `readDotenv` for `outer`. */
+  /** True if the file exists, or stored variables stand in for it. */
+  hasEnvFile(path: string): boolean {
+    return this.#standIns(path).size > 0 || this.host.isFile(path);
+  }
+
+  /**
+   * The variables of several files, of which later ones win. See `readDotenv` for `outer` and `values`.
+   * @param origins receives what each variable was made from
+   */
   variables(
     files: readonly (FileReference & { readonly isRaw?: boolean })[],
     outer: Variables,
+    values: Map<string, string> = new Map(),
+    origins?: Map<string, Pick<Origin, 'reads' | 'envFile'>>,
   ): Map<string, string> {
-    const values = new Map<string, string>();
     for (const file of files) {
-      const dotenv = { file: file.path, text: this.#text(file) ?? '', isRaw: file.isRaw === true };
-      readDotenv(dotenv, values, { outer, problems: this.problems });
+      const { path } = file;
+      const stored = this.#standIns(path);
+      const text = stored.size > 0 && !this.host.isFile(path) ? '' : (this.#text(file) ?? '');
+      const winners = this.dotenvs.get(path) === 'stored' ? stored : undefined;
+      for (const [name, value] of stored) {
+        values.set(name, value);
+        origins?.set(name, { reads: [{ name, value }] });
+      }
+      const found = readDotenv({ file: path, text, isRaw: file.isRaw === true }, values, {
+        outer: (name) => outer(name) ?? winners?.get(name),
+        problems: this.problems,
+      });
+      if (found.size > 0) this.filled.add(path);
+      for (const [name, reads] of found) {
+        const [value, winner] = [values.get(name), winners?.get(name)];
+        if (winner === undefined) {
+          if (value !== undefined) this.derived.set(`${name}=${value}`, reads);
+          origins?.set(name, {
+            reads: this.dotenvs.has(path) ? [{ name, value }] : reads,
+            envFile: path,
+          });
+        } else if (winner !== value) {
+          this.shadowed.add(name);
+          values.set(name, winner);
+        }
+      }
     }
     return values;
+  }
+
+  #standIns(path: string): ReadonlyMap<string, string> {
+    return (this.dotenvs.has(path) ? this.host.stored?.values : undefined) ?? new Map();
   }
 
   #text({ path, origin }: FileReference): string | undefined {

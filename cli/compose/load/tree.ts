@@ -10,6 +10,18 @@ export interface Origin {
   readonly key?: string | undefined;
   /** A scalar before interpolation. Messages quote only this, so they reveal no variable's value. */
   readonly written?: string;
+  /** The variables that the value was made from. */
+  readonly reads?: readonly VariableRead[];
+  /** The `env_file` from which an entry of `environment` comes. */
+  readonly envFile?: string | undefined;
+}
+
+export interface VariableRead {
+  readonly name: string;
+  /** Undefined if the variable is not set. */
+  readonly value: string | undefined;
+  /** True if the text says what stands for an unset variable. */
+  readonly hasDefault?: boolean;
 }
 
 /** YAML's integers are `bigint`, which keeps their digits and tells them from floats. */
@@ -104,7 +116,7 @@ export function treeOf(plain: Plain, origin: Origin): Tree {
 }
 
 /** An error or a warning about a place in a project's files. */
-export interface Problem extends Partial<Omit<Origin, 'written'>> {
+export interface Problem extends Partial<Pick<Origin, 'file' | 'line' | 'key'>> {
   readonly message: string;
 }
 
@@ -117,6 +129,8 @@ export function refuse(message: string): never {
 export class Problems {
   readonly errors: Problem[] = [];
   readonly warnings: Problem[] = [];
+  /** The variables that are unset and have no default, each with its first use. */
+  readonly unset: Map<string, Origin> = new Map();
   readonly #seen = new Set<string>();
 
   error(origin: Origin | undefined, message: string): void {
@@ -140,7 +154,7 @@ export class Problems {
 
   /** An anchor's problem is reported once, however often the anchor is used. */
   #add(list: Problem[], origin: Origin | undefined, message: string): void {
-    const { written: _, ...place } = origin ?? {};
+    const { written: _, reads: __, ...place } = origin ?? {};
     const id = [origin?.file, origin?.line, origin?.key?.split('.').at(-1), message].join('\n');
     if (!this.#seen.has(id)) list.push({ ...place, message });
     this.#seen.add(id);

@@ -92,6 +92,7 @@ function describe(
     case Table.attachments:
     case Table.apiTokens:
     case Table.registryLogins:
+    case Table.variableSets:
     case Table.pushedImages:
     case Table.certificates:
     case Table.volumes:

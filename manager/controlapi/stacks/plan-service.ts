@@ -31,6 +31,7 @@ import { isDown } from '../../store/node-status.ts';
 import type { ServiceChange } from '../../volumes/transition/transition.ts';
 import { nodeHold } from '../../lifecycle/update-hold.ts';
 import { rerunCauses } from './plan-reruns.ts';
+import type { VariableRecord } from '../../../proto/gen/objects.ts';
 
 const unwatchedWarning =
   'without a health check or a route, Shoal does not notice a version that answers with errors';
@@ -38,10 +39,13 @@ const unwatchedWarning =
 /** A service whose spec refers to stored objects, and has the image that it is to run. */
 export interface WantedService extends ProjectService {
   readonly pendingImage?: string | undefined;
+  readonly variables?: VariableRecord | undefined;
 }
 
 export interface ServicePlan
-  extends ServiceChange, Pick<ProjectService, 'dependsOn' | 'groupFacts'> {
+  extends
+    ServiceChange,
+    Pick<WantedService, 'dependsOn' | 'groupFacts' | 'variableFacts' | 'variables'> {
   readonly changes: readonly string[];
   readonly downtime: PlannedService['Downtime'];
   readonly isReadinessUnknown?: boolean;

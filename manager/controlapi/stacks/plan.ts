@@ -48,6 +48,7 @@ import {
   withConversionStop,
   withOwnStandbys,
 } from './plan-standbys.ts';
+import { admitVariables, checkVariableChanges } from '../variables/plan-variables.ts';
 
 /** The change set of a release's verdict also prunes. */
 const removalsMax = 200;
@@ -98,6 +99,7 @@ export function goalOfProject(
   const unusable = planNetworks(draft, project, context);
   const files = planFiles(draft, project, context);
   planExternalVolumes(draft, project);
+  const recordOf = admitVariables(context, project);
   const services = project.services.map((service) => {
     const { spec = service.spec, doubt, pending } = images.get(service.name) ?? {};
     const notes = doubt?.kind === 'missing' ? draft.errors : draft.warnings;
@@ -111,7 +113,12 @@ export function goalOfProject(
       withStored(withOwnStandbys(draft, project, spec), files, unusable),
       files,
     );
-    return { ...service, spec: withLinks(draft, stored, service), pendingImage: pending };
+    return {
+      ...service,
+      spec: withLinks(draft, stored, service),
+      pendingImage: pending,
+      variables: recordOf(service),
+    };
   });
   return { services, spared: [], prune: project.prune && project.errors.length === 0 };
 }
@@ -160,6 +167,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   }
   askEmptyStarts(draft, stored, members, context.losses);
   warnOfSleepers(draft, members);
+  checkVariableChanges(context, members);
   warnOfFailingVisits(draft, stored, members);
   const { outcomes, groups, complete } = planNodes(context, members, others);
   const placed = [...members.map(complete), ...others];

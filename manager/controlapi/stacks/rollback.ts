@@ -32,15 +32,19 @@ export function withTarget(plan: StackPlan, target: Release): StackPlan {
 
 export function goalOfRelease(view: StoreView, release: Release): Goal {
   const parts = partsOf(view, release);
-  const services = parts.filter(isMember).flatMap(({ spec: { name, service, dependsOn } }) => {
-    const dependencies = dependsOn.map((on) => ({
-      Service: on.name,
-      Condition: on.condition as ReleaseDependency['Condition'],
-      Required: on.required,
-      Restart: on.restart,
-    }));
-    return service ? { name, spec: service, dependsOn: dependencies, pull: false } : [];
-  });
+  const services = parts
+    .filter(isMember)
+    .flatMap(({ spec: { name, service, dependsOn }, variables }) => {
+      const dependencies = dependsOn.map((on) => ({
+        Service: on.name,
+        Condition: on.condition as ReleaseDependency['Condition'],
+        Required: on.required,
+        Restart: on.restart,
+      }));
+      return service
+        ? { name, spec: service, dependsOn: dependencies, pull: false, variables }
+        : [];
+    });
   const orphans = parts.filter(({ spec }) => spec.action === PartAction.partOrphan);
   return { services, spared: orphans.flatMap(({ spec }) => spec.service?.name ?? []), prune: true };
 }

@@ -41,7 +41,14 @@ import { goalOfOneOff } from './plan-one-off.ts';
 import { nextOrigin } from './origin.ts';
 import { chooseImages } from './plan-images.ts';
 import { checkAcceptedPaths, newPathsOf } from './plan-paths.ts';
-import { goalOfProject, planGoal, type Goal, type PlanContext, type Planned } from './plan.ts';
+import {
+  basisOf,
+  goalOfProject,
+  planGoal,
+  type Goal,
+  type PlanContext,
+  type Planned,
+} from './plan.ts';
 import { withPulls } from './pulls.ts';
 import { removeStack } from './removal.ts';
 import { goalOfRelease, rollbackTarget, stopText, withTarget } from './rollback.ts';
@@ -49,6 +56,7 @@ import {
   busyText,
   knowsPaths,
   putMemory,
+  stagingChange,
   stalePlan,
   startRelease,
   type Staged,
@@ -61,6 +69,7 @@ import { checkedPlan, refusedProject, withErrors } from './checked-plan.ts';
 import { keepChange, planWithPreview, renewChange } from '../previews/plan-preview.ts';
 import { oversizedVolumes } from '../volumes/standby-fit.ts';
 import { convertedSizes } from './plan-standbys.ts';
+import { recordOps } from '../variables/plan-variables.ts';
 
 const timeoutSecondsDefault = 600;
 const keyBytes = 32;
@@ -408,6 +417,7 @@ export class StackControl implements StackApi {
           renewChange(view, checked, this.#nowMs()),
         );
       await this.#remember(context, plan.Stack, checked);
+      await recordVariables(staging, context, checked);
       return { Plan: plan };
     }
     const timeoutMs = Math.ceil(1000 * (options.TimeoutSeconds || timeoutSecondsDefault));
@@ -464,6 +474,23 @@ export class StackControl implements StackApi {
     });
     return { Plan, Release: active.number };
   }
+}
+
+/** Stores what the services of a deploy that changes no spec were made from. */
+async function recordVariables(
+  parts: StagingParts,
+  context: RequestContext,
+  { plan, services }: Planned,
+): Promise<void> {
+  const { Stack: name, Basis } = plan;
+  for (const service of services.filter(
+    (one) => recordOps(parts.proposer.view, name, one).length > 0,
+  ))
+    await submitAnyway(parts, context, (view) => {
+      const stack = view.row(Table.stacks, name);
+      if (stack === undefined || basisOf(view, name, parts) !== Basis) throw stalePlan(name);
+      return { ...stagingChange(recordOps(view, name, service)), reads: [readReleases(stack)] };
+    });
 }
 
 /** @throws ShoalError unless the plan is the one that the client saw, has no error and no open question */

@@ -53,6 +53,7 @@ import { isRestoring } from '../../store/cluster-restore.ts';
 import { isExpired } from '../../releases/previews.ts';
 import { nextPreview } from '../previews/plan-preview.ts';
 import { deadlines } from '../../deadlines.ts';
+import { putRecord } from '../variables/plan-variables.ts';
 
 /** The reason of the change sets that the timeline leaves out. */
 const stagingReason = 'release staging';
@@ -254,7 +255,7 @@ async function stagePart(
   service: ServicePlan,
   index: number,
 ): Promise<void> {
-  const { name, action, before } = service;
+  const { name, action, before, variables } = service;
   const id = `${lock.id}/${String(index).padStart(4, '0')}`;
   const isMember = action !== 'remove' && action !== 'orphan';
   const spec = newReleasePartSpec({
@@ -276,6 +277,7 @@ async function stagePart(
   await lock.write(() =>
     stagingChange([createOp({ kind: 'releasePart', value: newReleasePart({ id, spec }) })]),
   );
+  if (variables !== undefined) await lock.write(() => stagingChange([putRecord(id, variables)]));
   if (before === undefined || !isRestorable(service)) return;
   // Two specs of the largest size do not fit one change set.
   const value = { kind: 'releaseBefore', value: before.current.spec } as const;

@@ -207,6 +207,7 @@ const byForm: Readonly<Record<FormOf<'change'>, Template>> = {
   tokenRemove: ['token {1} was removed', 'token-remove'],
   registryLogin: ['the login for registry {1} was stored', 'registry-login'],
   registryLogout: ['the login for registry {1} was removed', 'registry-logout'],
+  variablesChange: ['stored variables of {1} were changed: {2}', 'variables-change'],
   notifierTest: [''],
   notifierSent: [''],
   notifier: ['notifier {1} {2}', 'notifier'],

@@ -9,6 +9,7 @@ import {
   type Stack,
   type StackMemory,
   type StackReleases,
+  type VariableRecord,
 } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { featureLevel, levelNeeded } from '../levels.ts';
@@ -29,6 +30,8 @@ export interface PartRow extends BaseRow {
   readonly spec: ReleasePartSpec;
   readonly before: ServiceSpec | undefined;
   readonly step: ReleaseStep | undefined;
+  readonly variables: VariableRecord | undefined;
+  readonly networkVersion: number;
   readonly specVersion: number;
   readonly desiredVersion: number;
   readonly statusVersion: number;
@@ -105,6 +108,15 @@ export const releaseParts: TableDescription<PartRow, ReleasePart> = plainTable({
       property: 'step',
       versionProperty: 'statusVersion',
       isDeletable: true,
+    },
+    {
+      facet: Facet.network,
+      kind: 'releaseVariables',
+      field: 'variables',
+      property: 'variables',
+      versionProperty: 'networkVersion',
+      isDeletable: true,
+      levelOf: () => featureLevel.variables,
     },
   ],
   keys: ({ spec }) => [stackKey(spec.stack), releaseKey(spec.releaseId)],

@@ -94,12 +94,15 @@ export const stackRules: Readonly<Record<string, StackRule>> = {
   'GET /shoal/stacks/:name/logs': ofStack,
   'GET /shoal/stacks/:name/logs/search': ofStack,
   'GET /shoal/stacks/:name/releases/:number': ofStack,
+  'GET /shoal/variables': { limit: 'handler' },
+  'GET /shoal/stacks/:name/variables': ofStack,
 
   // Requests that change a stack, or that carry specs, files or images.
   'POST /shoal/stacks/:name/builds/platform': ofStack,
   'POST /shoal/stacks/:name/builds/find': ofStack,
   'POST /shoal/stacks/:name/builds/record': ofStack,
   'POST /shoal/stacks/:name/keep': ofStack,
+  'POST /shoal/stacks/:name/variables': ofStack,
   'DELETE /shoal/stacks/:name': ofStack,
   'POST /shoal/stacks/:name/plan': ofStack,
   'POST /shoal/stacks/:name/releases': ofStack,

@@ -147,6 +147,7 @@ function readService(fields: JsonFields, name: string, names: ReadonlySet<string
     dependsOn,
     pull: fields.flag('Pull'),
     groupFacts: readGroup(fields.child('Group')),
+    variableFacts: readVariables(fields.child('Variables')),
     volumeFacts: volumes && {
       isDeclared: volumes.flag('Declared'),
       dataCopies: volumes.texts('DataCopies'),
@@ -155,6 +156,19 @@ function readService(fields: JsonFields, name: string, names: ReadonlySet<string
       ),
     },
   };
+}
+
+function readVariables(fields: JsonFields | undefined): ProjectService['variableFacts'] {
+  return (
+    fields && {
+      Digests: Object.fromEntries(fields.textMap('Digests')),
+      Unset: fields
+        .children('Unset')
+        .map((one) => ({ Name: one.text('Name'), Key: one.text('Key') })),
+      Files: Object.fromEntries(fields.textMap('Files')),
+      MissingFiles: fields.texts('MissingFiles'),
+    }
+  );
 }
 
 function withLogin(spec: ServiceSpec, registryAuth: string): ServiceSpec {

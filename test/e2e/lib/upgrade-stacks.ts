@@ -43,6 +43,12 @@ export class UpgradeStacks {
     }
   }
 
+  async expectValueKept(program: string): Promise<void> {
+    await expect(this.#run('env', 'site', `-u KEY ${program} deploy pr-1 --yes`)).rejects.toThrow(
+      '--accept unset/KEY',
+    );
+  }
+
   async startPaused(program: string): Promise<void> {
     await this.#run(program, 'site', 'compose -p paused start');
   }
@@ -72,6 +78,7 @@ export class UpgradeStacks {
       SHOAL_HOST: `unix://${node.socketPath}`,
       DOCKER_HOST: `unix://${engine.socketPath}`,
       IMAGE: this.#bed.image,
+      KEY: 'set',
       ...variables,
     });
     return outputOf(result);

@@ -8,6 +8,8 @@ import { expect, test } from 'vitest';
 
 import { readSample, sampleNames } from '../../lib/cli/compose-projects.ts';
 import { launcher } from './lib/run.ts';
+import { dotenvLine } from '../../../cli/compose/load/dotenv.ts';
+import { hardValues } from '../../lib/cli/hard-values.ts';
 
 test.each(sampleNames())('%s loads as in Docker Compose', (name) => {
   const { files, options = {}, variables } = readSample(name);
@@ -26,4 +28,19 @@ test.each(sampleNames())('%s loads as in Docker Compose', (name) => {
     return JSON.parse(execFileSync(program, args, { cwd, env, encoding: 'utf8', stdio: 'pipe' }));
   };
   expect(modelOf(launcher, 'compose')).toEqual(modelOf('docker-compose'));
+});
+
+test('Docker Compose reads exported variables as they were stored', () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'shoal-compose-'));
+  const lines = Object.entries(hardValues).map(([name, value]) => dotenvLine(name, value));
+  writeFileSync(join(folder.path, '.env'), lines.join(''));
+  writeFileSync(
+    join(folder.path, 'compose.yaml'),
+    'services: { web: { image: a, env_file: .env } }',
+  );
+  const json = execFileSync('docker-compose', ['config', '--format', 'json'], {
+    cwd: folder.path,
+    encoding: 'utf8',
+  });
+  expect(JSON.parse(json.replaceAll('$$', '$')).services.web.environment).toEqual(hardValues);
 });

@@ -162,7 +162,7 @@ test('refused keys are all named before the cluster is asked for a plan', async 
       "out": "",
     }
   `);
-  expect(daemon.requests.map(({ method }) => method)).toEqual(['GET', 'GET']);
+  expect(daemon.requests.map(({ method }) => method)).toEqual(['GET', 'GET', 'GET']);
 });
 
 test("a plan's error names the line and changes nothing", async () => {
@@ -183,7 +183,12 @@ test('local data is uploaded only after a question, and --plan only shows the qu
   expect(asked.err).toContain('confirm with --yes');
   expect(planned.err).toContain('? ./data will be uploaded');
   expect(new Set(daemon.requests.map(({ path }) => path))).toEqual(
-    new Set(['/shoal/stacks/shop', '/shoal/stacks/shop/paths', '/shoal/stacks/shop/plan']),
+    new Set([
+      '/shoal/stacks/shop/variables',
+      '/shoal/stacks/shop',
+      '/shoal/stacks/shop/paths',
+      '/shoal/stacks/shop/plan',
+    ]),
   );
 });
 

@@ -78,6 +78,7 @@ export class FakeCluster implements ClusterApi {
   readonly volumeBackups: ClusterApi['volumeBackups'] = new ControlRig().api.volumeBackups;
   readonly volumeArchives: ClusterApi['volumeArchives'] = new ControlRig().api.volumeArchives;
   readonly logins: ClusterApi['logins'] = new ControlRig().api.logins;
+  readonly variables: ClusterApi['variables'] = new ControlRig().api.variables;
   readonly notifiers: ClusterApi['notifiers'] = new ControlRig().api.notifiers;
   readonly images: ClusterApi['images'] = new ControlRig().api.images;
   readonly tokens: ClusterApi['tokens'] = new ControlRig().api.tokens;

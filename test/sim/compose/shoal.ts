@@ -6,6 +6,7 @@ import { runComposeDown } from '../../../cli/commands/compose/down.ts';
 import * as lifecycle from '../../../cli/commands/compose/lifecycle.ts';
 import { runOneOff } from '../../../cli/commands/compose/run.ts';
 import { CliError, type CommandContext, type DaemonApi } from '../../../cli/commands/context.ts';
+import { runEnvSet } from '../../../cli/commands/env/env.ts';
 import { runNodeDrain } from '../../../cli/commands/node/drain.ts';
 import { runNodeUpdate } from '../../../cli/commands/node/update.ts';
 import { runDeploy } from '../../../cli/commands/stack/deploy.ts';
@@ -25,6 +26,7 @@ const pauseMsMin = 700;
 const { signal } = new AbortController();
 
 const options = Object.fromEntries([
+  ['projectName', { type: 'string', short: 'p' }],
   ...['prune', 'volumes', 'rm', 'overwrite', 'detach'].map((name) => [name, { type: 'boolean' }]),
   ...['expires', 'availability', 'schedule', 'to', 'from', 'node'].map((name) => [
     name,
@@ -53,6 +55,8 @@ const verbs: Record<string, (context: CommandContext, words: string[], args) => 
         { ...args, service, command, flags: { ...args.flags, deps: true } },
         signal,
       ),
+    'env set': (context, words, args) =>
+      runEnvSet(context, { ...args, words, options: args.flags }, signal),
     'node drain': (context, [node], args) => runNodeDrain(context, { ...args, node }, signal),
     'node update': (context, [node], args) => runNodeUpdate(context, { ...args, node }, signal),
     'volume move': (context, [name, node], args) =>

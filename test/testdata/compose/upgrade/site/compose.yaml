@@ -1,6 +1,7 @@
 services:
   web:
     image: ${IMAGE}
+    environment: [KEY]
     volumes: ['pages:/pages']
 
 volumes:

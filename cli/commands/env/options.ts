@@ -1,0 +1,49 @@
+import type { Command } from 'commander';
+
+import { collect, jsonOption, listFormatOption, type VerbPorts } from '../../verbs.ts';
+import type * as verbs from './env.ts';
+
+/** Adds `env`. */
+export function addEnvVerbs(program: Command, { run, lazy }: VerbPorts): void {
+  const group = program
+    .command('env')
+    .description("keep a stack's variables in the cluster, in place of .env");
+  const add = (name: string, verb: keyof typeof verbs, description: string): Command => {
+    const command = group.command(name).description(description);
+    return command
+      .option(
+        '-p, --project-name <name>',
+        "stack, or pattern of previews such as 'pr-*'; else the project's stack",
+      )
+      .option('-f, --file <file>', 'Compose file that names the stack', collect)
+      .action(async () => {
+        const body = (await import('./env.ts'))[verb];
+        const { composeHost } = await import('../compose/platform/compose-host.ts');
+        const { projectDisk: disk } = await import('../stack/platform/project-disk.ts');
+        const flags = command.opts();
+        const args = { options: flags, flags, words: command.args, host: composeHost(), disk };
+        await run((context, signal) => body(context, args, signal));
+      });
+  };
+  lazy.add(program, group, () => {
+    add('set', 'runEnvSet', 'store variables for the next deploy').argument(
+      '<variable...>',
+      'NAME=VALUE, or a single NAME whose value is on standard input',
+    );
+    add('unset', 'runEnvUnset', 'remove stored variables').argument('<variable...>', 'names');
+    add('ls', 'runEnvLs', 'list the stored variables, and which of them wait for a deploy')
+      .alias('list')
+      .option('-a, --all', 'list those of all stacks and patterns')
+      .addOption(jsonOption())
+      .addOption(listFormatOption());
+    add('import', 'runEnvImport', 'store the variables of a file, and keep the others').argument(
+      '[file]',
+      "file, or - for standard input; else the project's .env",
+    );
+    add(
+      'export',
+      'runEnvExport',
+      'print the stored variables with their values, as a .env file',
+    ).addOption(jsonOption('print a JSON object'));
+  });
+}

@@ -1,0 +1,81 @@
+// Gives the Compose loader the variables that the cluster stores.
+import { isSetName } from '../../../common/pure/variables.ts';
+import { loadName } from '../../compose/load/load.ts';
+import type { ComposeHost } from '../../compose/load/sources.ts';
+import type { ProjectArgs } from '../compose/find-stack.ts';
+import { CliError, type CommandContext, DaemonError, exitCodes } from '../context.ts';
+import { callRoute } from '../shoal-api.ts';
+
+interface Lookup extends ProjectArgs {
+  /** True if a new stack is to become a preview. */
+  readonly preview?: boolean;
+  /** Handles a failure, after which the project loads without stored variables. */
+  readonly onError?: (error: unknown) => void;
+}
+
+/** Returns the host with the stored variables of the project's stack. Every command that loads a project calls this first. */
+export async function withStoredVariables(
+  context: CommandContext,
+  { options, host: given, preview, onError = unlessForbidden }: Lookup,
+  signal: AbortSignal,
+): Promise<ComposeHost> {
+  if (given.stored !== undefined) return given;
+  const host = readingOnce(given);
+  const name =
+    options.projectName || host.variable('COMPOSE_PROJECT_NAME') || loadName(options, host).guess;
+  if (name === undefined || !isSetName(name)) return host;
+  try {
+    const input = { name, query: { preview: preview || undefined } };
+    const { Values } = await callRoute(context, 'GET /shoal/stacks/:name/variables', input, signal);
+    return { ...host, stored: { stack: name, values: new Map(Object.entries(Values)) } };
+  } catch (error) {
+    // A manager before 0.5.0 lacks the route, and its cluster stores no variables.
+    if (!(error instanceof DaemonError && error.status === 404)) onError(error);
+    return host;
+  }
+}
+
+/** Returns a handler that adds to the error of a release which variables its rollback has taken back. */
+export function nameWaitingVariables(
+  context: CommandContext,
+  { stored }: ComposeHost,
+  signal: AbortSignal,
+): (error: unknown) => Promise<never> {
+  return async (error) => {
+    if (
+      !(error instanceof CliError) ||
+      error.exitCode !== exitCodes.rolledBack ||
+      !stored?.values.size
+    )
+      throw error;
+    const input = { name: stored.stack };
+    const found = await callRoute(
+      context,
+      'GET /shoal/stacks/:name/variables',
+      input,
+      signal,
+    ).catch(() => undefined);
+    const names = found?.Variables.flatMap(({ Name, State }) =>
+      State === 'waiting' || State === 'removed' ? Name : [],
+    );
+    if (!names?.length) throw error;
+    const note = `The services have their earlier values of ${names.join(', ')}. The next deploy applies the stored ones again.`;
+    throw new CliError(`${error.message}\n${note}`.trim(), error.exitCode);
+  };
+}
+
+/** A token that may not read the variables may not deploy either, and needs none for `ps` or `logs`. */
+function unlessForbidden(error: unknown): void {
+  if (!(error instanceof DaemonError && error.status === 403)) throw error;
+}
+
+/** The project is read once for its name and again with its variables, but a pipe has its content only once. */
+function readingOnce(host: ComposeHost): ComposeHost {
+  const files = new Map<string, Uint8Array>();
+  const read: ComposeHost['read'] = (path, bytesMax) => {
+    const bytes = files.get(path) ?? host.read(path, bytesMax);
+    files.set(path, bytes);
+    return bytes;
+  };
+  return { ...host, read };
+}

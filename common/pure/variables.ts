@@ -1,0 +1,40 @@
+// The rules of stored variables. No error quotes a value, or a name that may be one.
+import { ShoalError } from './errors.ts';
+import { encodeUtf8 } from './utf8.ts';
+
+export const variableBytesMax = 65_536;
+/** Hexadecimal digits of a value's SHA-256 that a release records. */
+export const digestLength = 16;
+const setBytesMax = 131_072;
+const setSizeMax = 1000;
+
+/** True for the name of a stack, or a pattern such as `pr-*`. */
+export function isSetName(name: string): boolean {
+  return /^(?:[a-z\d][\w.-]{0,127}\*?|\*)$/i.test(name);
+}
+
+/** @throws ShoalError `invalidArgument` */
+export function checkVariableName(name: string): void {
+  if (!/^[\p{L}\p{N}_.[\]-]{1,255}$/u.test(name))
+    refuse("a variable's name must have 1 to 255 letters, digits and the characters _ . - [ ]");
+}
+
+/** @throws ShoalError `invalidArgument` */
+export function checkVariables(values: ReadonlyMap<string, string>): void {
+  let total = 0;
+  for (const [name, value] of values) {
+    checkVariableName(name);
+    if (value.includes('\0') || /\p{Cs}/u.test(value))
+      refuse(`the value of ${name} is not text: keep binary data in a secret`);
+    const bytes = encodeUtf8(value).length;
+    if (bytes > variableBytesMax)
+      refuse(`the value of ${name} is larger than 64 KiB: keep it in a secret`);
+    total += encodeUtf8(name).length + bytes;
+  }
+  if (total > setBytesMax || values.size > setSizeMax)
+    refuse(`a stack may store at most ${setSizeMax} variables, and 128 KiB in all`);
+}
+
+function refuse(message: string): never {
+  throw new ShoalError('invalidArgument', message);
+}

@@ -1,0 +1,125 @@
+// What a plan says about variables, and what its release records of them.
+import { equalBytes } from '../../../common/pure/bytes.ts';
+import type { Op } from '../../../proto/gen/changeset.ts';
+import {
+  encodeVariableRecord,
+  newVariableRecord,
+  Table,
+  type VariableRecord,
+} from '../../../proto/gen/objects.ts';
+import type { Project, ProjectService } from '../../../proto/ports/stack-api.ts';
+import { currentRelease, partsOf } from '../../releases/stack.ts';
+import { hasFeature } from '../../store/levels.ts';
+import { homeOf, putOp } from '../../store/ops.ts';
+import type { StoreView } from '../../store/view.ts';
+import type { PlanDraft } from '../stacks/draft.ts';
+import type { ServicePlan } from '../stacks/plan-service.ts';
+import { blankedVariables, environmentOf } from './blanks.ts';
+import { deployedRecords, digestOf, storedFor, type Hasher } from './stored.ts';
+
+interface Context extends Hasher {
+  readonly draft: PlanDraft;
+  readonly stored: StoreView;
+  /** False for a rollback. */
+  readonly runsJobs: boolean;
+}
+
+/** Refuses a client that ignores the stored variables. Returns the function that makes a service's record. */
+export function admitVariables(
+  { draft, stored: view }: Context,
+  { services, lifetimeMs }: Project,
+): (service: ProjectService) => VariableRecord | undefined {
+  const { pattern, values } = storedFor(view, draft.stack, lifetimeMs !== undefined);
+  if (values.size > 0 && services.some(({ variableFacts }) => variableFacts === undefined)) {
+    const Message = `the stack ${draft.stack} has stored variables, which this client would ignore: upgrade it to Shoal 0.5.0 or later`;
+    draft.errors.push({ Message });
+  }
+  return ({ variableFacts: facts }) => {
+    if (facts === undefined || !hasFeature(view, 'variables')) return undefined;
+    const [digests, files] = [
+      new Map(Object.entries(facts.Digests)),
+      new Map(Object.entries(facts.Files)),
+    ];
+    return newVariableRecord({ digests, files, pattern, stored: [...values.keys()].sort() });
+  };
+}
+
+/** Asks before a deploy blanks a value, and warns if a rollback revives one. */
+export function checkVariableChanges(context: Context, members: readonly ServicePlan[]): void {
+  const { draft, stored: view } = context;
+  const records = deployedRecords(view, draft.stack);
+  const emptyDigest = digestOf(context, '');
+  const losers = new Map<string, string[]>();
+  for (const service of members) {
+    const { name: Service, action, before, spec: after, variableFacts: facts } = service;
+    if (action === 'unchanged' || action === 'restart') continue;
+    const record = records.get(Service);
+    const warn = (text: string, names: readonly string[]): void => {
+      if (names.length > 0)
+        draft.warnings.push({ Service, Message: `${text}: ${names.join(', ')}` });
+    };
+    if (!context.runsJobs)
+      warn(
+        'until the next deploy, it gets earlier values of stored variables',
+        revived(context, service, record),
+      );
+    if (facts === undefined || before === undefined) continue;
+    const blanked = blankedVariables(
+      { before: before.current.spec, after, record, emptyDigest },
+      facts,
+    );
+    for (const name of blanked) losers.set(name, [...(losers.get(name) ?? []), Service]);
+    const defaulted = [...(record?.digests ?? [])].flatMap(([name, digest]) =>
+      digest && digest !== emptyDigest && facts.Digests[name] === '' && !blanked.has(name)
+        ? name
+        : [],
+    );
+    warn('defaults replace variables that are no longer set', defaulted);
+  }
+  for (const [name, services] of losers)
+    draft.questions.push({
+      ID: `unset/${name}`,
+      Text: `${name} is not set, so ${services.join(', ')} would lose its value. Set it in .env or with "shoal env set ${name}"; ${name}= empties it on purpose.`,
+      Consent: 'explicit',
+    });
+}
+
+/** The variables, stored now or then, of which a rollback gives the service neither the stored nor the running value. */
+function revived(
+  context: Context,
+  { variables: target, before, spec }: ServicePlan,
+  running: VariableRecord | undefined,
+): readonly string[] {
+  const { values } = storedFor(context.stored, context.draft.stack);
+  if (target === undefined) {
+    const next = environmentOf(spec);
+    const now = [...environmentOf(before?.current.spec ?? spec)];
+    return [...values].flatMap(([name, value]) =>
+      running?.digests.has(name) === true &&
+      now.some(([key, text]) => text.includes(value) && next.get(key)?.includes(value) === false)
+        ? name
+        : [],
+    );
+  }
+  return [...target.digests].flatMap(([name, digest]) => {
+    const value = values.get(name);
+    const isChanged =
+      value === undefined ? target.stored.includes(name) : digestOf(context, value) !== digest;
+    return isChanged && running?.digests.get(name) !== digest ? name : [];
+  });
+}
+
+export function putRecord(partId: string, value: VariableRecord): Op {
+  return putOp({ ...homeOf.releaseVariables, key: partId }, { kind: 'releaseVariables', value });
+}
+
+/** A deploy that changes no spec writes no release, so its records go to the current one. Empty if the service's is the same. */
+export function recordOps(view: StoreView, stack: string, { name, variables }: ServicePlan): Op[] {
+  const release = currentRelease(view.row(Table.stacks, stack));
+  const part = release && partsOf(view, release).find(({ spec }) => spec.name === name);
+  if (part === undefined || variables === undefined) return [];
+  const isSame =
+    part.variables &&
+    equalBytes(encodeVariableRecord(part.variables), encodeVariableRecord(variables));
+  return isSame === true ? [] : [putRecord(part.id, variables)];
+}

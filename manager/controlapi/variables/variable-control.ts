@@ -1,0 +1,102 @@
+import type { RequestContext } from '../../../common/ports/api-call.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { reasonAs } from '../../../common/pure/reason-formats.ts';
+import { isInScope } from '../../../common/pure/stack-scope.ts';
+import { checkVariables, isSetName } from '../../../common/pure/variables.ts';
+import { newVariableSet, newVariableSetSpec, Table } from '../../../proto/gen/objects.ts';
+import { shortList } from '../../../proto/http/doctor-report.ts';
+import type {
+  StackVariables,
+  VariableChange,
+  VariableInfo,
+} from '../../../proto/http/variables.ts';
+import type { VariableApi } from '../../../proto/ports/variable-api.ts';
+import { submitChange, type Change, type SubmitParts } from '../../proposer/submit.ts';
+import { hasFeature } from '../../store/levels.ts';
+import { createOp, deleteOp, homeOf, putOp, readOf } from '../../store/ops.ts';
+import type { StoreView } from '../../store/view.ts';
+import { requireStack } from '../limits/refusal.ts';
+import { storedFor, variableStates, type Hasher } from './stored.ts';
+
+/** The use cases of `shoal env` on one manager. */
+export class VariableControl implements VariableApi {
+  readonly #parts: SubmitParts;
+  readonly #hasher: Hasher;
+
+  constructor(parts: SubmitParts, hasher: Hasher) {
+    this.#parts = parts;
+    this.#hasher = hasher;
+  }
+
+  async list({ scope, signal }: RequestContext): Promise<readonly VariableInfo[]> {
+    await this.#parts.proposer.barrier(signal);
+    const { view } = this.#parts.proposer;
+    return view
+      .rows(Table.variableSets)
+      .filter(({ id }) => isInScope(scope, id))
+      .flatMap(({ id }) =>
+        variableStates(view, this.#hasher, id).filter(({ Stack }) => Stack === id),
+      );
+  }
+
+  async get(context: RequestContext, name: string, asPreview: boolean): Promise<StackVariables> {
+    const view = await this.#open(context, name);
+    const { values } = storedFor(view, name, asPreview && !name.endsWith('*'));
+    return {
+      Values: Object.fromEntries(values),
+      Variables: variableStates(view, this.#hasher, name),
+    };
+  }
+
+  async change(
+    context: RequestContext,
+    name: string,
+    change: VariableChange,
+  ): Promise<readonly string[]> {
+    const view = await this.#open(context, name);
+    if (!hasFeature(view, 'variables'))
+      throw new ShoalError(
+        'levelTooLow',
+        'stored variables need Shoal 0.5.0 on every manager: upgrade all managers',
+      );
+    if (setChange(view, name, change).result.length === 0) return [];
+    return await submitChange(this.#parts, context, (now) => setChange(now, name, change));
+  }
+
+  /** A pattern is in a token's scope only if every stack that it matches is. */
+  async #open({ scope, signal }: RequestContext, name: string): Promise<StoreView> {
+    if (!isSetName(name))
+      throw new ShoalError(
+        'invalidArgument',
+        "variables belong to a stack's name, or to its beginning and a *, such as pr-*",
+      );
+    requireStack(scope, name);
+    await this.#parts.proposer.barrier(signal);
+    return this.#parts.proposer.view;
+  }
+}
+
+function setChange(view: StoreView, id: string, change: VariableChange): Change<readonly string[]> {
+  const row = view.row(Table.variableSets, id);
+  const old = row?.spec ?? newVariableSetSpec();
+  const values = new Map([...old.values, ...Object.entries(change.Set ?? {})]);
+  const names = [...values.keys()].sort();
+  for (const name of change.Unset ?? []) values.delete(name);
+  checkVariables(values);
+  const result = names.filter((name) => values.get(name) !== old.values.get(name));
+  const [facet, spec] = [
+    { ...homeOf.variableSetSpec, key: id },
+    { ...old, values },
+  ];
+  const write = row
+    ? putOp(facet, { kind: 'variableSetSpec', value: spec })
+    : createOp({ kind: 'variableSet', value: newVariableSet({ id, spec }) });
+  const removal = row ? [deleteOp(Table.variableSets, id)] : [];
+  return {
+    reason: reasonAs('variablesChange', id, shortList(result) || 'none'),
+    reads: [readOf(facet, row?.specVersion ?? 0)],
+    claims: [],
+    ops: values.size > 0 ? [write] : removal,
+    result,
+  };
+}

@@ -1,0 +1,31 @@
+/** A stored variable, without its value. */
+export interface VariableInfo {
+  /** The stack or pattern for which it is stored. */
+  readonly Stack: string;
+  readonly Name: string;
+  /** The next deploy applies a variable that is `waiting` or `removed`. The last one had no use for an `unused` one. */
+  readonly State: 'deployed' | 'waiting' | 'removed' | 'unused';
+}
+
+export interface StackVariables {
+  /** A preview's own values win over those of its pattern. */
+  readonly Values: Readonly<Record<string, string>>;
+  readonly Variables: readonly VariableInfo[];
+}
+
+export interface VariableChange {
+  readonly Set?: Readonly<Record<string, string>> | undefined;
+  readonly Unset?: readonly string[] | undefined;
+}
+
+/** The variables that the client has filled into a service. */
+export interface ServiceVariables {
+  /** The first 16 hexadecimal digits of each value's SHA-256, or an empty text for an unset variable. */
+  readonly Digests: Readonly<Record<string, string>>;
+  /** The unset variables without a default, each with the Compose key that it fills, such as `environment.DEBUG`. */
+  readonly Unset: readonly { readonly Name: string; readonly Key: string }[];
+  /** The local `env_file` of each name in the environment that comes from one. */
+  readonly Files: Readonly<Record<string, string>>;
+  /** The files of `env_file` that are missing or empty. */
+  readonly MissingFiles: readonly string[];
+}

@@ -1,0 +1,110 @@
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+
+import { releases, unpackRelease } from '../../lib/releases.ts';
+import type { Cluster } from '../lib/project-cluster.ts';
+import { busyboxImage, loadBusyboxImage } from '../../integration/lib/busybox-image.ts';
+
+const password = 'hunter2 $x "é"\nline';
+const files = {
+  '.gitignore': '.env\n',
+  '.env': `\uFEFFDB_PASSWORD='${password}'\nSMTP_HOST=mail\n`.replaceAll('\n', '\r\n'),
+  'compose.yaml': `name: visits
+x-common: &common
+  image: \${REGISTRY}/busybox:1
+  entrypoint: [busybox]
+  command: [sleep, '9999']
+  restart: always
+  stop_grace_period: 0s
+  deploy: { update_config: { monitor: 1s } }
+services:
+  web: { <<: *common, env_file: [{ path: .env, required: false }] }
+  db: { <<: *common, environment: { PASSWORD: '\${DB_PASSWORD}' } }
+`,
+};
+
+/** A laptop has the project with its `.env`, and a pipeline has a clone and a stack token. */
+export function variableSteps(cluster: Cluster): void {
+  const address = () => `${cluster.bed.host(3).address}:2376`;
+  const inCi = (line) =>
+    `SHOAL_HOST=tcp://${address()} SHOAL_TOKEN=$(cat ../visits.token) SHOAL_CA_FILE=../ca.pem ${cluster.outside(line)} 2>&1`;
+  const containers = async () =>
+    (await Promise.all(['visits_web', 'visits_db'].map((name) => cluster.containers(name))))
+      .flat()
+      .map(({ id }) => id);
+  let first: string[] = [];
+
+  beforeAll(async () => {
+    await cluster.bed.host(3).stop();
+    await cluster.bed.host(3).startDaemon({ '--api-addr': address() });
+    await cluster.swarm.settled();
+    await cluster.pushImages({
+      'busybox:1': async (socketPath, name) => {
+        await loadBusyboxImage(socketPath);
+        await cluster.bed.host(1).dockerOfEngine('tag', busyboxImage, name);
+      },
+    });
+    for (const folder of ['laptop', 'older']) await mkdir(cluster.path(folder));
+    unpackRelease(
+      releases.find(({ level }) => level === 4),
+      cluster.path('older'),
+    );
+    for (const [name, text] of Object.entries(files))
+      await writeFile(cluster.path(`laptop/${name}`), text);
+    await cluster.must(
+      'git init -q; git add .; git -c user.name=a -c user.email=a@b commit -qm a; git clone -q . ../clone',
+      'laptop',
+    );
+    await cluster.must(
+      'shoal ca >ca.pem; shoal token create -q --role operator --stack visits visits >visits.token',
+    );
+  });
+  afterAll(() => cluster.run('shoal stack rm --yes visits'));
+
+  test.each(['../older/cli/shoal', 'shoal'])(
+    'after a deploy by %s, a clone without .env changes nothing',
+    async (program) => {
+      await cluster.must(`${program} deploy`, 'laptop');
+      first = await containers();
+      expect(first).toHaveLength(2);
+      for (const line of ['shoal deploy', 'shoal deploy --yes', 'shoal compose up -d --yes'])
+        expect(await cluster.refusal(inCi(line), 'clone')).toMatch(
+          /unset\/DB_PASSWORD.*unset\/SMTP_HOST.*nothing was changed/s,
+        );
+      expect(await containers()).toEqual(first);
+    },
+    120_000,
+  );
+
+  test('with stored variables, the clone deploys and restarts nothing', async () => {
+    await cluster.must('shoal env import', 'laptop');
+    for (const line of ['shoal deploy', 'shoal compose up -d'])
+      expect(await cluster.must(inCi(line), 'clone')).toContain('up to date');
+    expect(await containers()).toEqual(first);
+    expect(await cluster.must(inCi('shoal compose config'), 'clone')).toContain('SMTP_HOST: mail');
+    expect(await cluster.must(inCi('shoal compose run --rm db env </dev/null'), 'clone')).toContain(
+      `PASSWORD=${password}\n`,
+    );
+    expect(await cluster.refusal('../older/cli/shoal deploy', 'laptop')).toContain(
+      'this client would ignore',
+    );
+  }, 120_000);
+
+  test('a new value waits for a deploy, and outlasts a rollback, down and a restart', async () => {
+    const rotate = 'echo hunter3 | shoal env set DB_PASSWORD; shoal env ls';
+    expect(await cluster.must(inCi(rotate), 'clone')).toMatch(/DB_PASSWORD +visits +waiting/);
+    expect(await cluster.must('shoal deploy', 'laptop')).toContain('override .env: DB_PASSWORD');
+    expect(await cluster.must('shoal stack rollback -y visits')).toContain(
+      'earlier values of stored variables: DB_PASSWORD',
+    );
+    await cluster.must(inCi('shoal compose down'), 'clone');
+    for (const host of cluster.bed.hosts) await host.kill();
+    await Promise.all(cluster.bed.hosts.map((host) => host.startDaemon()));
+    await cluster.swarm.settled();
+    await cluster.must('shoal deploy', 'clone');
+    expect(await cluster.exec('visits_db', 'echo "$PASSWORD"')).toBe('hunter3');
+    expect(await cluster.must('shoal timeline --json')).not.toContain('hunter');
+    for (const { node } of cluster.bed.hosts)
+      expect(await readFile(node.logPath, 'utf8')).not.toContain('hunter');
+  }, 240_000);
+}

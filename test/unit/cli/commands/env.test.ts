@@ -1,0 +1,264 @@
+// The commands of the CLI against the HTTP API of a cluster in one process.
+import { hash } from 'node:crypto';
+import { beforeEach, describe, expect, test } from 'vitest';
+
+import { runComposeConfig } from '../../../../cli/commands/compose/project.ts';
+import { CliError, DaemonError } from '../../../../cli/commands/context.ts';
+import * as env from '../../../../cli/commands/env/env.ts';
+import { runDeploy } from '../../../../cli/commands/stack/deploy.ts';
+import { ShoalError } from '../../../../common/pure/errors.ts';
+import { hardValues } from '../../../lib/cli/hard-values.ts';
+import { StacksRig } from '../../../lib/stacks-rig.ts';
+
+const { signal } = new AbortController();
+let rig: StacksRig;
+/** The project's only service. */
+let web;
+
+beforeEach(() => {
+  rig = new StacksRig();
+  web = { environment: { URL: 'db://app:${PW}@db' } };
+});
+
+/** Returns all that a command prints. `isOld` leaves out what a client of 0.4.0 does not send. */
+async function shoal(
+  verb,
+  { files = {}, shell = {}, input = '', token, isOld, words = [], ...flags } = {},
+) {
+  let text = '';
+  const print = (more) => void (text += more);
+  const call = async ({ method, path, query, body }) => {
+    const json = JSON.stringify(body, (key, value) =>
+      isOld && key === 'Variables' ? undefined : value,
+    );
+    const answer = await rig.http.ask(method, `${path}?${new URLSearchParams(query)}`, {
+      ...token,
+      body: json && JSON.parse(json),
+    });
+    if (answer.status >= 400) throw new DaemonError(answer.status, answer.json.message);
+    return answer.json;
+  };
+  const context = {
+    api: { call, stream: async () => [] },
+    out: print,
+    err: print,
+    clock: { wallMs: () => 0, nowMs: () => rig.cluster.nowMs, sleep: async () => rig.settle(1000) },
+    openScreen: () => undefined,
+    terminal: { isInteractive: () => false },
+    readFile: async () => Buffer.from(input),
+  };
+  const project = JSON.stringify({ services: { web: { image: 'shell:1', ...web } } });
+  const all = new Map(Object.entries({ 'compose.yaml': project, ...files }));
+  const read = (path) => {
+    const content = all.get(path.replace('/shop/', ''));
+    if (content === undefined) throw new ShoalError('invalidArgument', 'no such file');
+    if (path === '-') all.delete(path);
+    return Buffer.from(content);
+  };
+  const host = {
+    directory: '/shop',
+    variable: (name) => shell[name],
+    isFile: (path) => all.has(path.slice(6)),
+    read,
+  };
+  const disk = {
+    origin: () => undefined,
+    realPath: (path) => path,
+    umask: () => 0o022,
+    sha256: (bytes) => hash('sha256', bytes),
+  };
+  try {
+    await verb(context, { options: flags, flags, words, host, disk, docker: {} }, signal);
+    return text;
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+    return `${text}${error.message}\nexit ${error.exitCode}`;
+  }
+}
+
+const deploy = (more?) => shoal(runDeploy, { yes: true, ...more });
+const set = (line, more?) => shoal(env.runEnvSet, { words: line.split(' '), ...more });
+const states = async (more?) =>
+  (await shoal(env.runEnvLs, { format: '{{.Name}} {{.State}}', ...more })).trim().split('\n');
+const stored = async (more?) => JSON.parse(await shoal(env.runEnvExport, { json: true, ...more }));
+const dotenv = (text) => ({ files: { '.env': text } });
+const running = async (stack = 'shop') =>
+  (await rig.must('GET', `/services/${stack}_web`)).Spec.TaskTemplate.ContainerSpec.Env;
+const tokenOf = (stack, role = 'operator') => ({ role, scope: { stacks: [stack], grants: [] } });
+const config = (context, { flags, host }) => runComposeConfig(context, flags, host, signal);
+
+describe('stored variables', () => {
+  test('stand in for .env, and wait for the next deploy', async () => {
+    web.env_file = '.env';
+    await deploy(dotenv('PW=hunter2\nB=1'));
+    expect(await stored()).toEqual({});
+    await shoal(env.runEnvImport, dotenv('PW=hunter2\nB=1'));
+    expect(await states()).toEqual(['B deployed', 'PW deployed']);
+    expect(await deploy({ token: tokenOf('shop') })).toContain('up to date');
+    await set('PW=hunter3 C=1');
+    await shoal(env.runEnvUnset, { words: ['B'] });
+    expect(await states()).toEqual(['B removed', 'C waiting', 'PW waiting']);
+    expect(await deploy()).not.toMatch(/hunter|exit/);
+    expect(await running()).toEqual(['C=1', 'PW=hunter3', 'URL=db://app:hunter3@db']);
+    expect(await states()).toEqual(['C deployed', 'PW deployed']);
+    const timeline = JSON.stringify(await rig.must('GET', '/shoal/timeline'));
+    expect(timeline).toContain('stored variables of shop were changed: C, PW');
+    expect(timeline + (await rig.ask('GET', '/events?since=0')).text).not.toContain('hunter');
+    await rig.ask('DELETE', '/shoal/stacks/shop');
+    expect(await states()).toEqual(['C waiting', 'PW waiting']);
+  });
+
+  test.each([
+    [dotenv('PW=local'), 'kept', 'stored variables override .env'],
+    [{ shell: { PW: 'typed' } }, 'typed', 'the shell overrides stored variables'],
+    [
+      { files: { a: 'PW=${PW}2' }, envFile: ['a'] },
+      'kept2',
+      '--env-file overrides stored variables',
+    ],
+    [
+      { ...dotenv('PW=local'), envFile: ['.env'] },
+      'local',
+      '--env-file overrides stored variables',
+    ],
+  ])('against %j give %s', async (sources, value, note) => {
+    await set('PW=kept SPARE=1');
+    expect(await shoal(config, sources)).toContain(`app:${value}@`);
+    expect(await deploy(sources)).toContain(`! ${note}: PW\n`);
+    expect(await running()).toEqual([`URL=db://app:${value}@db`]);
+    expect(await states()).toEqual([
+      value === 'kept' ? 'PW deployed' : 'PW waiting',
+      'SPARE unused',
+    ]);
+  });
+
+  test('choose files, fill a file on standard input, and rename no stack', async () => {
+    const file = 'services: { web: { image: "a:${TAG:?}" } }';
+    await set('TAG=7 COMPOSE_FILE=live.yaml');
+    expect(await shoal(config, { files: { 'live.yaml': file } })).toContain('a:7');
+    expect(await shoal(config, { files: { '-': file }, file: ['-'] })).toContain('a:7');
+    expect(await shoal(config, { files: { 'live.yaml': `name: other\n${file}` } })).toContain(
+      'another name',
+    );
+  });
+
+  test.each([false, true])(
+    'are named by a rollback; the target is from 0.4.0: %s',
+    async (isOld) => {
+      await deploy({ ...dotenv('PW=leaked'), isOld });
+      await set('PW=rotated');
+      await deploy();
+      const { Plan } = await rig.cluster.rollBack();
+      expect(JSON.stringify(Plan.Warnings)).toContain('earlier values of stored variables: PW');
+      expect(await states()).toEqual(['PW waiting']);
+    },
+  );
+
+  test('are named by an automatic rollback', async () => {
+    await deploy(dotenv('PW=leaked'));
+    await set('PW=rotated');
+    rig.http.engine.json('/distribution/shell:hang/json', {
+      Descriptor: { digest: `sha256:${'1'.repeat(64)}` },
+      Platforms: [],
+    });
+    web.image = 'shell:hang';
+    expect(await deploy({ timeout: '5s' })).toMatch(/earlier values of PW.*exit 3$/s);
+  });
+
+  test('refuse an older client', async () => {
+    await set('PW=1');
+    expect(await deploy({ isOld: true })).toMatch(/this client would ignore.*exit 1$/s);
+  });
+
+  test('reach a preview by the longest pattern, and no other stack', async () => {
+    web = { env_file: '.env' };
+    await set('A=production');
+    await set('B=any', { projectName: '*' });
+    await set('C=pattern D=pattern', { projectName: 'pr-*' });
+    await set('D=own', { projectName: 'pr-1' });
+    await deploy({ projectName: 'pr-1', expires: '1d' });
+    await deploy();
+    expect([await running(), await running('pr-1')]).toEqual([
+      ['A=production'],
+      ['C=pattern', 'D=own'],
+    ]);
+    expect(await states({ projectName: 'pr-*' })).toEqual(['C deployed', 'D waiting']);
+    await rig.must('POST', '/shoal/stacks/pr-1/keep');
+    expect(await deploy({ projectName: 'pr-1' })).toContain('up to date');
+  });
+
+  test('need the right to deploy all that a name covers', async () => {
+    const projectName = 'pr-*';
+    expect(await set('A=1', { projectName, token: tokenOf('pr-*') })).toContain('Stored A');
+    for (const token of [tokenOf('pr-1*'), tokenOf('pr-'), tokenOf('pr-*', 'read-only')]) {
+      expect(await set('A=2', { projectName, token })).toMatch(/exit 1$/);
+      expect(await shoal(env.runEnvExport, { projectName, token })).toMatch(/exit 1$/);
+    }
+  });
+
+  test('survive export and import, also with a byte order mark and CRLF', async () => {
+    await rig.must('POST', '/shoal/stacks/shop/variables', { Set: hardValues });
+    const text = `\uFEFF${(await shoal(env.runEnvExport)).replaceAll('\n', '\r\n')}`;
+    await shoal(env.runEnvImport, { ...dotenv(text), projectName: 'copy' });
+    await set('KEY', { input: ' a\nb\n', projectName: 'copy' });
+    expect(await stored({ projectName: 'copy' })).toEqual({ ...hardValues, KEY: ' a\nb' });
+  });
+
+  test.each([
+    ['the input is empty', () => set('A')],
+    ['write NAME=VALUE', () => set('A hunter2')],
+    ["a variable's name", () => set('hunter2!=')],
+    ['is empty', () => set('A=1', { projectName: '' })],
+    ['such as pr-*', () => set('A=1', { projectName: 'p*r' })],
+    ['A is larger than 64 KiB', () => set(`A=${'hunter2'.repeat(10_000)}`)],
+    ['128 KiB in all', () => set('A= B= C='.replaceAll('=', `=${'é'.repeat(30_000)}`))],
+    [
+      '.env:2: B: the value has no closing quote',
+      () => shoal(env.runEnvImport, dotenv('A=1\nB="hunter2')),
+    ],
+  ])('refuse bad input: %s', async (message, run) => {
+    const said = await run();
+    expect(said).toContain(message);
+    expect(said).not.toContain('hunter2');
+    expect(await stored()).toEqual({});
+  });
+});
+
+describe.each([false, true])('an unset variable; deployed by 0.4.0: %s', (isOld) => {
+  test.each([
+    { environment: ['URL=db://${PW}@db'] },
+    { environment: ['PW'] },
+    { command: 'serve --password=$PW' },
+    { labels: { key: '${OTHER:-$PW}' } },
+    { env_file: [{ path: '.env', required: false }] },
+    { env_file: 'app.env' },
+  ])('stops the deploy of %j', async (service) => {
+    web = service;
+    const files = { 'app.env': 'URL=db://${PW}@db' };
+    await deploy({ files: { ...files, '.env': 'PW=hunter2' }, isOld });
+    const { revision } = rig.view;
+    expect(await deploy({ files })).toMatch(/PW is not set, so web would lose.*exit 1$/s);
+    expect(rig.view.revision).toBe(revision);
+    expect(await deploy({ files, accept: ['unset/PW'] })).toContain('succeeded');
+  });
+
+  test('stops a deploy for which only a part of .env is stored', async () => {
+    web = { env_file: '.env' };
+    await deploy({ ...dotenv('PW=hunter2'), isOld });
+    await set('NEW=1');
+    expect(await deploy()).toMatch(/unset\/PW.*exit 1$/s);
+  });
+
+  test('passes if it is empty on purpose, has a default, or never had a value', async () => {
+    web = { environment: { A: '$PW', B: '${B:-1}', C: 'x$C$D' } };
+    await deploy({ ...dotenv('PW=hunter2\nB=2'), isOld });
+    const said = await deploy(dotenv('PW='));
+    expect(said.match(/WARNING.*/g)).toEqual([
+      'WARNING: 2 variables are not set, so they are empty: C, D',
+    ]);
+    expect(said.includes('defaults replace variables that are no longer set: B')).toBe(!isOld);
+    web.environment.C = 'y$C';
+    await deploy();
+    expect(await running()).toEqual(['A=', 'B=1', 'C=y']);
+  });
+});
