@@ -59,19 +59,11 @@ export async function runDeploy(
   args: DeployArgs,
   signal: AbortSignal,
 ): Promise<StackPlan> {
-  const { stack, flags, disk, archives, docker } = args;
-  const { projectName = stack } = flags;
-  if (stack !== undefined && stack !== projectName)
-    throw usageError('the stack and --project-name differ: give only one');
+  const { flags, disk, archives, docker } = args;
   const TimeoutSeconds = timeoutSeconds(flags);
   const ExpiresSeconds = expiresSeconds(flags.expires);
-  const options = { ...flags, projectName };
-  const lookup = { options, host: args.host, preview: ExpiresSeconds !== undefined };
-  const host = await withStoredVariables(context, lookup, signal);
-  const project = loadProject(context, options, host, { hasPlan: true });
+  const { project, host } = await load(context, args, signal);
   const { name } = project.model;
-  if (stack !== undefined && stack in project.model.services && flags.file?.includes('-') !== true)
-    await checkMeantAsStack(context, { stack, flags, host }, signal);
   const known = await remembered(context, name, signal);
   const cluster = await getStackPaths(context, project, signal);
   const whole = prepareProject(
@@ -131,6 +123,24 @@ export async function runDeploy(
   await offer.afterRelease(known.Volumes, signal);
   if (flags.detach !== true) await warnOfMissingCertificates(context, started.Plan, signal);
   return plan;
+}
+
+async function load(
+  context: CommandContext,
+  args: DeployArgs,
+  signal: AbortSignal,
+): Promise<{ readonly project: ComposeProject; readonly host: ComposeHost }> {
+  const { stack, flags } = args;
+  const { projectName = stack } = flags;
+  if (stack !== undefined && stack !== projectName)
+    throw usageError('the stack and --project-name differ: give only one');
+  const options = { ...flags, projectName };
+  const lookup = { options, host: args.host, preview: flags.expires !== undefined };
+  const host = await withStoredVariables(context, lookup, signal);
+  const project = loadProject(context, options, host, { hasPlan: true });
+  if (stack !== undefined && stack in project.model.services && flags.file?.includes('-') !== true)
+    await checkMeantAsStack(context, { stack, flags, host }, signal);
+  return { project, host };
 }
 
 function modeOf({ build }: DeployFlags): 'changed' | 'all' | 'none' {

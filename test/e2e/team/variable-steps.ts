@@ -34,31 +34,7 @@ export function variableSteps(cluster: Cluster): void {
       .map(({ id }) => id);
   let first: string[] = [];
 
-  beforeAll(async () => {
-    await cluster.bed.host(3).stop();
-    await cluster.bed.host(3).startDaemon({ '--api-addr': address() });
-    await cluster.swarm.settled();
-    await cluster.pushImages({
-      'busybox:1': async (socketPath, name) => {
-        await loadBusyboxImage(socketPath);
-        await cluster.bed.host(1).dockerOfEngine('tag', busyboxImage, name);
-      },
-    });
-    for (const folder of ['laptop', 'older']) await mkdir(cluster.path(folder));
-    unpackRelease(
-      releases.find(({ level }) => level === 4),
-      cluster.path('older'),
-    );
-    for (const [name, text] of Object.entries(files))
-      await writeFile(cluster.path(`laptop/${name}`), text);
-    await cluster.must(
-      'git init -q; git add .; git -c user.name=a -c user.email=a@b commit -qm a; git clone -q . ../clone',
-      'laptop',
-    );
-    await cluster.must(
-      'shoal ca >ca.pem; shoal token create -q --role operator --stack visits visits >visits.token',
-    );
-  });
+  beforeAll(() => prepare(cluster, address()));
   afterAll(() => cluster.run('shoal stack rm --yes visits'));
 
   test.each(['../older/cli/shoal', 'shoal'])(
@@ -107,4 +83,30 @@ export function variableSteps(cluster: Cluster): void {
     for (const { node } of cluster.bed.hosts)
       expect(await readFile(node.logPath, 'utf8')).not.toContain('hunter');
   }, 240_000);
+}
+
+async function prepare(cluster: Cluster, address: string): Promise<void> {
+  await cluster.bed.host(3).stop();
+  await cluster.bed.host(3).startDaemon({ '--api-addr': address });
+  await cluster.swarm.settled();
+  await cluster.pushImages({
+    'busybox:1': async (socketPath, name) => {
+      await loadBusyboxImage(socketPath);
+      await cluster.bed.host(1).dockerOfEngine('tag', busyboxImage, name);
+    },
+  });
+  for (const folder of ['laptop', 'older']) await mkdir(cluster.path(folder));
+  unpackRelease(
+    releases.find(({ level }) => level === 4),
+    cluster.path('older'),
+  );
+  for (const [name, text] of Object.entries(files))
+    await writeFile(cluster.path(`laptop/${name}`), text);
+  await cluster.must(
+    'git init -q; git add .; git -c user.name=a -c user.email=a@b commit -qm a; git clone -q . ../clone',
+    'laptop',
+  );
+  await cluster.must(
+    'shoal ca >ca.pem; shoal token create -q --role operator --stack visits visits >visits.token',
+  );
 }
