@@ -79,7 +79,7 @@ export function checkVariableChanges(context: Context, members: readonly Service
   for (const [name, services] of losers)
     draft.questions.push({
       ID: `unset/${name}`,
-      Text: `${name} is not set, so ${services.join(', ')} would lose its value. Set it in .env or with "shoal env set ${name}"; ${name}= empties it on purpose.`,
+      Text: `${name} is not set, so ${services.join(', ')} would lose its value. Set it in .env or with "shoal env set -p ${draft.stack} ${name}"; ${name}= empties it on purpose.`,
       Consent: 'explicit',
     });
 }
