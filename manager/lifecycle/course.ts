@@ -10,7 +10,7 @@ import { awaitsGroup } from '../volumes/rules/group-node.ts';
 import { isExcludedBy, isUnfit } from './fitness.ts';
 import { hasOtherNode, restartsInPlace } from './in-place.ts';
 import { tieOf, type Tie } from './tie.ts';
-import { healthOf } from './node-health.ts';
+import { healthOf, isStalled } from './node-health.ts';
 import { isSticky } from './sticky-node.ts';
 import { isGrouped } from '../volumes/rules/groups.ts';
 import { isJobSpec } from '../store/job.ts';
@@ -127,7 +127,8 @@ function hasOnlyNode(one: Case): boolean {
 function mayStartElsewhere(one: Case): boolean {
   const { view, task, tie } = one;
   if (!hasFeature(view, 'nodeHealth')) return false;
-  if (task.slot === 0 || !isPlaced(task) || hasStarted(one)) return false;
+  const isTooLate = isStalled(one.node) ? task.reportedState > TaskState.starting : hasStarted(one);
+  if (task.slot === 0 || !isPlaced(task) || isTooLate) return false;
   if (tie.home !== 'free' || tie.writes || tie.writesRemotely || isJobSpec(task.revision.spec))
     return false;
   const service = view.service(task.serviceId);

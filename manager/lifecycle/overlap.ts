@@ -21,6 +21,8 @@ import { hasImageVolumes } from '../volumes/rules/slots.ts';
 import { isLeftBehind } from '../volumes/rules/standby/fenced.ts';
 import { nodeLoss } from './course.ts';
 import { tieOf } from './tie.ts';
+import { mustStayUp } from '../specs/serving.ts';
+import { isDeployed } from '../specs/deployed.ts';
 
 /**
  * Returns why the service must not run one more task than it has replicas, or undefined if that is
@@ -71,6 +73,12 @@ export function mayHaveStandIn(view: StoreView, service: ServiceRow, task: TaskR
   // A template may give each slot a volume of its own.
   const isPerSlot = spec.task?.container?.mounts.some(({ source }) => source.includes('{{'));
   return (replicasOf(service) ?? 0) > 1 && !isExclusive(spec) && isPerSlot !== true;
+}
+
+/** True for the only replica of a release's service without a port, such as a bot. Its program may refuse a second instance. */
+export function mayBeSingleton(view: StoreView, service: ServiceRow): boolean {
+  const { spec } = service.current;
+  return replicasOf(service) === 1 && !mustStayUp(spec) && isDeployed(view, spec);
 }
 
 /** True when the task may still be running on a node that can report when it has stopped. */

@@ -8,6 +8,8 @@ import { nodeName } from '../volumes/rules/copies.ts';
 import { usesOfTask } from '../volumes/rules/mounts.ts';
 import { describeImpairment, isStalled } from './node-health.ts';
 import { tieOf } from './tie.ts';
+import { isDeployed } from '../specs/deployed.ts';
+import { isDown } from '../store/node-status.ts';
 
 /** How often a waiting update checks the node again. */
 const pollMs = 2000;
@@ -21,6 +23,23 @@ export function hasWritableMount(spec: TaskSpec | undefined): boolean {
 /** Keeps an update from stopping a task whose replacement could not start. */
 export function nodeHold(view: StoreView, service: ServiceRow): Hold | undefined {
   return disputeHold(view, service) ?? stallHold(view, service);
+}
+
+/** The stalled nodes without which the release of a global service goes on. Like a node that is down, each is updated when it recovers. */
+export function skippedNodes(
+  view: StoreView,
+  { id, current: { spec } }: ServiceRow,
+): ReadonlySet<string> {
+  if (spec.mode?.mode?.kind !== 'global' || !isDeployed(view, spec)) return new Set();
+  const stalled = new Set(
+    view
+      .nodes()
+      .filter(isStalled)
+      .map((node) => node.id),
+  );
+  const isElsewhere = (task: TaskRow): boolean =>
+    isLive(task) && !stalled.has(task.nodeId) && !isDown(view.node(task.nodeId));
+  return stalled.size === 0 || view.tasksOfService(id).some(isElsewhere) ? stalled : new Set();
 }
 
 function stallHold(view: StoreView, { id }: ServiceRow): Hold | undefined {

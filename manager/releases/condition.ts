@@ -1,6 +1,13 @@
 import { JobRunState, TaskState } from '../../proto/gen/objects.ts';
 import { Freshness } from '../orchestrator/slot/freshness.ts';
-import { isOccupied, isWanted, slotsOf, type Slot } from '../orchestrator/slot/slot.ts';
+import {
+  isOccupied,
+  isWanted,
+  slotsOf,
+  type Slot,
+  slotIdOf,
+  slotIn,
+} from '../orchestrator/slot/slot.ts';
 import { isInProgress } from '../orchestrator/slot/update-state.ts';
 import { isPaused } from '../orchestrator/update/update-status.ts';
 import { volumeHoldOf } from '../volumes/rules/gate.ts';
@@ -34,6 +41,7 @@ import { shortList } from '../../proto/http/doctor-report.ts';
 import type { Patience } from './patience.ts';
 import { isDown } from '../store/node-status.ts';
 import { isParked } from '../lifecycle/course.ts';
+import { isStillStopping } from '../orchestrator/restart/plan-restart.ts';
 
 /** A shell's exit codes for a program that is missing or not executable. */
 const notRunnable: ReadonlySet<number> = new Set([126, 127]);
@@ -67,6 +75,8 @@ export interface Watch {
   readonly isRequired?: boolean;
   /** A task whose engine is unavailable does not count as running. */
   readonly needsEngine?: boolean;
+  /** The nodes whose tasks do not count. */
+  readonly skipped?: ReadonlySet<string> | undefined;
   /** Asked only about a crash loop. Without it, no exit is excused. */
   readonly patience?: (() => Patience) | undefined;
   readonly nowMs: number;
@@ -92,7 +102,7 @@ function starting(cause: ConditionCause, message: string, tasks: readonly TaskRo
 
 /** Judges a job by its latest run, and any other service by its tasks. */
 export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch): Condition {
-  const tasks = view.tasksOfService(service.id);
+  const tasks = view.tasksOfService(service.id).filter(({ nodeId }) => !watch.skipped?.has(nodeId));
   if (service.job !== undefined) return runCondition(view, service, tasks);
   if (isStopped(service.current.spec)) return { ...ready, cause: 'scaled-to-zero' };
   const freshness = new Freshness(view, service);
@@ -300,12 +310,20 @@ function obstacleOf(view: StoreView, [task]: readonly TaskRow[]): Obstacle {
       'health-check',
       ['its health check has not passed', task.error].filter(Boolean).join(': '),
     ];
+  if (awaitsPredecessor(view, task)) return ['starting', 'waiting for its old task to stop'];
   if (task.reportedState === TaskState.preparing) return ['preparing', 'preparing its image'];
   const [code = 'starting', text] = [taskCode(task, view), taskError(task, view)];
   if (hold && code !== 'extra-replica') return ['volume', text || 'waiting for its volume'];
   const hasEnded =
     code === 'unhealthy' || code === 'exited' || code === 'reboot' || code === 'failed';
   return [hasEnded ? 'restarting' : code, text];
+}
+
+function awaitsPredecessor(view: StoreView, task: TaskRow): boolean {
+  if (task.desiredState !== TaskState.ready || !isPlaced(task)) return false;
+  return slotIn(view, task.serviceId, slotIdOf(task)).tasks.some((one) =>
+    isStillStopping(view, one),
+  );
 }
 
 function newestFirst(tasks: readonly TaskRow[]): readonly TaskRow[] {

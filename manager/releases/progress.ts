@@ -17,6 +17,8 @@ import { isFailedOneShot, patienceIn, type Patience } from './patience.ts';
 import { isMember, partsOf, serviceOfPart } from './stack.ts';
 import { standbyCondition } from './standby-progress.ts';
 import { withImpairedNodes } from './impaired-nodes.ts';
+import { skippedNodes } from '../lifecycle/update-hold.ts';
+import { withOrderAdvice } from './order-advice.ts';
 
 /** Bounds what a verdict adds to the stack's row. */
 const causeLengthMax = 1000;
@@ -135,7 +137,9 @@ function judge(view: StoreView, { part, service, runsJobs, ...watch }: Subject):
   if (service.job !== undefined && !runsJobs) return done;
   const sinceRevision = part.statusVersion || part.rowVersion;
   const since = { sinceRevision, sinceMs: part.updatedAtMs };
-  return withImpairedNodes(view, service, conditionOf(view, service, { ...watch, ...since }));
+  const skipped = watch.needsEngine ? undefined : skippedNodes(view, service);
+  const condition = conditionOf(view, service, { ...watch, ...since, skipped });
+  return withImpairedNodes(view, service, withOrderAdvice(view, service, condition));
 }
 
 function holds({ condition: wanted, required }: PartDependency, on?: PartProgress): boolean {

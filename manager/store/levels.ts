@@ -181,6 +181,8 @@ export const featureLevel = {
   nodeMachines: 5,
   /** A silent node is suspect before it is given up, and a node reports what impairs it. */
   nodeHealth: 5,
+  /** A release's default deadline moves, and a deploy without changes withdraws a release that was rolled back. */
+  patientReleases: 5,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

@@ -1458,7 +1458,7 @@ export interface ReadinessChecks {
   readonly isProven: boolean;
   /** A release's timeout ends the wait for a task that listens nowhere. */
   readonly hasDeadline: boolean;
-  /** Another container starts in the same network namespace, so a listener on another port does not show that the program has started. */
+  /** A listener on another port does not show that the program has started: another container shares the network namespace, or the program may be migrating its volume. */
   readonly sharesPorts: boolean;
   /** A task that has not run yet stays STARTING while this request gets a 5xx status. */
   readonly probe: RouteProbe | undefined;

@@ -113,6 +113,59 @@ export function readFetchImageResponse(reader: Reader): FetchImageResponse {
   return value;
 }
 
+export interface FetchProgress {
+  /** Changes while the fetch advances. */
+  readonly text: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A FetchProgress of `fields`, with defaults for the rest. */
+export function newFetchProgress(fields: Partial<FetchProgress> = {}): FetchProgress {
+  const value: FetchProgress = {
+    text: fields.text ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeFetchProgress(value: FetchProgress): Uint8Array {
+  const writer = new Writer();
+  writeFetchProgress(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeFetchProgress(bytes: Uint8Array): FetchProgress {
+  return readFetchProgress(new Reader(bytes, 'FetchProgress'));
+}
+
+export function writeFetchProgress(writer: Writer, value: FetchProgress): void {
+  if (value.text !== '') writer.string(10, value.text);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const fetchProgressFields: readonly number[] = [1];
+
+export function readFetchProgress(reader: Reader): FetchProgress {
+  const value: Draft<FetchProgress> = {
+    text: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.text = reader.string('text');
+        break;
+      default:
+        unknown = reader.skip(tag, fetchProgressFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
 /** Also the content of a node's file `worker/pulled-images`. */
 export interface ImageList {
   readonly images: readonly NamedImage[];

@@ -8254,6 +8254,11 @@ export interface Release {
   readonly origin: StackOrigin | undefined;
   /** Level 5. */
   readonly probed: readonly ProbedRoute[];
+  /** The user gave no timeout. This and the next two fields need the feature `patientReleases`. */
+  readonly isExtensible: boolean;
+  readonly extensions: readonly ReleaseExtension[];
+  /** It was rolled back, and the user has since deployed what the stack runs. */
+  readonly isWithdrawn: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -8278,6 +8283,9 @@ export function newRelease(fields: Partial<Release> = {}): Release {
     tally: fields.tally,
     origin: fields.origin,
     probed: fields.probed ?? noItems,
+    isExtensible: fields.isExtensible ?? false,
+    extensions: fields.extensions ?? noItems,
+    isWithdrawn: fields.isWithdrawn ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8332,10 +8340,17 @@ export function writeRelease(writer: Writer, value: Release): void {
     writeProbedRoute(writer, item);
     writer.finish(mark);
   }
+  if (value.isExtensible) writer.bool(6080, value.isExtensible);
+  for (const item of value.extensions) {
+    const mark = writer.begin(6090);
+    writeReleaseExtension(writer, item);
+    writer.finish(mark);
+  }
+  if (value.isWithdrawn) writer.bool(6096, value.isWithdrawn);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150, 750];
+const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150, 750, 760, 761, 762];
 
 export function readRelease(reader: Reader): Release {
   const value: Draft<Release> = {
@@ -8356,6 +8371,9 @@ export function readRelease(reader: Reader): Release {
     tally: undefined,
     origin: undefined,
     probed: noItems,
+    isExtensible: false,
+    extensions: noItems,
+    isWithdrawn: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8427,6 +8445,18 @@ export function readRelease(reader: Reader): Release {
         reader.leave(outerEnd);
         break;
       }
+      case 6080:
+        value.isExtensible = reader.bool('isExtensible');
+        break;
+      case 6090: {
+        const outerEnd = reader.enter('extensions');
+        value.extensions = reader.added('extensions', value.extensions, readReleaseExtension(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 6096:
+        value.isWithdrawn = reader.bool('isWithdrawn');
+        break;
       default:
         unknown = reader.skip(tag, releaseFields, unknown);
     }
@@ -12716,6 +12746,68 @@ export function readHostListener(reader: Reader): HostListener {
         break;
       default:
         unknown = reader.skip(tag, hostListenerFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The last time at which a service of a release waited for a grace period, or for a pull that advanced. */
+export interface ReleaseExtension {
+  /** The service's name in the Compose file. */
+  readonly service: string;
+  /** Cluster time. */
+  readonly atMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ReleaseExtension of `fields`, with defaults for the rest. */
+export function newReleaseExtension(fields: Partial<ReleaseExtension> = {}): ReleaseExtension {
+  const value: ReleaseExtension = {
+    service: fields.service ?? '',
+    atMs: fields.atMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeReleaseExtension(value: ReleaseExtension): Uint8Array {
+  const writer = new Writer();
+  writeReleaseExtension(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeReleaseExtension(bytes: Uint8Array): ReleaseExtension {
+  return readReleaseExtension(new Reader(bytes, 'ReleaseExtension'));
+}
+
+export function writeReleaseExtension(writer: Writer, value: ReleaseExtension): void {
+  if (value.service !== '') writer.string(10, value.service);
+  if (value.atMs !== 0) writer.uint64(16, value.atMs, 'ReleaseExtension.atMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const releaseExtensionFields: readonly number[] = [1, 2];
+
+export function readReleaseExtension(reader: Reader): ReleaseExtension {
+  const value: Draft<ReleaseExtension> = {
+    service: '',
+    atMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.service = reader.string('service');
+        break;
+      case 16:
+        value.atMs = reader.uint64('atMs');
+        break;
+      default:
+        unknown = reader.skip(tag, releaseExtensionFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

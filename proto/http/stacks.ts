@@ -9,7 +9,7 @@ export interface ReleaseOptions {
   readonly Answers?: readonly string[] | undefined;
   /** The `Basis` of the plan that was accepted. The release is refused with 409 if the stack has changed since. */
   readonly Basis?: string | undefined;
-  /** The release fails if it has not succeeded after this time. The default is 600. */
+  /** The release fails if it has not succeeded after this time. The default is 600, without grace periods and pulls that advance. */
   readonly TimeoutSeconds?: number | undefined;
   /** The `HostPaths` of the plan that was accepted. The release uses these nodes, or is refused with 409. */
   readonly HostPaths?: readonly PlannedPath[] | undefined;

@@ -39,6 +39,7 @@ export interface Project {
   }[];
   readonly externalVolumes: readonly string[];
   readonly prune: boolean;
+  readonly timeoutSeconds?: number;
   /** Makes the stack a preview with this lifetime. */
   readonly lifetimeMs?: number | undefined;
   /** Present if the only service is to run as a one-off. */

@@ -13,6 +13,7 @@ import {
   decodeDropImageResponse,
   decodeFetchImageRequest,
   decodeFetchImageResponse,
+  decodeFetchProgress,
   decodeFindImageRequest,
   decodeFindImageResponse,
   decodeFindTagRequest,
@@ -34,6 +35,7 @@ import {
   encodeDropImageResponse,
   encodeFetchImageRequest,
   encodeFetchImageResponse,
+  encodeFetchProgress,
   encodeFindImageRequest,
   encodeFindImageResponse,
   encodeFindTagRequest,
@@ -47,6 +49,7 @@ import {
   encodeReportImageResponse,
   type FetchImageRequest,
   type FetchImageResponse,
+  type FetchProgress,
   type FindImageRequest,
   type FindImageResponse,
   type FindTagRequest,
@@ -317,6 +320,7 @@ export function nodeImagesHandlers(
 /** The methods of ImageFetches: names, roles and codecs. */
 export const imageFetchesMethods: {
   readonly fetchImage: RpcMethod<FetchImageRequest, FetchImageResponse>;
+  readonly readProgress: RpcMethod<FetchImageRequest, FetchProgress>;
 } = {
   fetchImage: {
     name: 'ImageFetches/fetchImage',
@@ -327,12 +331,23 @@ export const imageFetchesMethods: {
     encodeResponse: encodeFetchImageResponse,
     decodeResponse: decodeFetchImageResponse,
   },
+  readProgress: {
+    name: 'ImageFetches/readProgress',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeFetchImageRequest,
+    decodeRequest: decodeFetchImageRequest,
+    encodeResponse: encodeFetchProgress,
+    decodeResponse: decodeFetchProgress,
+  },
 };
 
 /** Served by every node with the capability `image-fetches`, through `NodeCalls`. */
 export interface ImageFetchesServer {
   /** Returns once the node's engine has the image. Fails with `notFound` and the cause. */
   fetchImage(request: FetchImageRequest, call: ServerCall): Promise<FetchImageResponse>;
+  /** Says how far a running `FetchImage` of that image has come. Since 0.5.0. */
+  readProgress(request: FetchImageRequest, call: ServerCall): Promise<FetchProgress>;
 }
 
 /** Served by every node with the capability `image-fetches`, through `NodeCalls`. */
@@ -342,6 +357,11 @@ export interface ImageFetchesClient {
     request: FetchImageRequest,
     options: CallOptions,
   ): Promise<FetchImageResponse>;
+  /** Says how far a running `FetchImage` of that image has come. Since 0.5.0. */
+  readProgress(
+    request: FetchImageRequest,
+    options: CallOptions,
+  ): Promise<FetchProgress>;
 }
 
 /** Calls ImageFetches over `channel`. */
@@ -349,6 +369,8 @@ export function imageFetchesClient(channel: RpcChannel): ImageFetchesClient {
   return {
     fetchImage: (request, options) =>
       channel.unary(imageFetchesMethods.fetchImage, request, options),
+    readProgress: (request, options) =>
+      channel.unary(imageFetchesMethods.readProgress, request, options),
   };
 }
 
@@ -362,6 +384,12 @@ export function imageFetchesHandlers(
       method: imageFetchesMethods.fetchImage,
       handle: (request, call) =>
         server.fetchImage(request as FetchImageRequest, call),
+    },
+    {
+      kind: 'unary',
+      method: imageFetchesMethods.readProgress,
+      handle: (request, call) =>
+        server.readProgress(request as FetchImageRequest, call),
     },
   ];
 }

@@ -1,6 +1,7 @@
 import type { Listener } from '../../common/pure/listeners.ts';
 
 const portsNamed = 10;
+const sshPort = 22;
 
 /** Says where a task listens, whose `port` accepts no connection. */
 export function closedPortText(port: number, listeners: readonly Listener[]): string {
@@ -23,7 +24,9 @@ export function listenersText(listeners: readonly Listener[]): string {
   return [...new Set(places)].slice(0, portsNamed).join(', ') || 'no port';
 }
 
-/** True if the program seems to have opened its socket in the wrong place. Helpers often listen early on the loopback address. */
+/** True if the program seems to have opened its socket in the wrong place. Helpers often listen early on the loopback address, and so does an ssh server on its own port. */
 export function listensElsewhere(port: number, listeners: readonly Listener[]): boolean {
-  return listeners.some((one) => one.port === port || one.scope !== 'loopback');
+  return listeners.some(
+    (one) => one.port === port || (one.scope !== 'loopback' && one.port !== sshPort),
+  );
 }

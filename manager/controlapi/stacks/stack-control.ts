@@ -69,9 +69,10 @@ import { checkedPlan, refusedProject, withErrors } from './checked-plan.ts';
 import { keepChange, planWithPreview, renewChange } from '../previews/plan-preview.ts';
 import { oversizedVolumes } from '../volumes/standby-fit.ts';
 import { convertedSizes } from './plan-standbys.ts';
+import { withTimeoutWarnings } from './plan-timeout.ts';
+import { withdrawFailures } from './withdraw.ts';
 import { recordOps } from '../variables/plan-variables.ts';
 
-const timeoutSecondsDefault = 600;
 const keyBytes = 32;
 const nothingPending: Pick<Project, 'pendingImages' | 'pendingTrees'> = {
   pendingImages: new Map(),
@@ -136,7 +137,10 @@ export class StackControl implements StackApi {
 
   async plan(caller: ReleaseCaller, stack: string, project: Project): Promise<http.StackPlan> {
     const staging = await this.#staging(caller.context, stack);
-    return this.#shown(await this.#planProject(staging, caller, { stack }, project));
+    return this.#shown(
+      await this.#planProject(staging, caller, { stack }, project),
+      project.timeoutSeconds,
+    );
   }
 
   async deploy(
@@ -217,7 +221,8 @@ export class StackControl implements StackApi {
       { stack, runsJobs: false, accepted: request.HostPaths },
       goalOf,
     );
-    if (request.PlanOnly === true) return { Plan: withTarget(this.#shown(checked), target) };
+    if (request.PlanOnly === true)
+      return { Plan: withTarget(this.#shown(checked, request.TimeoutSeconds), target) };
     const staged = {
       ...checked,
       pathClasses: new Map(),
@@ -395,7 +400,8 @@ export class StackControl implements StackApi {
   }
 
   /** A plan also says that the stack is busy, which a release reports as a conflict. */
-  #shown({ plan }: Planned): http.StackPlan {
+  #shown(planned: Planned, timeoutSeconds = 0): http.StackPlan {
+    const plan = withTimeoutWarnings(planned, timeoutSeconds);
     const Message = this.#busyText(plan.Stack);
     return withErrors(plan, Message === undefined ? [] : [{ Message }]);
   }
@@ -417,10 +423,11 @@ export class StackControl implements StackApi {
           renewChange(view, checked, this.#nowMs()),
         );
       await this.#remember(context, plan.Stack, checked);
+      await withdrawFailures(this.#parts, context, checked);
       await recordVariables(staging, context, checked);
       return { Plan: plan };
     }
-    const timeoutMs = Math.ceil(1000 * (options.TimeoutSeconds || timeoutSecondsDefault));
+    const timeoutMs = Math.ceil(1000 * (options.TimeoutSeconds ?? 0));
     return { Plan: plan, Release: await startRelease(staging, context, { ...checked, timeoutMs }) };
   }
 

@@ -53,16 +53,19 @@ import { isRestoring } from '../../store/cluster-restore.ts';
 import { isExpired } from '../../releases/previews.ts';
 import { nextPreview } from '../previews/plan-preview.ts';
 import { deadlines } from '../../deadlines.ts';
+import { hasFeature } from '../../store/levels.ts';
 import { putRecord } from '../variables/plan-variables.ts';
 
 /** The reason of the change sets that the timeline leaves out. */
 const stagingReason = 'release staging';
+const timeoutMsDefault = 600_000;
 
 export interface StagingParts extends SubmitParts, Naming {
   readonly nowMs: () => number;
 }
 
 export interface Staged extends Planned {
+  /** 0 for the default. */
   readonly timeoutMs: number;
   readonly rollbackTo: number;
   readonly origin: StackOrigin | undefined;
@@ -302,7 +305,8 @@ function startChange(
     ...begun,
     number: (latest?.number ?? 0) + 1,
     summary: shortList(changed.map(({ name }) => name)) || 'no changes',
-    timeoutMs,
+    timeoutMs: timeoutMs || timeoutMsDefault,
+    isExtensible: timeoutMs === 0 && hasFeature(view, 'patientReleases'),
     origin,
     rollbackTo,
     hasFallback:

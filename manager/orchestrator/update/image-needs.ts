@@ -20,6 +20,8 @@ export interface ImageNeed {
 /** A service's image is not on all of its nodes. */
 export interface MissingImage {
   readonly hasFailed: boolean;
+  /** A node is receiving the image. */
+  readonly isAdvancing?: boolean;
   /** The image and the node; after a failure, a clause with the cause. */
   readonly text: string;
 }

@@ -34,11 +34,15 @@ import {
   pausedStatus,
   startedStatus,
 } from './update-status.ts';
-import { nodeHold } from '../../lifecycle/update-hold.ts';
+import { nodeHold, skippedNodes } from '../../lifecycle/update-hold.ts';
 import { deadlines } from '../../deadlines.ts';
+import { mayBeSingleton } from '../../lifecycle/overlap.ts';
+import { isUp } from '../../store/task-state.ts';
+import { hasHealthCheck } from '../../specs/serving.ts';
 
 /** Failed slots that an update's status lists. More failures exceed any `max-failure-ratio`. */
 const maxUpdateFailedSlots = 5000;
+const overlapMsMax = 30_000;
 
 export interface UpdateInput {
   readonly view: StoreView;
@@ -81,12 +85,17 @@ export interface UpdatePlan {
  */
 export function planUpdate(input: UpdateInput, now: DecideTime): UpdatePlan {
   const before = input.service.lifecycle;
-  const seen = input.look(before);
+  const skipped = skippedNodes(input.view, input.service);
+  const look: UpdateInput['look'] = (one) =>
+    skipped.size === 0
+      ? input.look(one)
+      : input.look(one).filter(({ slot }) => !skipped.has(slot.nodeId));
+  const seen = look(before);
   if (before !== undefined && isPaused(before))
     return { ...nothing, steps: pausedSteps({ ...input, status: before, slots: seen }) };
   const status = begin(input, seen, now);
   if (!isInProgress(status) || status === undefined) return nothing;
-  const slots = status === before ? seen : input.look(status);
+  const slots = status === before ? seen : look(status);
   const isDue = slots.some((slot) => slot.isDue);
   const { view, service } = input;
   const image = isDue ? input.images?.ofUpdate(view, service) : undefined;
@@ -166,8 +175,30 @@ interface Work extends Omit<UpdateInput, 'look'> {
   readonly hold: Hold | undefined;
 }
 
+/** The version that a rollback leaves may be the first to say that its program allows one instance. */
+function settingsFor({ view, service, status }: Work): UpdateSettings {
+  const settings = settingsOf(view, service.current.spec, status);
+  const order = service.previous?.spec.update?.order;
+  const inherits =
+    order === UpdateOrder.stopFirst && isRollback(status) && mayBeSingleton(view, service);
+  return inherits ? { ...settings, order } : settings;
+}
+
+/** How much longer an old task stays beside a successor that has shown nothing yet but a started container. */
+function overlapMs(
+  { view, service, slots }: Work,
+  settings: UpdateSettings,
+  now: DecideTime,
+): number {
+  if (settings.order !== UpdateOrder.startFirst || !mayBeSingleton(view, service)) return 0;
+  const successor = slots.find(({ stale }) => stale.some(isUp))?.fresh.find(isUp);
+  if (successor === undefined || hasHealthCheck(service.current.spec)) return 0;
+  const delayMs = Math.min(settings.monitorMs, overlapMsMax);
+  return remainingMs({ sinceMs: successor.runningSinceMs, delayMs }, now);
+}
+
 function proceed(given: Work, now: DecideTime): UpdatePlan {
-  const settings = settingsOf(given.view, given.service.current.spec, given.status);
+  const settings = settingsFor(given);
   // A canary is monitored for as long as it lasts.
   const monitorMs = openCanary(given.status) ? Infinity : settings.monitorMs;
   const { status, culprit } = noteFailures(given, { ...settings, monitorMs });
@@ -291,12 +322,16 @@ function giveUp(
 }
 
 /** A paused update keeps its new tasks, except for a canary. */
-function pausedSteps(work: Pick<Work, 'view' | 'status' | 'slots'>): readonly UpdateStep[] {
+function pausedSteps(
+  work: Pick<Work, 'view' | 'service' | 'status' | 'slots'>,
+): readonly UpdateStep[] {
   const withdrawn =
     work.status.traffic?.canary?.endedAtMs === 0 && !isRollback(work.status)
       ? withdrawSteps(work)
       : [];
-  return withdrawn.length > 0 ? withdrawn : settleSteps(work.slots);
+  return withdrawn.length > 0
+    ? withdrawn
+    : settleSteps(work.slots, mayBeSingleton(work.view, work.service));
 }
 
 /**
@@ -307,6 +342,8 @@ function roll(work: Work, settings: UpdateSettings, now: DecideTime): UpdatePlan
   // replace.
   if (work.slots.some((slot) => prematureTasks(slot, settings.order).length > 0))
     return { ...nothing, steps: finishSteps(work.slots, settings.order), more: true };
+  const restMs = overlapMs(work, settings, now);
+  if (restMs > 0) return { ...nothing, wakeAtMs: now.nowMs + restMs };
   const due = inTurn(work.slots.filter((slot) => slot.isDue));
   const next = nextSlots(work, { due, settings }, now);
   const count = work.grant(next.slots.length);

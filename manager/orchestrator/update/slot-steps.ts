@@ -89,13 +89,21 @@ export function finishSteps(
  * Reduces each slot of a paused update to one task: the new one if it is running, otherwise the old
  * one. Both tasks may be old if this update interrupted another. A slot whose task is being moved
  * is left to the move decider.
+ *
+ * @param prefersOld keeps an old task that runs, because the new one may be up only between two exits
  */
-export function settleSteps(slots: readonly SlotProgress[]): readonly UpdateStep[] {
+export function settleSteps(
+  slots: readonly SlotProgress[],
+  prefersOld: boolean,
+): readonly UpdateStep[] {
   return slots
     .filter(({ fresh, stale }) => fresh.length + stale.length > 1)
     .filter(({ fresh, stale }) => ![...fresh, ...stale].some(({ move }) => move !== undefined))
     .map(({ slot, fresh, stale }) => {
-      const kept = fresh.find(isUp) ?? keptDuringStart(stale) ?? fresh[0];
+      const kept =
+        (prefersOld ? [...stale, ...fresh] : fresh).find(isUp) ??
+        keptDuringStart(stale) ??
+        fresh[0];
       return {
         slot,
         stop: [...stale, ...fresh].filter((task) => task !== kept),

@@ -23,8 +23,11 @@ import { fetchRequestOf } from '../../specs/image-fetch.ts';
 import { UpdatingServices } from './updating-services.ts';
 import { deadlines } from '../../deadlines.ts';
 import { describeImpairment } from '../../lifecycle/node-health.ts';
+import { newFetchImageRequest } from '../../../proto/gen/images.ts';
 
 const retryMs = 1000;
+/** Longer than the pause between two progress messages of a pull. */
+const progressPollMs = 45_000;
 /** Leaves room for the node's other calls. */
 const fetchesPerNode = 4;
 
@@ -40,6 +43,9 @@ interface Fetch {
   readonly cancel: AbortController;
   /** Undefined while the node works, and empty once it has the image. */
   error?: string;
+  polledAtMs: number;
+  progress?: string;
+  isAdvancing?: boolean;
 }
 
 /** The leader's job that has nodes fetch the images for which releases and updates wait. */
@@ -66,7 +72,10 @@ export class ImageFetcher implements ImageFetches {
     const text = failed
       ? `${name} cannot fetch the image: ${errorOf(failed)}`
       : `image ${canonicalTag(imageOf(need.spec))} on ${name}`;
-    return { hasFailed: failed !== undefined, text };
+    const isAdvancing = needs.some(
+      (one) => errorOf(one) === undefined && this.#fetches.get(one.key)?.isAdvancing === true,
+    );
+    return { hasFailed: failed !== undefined, isAdvancing, text };
   }
 
   /** Runs for one term, until `signal` aborts. */
@@ -93,6 +102,7 @@ export class ImageFetcher implements ImageFetches {
       ...releases.flatMap((release) => needsOfRelease(view, release).flatMap((one) => one.needs)),
       ...updating.flatMap((service) => needsOfUpdate(view, service)),
     ];
+    const nowMs = this.#parts.clock.nowMs();
     const keys = new Set(needs.map(({ key }) => key));
     for (const [key, { cancel }] of fetches) {
       if (keys.has(key)) continue;
@@ -103,7 +113,7 @@ export class ImageFetcher implements ImageFetches {
       const { key, nodeId } = need;
       const busy = fetches.values().filter((one) => one.nodeId === nodeId && !('error' in one));
       if (busy.toArray().length >= fetchesPerNode) continue;
-      const fetch: Fetch = { nodeId, cancel: new AbortController() };
+      const fetch: Fetch = { nodeId, cancel: new AbortController(), polledAtMs: nowMs };
       fetches.set(key, fetch);
       group.spawn(key, async (outer) => {
         const signal = AbortSignal.any([outer, fetch.cancel.signal]);
@@ -114,7 +124,26 @@ export class ImageFetcher implements ImageFetches {
         }
       });
     }
+    for (const need of needs) {
+      const fetch = fetches.get(need.key);
+      if (!fetch || 'error' in fetch || nowMs < fetch.polledAtMs + progressPollMs) continue;
+      fetch.polledAtMs = nowMs;
+      group.spawn(`${need.key}/progress`, (signal) => this.#poll(need, fetch, signal));
+    }
     return needs.some(({ key }) => fetches.get(key)?.error === undefined);
+  }
+
+  async #poll({ nodeId, spec }: ImageNeed, fetch: Fetch, signal: AbortSignal): Promise<void> {
+    const request = newFetchImageRequest({ image: imageOf(spec) });
+    try {
+      const client = imageFetchesClient(this.#parts.channelTo(nodeId));
+      const { text } = await client.readProgress(request, { signal, deadlineMs: progressPollMs });
+      fetch.isAdvancing = text !== (fetch.progress ?? text);
+      fetch.progress = text;
+    } catch (error) {
+      if (!signal.aborted && !isShoalError(error)) throw error;
+      fetch.isAdvancing = false;
+    }
   }
 
   /** Returns why the node cannot get the image, or an empty text. Asks again while the node or its engine does not respond. */

@@ -58,6 +58,7 @@ import type { TrafficSource } from '../../orchestrator/update/update-watch.ts';
 import { RouteWatch } from './route-watch.ts';
 import { forwardStep, givingUpStep, restoringStep, undoingStep, type Scope } from './steps.ts';
 import { conversionDeadlineMs } from '../standby-progress.ts';
+import { countsFromMs, extensionFor, extensionStepMs } from '../extensions.ts';
 
 /** A new service that has failed stays this long, so that the client can read its logs. */
 const logGraceMs = 3000;
@@ -93,7 +94,7 @@ export class ReleaseDecider implements Decider {
     if (event.table === Table.stacks) return [stackKey(event.key)];
     if (event.table === Table.backupRepositories) return [...this.allKeys(view)].flat();
     // No task changes when an engine returns to containers that have outlived it.
-    if (event.table === Table.nodes && isStalled(event.before))
+    if (event.table === Table.nodes && [event.before, event.after].some(isStalled))
       return [...this.allKeys(view)].flat();
     if (event.table === Table.releaseParts)
       return [stackKey((event.after ?? event.before)?.spec.stack ?? '')];
@@ -128,6 +129,8 @@ export class ReleaseDecider implements Decider {
     const release = activeRelease(stack);
     if (release === undefined) return nextCleanup(view, stack, nowMs);
     const scope = { view, stack, release, nowMs, checks: this.#checks };
+    const extension = nextExtension(scope, this.#images);
+    if (extension !== undefined) return extension;
     if (release.state !== ReleaseState.releaseRunning) return rollBack(scope);
     // A requested rollback is not judged by the routes, because the user may know that both versions fail.
     if (release.rollbackTo === 0 && !this.#routes.has(stack.id))
@@ -147,6 +150,20 @@ function unlock(stack: StackRow): Draft {
   return { reason, reads: [readReleases(stack)], claims: [], ops };
 }
 
+function nextExtension(scope: Scope, images?: ImageFetches): Draft | undefined {
+  const { view, release, nowMs } = scope;
+  if (!release.isExtensible || nowMs < release.startedAtMs + extensionStepMs) return undefined;
+  const fetches = needsOfRelease(view, release);
+  for (const part of partsOf(view, release)) {
+    const needs = fetches.find((one) => one.part.id === part.id)?.needs ?? [];
+    const written = part.step && serviceOfPart(view, part);
+    const image = written ? images?.ofUpdate(view, written) : images?.missing(view, needs);
+    const draft = extensionFor(scope, part, image);
+    if (draft !== undefined) return draft;
+  }
+  return undefined;
+}
+
 /** Holds the first step until the nodes have every new image, so that a failed pull leaves all services untouched. */
 function awaitImages({ view, stack, release, nowMs }: Scope, images?: ImageFetches): Next {
   const missing = needsOfRelease(view, release).flatMap(({ part, needs }) => {
@@ -156,7 +173,7 @@ function awaitImages({ view, stack, release, nowMs }: Scope, images?: ImageFetch
   const first = missing.find((image) => image.hasFailed) ?? missing[0];
   if (first === undefined) return undefined;
   const { name, text, hasFailed: isFinal } = first;
-  const deadlineMs = Math.max(release.startedAtMs, restoredAtMs(view)) + release.timeoutMs;
+  const deadlineMs = Math.max(countsFromMs(release), restoredAtMs(view)) + release.timeoutMs;
   if (!isFinal && nowMs < deadlineMs) return nowMs + fetchPollMs;
   const cause = isFinal
     ? `${name} cannot be released: ${text}`
@@ -183,11 +200,14 @@ function advance(scope: Scope, now: DecideTime, routes?: RouteWatch): Next {
   if (failed !== undefined) return fail(faultOf(failed, release.timeoutMs));
   const open = all.filter((progress) => !isSettled(progress));
   const [first] = open;
-  const deadlineMs = Math.max(
+  const deadlineOf = (part?: PartRow): number =>
+    Math.max(commonMs, countsFromMs(release, part) + release.timeoutMs);
+  const commonMs = Math.max(
     releaseDeadlineMs(release, all, nowMs),
     conversionDeadlineMs(view, release, all, nowMs),
     restoredAtMs(view) + release.timeoutMs,
   );
+  const deadlineMs = Math.min(deadlineOf(), ...open.map(({ part }) => deadlineOf(part)));
   const ofRoutes = routes?.judge({ view, release, now }, all, nowMs >= deadlineMs);
   if (ofRoutes !== undefined) return ofRoutes === 'wait' ? nowMs + routePollMs : fail(ofRoutes);
   if (first === undefined) {
@@ -195,7 +215,8 @@ function advance(scope: Scope, now: DecideTime, routes?: RouteWatch): Next {
     return succeed({ ...scope, release: { ...release, tally: releaseTally(all), probed } });
   }
   if (nowMs >= deadlineMs) {
-    const slowest = open.find(({ condition }) => condition?.isUp === false) ?? first;
+    const late = open.filter(({ part }) => nowMs >= deadlineOf(part));
+    const slowest = late.find(({ condition }) => condition?.isUp === false) ?? late[0] ?? first;
     return fail(faultOf(slowest, release.timeoutMs));
   }
   const { draft, refused } = firstAdmitted(open, (part) => forwardStep(scope, part));
@@ -203,7 +224,7 @@ function advance(scope: Scope, now: DecideTime, routes?: RouteWatch): Next {
   // A service that is written later may give up the port or route that this one needs.
   const mayResolve = open.some(({ condition, awaits }) => !condition && awaits) && isStarting(open);
   if (refused === undefined || (mayResolve && isCollision(refused.error)))
-    return wakeAtMs(open, deadlineMs);
+    return wakeAtMs(open, deadlineMs, nowMs);
   const { name } = refused.part.spec;
   return fail(faultWith(name, `${name} cannot be released: ${errorText(refused.error)}`));
 }
@@ -236,8 +257,12 @@ function firstAdmitted(
   return { refused };
 }
 
-function wakeAtMs(all: readonly PartProgress[], deadlineMs: number): number {
-  return Math.min(deadlineMs, ...all.flatMap(({ condition }) => condition?.readyAtMs ?? []));
+function wakeAtMs(all: readonly PartProgress[], deadlineMs: number, nowMs: number): number {
+  return Math.min(
+    deadlineMs,
+    nowMs + extensionStepMs,
+    ...all.flatMap(({ condition }) => condition?.readyAtMs ?? []),
+  );
 }
 
 /** Prunes in the same change set, so that the verdict is never ahead of the cluster. */
@@ -269,7 +294,8 @@ function rollBack(scope: Scope): Next {
   const handBack = nextRemoval(scope, (part) => predecessorsOf(parts, part).length > 0);
   if (handBack !== undefined) return handBack;
   const timeoutMs = Math.max(release.timeoutMs, rollbackMsMin);
-  const deadlineMs = Math.max(release.failedAtMs, restoredAtMs(view)) + timeoutMs;
+  const deadlineMs =
+    Math.max(release.failedAtMs, countsFromMs(release), restoredAtMs(view)) + timeoutMs;
   const isLate = nowMs >= deadlineMs;
   const judged = restorationOf(view, release, nowMs);
   const all = isLate ? judged.map((progress) => ({ ...progress, awaits: undefined })) : judged;
@@ -283,7 +309,7 @@ function rollBack(scope: Scope): Next {
       return givingUpStep(scope, refused.part, errorText(refused.error));
   }
   const open = all.filter((progress) => !isSettled(progress));
-  if (!isLate && !open.every(hasFailed)) return wakeAtMs(open, deadlineMs);
+  if (!isLate && !open.every(hasFailed)) return wakeAtMs(open, deadlineMs, nowMs);
   if (removal !== undefined) return removal;
   const broken = open.find(hasFailed) ?? open[0];
   const ended: Release = broken

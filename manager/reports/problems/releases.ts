@@ -31,7 +31,7 @@ function findingOf({ view, nowMs }: ProblemSources, stack: StackRow): Finding | 
   }
   const isOld =
     release.state === ReleaseState.releaseRolledBack && nowMs > release.endedAtMs + rolledBackMs;
-  if (isOld || servicesOfStack(view, id).length === 0) return undefined;
+  if (isOld || release.isWithdrawn || servicesOfStack(view, id).length === 0) return undefined;
   const remedy = `read "shoal stack logs ${id}", fix the cause, and deploy again`;
   const cause = releaseSentence(id, release);
   return { kind: 'release-failed', subject, cause, remedy, sinceMs: release.failedAtMs };

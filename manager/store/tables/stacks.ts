@@ -72,6 +72,7 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
       levelOf: ({ history, preview }: StackReleases) =>
         levelNeeded({
           previews: preview !== undefined,
+          patientReleases: history.some((one) => one.isExtensible || one.isWithdrawn),
           stackOrigins: history.some(({ origin }) => origin !== undefined),
           routeProbes: history.some(({ probed }) => probed.length > 0),
           clientVerdicts: history.some(

@@ -69,6 +69,7 @@ export function readProject(body: JsonFields, describe: (error: ShoalError) => s
     files: [...each('Secrets', fileReader('secret')), ...each('Configs', fileReader('config'))],
     externalVolumes: body.texts('ExternalVolumes'),
     prune: body.flag('Prune'),
+    timeoutSeconds: body.number('TimeoutSeconds'),
     lifetimeMs: readLifetimeMs(body),
     oneOff: readOneOff(body.child('OneOff'), names.size),
     origin: readOrigin(body.child('Origin')),

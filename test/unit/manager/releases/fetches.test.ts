@@ -12,6 +12,7 @@ class FetchRig extends ReleasesRig {
   asked = [];
   /** What a node does with an image. */
   fetch = async (_image) => undefined;
+  progress = () => '';
   #term = new AbortController();
 
   /** Starts a leader that knows nothing of earlier fetches. */
@@ -28,8 +29,11 @@ class FetchRig extends ReleasesRig {
         const timer = setInterval(wake, 1);
         return () => clearInterval(timer);
       },
-      channelTo: (nodeId) => ({ unary: (_, request) => call(nodeId, request) }),
-      clock: { sleep: (_, signal) => turn(undefined, { signal }) },
+      channelTo: (nodeId) => ({
+        unary: async ({ name }, request) =>
+          name.endsWith('readProgress') ? { text: this.progress() } : await call(nodeId, request),
+      }),
+      clock: { nowMs: () => this.nowMs, sleep: (_, signal) => turn(undefined, { signal }) },
     });
     this.images.run(this.#term.signal).catch(() => undefined);
     this.newLeader();
@@ -98,6 +102,25 @@ test('a pull that never ends fails the release at its deadline', async () => {
     Cause: expect.stringContaining('waiting for image db:2 on '),
   });
   expect(rig.started).toEqual([]);
+});
+
+test('the default deadline counts a pull only once it stands still', async () => {
+  using rig = await deployed();
+  rig.fetch = () => new Promise(() => undefined);
+  const started = await rig.start(stack(2));
+  await expect.poll(() => rig.asked.join()).toMatch(/db:2.*web:2/);
+  const after = async (minutes) => {
+    for (let step = 0; step < 4 * minutes; step += 1) {
+      rig.advance(15_000);
+      await turn();
+      rig.run();
+    }
+    return (await rig.status(started.Release)).State;
+  };
+  rig.progress = () => `${rig.nowMs} bytes`;
+  expect(await after(20)).toBe('running');
+  rig.progress = () => 'stuck';
+  expect([await after(9), await after(4)]).toEqual(['running', 'rolled-back']);
 });
 
 test('nodes of an older release are not asked', async () => {

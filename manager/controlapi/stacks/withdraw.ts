@@ -1,0 +1,32 @@
+// A deploy without changes says that the user wants what the stack runs.
+import type { RequestContext } from '../../../common/ports/api-call.ts';
+import { ReleaseState, Table } from '../../../proto/gen/objects.ts';
+import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
+import { latestRelease, putReleases, readReleases } from '../../releases/stack.ts';
+import { hasFeature } from '../../store/levels.ts';
+import type { Planned } from './plan.ts';
+import { stagingChange, stalePlan } from './staging.ts';
+
+/** Ends the report of a release that was rolled back, unless the deploy leaves out the service that failed. */
+export async function withdrawFailures(
+  parts: SubmitParts,
+  context: RequestContext,
+  { plan, services }: Planned,
+): Promise<void> {
+  const { view } = parts.proposer;
+  const latest = latestRelease(view.row(Table.stacks, plan.Stack));
+  const isDue =
+    hasFeature(view, 'patientReleases') &&
+    latest?.state === ReleaseState.releaseRolledBack &&
+    !latest.isWithdrawn &&
+    !services.some(({ name, action }) => action === 'orphan' && name === latest.failure?.service);
+  if (!isDue) return;
+  await submitChange(parts, context, (now) => {
+    const stack = now.row(Table.stacks, plan.Stack);
+    if (stack === undefined) throw stalePlan(plan.Stack);
+    const history = stack.releases.history.map((one) =>
+      isDue && one.id === latest.id ? { ...one, isWithdrawn: true } : one,
+    );
+    return { ...stagingChange([putReleases(stack, { history })]), reads: [readReleases(stack)] };
+  });
+}

@@ -1,0 +1,81 @@
+// The default timeout of a release starts again after a grace period, and after a pull that advances.
+import { asId } from '../../common/pure/ids.ts';
+import { newReleaseExtension, TaskState, type Release } from '../../proto/gen/objects.ts';
+import { isStalled } from '../lifecycle/node-health.ts';
+import { isStillStopping, stopMsMax } from '../orchestrator/restart/plan-restart.ts';
+import { isWanted } from '../orchestrator/slot/slot.ts';
+import type { MissingImage } from '../orchestrator/update/image-needs.ts';
+import type { Draft } from '../store/decider.ts';
+import type { TaskRow } from '../store/rows.ts';
+import type { PartRow, StackRow } from '../store/tables/stacks.ts';
+import type { StoreView } from '../store/view.ts';
+import { partsOf, predecessorsOf, putRelease, readReleases, serviceOfPart } from './stack.ts';
+
+/** A shorter wait moves no deadline. A longer one is stored this often, so that a new leader knows it. */
+export const extensionStepMs = 30_000;
+/** Ends a transfer that keeps starting over. */
+const pullMsMax = 6 * 3_600_000;
+
+interface Moment {
+  readonly view: StoreView;
+  readonly stack: StackRow;
+  readonly release: Release;
+  readonly nowMs: number;
+}
+
+/** Cluster time from which the timeout counts. An updated service may be down, so it gains nothing from the later waits of others. */
+export function countsFromMs({ startedAtMs, extensions }: Release, part?: PartRow): number {
+  const times = extensions.map(({ service, atMs }) =>
+    part?.before && part.step && part.spec.name !== service
+      ? Math.min(atMs, part.updatedAtMs)
+      : atMs,
+  );
+  return Math.max(startedAtMs, ...times);
+}
+
+/** The change set that moves the deadline for a service that waits now, if one is due. */
+export function extensionFor(
+  moment: Moment,
+  part: PartRow,
+  image: MissingImage | undefined,
+): Draft | undefined {
+  const { stack, release, nowMs } = moment;
+  const { name } = part.spec;
+  const lastMs = Math.max(countsFromMs(release, part), part.updatedAtMs);
+  if (!release.isExtensible || nowMs < lastMs + extensionStepMs) return undefined;
+  if (!isPulling(moment, part, image) && !awaitsStop(moment, part)) return undefined;
+  const extensions = [
+    ...release.extensions.filter(({ service }) => service !== name),
+    newReleaseExtension({ service: name, atMs: nowMs }),
+  ];
+  const ops = [putRelease(stack, { ...release, extensions })];
+  return { reason: 'release staging', reads: [readReleases(stack)], claims: [], ops };
+}
+
+/** A node reports a preparing task again only when its progress has changed. */
+function isPulling({ view, nowMs }: Moment, part: PartRow, image?: MissingImage): boolean {
+  const advances = ({ reportedState, appliedAtMs, placedAtMs }: TaskRow): boolean =>
+    reportedState === TaskState.preparing &&
+    appliedAtMs > Math.max(placedAtMs + extensionStepMs, nowMs - extensionStepMs);
+  if (nowMs > part.updatedAtMs + pullMsMax) return false;
+  return image?.isAdvancing === true || tasksOf(view, part).filter(isWanted).some(advances);
+}
+
+function awaitsStop({ view, release, nowMs }: Moment, part: PartRow): boolean {
+  const own = tasksOf(view, part);
+  if (!own.some((task) => isWanted(task) && task.reportedState < TaskState.starting)) return false;
+  const renamed = predecessorsOf(partsOf(view, release), part).flatMap(({ spec }) =>
+    view.tasksOfService(asId<'service'>(spec.serviceId)),
+  );
+  return [...own, ...renamed].some(
+    (task) =>
+      isStillStopping(view, task) &&
+      !isStalled(view.node(task.nodeId)) &&
+      nowMs < task.updatedAtMs + stopMsMax(task),
+  );
+}
+
+function tasksOf(view: StoreView, part: PartRow): readonly TaskRow[] {
+  const service = serviceOfPart(view, part);
+  return service === undefined ? [] : view.tasksOfService(service.id);
+}
