@@ -47,6 +47,8 @@ export const deadlines = {
   stackLockMs: 90_000,
   /** Another task of a removed stack stops. The removal then keeps the volumes that are still in use. */
   stackStopMs: 35_000,
+  /** A stack's removal takes its next step. It then fails, and can be repeated. */
+  removalStallMs: 55_000,
   /** A node says whether it has an image that no registry offers. It then counts as lacking the image. */
   imageSearchMs: 5000,
   /** A majority of the managers stores an uploaded file tree. The upload then fails. Less than `limits.clientAnswerMs`. */

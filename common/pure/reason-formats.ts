@@ -23,6 +23,7 @@ const formats = {
     previewRenew: 'preview {w} renewed',
     previewKeep: 'preview {w} kept',
     stackRequestExpired: 'an unfinished request to change stack {w} was given up',
+    stackCommand: 'the services of stack {w} got the command {w}',
     stackOrigin: 'the origin of stack {w} changed',
     stackPaths: 'the classes of the paths of stack {w} changed',
     autoscalingStart: 'autoscaling starts at {n}',

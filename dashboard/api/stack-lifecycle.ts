@@ -1,17 +1,9 @@
-// Stops, starts and restarts a stack in the same steps as `shoal compose`.
+// Stops, starts and restarts a stack with the same command as `shoal compose`.
 import type { ServiceCondition } from '../../proto/http/conditions.ts';
 import type { ClusterSummary } from '../../proto/http/cluster-summary.ts';
-import type { Service, Task } from '../../proto/http/docker-objects.ts';
+import type { Task } from '../../proto/http/docker-objects.ts';
 import type { Stack } from '../../proto/http/stacks.ts';
-import {
-  hasExited,
-  hasReached,
-  inWaves,
-  isKeptStopped,
-  startedSpec,
-  startSeconds,
-  stoppedSpec,
-} from '../../proto/http/stop-start.ts';
+import { hasReached, inWaves, isKeptStopped, startSeconds } from '../../proto/http/stop-start.ts';
 import { isJob } from '../model/health.ts';
 import { isInProgress } from '../model/stacks.ts';
 import { ApiError, type Client, filters } from './client.ts';
@@ -32,8 +24,10 @@ const attemptsMax = 10;
 
 /** Resolves once the containers have ended, or work again. Leaves out the jobs, because a new spec would run them. */
 export async function changeStack(run: Run, name: string, verb: StackVerb): Promise<void> {
-  const stack = await read<Stack>(run, `/shoal/stacks/${encodeURIComponent(name)}`);
-  if (stack.Contents === undefined) throw new Error('the managers need Shoal 0.4.0');
+  const path = `/shoal/stacks/${encodeURIComponent(name)}`;
+  const stack = await read<Stack>(run, path);
+  if (stack.Commands === undefined)
+    throw new Error('every manager needs Shoal 0.5.0; until then, use "shoal compose"');
   if (isInProgress(stack.Release)) throw new Error('a release is in progress');
   const jobs = (await read<ClusterSummary>(run, '/shoal/summary')).Services.filter(isJob);
   const services = stack.Services.filter(({ ID }) => !jobs.some((job) => job.ID === ID));
@@ -43,74 +37,35 @@ export async function changeStack(run: Run, name: string, verb: StackVerb): Prom
       Object.fromEntries(DependsOn.map((other) => [other, true])),
     ]),
   );
-  const waves = inWaves(dependencies, services);
-  if (verb === 'stop') {
-    for (const wave of waves.toReversed()) await stop(run, wave);
-    return;
-  }
-  const exited = new Set((await conditionsOf(run)).filter(hasExited).map(({ ID }) => ID));
-  for (const wave of waves) {
-    run.signal.throwIfAborted();
-    try {
-      await stop(
-        run,
-        wave.filter(({ ID }) => verb === 'restart' || exited.has(ID)),
-        (id) => edit(run, id, startedSpec),
-      );
-    } finally {
-      await start(run, wave);
-    }
-    await awaitStart(run, wave, 'up');
-  }
-  await awaitStart(run, services, 'ready');
-}
-
-/** @param stopped is called for each service once its containers have ended, so that it need not wait for the others */
-async function stop(
-  run: Run,
-  services: Services,
-  stopped?: (id: string) => Promise<void>,
-): Promise<void> {
-  if (services.length === 0) return;
-  run.signal.throwIfAborted();
-  for (const { ID } of services) await edit(run, ID, stoppedSpec);
-  const pending = new Set(services.map(({ ID }) => ID));
+  const waves = inWaves(dependencies, services).map((wave) => wave.map(({ ID }) => ID));
+  const request = { Verb: verb, Waves: verb === 'stop' ? waves.toReversed() : waves };
+  const response = await run.client.post(`${path}/commands`, request);
+  const begun = (await response.json()) as { readonly ID: string };
   await waitFor(run, async () => {
-    const path = `/tasks?${filters({ service: [...pending] })}`;
-    const tasks = (await read<readonly Task[]>(run, path)).filter(
-      ({ Status, DesiredState }) =>
-        !isKeptStopped({ state: Status.State, desiredState: DesiredState }),
-    );
-    if (tasks.length === 0) return [];
-    for (const id of pending) {
-      if (tasks.some(({ ServiceID }) => ServiceID === id)) continue;
-      await stopped?.(id);
-      pending.delete(id);
-    }
-    const down = (await read<ClusterSummary>(run, '/shoal/summary')).Nodes.filter(
-      ({ ID, State }) => State === 'down' && tasks.some(({ NodeID }) => NodeID === ID),
-    );
-    for (const { Hostname } of down) run.onNodeDown(Hostname);
-    const stopping = tasks.filter(({ NodeID }) => !down.some(({ ID }) => ID === NodeID));
-    return services.filter(({ ID }) => stopping.some(({ ServiceID }) => ServiceID === ID));
+    const command = (await read<Stack>(run, path)).Commands?.find(({ ID }) => ID === begun.ID);
+    if (command?.Error) throw new Error(command.Error);
+    return services.filter(({ ID }) => command?.Pending.includes(ID));
   });
+  await (verb === 'stop' ? noteDownNodes(run, waves.flat()) : awaitStart(run, services));
 }
 
-/** Tries every service, also after an abort or another service's error. */
-async function start(run: Run, services: Services): Promise<void> {
-  const edits = services.map(({ ID }) => edit(run, ID, startedSpec));
-  await Promise.allSettled(edits);
-  await Promise.all(edits);
+async function noteDownNodes(run: Run, service: string[]): Promise<void> {
+  const tasks = (await read<readonly Task[]>(run, `/tasks?${filters({ service })}`)).filter(
+    ({ Status, DesiredState }) =>
+      !isKeptStopped({ state: Status.State, desiredState: DesiredState }),
+  );
+  for (const { ID, State, Hostname } of (await read<ClusterSummary>(run, '/shoal/summary')).Nodes)
+    if (State === 'down' && tasks.some(({ NodeID }) => NodeID === ID)) run.onNodeDown(Hostname);
 }
 
-async function awaitStart(run: Run, services: Services, goal: 'up' | 'ready'): Promise<void> {
+async function awaitStart(run: Run, services: Services): Promise<void> {
   const untilMs = Date.now() + 1000 * startSeconds;
   await waitFor(run, async () => {
     const conditions = await conditionsOf(run);
     return services.filter(({ ID, Name }) => {
       const condition = conditions.find((one) => one.ID === ID);
       if (condition === undefined) throw new Error(`${Name} was removed`);
-      if (hasReached(condition, goal)) return false;
+      if (hasReached(condition, 'ready')) return false;
       if (condition.State === 'failed')
         throw new Error(`${Name} has failed, and its page says why`);
       if (Date.now() >= untilMs) throw new Error(`${Name} is not ready in time`);
@@ -137,23 +92,13 @@ function read<Body>({ client, signal }: Run, path: string): Promise<Body> {
   });
 }
 
-function edit({ client }: Run, id: string, change: typeof startedSpec): Promise<void> {
-  return withRetries(async () => {
-    const { Spec, Version } = await client.getExact<Service>(`/services/${id}`);
-    const spec = change(Spec);
-    if (spec) await client.post(`/services/${id}/update?version=${Version.Index}`, spec);
-  });
-}
-
-/** Retries after a concurrent update, a lost connection or an election. */
+/** Retries after a lost connection or an election. */
 async function withRetries<Result>(call: () => Promise<Result>): Promise<Result> {
   for (let attempt = 1; ; attempt += 1) {
     try {
       return await call();
     } catch (error) {
-      const isTransient =
-        error instanceof ApiError &&
-        (error.code === 'outOfSequence' || error.status === 0 || error.status > 501);
+      const isTransient = error instanceof ApiError && (error.status === 0 || error.status > 501);
       if (!isTransient || attempt === attemptsMax) throw error;
       await pause();
     }

@@ -11,18 +11,13 @@ interface Notice {
   readonly text: string;
 }
 
-const keyPrefix = 'shoal.unfinished.';
-const mayBeStopped = 'If its page shows stopped services, press Start there.';
 const words = {
-  stop: { doing: 'stopping', done: 'stopped', risk: 'Services may still run.' },
-  start: { doing: 'starting', done: 'started', risk: mayBeStopped },
-  restart: { doing: 'restarting', done: 'restarted', risk: mayBeStopped },
+  stop: { doing: 'stopping', done: 'stopped' },
+  start: { doing: 'starting', done: 'started' },
+  restart: { doing: 'restarting', done: 'restarted' },
 } as const;
 
-/**
- * The stops, starts and restarts of this tab. Each keeps a warning in local storage until it has
- * succeeded, so that the user learns of an interruption even after the browser has crashed.
- */
+/** Follows the stops, starts and restarts that this tab has asked for. */
 export class StackRuns {
   /** By the name of the stack. */
   readonly notices: Signal<ReadonlyMap<string, Notice>> = signal(new Map());
@@ -33,22 +28,9 @@ export class StackRuns {
     this.#client = client;
   }
 
-  /** Shows the stored warnings and guards the tab. Returns the function that aborts all runs. */
+  /** Returns the function that stops following. */
   watch(): () => void {
-    const guard = (event: Event): void => {
-      if (this.#active.size > 0) event.preventDefault();
-    };
-    const load = ({ key }: { readonly key: string | null }): void => {
-      if (!key?.startsWith(keyPrefix)) return;
-      const text = localStorage.getItem(key);
-      this.#show(key.slice(keyPrefix.length), text === null ? undefined : { tone: 'warn', text });
-    };
-    for (const key of Object.keys(localStorage)) load({ key });
-    addEventListener('storage', load);
-    addEventListener('beforeunload', guard);
     return () => {
-      removeEventListener('storage', load);
-      removeEventListener('beforeunload', guard);
       for (const { abort } of this.#active.values()) abort.abort(new Error('you were logged out'));
     };
   }
@@ -65,35 +47,27 @@ export class StackRuns {
   }
 
   dismiss(name: string): void {
-    localStorage.removeItem(keyPrefix + name);
     this.#show(name, undefined);
   }
 
   async #run(name: string, verb: StackVerb, aborted: AbortSignal): Promise<void> {
-    const { doing, done, risk } = words[verb];
-    const key = keyPrefix + name;
+    const { doing, done } = words[verb];
     const warnings = new Set<string>();
     const onNodeDown = (node: string): void => {
       warnings.add(`The node ${node} is down, so its containers may not have stopped.`);
     };
     const onWait = (names: readonly string[]): void => {
       const awaited = names.length > 0 ? `, and waits for ${shortList(names)}` : '';
-      this.#show(name, { tone: 'busy', text: `is ${doing}${awaited}. Keep this tab open.` });
+      this.#show(name, { tone: 'busy', text: `is ${doing}${awaited}.` });
     };
     try {
-      localStorage.setItem(
-        key,
-        `has not finished ${doing}: its tab was closed, reloaded or is still busy. ${risk}`,
-      );
       onWait([]);
       await changeStack({ client: this.#client, signal: aborted, onWait, onNodeDown }, name, verb);
-      localStorage.removeItem(key);
       const text = [`has ${done}.`, ...warnings].join(' ');
       this.#show(name, { tone: warnings.size > 0 ? 'warn' : 'good', text });
     } catch (error) {
-      const text = `has not finished ${doing}: ${messageOf(error)}. ${risk}`;
+      const text = `has not finished ${doing}: ${messageOf(error)}.`;
       this.#show(name, { tone: 'bad', text });
-      localStorage.setItem(key, text);
     }
   }
 

@@ -4,9 +4,10 @@ import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
 import type { StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 
-/** The stack of a service of `shoal deploy`. A stack of `docker stack deploy` has no row. */
+/** The stack of a service of `shoal deploy`. A stack of `docker stack deploy` has a row only during a command. */
 export function deployedStack(view: StoreView, { labels }: ServiceSpec): StackRow | undefined {
-  return view.row(Table.stacks, labels.get(stackNamespaceLabel) ?? '');
+  const stack = view.row(Table.stacks, labels.get(stackNamespaceLabel) ?? '');
+  return stack?.releases.isForCommands === true ? undefined : stack;
 }
 
 export function isDeployed(view: StoreView, spec: ServiceSpec): boolean {

@@ -183,6 +183,8 @@ export const featureLevel = {
   nodeHealth: 5,
   /** A release's default deadline moves, and a deploy without changes withdraws a release that was rolled back. */
   patientReleases: 5,
+  /** The leader carries out `compose stop`, `start`, `restart` and `down`. */
+  stackCommands: 5,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

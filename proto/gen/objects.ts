@@ -7986,6 +7986,10 @@ export interface StackReleases {
   readonly lock: StackLock | undefined;
   /** Present if the stack expires. Needs the feature `previews`. */
   readonly preview: Preview | undefined;
+  /** Oldest first. This and the next field need the feature `stackCommands`. */
+  readonly commands: readonly StackCommand[];
+  /** The row exists only for the commands of a stack of `docker stack deploy`. */
+  readonly isForCommands: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -7996,6 +8000,8 @@ export function newStackReleases(fields: Partial<StackReleases> = {}): StackRele
     history: fields.history ?? noItems,
     lock: fields.lock,
     preview: fields.preview,
+    commands: fields.commands ?? noItems,
+    isForCommands: fields.isForCommands ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8028,16 +8034,24 @@ export function writeStackReleases(writer: Writer, value: StackReleases): void {
     writePreview(writer, value.preview);
     writer.finish(mark);
   }
+  for (const item of value.commands) {
+    const mark = writer.begin(6082);
+    writeStackCommand(writer, item);
+    writer.finish(mark);
+  }
+  if (value.isForCommands) writer.bool(6088, value.isForCommands);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const stackReleasesFields: readonly number[] = [1, 2, 135];
+const stackReleasesFields: readonly number[] = [1, 2, 135, 760, 761];
 
 export function readStackReleases(reader: Reader): StackReleases {
   const value: Draft<StackReleases> = {
     history: noItems,
     lock: undefined,
     preview: undefined,
+    commands: noItems,
+    isForCommands: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8061,6 +8075,15 @@ export function readStackReleases(reader: Reader): StackReleases {
         reader.leave(outerEnd);
         break;
       }
+      case 6082: {
+        const outerEnd = reader.enter('commands');
+        value.commands = reader.added('commands', value.commands, readStackCommand(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 6088:
+        value.isForCommands = reader.bool('isForCommands');
+        break;
       default:
         unknown = reader.skip(tag, stackReleasesFields, unknown);
     }
@@ -12808,6 +12831,188 @@ export function readReleaseExtension(reader: Reader): ReleaseExtension {
         break;
       default:
         unknown = reader.skip(tag, releaseExtensionFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** A `compose stop`, `start`, `restart` or `down` that is in progress or has failed. */
+export interface StackCommand {
+  readonly id: string;
+  /** See `CommandRequest` of the HTTP API. */
+  readonly verb: string;
+  /** What is left to do, in the order of the waves. */
+  readonly steps: readonly CommandStep[];
+  /** The seconds of `--timeout`, or empty. */
+  readonly stopTimeout: string;
+  readonly withVolumes: boolean;
+  readonly error: string;
+  /** Cluster time of the last step. */
+  readonly changedAtMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A StackCommand of `fields`, with defaults for the rest. */
+export function newStackCommand(fields: Partial<StackCommand> = {}): StackCommand {
+  const value: StackCommand = {
+    id: fields.id ?? '',
+    verb: fields.verb ?? '',
+    steps: fields.steps ?? noItems,
+    stopTimeout: fields.stopTimeout ?? '',
+    withVolumes: fields.withVolumes ?? false,
+    error: fields.error ?? '',
+    changedAtMs: fields.changedAtMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeStackCommand(value: StackCommand): Uint8Array {
+  const writer = new Writer();
+  writeStackCommand(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeStackCommand(bytes: Uint8Array): StackCommand {
+  return readStackCommand(new Reader(bytes, 'StackCommand'));
+}
+
+export function writeStackCommand(writer: Writer, value: StackCommand): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.verb !== '') writer.string(18, value.verb);
+  for (const item of value.steps) {
+    const mark = writer.begin(26);
+    writeCommandStep(writer, item);
+    writer.finish(mark);
+  }
+  if (value.stopTimeout !== '') writer.string(34, value.stopTimeout);
+  if (value.withVolumes) writer.bool(40, value.withVolumes);
+  if (value.error !== '') writer.string(50, value.error);
+  if (value.changedAtMs !== 0) writer.uint64(56, value.changedAtMs, 'StackCommand.changedAtMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const stackCommandFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+
+export function readStackCommand(reader: Reader): StackCommand {
+  const value: Draft<StackCommand> = {
+    id: '',
+    verb: '',
+    steps: noItems,
+    stopTimeout: '',
+    withVolumes: false,
+    error: '',
+    changedAtMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 18:
+        value.verb = reader.string('verb');
+        break;
+      case 26: {
+        const outerEnd = reader.enter('steps');
+        value.steps = reader.added('steps', value.steps, readCommandStep(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 34:
+        value.stopTimeout = reader.string('stopTimeout');
+        break;
+      case 40:
+        value.withVolumes = reader.bool('withVolumes');
+        break;
+      case 50:
+        value.error = reader.string('error');
+        break;
+      case 56:
+        value.changedAtMs = reader.uint64('changedAtMs');
+        break;
+      default:
+        unknown = reader.skip(tag, stackCommandFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** A step is due when the earlier waves and the earlier steps of its service are done. */
+export interface CommandStep {
+  readonly serviceId: string;
+  /** A `CommandAction` of the HTTP API. */
+  readonly action: string;
+  readonly wave: number;
+  /** The version of the service's spec when the command was accepted. */
+  readonly specVersion: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A CommandStep of `fields`, with defaults for the rest. */
+export function newCommandStep(fields: Partial<CommandStep> = {}): CommandStep {
+  const value: CommandStep = {
+    serviceId: fields.serviceId ?? '',
+    action: fields.action ?? '',
+    wave: fields.wave ?? 0,
+    specVersion: fields.specVersion ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeCommandStep(value: CommandStep): Uint8Array {
+  const writer = new Writer();
+  writeCommandStep(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeCommandStep(bytes: Uint8Array): CommandStep {
+  return readCommandStep(new Reader(bytes, 'CommandStep'));
+}
+
+export function writeCommandStep(writer: Writer, value: CommandStep): void {
+  if (value.serviceId !== '') writer.string(10, value.serviceId);
+  if (value.action !== '') writer.string(18, value.action);
+  if (value.wave !== 0) writer.uint32(24, value.wave, 'CommandStep.wave');
+  if (value.specVersion !== 0) writer.uint64(32, value.specVersion, 'CommandStep.specVersion');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const commandStepFields: readonly number[] = [1, 2, 3, 4];
+
+export function readCommandStep(reader: Reader): CommandStep {
+  const value: Draft<CommandStep> = {
+    serviceId: '',
+    action: '',
+    wave: 0,
+    specVersion: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.serviceId = reader.string('serviceId');
+        break;
+      case 18:
+        value.action = reader.string('action');
+        break;
+      case 24:
+        value.wave = reader.uint32('wave');
+        break;
+      case 32:
+        value.specVersion = reader.uint64('specVersion');
+        break;
+      default:
+        unknown = reader.skip(tag, commandStepFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

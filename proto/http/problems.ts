@@ -43,6 +43,7 @@ export const problemKinds = {
   'global-service-empty': 'warning',
   'release-failed': 'warning',
   'release-stuck': 'warning',
+  'command-unfinished': 'warning',
   'preview-stuck': 'warning',
   'rollback-image-missing': 'warning',
   'files-missing': 'warning',

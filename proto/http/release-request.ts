@@ -25,6 +25,8 @@ export interface ReleaseService {
   readonly DependsOn: readonly ReleaseDependency[];
   /** Looks the image's tag up again. Otherwise an unchanged tag keeps its digest. */
   readonly Pull?: boolean;
+  /** Replaces its tasks even if nothing has changed. A job ignores it. */
+  readonly Recreate?: boolean;
   /** A value of `X-Registry-Auth` for the image's registry. It is stored with the service and never shown. Without it, a stored one stays. */
   readonly RegistryAuth?: string | undefined;
   readonly Volumes?: ReleaseVolumes | undefined;

@@ -45,6 +45,7 @@ import type * as volumes from './volumes.ts';
 import type { CancelledRestore, UndoRequest, UndoResponse } from './volume-restores.ts';
 import type { ServiceCondition } from './conditions.ts';
 import type { StandbyChange, StandbyRequest } from './standbys.ts';
+import type { CommandRequest } from './stack-commands.ts';
 import type * as variables from './variables.ts';
 
 /**
@@ -197,6 +198,8 @@ export const shoalRoutes = {
   >,
   /** Makes a preview an ordinary stack; 409 once its removal has begun. It is idempotent. */
   'POST /shoal/stacks/:name/keep': { ...operator, status: 204 } as Route<void>,
+  /** Stops, starts, restarts or removes services in order. The stack's `Commands` show the progress. */
+  'POST /shoal/stacks/:name/commands': operator as Post<CommandRequest, { readonly ID: string }>,
   /** Removes a stack with its releases. `volumes` deletes its data too, except the comma-separated volumes of `keep`, and needs the admin role. */
   'DELETE /shoal/stacks/:name': operator as Route<
     stacks.StackRemoval,

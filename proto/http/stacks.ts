@@ -2,6 +2,7 @@ import type { OneOffOptions } from './one-offs.ts';
 import type { PlannedPreview, StackPreview } from './previews.ts';
 import type { ReleaseRequest } from './release-request.ts';
 import type { PlannedStandby } from './standbys.ts';
+import type { CommandStatus } from './stack-commands.ts';
 
 /** The options of everything that starts a release. */
 export interface ReleaseOptions {
@@ -94,6 +95,8 @@ export interface StackPlan {
   readonly SupportsSharing?: boolean | undefined;
   /** The daemon knows a service's `RegistryAuth`. */
   readonly SupportsRegistryAuth?: boolean | undefined;
+  /** The manager reads `Recreate`. */
+  readonly SupportsRecreate?: boolean | undefined;
   readonly Preview?: PlannedPreview | undefined;
   readonly Questions: readonly PlanQuestion[];
   /** A release is refused unless this is empty. */
@@ -261,6 +264,8 @@ export interface Stack extends StackSummary {
   readonly Volumes: readonly string[];
   /** Absent before 0.4.0. */
   readonly Contents?: StackContents | undefined;
+  /** Absent until every manager has 0.5.0. */
+  readonly Commands?: readonly CommandStatus[] | undefined;
 }
 
 /** What a stack has at one moment. A client reads it before a removal, and sends it back to resume that removal. */

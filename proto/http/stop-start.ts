@@ -1,4 +1,4 @@
-// How the CLI and the dashboard stop and start services while keeping their containers.
+// How services stop and start while keeping their containers.
 import { VerbLabel } from '../../common/pure/labels.ts';
 import type { ServiceCondition } from './conditions.ts';
 import type { ServiceSpec } from './docker-specs.ts';

@@ -6,6 +6,7 @@ import type * as http from '../http/stacks.ts';
 import type { FileKind } from '../../common/pure/file-references.ts';
 import type { RequestContext } from '../../common/ports/api-call.ts';
 import type { SecretInput } from './secret-api.ts';
+import type { CommandRequest } from '../http/stack-commands.ts';
 import type { ServiceVariables } from '../http/variables.ts';
 
 export interface ProjectService {
@@ -14,6 +15,7 @@ export interface ProjectService {
   readonly spec: ServiceSpec;
   readonly dependsOn: readonly ReleaseDependency[];
   readonly pull: boolean;
+  readonly recreate?: boolean;
   /** Absent from a rollback, and from the request of a CLI before 0.4.0. */
   readonly volumeFacts?: VolumeFacts | undefined;
   readonly groupFacts?: ReleaseGroup | undefined;
@@ -131,6 +133,8 @@ export interface StackApi {
     stack: string,
     request: http.RollbackRequest,
   ): Promise<http.ReleaseStart>;
+  /** Returns the command's id. */
+  command(caller: ReleaseCaller, stack: string, request: CommandRequest): Promise<string>;
   keep(context: RequestContext, stack: string): Promise<void>;
   remove(
     caller: ReleaseCaller,

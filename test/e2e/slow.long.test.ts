@@ -10,6 +10,7 @@ import { hungSteps } from './slow/hung-steps.ts';
 import { electionSteps } from './slow/election-steps.ts';
 import { lifeCycleSteps } from './slow/life-cycle.ts';
 import { starvedSteps } from './slow/starved-steps.ts';
+import { patienceSteps } from './slow/patience-steps.ts';
 
 describe('three managers and a worker', { timeout: 600_000 }, () => {
   const cluster = slowCluster();
@@ -25,6 +26,7 @@ describe('three managers and a worker', { timeout: 600_000 }, () => {
   hungSteps(cluster);
   electionSteps(cluster);
   lifeCycleSteps(cluster);
+  patienceSteps(cluster);
 });
 
 describe('three starved managers with slow disks', { timeout: 900_000 }, () => {

@@ -2,7 +2,7 @@
 import type { Problem } from '../../proto/http/problems.ts';
 import { splitWords } from '../../cli/commands/service/spec/shell-words.ts';
 import { releaseMs, type WalkCluster } from './cluster.ts';
-import { edited, stacks } from './project.ts';
+import { stacks } from './project.ts';
 import type { User } from './user.ts';
 
 const { production, preview } = stacks;
@@ -51,12 +51,8 @@ async function repair(cluster: WalkCluster, user: User): Promise<boolean> {
   const [change, beganMs] = [{ stack: production, flags: ['--prune'] }, cluster.nowMs()];
   for (let round = 1; round <= 3; round += 1) {
     if (round > 1) await followRemedies(cluster, user);
-    if (await user.deploy(change, agreeing)) {
-      // C4 has judged that failure. The user gets around it.
-      user.giveUp(production);
-      await user.run(['compose', 'down'], agreeing);
-      user.project = edited(user.project, { change: { web: { hasEarlyPort: false } } });
-    } else if (await until(cluster, settleMs / 3, () => serves(cluster, user))) return true;
+    await user.deploy(change, agreeing);
+    if (await until(cluster, settleMs / 3, () => serves(cluster, user))) return true;
   }
   const lacksSchema = (user.clients.get(production)?.lackedSchemaAtMs ?? -1) >= beganMs;
   const cause = lacksSchema ? 'no schema' : (slownessOf(cluster) ?? 'unexplained');
@@ -76,9 +72,6 @@ async function checkNoProblem(cluster: WalkCluster, user: User): Promise<void> {
   for (let round = 1; round <= 3; round += 1) {
     if (await until(cluster, settleMs / 3, isClean)) return cluster.reached('status was clean');
     await followRemedies(cluster, user);
-    const problems = await problemsOf(cluster);
-    // The deploy that it asks for has been made.
-    if (problems?.length === 1 && problems[0].Kind === 'release-failed') break;
   }
   const problems = await problemsOf(cluster);
   if (problems === undefined) cluster.fail('C7', slownessOf(cluster) ?? 'no answer', 'no answer');

@@ -32,6 +32,7 @@ export interface Worker {
   readonly stopSeconds: number;
   /** It exits if another instance runs. */
   readonly isSingleton: boolean;
+  readonly stopsFirst?: boolean;
 }
 
 export interface Project {
@@ -153,12 +154,13 @@ function databaseService(db: Database, stack: string): object {
   };
 }
 
-function workerService({ version, stopSeconds, isSingleton }: Worker): object {
+function workerService({ version, stopSeconds, isSingleton, stopsFirst }: Worker): object {
   return {
     image: 'worker:1',
     restart: 'always',
     environment: { VERSION: version, STOP_SECONDS: stopSeconds, SINGLETON: isSingleton ? 1 : '' },
     stop_grace_period: stopSeconds > 5 ? '2h' : undefined,
+    deploy: stopsFirst ? { update_config: { order: 'stop-first' } } : undefined,
   };
 }
 

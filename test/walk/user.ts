@@ -1,9 +1,9 @@
 import { StackClients, type Role } from './clients.ts';
 import type { Outcome, WalkCluster } from './cluster.ts';
 import type { Loss } from './ledger.ts';
-import { stopSecondsMax, type Action, type Step, type Walk } from './plan.ts';
+import { type Action, type Step, type Walk } from './plan.ts';
 import { canHave, composeFile, edited, stacks, type Defect, type Project } from './project.ts';
-import { judgeVerdict, specsOf, verdictOf } from './verdicts.ts';
+import { advisesStopFirst, judgeVerdict, specsOf, verdictOf } from './verdicts.ts';
 
 const { production, preview } = stacks;
 const pollMs = 5000;
@@ -35,7 +35,6 @@ export class User {
   #command: Promise<Outcome> = Promise.resolve({ code: 0, text: '' });
   #rows = 0;
   #hasRepository = false;
-  #hadLongStop = false;
   readonly #backedUp = new Set<string>();
 
   constructor(cluster: WalkCluster, walk: Walk) {
@@ -59,29 +58,28 @@ export class User {
     await this.#cluster.sleep(restMs);
   }
 
-  /** Deploys the project. Returns true if a good version was blamed. */
-  async deploy({ stack, defect, flags, isStored }: Change, manner: Manner): Promise<boolean> {
+  /** Deploys the project. If the verdict advises it, a singleton stops first from then on. */
+  async deploy({ stack, defect, flags, isStored }: Change, manner: Manner): Promise<void> {
     const [cluster, project, clients] = [this.#cluster, this.project, this.#clientsOf(stack)];
     const specs = await specsOf(cluster, stack);
     const isAlone = await this.#isAtRest();
-    this.#hadLongStop ||= project.worker?.stopSeconds === stopSecondsMax;
     const deploy = {
       stack,
       project,
       defect,
       beganMs: cluster.nowMs(),
-      hadLongStop: this.#hadLongStop,
     };
     if (project.db === undefined) clients.expect('db', false);
     const outcome = await this.run(['deploy', ...flags], manner, { stack, defect, isStored });
     const hasWarned = outcome.text.includes('Warning: web answers GET / with status 5');
     const known = { ...deploy, hasWarned, specs: isAlone ? specs : undefined };
-    const hasFailed = await judgeVerdict(cluster, clients, known, verdictOf(outcome));
-    if (outcome.code !== 0) return hasFailed;
+    await judgeVerdict(cluster, clients, known, verdictOf(outcome));
+    if (advisesStopFirst(project, verdictOf(outcome)))
+      this.project = edited(project, { change: { worker: { stopsFirst: true } } });
+    if (outcome.code !== 0) return;
     this.suspicion = defect === undefined ? 'unexplained' : `a version that ${defect}`;
     clients.expect('web', true);
     clients.expect('db', project.db !== undefined);
-    return hasFailed;
   }
 
   /** Runs a command in the project's directory. A yes gives up the data that the question names. */
@@ -200,7 +198,6 @@ export class User {
     const { code, text } = await this.run(['compose', verb], manner);
     if (code === 0 && /^web: (?:re)?started/m.test(text))
       this.clients.get(production)?.expect('web', true);
-    else if (code !== 0 && verb === 'restart') this.suspicion = 'a restart that did not end';
   }
 
   /** One node is drained at a time, so that the services have a place. */

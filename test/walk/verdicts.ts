@@ -8,8 +8,6 @@ export interface Deploy {
   readonly project: Project;
   readonly defect: Defect | undefined;
   readonly beganMs: number;
-  /** A worker of this or an earlier version takes longer to stop than a release may take. */
-  readonly hadLongStop: boolean;
   /** The result of `specsOf` before it. */
   readonly specs: string | undefined;
   /** The command has warned that the site answers with a 5xx status. */
@@ -38,27 +36,36 @@ export function verdictOf({ text }: Outcome): string {
   return /^release \d+ of \S+ (?:succeeded|was rolled|failed|could not).*/m.exec(text)?.[0] ?? '';
 }
 
-/** Checks invariants C3 and C4. Returns true if a good version was blamed. */
+/** True if the verdict names the setting that a singleton lacks. */
+export function advisesStopFirst({ worker }: Project, verdict: string): boolean {
+  return (
+    worker?.isSingleton === true &&
+    !worker.stopsFirst &&
+    /(?:rolled back|stays in place).*worker failed.*order: stop-first/.test(verdict)
+  );
+}
+
+/** Checks invariants C3 and C4. */
 export async function judgeVerdict(
   cluster: WalkCluster,
   clients: StackClients,
   deploy: Deploy,
   verdict: string,
-): Promise<boolean> {
-  if (verdict === '') return false;
+): Promise<void> {
+  if (verdict === '') return;
   if (/^\S+ \d+ of \S+ succeeded/.test(verdict)) {
     await checkServes(cluster, clients, deploy);
-    return false;
+    return;
   }
   if (verdict.includes('was rolled back')) await checkRestored(cluster, deploy);
   if (deploy.defect !== undefined || clients.lackedSchemaAtMs >= deploy.beganMs) {
     cluster.reached('a bad version failed');
-    return false;
+    return;
   }
-  const cause = blameOf(deploy, verdict, cluster.faultsSince(deploy.beganMs - aftermathMs));
+  if (advisesStopFirst(deploy.project, verdict)) return;
+  const cause = blameOf(verdict, cluster.faultsSince(deploy.beganMs - aftermathMs));
   if (cause === undefined) cluster.reached('a verdict named a machine');
   else cluster.fail('C4', cause, verdict);
-  return cause !== undefined;
 }
 
 async function checkServes(
@@ -91,14 +98,7 @@ async function checkRestored(cluster: WalkCluster, { stack, specs }: Deploy): Pr
 }
 
 /** Why a good version has failed; undefined if the verdict does not blame the version. */
-function blameOf(
-  { project, hadLongStop }: Deploy,
-  verdict: string,
-  faults: readonly string[],
-): string | undefined {
-  if (verdict.includes('listens on port 22')) return 'another port opens first';
-  if (project.worker?.isSingleton && /worker failed.*code 9\b/.test(verdict))
-    return 'the program allows one instance';
+function blameOf(verdict: string, faults: readonly string[]): string | undefined {
   // The figures of the traffic may name nodes too.
   const [reason] = verdict.split(/; \d+ requests? served/);
   if (
@@ -106,7 +106,6 @@ function blameOf(
     /\b(?:n\d+|nodes?|engine|registry|pull(?:ed)?|fetch(?:ed)?)\b/.test(reason)
   )
     return undefined;
-  if (hadLongStop && reason.includes('is not ready after')) return 'a long stop';
   if (faults.some((kind) => likeCrashes.test(kind))) return undefined;
   return faults.length > 0 ? 'the fault of a machine' : 'unexplained';
 }

@@ -13,7 +13,8 @@ import { runStackRm, type StackRmFlags } from '../stack/remove.ts';
 import { awaitStop } from './await-stop.ts';
 import { type ChangeArgs, findOwnStack, requireCurrentManager } from './deployed.ts';
 import { deployedOf } from './find-stack.ts';
-import { knownDependencies, type StopFlags, stopServices } from './lifecycle.ts';
+import { knownDependencies, type StopFlags } from './lifecycle.ts';
+import { beginCommand } from './command.ts';
 
 /**
  * Removes the stack, or the named services with those that depend on them, and waits for the end of their tasks.
@@ -60,7 +61,10 @@ export async function runComposeDown(
           'Note: the services that are left may be stopped; "shoal compose start" starts them\n',
         ),
       );
-    for (const wave of early) await stopServices(context, wave, flags, signal);
+    const verb = services.length === 0 ? 'down' : 'remove';
+    if (early.length === 0 && (verb === 'down' || going.length === 1)) return;
+    const finish = await beginCommand(context, { found, verb, waves, flags }, signal);
+    for (const wave of early) await finish(wave);
   };
   if (services.length === 0) {
     const spared = Object.keys(stack.PathClasses).map((path) => pathVolumeName(name, path));

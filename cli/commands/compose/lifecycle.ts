@@ -1,36 +1,24 @@
 /** `compose stop`, `start` and `restart`. */
-import { filesLabel, CronLabel, HookLabel } from '../../../common/pure/labels.ts';
+import { filesLabel, CronLabel } from '../../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../../proto/http/docker-specs.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';
-import {
-  hasExited,
-  inWaves,
-  isKeptStopped,
-  startedSpec,
-  startSeconds,
-  stoppedSpec,
-  withDependencies,
-} from '../../../proto/http/stop-start.ts';
+import { inWaves, startSeconds, withDependencies } from '../../../proto/http/stop-start.ts';
 import { loadCompose } from '../../compose/load/load.ts';
 import { printable } from '../../render/text.ts';
-import { readService, type TaskView } from '../../render/views.ts';
+import { readService } from '../../render/views.ts';
 import { CliError, type CommandContext } from '../context.ts';
 import { getService, listTasks } from '../resources.ts';
 import { waitForService } from '../service/wait.ts';
-import { awaitStop } from './await-stop.ts';
 import { type ChangeArgs, editService, findOwnStack, requireCurrentManager } from './deployed.ts';
 import { deployedOf, type FoundStack, serviceOf, type StackService } from './find-stack.ts';
 import { type Dependencies, dependenciesOf, withRestarted } from './selection.ts';
 import { awaitServices } from './await-start.ts';
-import { callRoute } from '../shoal-api.ts';
-import { adviseOnOutage } from '../outage.ts';
+import { beginCommand, type Command } from './command.ts';
 
 export interface StopFlags {
   /** Seconds, in place of the services' grace periods. */
   readonly timeout?: number;
 }
-
-type Waves = readonly (readonly StackService[])[];
 
 const liveStates: ReadonlySet<string> = new Set(['preparing', 'ready', 'starting', 'running']);
 
@@ -43,55 +31,16 @@ export async function runComposeStop(
   const found = await findOwnStack(context, args, signal);
   requireCurrentManager(found, 'stop');
   const services = await chosen(context, { found, args, verb: 'stop' }, signal);
-  for (const wave of inWaves(knownDependencies(args), services).toReversed()) {
-    await stopServices(context, wave, args.flags, signal);
+  const waves = inWaves(knownDependencies(args), services).toReversed();
+  const finish = await beginCommand(
+    context,
+    { found, verb: 'stop', waves, flags: args.flags },
+    signal,
+  );
+  for (const wave of waves) {
+    await finish(wave);
     report(context, wave, 'stopped');
   }
-}
-
-/**
- * Leaves jobs alone. Ends when the services have only tasks whose container is stopped and kept.
- * `stopped` is called for each service as soon as that is so for it.
- * @throws CliError if a `pre_stop` command has failed in this stop
- */
-export async function stopServices(
-  context: CommandContext,
-  services: readonly StackService[],
-  { timeout, stopped }: StopFlags & { readonly stopped?: (id: string) => Promise<void> },
-  signal: AbortSignal,
-): Promise<void> {
-  const pending = new Set<string>();
-  const hooked = new Map<string, string>();
-  for (const { ID, Name } of services) {
-    const edit = (Spec: Sparse<ServiceSpec>): object | undefined => {
-      if (readService({ Spec }).mode.endsWith('job')) return undefined;
-      pending.add(ID);
-      const spec = stoppedSpec(Spec, timeout);
-      if (spec && Spec?.Labels?.[HookLabel.pre_stop]) hooked.set(ID, Name);
-      return spec;
-    };
-    await editService(context, ID, edit, signal);
-  }
-  const errors = new Map<string, string>();
-  const remaining = async (): Promise<readonly TaskView[]> => {
-    const tasks =
-      pending.size > 0 ? await listTasks(context, { service: [...pending] }, signal) : [];
-    for (const { id, serviceId, error } of tasks.filter(isKeptStopped))
-      if (error !== '' && hooked.has(serviceId))
-        errors.set(id, printable(`${hooked.get(serviceId)}: ${error}`));
-    const live = tasks.filter((task) => !isKeptStopped(task));
-    for (const id of pending.difference(new Set(live.map(({ serviceId }) => serviceId)))) {
-      await stopped?.(id);
-      pending.delete(id);
-    }
-    return live;
-  };
-  await awaitStop(context, remaining, signal);
-  const faults = [...errors.values()];
-  if (faults.length > 0)
-    throw new CliError(
-      `${faults.join('\n')}\nThe command has ended early: see "shoal compose ps -a".`,
-    );
 }
 
 /** Starts the services that are stopped or have exited, with their dependencies. */
@@ -109,10 +58,8 @@ export async function runComposeStart(
   const names = withDependencies(dependencies, args.services);
   const services = await chosen(context, { found, args, names, verb: 'start' }, signal);
   requireCurrentManager(found, 'start');
-  const conditions = await callRoute(context, 'GET /shoal/conditions', { query: {} }, signal);
-  const ended = conditions.filter(hasExited);
-  const stopFirst = services.filter(({ ID }) => ended.some((one) => one.ID === ID));
-  await bringUp(context, inWaves(dependencies, services), { ...args.flags, stopFirst }, signal);
+  const waves = inWaves(dependencies, services);
+  await bringUp(context, { found, verb: 'start', waves, flags: args.flags }, signal);
   report(context, services, 'started');
 }
 
@@ -127,16 +74,12 @@ export async function runComposeRestart(
   const dependencies = knownDependencies(args);
   const names = withRestarted(args.flags.deps ? dependencies : new Map(), args.services);
   const services = await chosen(context, { found, args, names, verb: 'restart' }, signal);
-  await bringUp(
-    context,
-    inWaves(dependencies, services),
-    { ...args.flags, stopFirst: services },
-    signal,
-  );
+  const waves = inWaves(dependencies, services);
+  await bringUp(context, { found, verb: 'restart', waves, flags: args.flags }, signal);
   report(context, services, 'restarted');
 }
 
-/** Replaces the containers of one service after the other. */
+/** Replaces the containers of one service after the other, for a manager of 0.4.0. */
 export async function recreate(
   context: CommandContext,
   services: readonly StackService[],
@@ -216,45 +159,19 @@ function hasProjectFiles(spec: Sparse<ServiceSpec>): boolean {
 
 async function bringUp(
   context: CommandContext,
-  waves: Waves,
-  options: StopFlags & {
-    readonly waitTimeout?: number;
-    readonly stopFirst: readonly StackService[];
-  },
+  command: Command,
   signal: AbortSignal,
 ): Promise<void> {
-  let untilMs = context.clock.nowMs() + 1000 * (options.waitTimeout || startSeconds);
-  // Ctrl-C during a restart must not leave a service stopped.
-  const start = (id: string): Promise<void> =>
-    editService(context, id, startedSpec, new AbortController().signal);
+  const { waves, flags } = command;
+  const finish = await beginCommand(context, command, signal);
+  let untilMs = context.clock.nowMs() + 1000 * (flags.waitTimeout || startSeconds);
   for (const services of waves) {
     const stopMs = context.clock.nowMs();
-    try {
-      await stopServices(
-        context,
-        services.filter((one) => options.stopFirst.includes(one)),
-        // No service stays down while another takes long to stop.
-        { ...options, stopped: start },
-        signal,
-      );
-    } finally {
-      await startAll(services, start);
-    }
+    await finish(services);
     untilMs += context.clock.nowMs() - stopMs;
     await awaitServices(context, { services, goal: 'up', untilMs }, signal);
   }
   await awaitServices(context, { services: waves.flat(), goal: 'ready', untilMs }, signal);
-}
-
-/** Tries every service, also after another's error, such as its removal by a release. */
-async function startAll(
-  services: readonly StackService[],
-  start: (id: string) => Promise<void>,
-): Promise<void> {
-  const errors: unknown[] = [];
-  for (const { ID } of services) await start(ID).catch((error: unknown) => errors.push(error));
-  if (errors.length > 0)
-    adviseOnOutage('A service may still be stopped: run "shoal compose start".')(errors[0]);
 }
 
 function report(context: CommandContext, services: readonly StackService[], outcome: string): void {

@@ -47,6 +47,7 @@ export async function runComposeUp(
     prune: flags.removeOrphans === true,
     pull: flags.pull === 'always',
     build: flags.build,
+    recreate: flags.forceRecreate === true,
     withRegistryAuth: flags.withRegistryAuth,
     yes: flags.yes === true,
     accept: flags.accept,
@@ -57,7 +58,7 @@ export async function runComposeUp(
   const plan = await runDeploy(context, args, signal);
   if (flags.dryRun === true) return;
   const name = plan.Stack;
-  if (flags.forceRecreate === true) {
+  if (flags.forceRecreate === true && plan.SupportsRecreate !== true) {
     const kept = plan.Services.filter(
       ({ Name, Action, Job, Downtime }) =>
         !Job &&

@@ -37,6 +37,7 @@ export interface DeployFlags extends ComposeOptions, OfferFlags {
   readonly prune?: boolean;
   readonly expires?: string;
   readonly pull?: boolean;
+  readonly recreate?: boolean;
   /** True builds every image, and false none. */
   readonly build?: boolean | undefined;
   readonly withRegistryAuth?: boolean | undefined;
@@ -153,9 +154,13 @@ async function servicesOf(
   { request, recipes }: PreparedProject,
   signal: AbortSignal,
 ): Promise<DeployRequest['Services']> {
-  const Services = request.Services.map((one) =>
-    flags.pull === true ? { ...one, Pull: true } : one,
-  );
+  const named = flags.services ?? [];
+  const Services = request.Services.map((one) => ({
+    ...one,
+    ...(flags.pull === true && { Pull: true }),
+    ...(flags.recreate === true &&
+      (named.length === 0 || named.includes(one.Name)) && { Recreate: true }),
+  }));
   if (flags.withRegistryAuth !== true) return Services;
   return await withLogins(
     docker,

@@ -58,7 +58,10 @@ function addReleaseOptions(command: Command): Command {
   return command
     .option('--plan', 'print the plan and change nothing')
     .option('-d, --detach', 'do not wait for the verdict')
-    .option('--timeout <duration>', 'fail the release after this time (default 10m)')
+    .option(
+      '--timeout <duration>',
+      'fail the release after this time (default 10m, plus grace periods and pulls)',
+    )
     .addOption(yesOption())
     .addOption(acceptOption())
     .addOption(jsonOption('print the verdict, or with --plan the plan, as JSON'));

@@ -36,10 +36,7 @@ export function StackActions({ name, services }: ActionsProps): VNode | null {
             {jobNote}
           </Action>
           <Action verb="Restart" subject={name} run={() => stackRuns.begin(name, 'restart')}>
-            <p>
-              Each service is down while its containers stop and start again. Keep this tab open
-              until the end, or services may stay stopped.
-            </p>
+            <p>Each service is down while its containers stop and start again.</p>
             {jobNote}
           </Action>
         </>

@@ -89,7 +89,7 @@ export function nextCleanup(view: StoreView, stack: StackRow, nowMs: number): Dr
       reason: reasonAs('stackRemove', stack.id),
       ops: [putReleases(stack, { history: [] })],
     };
-  if (releases.preview !== undefined) return undefined;
+  if (releases.preview !== undefined || releases.commands.length > 0) return undefined;
   const remembered = releases.history.length + memory.pathClasses.size + memory.volumes.length;
   if (remembered + imageVolumesOfStack(view, stack.id).length > 0) return undefined;
   // Without the row, nothing would remove the networks and secrets of a one-off.

@@ -237,10 +237,11 @@ export function shownChanges(before: ServiceSpec, after: ServiceSpec): readonly 
 /** Why a service gets new tasks, or a job a new run, although its containers stay the same. */
 function restartCauses(
   { draft, planned, nowMs, runsJobs }: ServiceContext,
-  { dependsOn }: WantedService,
+  { dependsOn, recreate }: WantedService,
   service: ServiceRow,
 ): readonly string[] {
   if (service.job !== undefined && (!runsJobs || isScheduled(service.current.spec))) return [];
+  if (recreate === true && service.job === undefined) return ['--force-recreate'];
   const restarting = dependsOn
     .filter(({ Service, Restart }) => Restart && planned.get(Service)?.restarts === true)
     .map(({ Service }) => `${Service} changes`);

@@ -196,6 +196,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
     MayRestore: context.admission.role === 'admin',
     SupportsSharing: true,
     SupportsRegistryAuth: true,
+    SupportsRecreate: true,
     Questions: draft.questions,
     Errors: draft.errors,
     Warnings: draft.warnings,

@@ -32,6 +32,7 @@ import { isExpired } from '../../releases/previews.ts';
 import { deadlines } from '../../deadlines.ts';
 import { isDown } from '../../store/node-status.ts';
 import { withStallLimit } from '../../../common/run/deadline.ts';
+import type { RequestContext } from '../../../common/ports/api-call.ts';
 
 const taskPollMs = 100;
 /** Marks a removal's lock, which a resumed removal takes over instead of waiting for it to expire. */
@@ -49,6 +50,22 @@ interface RemovalRequest {
 export interface RemovalParts extends StagingParts {
   readonly volumes: VolumeApi;
   readonly clock: Clock;
+}
+
+/** Runs `work` to its end although the client goes away, as long as it makes progress. */
+export function withoutClient<Result>(
+  clock: Clock,
+  context: RequestContext,
+  work: (context: RequestContext) => Promise<Result>,
+): Promise<Result> {
+  let steps = 0;
+  const advanced = (): void => {
+    steps += 1;
+    context.advanced?.();
+  };
+  const { signal } = new AbortController();
+  const limit = { clock, durationMs: deadlines.removalStallMs, signal, progress: () => steps };
+  return withStallLimit(limit, (inner) => work({ ...context, signal: inner, advanced }));
 }
 
 /** Removes a stack. A release in progress ends with it. A removal that is interrupted can be repeated. */
@@ -96,7 +113,8 @@ export async function removeStack(
       (name) => !isStored(view, name),
     );
     for (const name of existing.filter((one) => doomed.includes(one))) {
-      await lock.renew();
+      // Fails if a resumed removal has taken the lock over.
+      await lock.write((_, row) => stagingChange([putReleases(row, {})]));
       const reason = whyKept(view, { stack, resumed }, name);
       if (reason !== undefined) Warnings.push(`the volume ${name} stays: ${reason}`);
       else if (await remove(`the volume ${name}`, removeVolume(parts, caller, name)))
@@ -113,7 +131,7 @@ export async function removeStack(
       const pathStates = isGone ? new Map<string, string>() : row.memory.pathStates;
       const value = { ...row.memory, pathClasses, pathStates, origin, volumes: left };
       const memory = putOp({ ...homeOf.stackMemory, key: stack }, { kind: 'stackMemory', value });
-      const change = stagingChange([memory, putReleases(row, { lock: undefined })]);
+      const change = stagingChange([memory, putReleases(row, { lock: undefined, commands: [] })]);
       return { ...change, reason: reasonAs('stackRemove', stack) };
     });
     const Services = services.map(({ current }) => shortName(stack, current.spec)).toSorted();

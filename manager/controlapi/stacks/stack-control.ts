@@ -50,7 +50,7 @@ import {
   type Planned,
 } from './plan.ts';
 import { withPulls } from './pulls.ts';
-import { removeStack } from './removal.ts';
+import { removeStack, withoutClient } from './removal.ts';
 import { goalOfRelease, rollbackTarget, stopText, withTarget } from './rollback.ts';
 import {
   busyText,
@@ -71,6 +71,9 @@ import { oversizedVolumes } from '../volumes/standby-fit.ts';
 import { convertedSizes } from './plan-standbys.ts';
 import { withTimeoutWarnings } from './plan-timeout.ts';
 import { withdrawFailures } from './withdraw.ts';
+import { storeCommand } from './command.ts';
+import { commandStatus } from '../../releases/commands.ts';
+import type { CommandRequest } from '../../../proto/http/stack-commands.ts';
 import { recordOps } from '../variables/plan-variables.ts';
 
 const keyBytes = 32;
@@ -118,7 +121,11 @@ export class StackControl implements StackApi {
     const view = await this.#fresh(context);
     const details = stackDetails(view, stack);
     if (details === undefined) throw new ShoalError('notFound', `stack ${stack} not found`);
-    return { ...stackFor(view, context, details), Contents: contentsOf(view, stack) };
+    const commands = view.row(Table.stacks, stack)?.releases.commands ?? [];
+    const Commands = hasFeature(view, 'stackCommands')
+      ? commands.map((one) => commandStatus(view, one, this.#nowMs()))
+      : undefined;
+    return { ...stackFor(view, context, details), Commands, Contents: contentsOf(view, stack) };
   }
 
   async status(context: RequestContext, name: string, number: number): Promise<http.ReleaseStatus> {
@@ -242,9 +249,25 @@ export class StackControl implements StackApi {
     const staging = await this.#staging(caller.context, stack);
     if (resumed === undefined) await this.get(caller.context, stack);
     const parts = { ...staging, volumes: this.#cluster.volumes, clock: this.#parts.ca.clock };
-    const removal = await removeStack(parts, caller, { stack, withVolumes, spared, resumed });
-    await this.#cluster.images.removeConfined(caller.context, stack);
-    return removal;
+    return await withoutClient(parts.clock, caller.context, async (context) => {
+      const removal = await removeStack(
+        parts,
+        { ...caller, context },
+        { stack, withVolumes, spared, resumed },
+      );
+      await this.#cluster.images.removeConfined(context, stack);
+      return removal;
+    });
+  }
+
+  async command(caller: ReleaseCaller, stack: string, request: CommandRequest): Promise<string> {
+    const staging = await this.#staging(caller.context, stack);
+    return await storeCommand(
+      { ...staging, nodes: this.#nodes(caller.context) },
+      caller,
+      stack,
+      request,
+    );
   }
 
   async keep(context: RequestContext, stack: string): Promise<void> {

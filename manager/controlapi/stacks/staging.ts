@@ -19,6 +19,7 @@ import {
   type Release,
   type StackMemory,
   type StackOrigin,
+  type StackCommand,
 } from '../../../proto/gen/objects.ts';
 import { newServiceSpec } from '../../../proto/gen/specs.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
@@ -54,6 +55,7 @@ import { isExpired } from '../../releases/previews.ts';
 import { nextPreview } from '../previews/plan-preview.ts';
 import { deadlines } from '../../deadlines.ts';
 import { hasFeature } from '../../store/levels.ts';
+import { withoutServices } from '../../releases/commands.ts';
 import { putRecord } from '../variables/plan-variables.ts';
 
 /** The reason of the change sets that the timeline leaves out. */
@@ -177,7 +179,7 @@ export class StackLock {
       untilMs: this.#parts.nowMs() + deadlines.stackLockMs,
     });
     if (stack !== undefined) {
-      const change = stagingChange([putReleases(stack, { history, lock })]);
+      const change = stagingChange([putReleases(stack, { history, lock, isForCommands: false })]);
       return { ...change, reads: [readReleases(stack)], needsFreshView: true };
     }
     const memory = newStackMemory({ nameKey: this.#parts.key });
@@ -326,10 +328,24 @@ function startChange(
     claims: [],
     ops: [
       putMemory(stack, { nameKey: key, volumes, pathClasses, pathStates, origin }),
-      putReleases(stack, { history, preview, lock: undefined }),
+      putReleases(stack, {
+        history,
+        preview,
+        commands: commandsAfter(stack, services),
+        lock: undefined,
+      }),
     ],
     result: release.number,
   };
+}
+
+/** A deploy takes its services over from the commands in progress. */
+export function commandsAfter(
+  { releases }: StackRow,
+  services: readonly ServicePlan[],
+): readonly StackCommand[] {
+  const ids = services.filter(({ action }) => action !== 'orphan').map(({ id }) => id);
+  return withoutServices(releases.commands, ids, 'release');
 }
 
 /** Changes what a stack remembers. Path classes and states are added to the known ones, and an unknown origin erases none. */

@@ -5,28 +5,32 @@ import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
 import { latestRelease, putReleases, readReleases } from '../../releases/stack.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { Planned } from './plan.ts';
-import { stagingChange, stalePlan } from './staging.ts';
+import { stagingChange, stalePlan, commandsAfter } from './staging.ts';
 
-/** Ends the report of a release that was rolled back, unless the deploy leaves out the service that failed. */
+/** Ends the commands for its services, and the report of a release that was rolled back, unless the deploy leaves out the service that failed. */
 export async function withdrawFailures(
   parts: SubmitParts,
   context: RequestContext,
   { plan, services }: Planned,
 ): Promise<void> {
   const { view } = parts.proposer;
-  const latest = latestRelease(view.row(Table.stacks, plan.Stack));
+  const row = view.row(Table.stacks, plan.Stack);
+  const latest = latestRelease(row);
   const isDue =
     hasFeature(view, 'patientReleases') &&
     latest?.state === ReleaseState.releaseRolledBack &&
     !latest.isWithdrawn &&
     !services.some(({ name, action }) => action === 'orphan' && name === latest.failure?.service);
-  if (!isDue) return;
+  if (!isDue && !row?.releases.commands.length) return;
   await submitChange(parts, context, (now) => {
     const stack = now.row(Table.stacks, plan.Stack);
     if (stack === undefined) throw stalePlan(plan.Stack);
     const history = stack.releases.history.map((one) =>
       isDue && one.id === latest.id ? { ...one, isWithdrawn: true } : one,
     );
-    return { ...stagingChange([putReleases(stack, { history })]), reads: [readReleases(stack)] };
+    return {
+      ...stagingChange([putReleases(stack, { history, commands: commandsAfter(stack, services) })]),
+      reads: [readReleases(stack)],
+    };
   });
 }

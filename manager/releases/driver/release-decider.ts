@@ -59,9 +59,12 @@ import { RouteWatch } from './route-watch.ts';
 import { forwardStep, givingUpStep, restoringStep, undoingStep, type Scope } from './steps.ts';
 import { conversionDeadlineMs } from '../standby-progress.ts';
 import { countsFromMs, extensionFor, extensionStepMs } from '../extensions.ts';
+import { nextCommandStep } from './command-steps.ts';
+import { earlier } from '../../orchestrator/slot/decision-time.ts';
 
 /** A new service that has failed stays this long, so that the client can read its logs. */
 const logGraceMs = 3000;
+const commandPollMs = 200;
 /** A rollback gets at least this long, however short the release's timeout was. */
 const rollbackMsMin = 120_000;
 /** No event announces the outcome of a probe. */
@@ -71,7 +74,7 @@ const routePollMs = 200;
 type Next = Draft | number | undefined;
 
 /**
- * Decider that carries out releases, rolls failed ones back, and removes what no kept release needs.
+ * Decider that carries out commands and releases, rolls failed ones back, and removes what no kept release needs.
  *
  * It makes one change set per decision, because each admission must see the previous one.
  */
@@ -119,13 +122,17 @@ export class ReleaseDecider implements Decider {
     budget.spend(scanCost(view.rowsBy(Table.releaseParts, key).length));
     const next = this.#next(view, stack, now);
     if (typeof next === 'object') return { sets: [next], wakeAtMs: undefined, more: true };
-    return { ...noDecision, wakeAtMs: next && now.nowMs + Math.max(1, next - now.clusterMs) };
+    const hasSteps = stack.releases.commands.some(({ steps }) => steps.length > 0);
+    const atMs = earlier(next, hasSteps ? now.clusterMs + commandPollMs : undefined);
+    return { ...noDecision, wakeAtMs: atMs && now.nowMs + Math.max(1, atMs - now.clusterMs) };
   }
 
   #next(view: StoreView, stack: StackRow, now: DecideTime): Next {
     const nowMs = now.clusterMs;
     const { lock } = stack.releases;
     if (lock !== undefined) return nowMs < lock.untilMs ? lock.untilMs : unlock(stack);
+    const step = nextCommandStep(view, stack, nowMs);
+    if (step !== undefined) return step;
     const release = activeRelease(stack);
     if (release === undefined) return nextCleanup(view, stack, nowMs);
     const scope = { view, stack, release, nowMs, checks: this.#checks };

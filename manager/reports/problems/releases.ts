@@ -4,15 +4,22 @@ import { latestRelease, releaseTitle, servicesOfStack } from '../../releases/sta
 import { releaseSentence } from '../../releases/verdict.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { Finding, ProblemSources } from './finding.ts';
+import { commandStatus } from '../../releases/commands.ts';
 
 /** A release that runs longer than this is stuck. */
 const stuckAfterMs = 300_000;
+/** A restart that waits longer than this may be an outage. */
+const slowRestartMs = 45_000;
 /** How long a release that was rolled back is reported, unless another follows. */
 const rolledBackMs = 86_400_000;
 
-/** Stacks whose latest release has failed or is stuck. */
+/** Stacks whose latest release, or one of whose commands, has failed or is stuck. */
 export function releaseFindings(sources: ProblemSources): readonly Finding[] {
-  return sources.view.rows(Table.stacks).flatMap((stack) => findingOf(sources, stack) ?? []);
+  return sources.view
+    .rows(Table.stacks)
+    .flatMap((stack) =>
+      [findingOf(sources, stack) ?? [], commandFindings(sources, stack).slice(0, 1)].flat(),
+    );
 }
 
 function findingOf({ view, nowMs }: ProblemSources, stack: StackRow): Finding | undefined {
@@ -35,4 +42,25 @@ function findingOf({ view, nowMs }: ProblemSources, stack: StackRow): Finding | 
   const remedy = `read "shoal stack logs ${id}", fix the cause, and deploy again`;
   const cause = releaseSentence(id, release);
   return { kind: 'release-failed', subject, cause, remedy, sinceMs: release.failedAtMs };
+}
+
+function commandFindings({ view, nowMs }: ProblemSources, { id, releases }: StackRow): Finding[] {
+  return releases.commands.flatMap((command) => {
+    const { verb, error, changedAtMs, withVolumes } = command;
+    const sinceMs = changedAtMs + (error ? 0 : verb === 'restart' ? slowRestartMs : stuckAfterMs);
+    if (nowMs < sinceMs) return [];
+    const words = `compose ${verb === 'remove' ? 'down' : verb}${withVolumes ? ' --volumes' : ''}`;
+    const state = error
+      ? `has ended early: ${error}`
+      : `still waits for ${commandStatus(view, command, nowMs).Message}`;
+    const remedy = `see "shoal compose -p ${id} ps -a", then ${error ? 'repeat the command' : 'wait'} or deploy the stack`;
+    const subject = { Type: 'stack', ID: id, Name: id } as const;
+    return {
+      kind: 'command-unfinished',
+      subject,
+      cause: `"${words}" of ${id} ${state}`,
+      remedy,
+      sinceMs,
+    };
+  });
 }

@@ -188,6 +188,7 @@ const byForm: Readonly<Record<FormOf<'change'>, Template>> = {
     'an unfinished request to change stack {1} expired',
     'stack-request-expired',
   ],
+  stackCommand: ['stack {1} got the command "{2}"', 'stack-command'],
   stackOrigin: ['stack {1} recorded the git repository of its project', 'stack-origin'],
   stackPaths: ['stack {1} changed how it mounts paths of its project', 'stack-paths'],
   autoscalingStart: [

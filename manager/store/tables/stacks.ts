@@ -69,9 +69,10 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
       property: 'releases',
       versionProperty: 'lifecycleVersion',
       empty: newStackReleases,
-      levelOf: ({ history, preview }: StackReleases) =>
+      levelOf: ({ history, preview, commands, isForCommands }: StackReleases) =>
         levelNeeded({
           previews: preview !== undefined,
+          stackCommands: commands.length > 0 || isForCommands,
           patientReleases: history.some((one) => one.isExtensible || one.isWithdrawn),
           stackOrigins: history.some(({ origin }) => origin !== undefined),
           routeProbes: history.some(({ probed }) => probed.length > 0),

@@ -102,6 +102,7 @@ export const stackRules: Readonly<Record<string, StackRule>> = {
   'POST /shoal/stacks/:name/builds/find': ofStack,
   'POST /shoal/stacks/:name/builds/record': ofStack,
   'POST /shoal/stacks/:name/keep': ofStack,
+  'POST /shoal/stacks/:name/commands': ofStack,
   'POST /shoal/stacks/:name/variables': ofStack,
   'DELETE /shoal/stacks/:name': ofStack,
   'POST /shoal/stacks/:name/plan': ofStack,

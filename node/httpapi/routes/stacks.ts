@@ -106,6 +106,17 @@ function removalRoutes(
     shoalRoute('POST /shoal/stacks/:name/keep', ({ context, params }) =>
       stacks().keep(context, params.name),
     ),
+    shoalRoute('POST /shoal/stacks/:name/commands', async (call) => {
+      const body = await call.body();
+      const verbs = ['stop', 'start', 'restart', 'remove', 'down'] as const;
+      const Verb = verbs.find((one) => one === body.text('Verb'));
+      if (Verb === undefined)
+        throw new ShoalError('invalidArgument', `Verb must be one of ${verbs.join(', ')}`);
+      const [StopSeconds, Volumes] = [body.optionalCount('StopSeconds'), body.flag('Volumes')];
+      if (Volumes) requireRole(call.caller, 'admin', "removing a stack's volumes");
+      const request = { Verb, Waves: body.textLists('Waves'), StopSeconds, Volumes };
+      return { ID: await stacks().command(callerOf(call), call.params.name, request) };
+    }),
     shoalRoute('DELETE /shoal/stacks/:name', (call) => remove(call, call.params.name), slow),
     shoalRoute(
       'POST /shoal/stacks/:name/resume-removal',

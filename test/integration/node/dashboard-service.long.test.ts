@@ -239,29 +239,12 @@ test('a stack shows its addresses and volumes, and is stopped, started and resta
   expect(starts.splice(0)).toEqual(containers);
   expect(await inspect('/services/shop_report')).toEqual(job);
 
-  // A restart that fails starts what it has stopped.
-  await page.route('**/tasks?*', (route) =>
-    route.fulfill({ status: 400, json: { message: markup } }),
-  );
-  await confirm('Restart');
-  await notice(markup);
-  expect((await inspect('/services/shop_db')).Spec.Labels['shoal.stopped']).toBeUndefined();
-
-  // A reload asks first, and the next page reports the restart that it has cut off.
-  await page.route('**/tasks?*', () => undefined);
-  await confirm('Restart');
-  await badge('2 stopped');
-  page.removeAllListeners('dialog');
-  const asked = page.waitForEvent('dialog').then((dialog) => dialog.accept());
-  await Promise.all([asked, page.reload()]);
-  await page.unroute('**/tasks?*');
-  await notice('shop has not finished restarting');
-  await badge('2 stopped');
-  await expectSound();
-  await button('Start').click();
-  await notice('shop has started');
+  // A restart outlasts its tab.
+  await Promise.all([page.waitForResponse('**/commands'), confirm('Restart')]);
+  await page.reload();
+  await expect.poll(() => starts, { timeout: 30_000 }).toEqual(containers);
   await badge('Healthy');
-  expect(await page.evaluate('Object.keys(localStorage)')).toEqual([]);
+  await expectSound();
 }, 150_000);
 
 test('a monitor gets no search, no buttons and no values of variables', async () => {

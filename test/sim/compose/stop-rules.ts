@@ -78,9 +78,8 @@ export class StopRules {
     const faults = this.#nemesis.faultsSince(stoppedMs - noticeMs);
     if (!this.#isWanted(process) || faults.some(({ beganMs }) => beganMs > stoppedMs - noticeMs))
       return;
-    const { suspicion } = this.#user;
     const detail = `${process.container.name} was the last replica, and has no successor ${limitMs} ms after its stop`;
-    this.#world.fail('C5', detail, suspicion.includes('restart') ? suspicion : cause);
+    this.#world.fail('C5', detail, cause);
   }
 }
 

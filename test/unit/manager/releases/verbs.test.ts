@@ -12,6 +12,7 @@ import { context } from '../../../lib/manager/control-rig.ts';
 import { newSeed, newTaskStatus, TaskState } from '../../../../proto/gen/objects.ts';
 import { putValue } from '../../../lib/manager/store-fixture.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+import { releaseFindings } from '../../../../manager/reports/problems/releases.ts';
 
 function mark(rig, name, label) {
   const { id, current } = rig.named(name);
@@ -89,4 +90,71 @@ it('the verdict and the next plan name an edit that a container has kept from ar
   const text = expect.stringContaining('files of shop_web were not updated: /a.ini');
   expect((await rig.finish(started)).Services).toMatchObject([{ Warning: text }]);
   expect((await rig.plan({ web: {} })).Warnings).toMatchObject([{ Message: text }]);
+});
+
+const pair = { db: {}, web: { depends_on: { db: { condition: 'service_started' } } } };
+const problems = (rig) => releaseFindings({ view: rig.view, nowMs: rig.fixture.wallMs });
+
+function command(rig, Verb, names, more = {}) {
+  const Waves = names.map((name) => [rig.named(name)?.id ?? name]);
+  return rig.api.stacks.command(rig.caller, 'shop', { Verb, Waves, ...more });
+}
+
+async function deployedPair() {
+  const rig = new ReleasesRig();
+  await rig.deploy(pair);
+  rig.started.length = 0;
+  return rig;
+}
+
+it('restarts in order after one request, with a new leader at every step', async () => {
+  const rig = await deployedPair();
+  rig.losesLeaders = true;
+  await command(rig, 'restart', ['db', 'web']);
+  rig.run(60_000);
+  expect([rig.started, rig.running().length]).toEqual([['db db:1', 'web web:1'], 2]);
+  expect((await rig.api.stacks.get(context, 'shop')).Commands).toEqual([]);
+});
+
+it('reports a slow restart, and ends it although a release is rolled back meanwhile', async () => {
+  const rig = await deployedPair();
+  rig.playsNodes = false;
+  await command(rig, 'restart', ['db']);
+  rig.run(50_000);
+  expect(problems(rig)[0].cause).toContain('waits for shop_db to stop');
+  rig.playsNodes = true;
+  expect((await rig.deploy({ ...pair, web: { image: 'web:crash' } })).State).toBe('rolled-back');
+  rig.run(60_000);
+  expect(rig.running()).toEqual(['db db:1', 'web web:1']);
+});
+
+it('finishes a down without its client, and says that the volumes stay', async () => {
+  const rig = await deployedPair();
+  await command(rig, 'down', ['web', 'db'], { Volumes: true });
+  rig.run(90_000);
+  expect([rig.view.services(), rig.names('networks')]).toEqual([[], ['ingress']]);
+  expect(problems(rig)[0].cause).toContain('the volumes were kept');
+  await rig.api.stacks.remove(rig.caller, 'shop', true);
+  expect(problems(rig)).toEqual([]);
+});
+
+it.for([
+  ['deploy', (rig) => rig.deploy(pair)],
+  ['start', (rig) => command(rig, 'start', ['db', 'web'])],
+])('a %s replaces an unfinished down', async ([, request]) => {
+  const rig = await deployedPair();
+  await command(rig, 'down', ['web', 'db']);
+  rig.run(5000);
+  await request(rig);
+  rig.run(90_000);
+  expect(rig.running()).toEqual(['db db:1', 'web web:1']);
+});
+
+it('refuses a command for a service of another stack, or beyond the role', async () => {
+  const rig = await deployedPair();
+  await rig.deploy({ app: {} }, { name: 'blog' });
+  const [{ ID }] = (await rig.api.stacks.get(context, 'blog')).Services;
+  await expect(command(rig, 'stop', [ID])).rejects.toThrow('no service of the stack shop');
+  rig.caller.authorizeSpec = () => Promise.reject(new Error('needs the admin role'));
+  await expect(command(rig, 'stop', ['db'])).rejects.toThrow('admin role');
 });

@@ -1,0 +1,80 @@
+// Hands a command to the cluster in one request, and follows it.
+import type { CommandRequest } from '../../../proto/http/stack-commands.ts';
+import { isKeptStopped } from '../../../proto/http/stop-start.ts';
+import { printable } from '../../render/text.ts';
+import type { TaskView } from '../../render/views.ts';
+import { CliError, type CommandContext } from '../context.ts';
+import { adviseOnOutage } from '../outage.ts';
+import { listNodes, listTasks } from '../resources.ts';
+import { callRoute } from '../shoal-api.ts';
+import { checkWith, type Observation, waitFor } from '../waiter.ts';
+import { awaitStop } from './await-stop.ts';
+import type { FoundStack, StackService } from './find-stack.ts';
+import { startServices, stopServices } from './older-managers.ts';
+
+/** What a command waits for is shown only after this time. */
+const silentMs = 15_000;
+
+type Wave = readonly StackService[];
+
+export interface Command {
+  readonly found: FoundStack;
+  readonly verb: CommandRequest['Verb'];
+  readonly waves: readonly Wave[];
+  readonly flags: {
+    readonly timeout?: number;
+    readonly waitTimeout?: number;
+    readonly volumes?: boolean;
+  };
+}
+
+/** Returns a function to call for each wave in turn. It resolves once the wave has stopped, or was told to start. */
+export async function beginCommand(
+  context: CommandContext,
+  { found: { name, stack }, verb, waves, flags }: Command,
+  signal: AbortSignal,
+): Promise<(wave: Wave) => Promise<void>> {
+  if (stack?.Commands === undefined || waves.length === 0)
+    return verb === 'start' || verb === 'restart'
+      ? (wave) => startServices(context, wave, { ...flags, restarts: verb === 'restart' }, signal)
+      : (wave) => stopServices(context, wave, flags, signal);
+  const Waves = waves.map((wave) => wave.map(({ ID }) => ID));
+  const body = { Verb: verb, Waves, StopSeconds: flags.timeout, Volumes: flags.volumes };
+  const begun = await callRoute(
+    context,
+    'POST /shoal/stacks/:name/commands',
+    { name, body },
+    signal,
+  ).catch(adviseOnOutage('The command may have started: see "shoal compose ps -a".'));
+  return async (wave) => {
+    const [service, startMs] = [wave.map(({ ID }) => ID), context.clock.nowMs()];
+    const observe = async (): Promise<Observation<string>> => {
+      const { Commands } = await callRoute(context, 'GET /shoal/stacks/:name', { name }, signal);
+      const {
+        Pending = [],
+        Message = '',
+        Error: result = '',
+      } = Commands?.find(({ ID }) => ID === begun.ID) ?? {};
+      if (!service.some((id) => Pending.includes(id))) return { result };
+      const isShown = Message !== '' && context.clock.nowMs() - startMs >= silentMs;
+      return { result: undefined, lines: new Map(isShown ? [['', `waiting for ${Message}`]] : []) };
+    };
+    const error = await waitFor(
+      context,
+      { observe, advice: () => checkWith('compose ps -a') },
+      signal,
+    );
+    if (error !== '')
+      throw new CliError(
+        `${printable(error)}\nThe command has ended early: see "shoal compose ps -a".`,
+      );
+    const unconfirmed = async (): Promise<readonly TaskView[]> => {
+      const down = (await listNodes(context, signal)).filter(({ state }) => state === 'down');
+      const tasks = down.length > 0 ? await listTasks(context, { service }, signal) : [];
+      return tasks.filter(
+        (task) => !isKeptStopped(task) && down.some(({ id }) => id === task.nodeId),
+      );
+    };
+    if (verb === 'stop') await awaitStop(context, unconfirmed, signal);
+  };
+}

@@ -1,0 +1,122 @@
+// Checks a command and stores its steps. The leader takes them without further checks.
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { HookLabel } from '../../../common/pure/labels.ts';
+import { reasonAs } from '../../../common/pure/reason-formats.ts';
+import {
+  newCommandStep,
+  newStack,
+  newStackCommand,
+  newStackMemory,
+  newStackReleases,
+  Table,
+  type CommandStep,
+} from '../../../proto/gen/objects.ts';
+import type { CommandAction, CommandRequest } from '../../../proto/http/stack-commands.ts';
+import { hasExited } from '../../../proto/http/stop-start.ts';
+import type { ReleaseCaller } from '../../../proto/ports/stack-api.ts';
+import { submitChange } from '../../proposer/submit.ts';
+import { isKept, withoutServices } from '../../releases/commands.ts';
+import { serviceCondition } from '../../releases/current-condition.ts';
+import { putReleases, servicesOfStack, stackOf } from '../../releases/stack.ts';
+import { isJobSpec } from '../../store/job.ts';
+import { createOp, homeOf, readOf } from '../../store/ops.ts';
+import { isStopped } from '../../store/replicas.ts';
+import type { ServiceRow } from '../../store/rows.ts';
+import { submitInScope } from '../limits/service-request.ts';
+import type { Nodes } from './local-images.ts';
+import { stagingChange, type StagingParts } from './staging.ts';
+
+const stopSecondsMax = 999_999;
+
+/** Needs the rights of an update of each service that it stops or starts. Returns the command's id. */
+export async function storeCommand(
+  parts: StagingParts & { readonly nodes: Nodes },
+  caller: ReleaseCaller,
+  stack: string,
+  request: CommandRequest,
+): Promise<string> {
+  const { view } = parts.proposer;
+  const { Verb: verb, Waves, StopSeconds, Volumes: withVolumes = false } = request;
+  if ((StopSeconds ?? 0) > stopSecondsMax)
+    throw new ShoalError('invalidArgument', `the timeout may be at most ${stopSecondsMax} seconds`);
+  const unused = new Map<string, ServiceRow>(
+    servicesOfStack(view, stack).map((row) => [row.id, row]),
+  );
+  const take = (id: string): ServiceRow => {
+    const row = unused.get(id);
+    if (row !== undefined && unused.delete(id)) return row;
+    throw new ShoalError(
+      'invalidArgument',
+      `${id} is no service of the stack ${stack}, or is listed twice`,
+    );
+  };
+  const waves = Waves.map((ids) => ids.map(take));
+  if (waves.flat().length === 0)
+    throw new ShoalError('invalidArgument', 'a command needs a service');
+  const steps: CommandStep[] = [];
+  for (const [wave, row] of waves.flatMap((rows, at) => rows.map((one) => [at, one] as const))) {
+    const actions = actionsOf(parts, row, request, wave === waves.length - 1);
+    if (actions.some((one) => one !== 'await-up')) await authorize(parts.nodes, caller, row);
+    const step = newCommandStep({ serviceId: row.id, specVersion: row.current.version, wave });
+    steps.push(...actions.map((action) => ({ ...step, action })));
+    if (verb !== 'down' && verb !== 'remove') continue;
+    await caller.authorizeRemoval(row.id);
+    steps.push({ ...step, action: 'remove', wave: waves.length });
+  }
+  const command = newStackCommand({
+    id: parts.newId(),
+    verb,
+    withVolumes,
+    steps: steps.toSorted((left, right) => left.wave - right.wave),
+    stopTimeout: StopSeconds?.toString() ?? '',
+    changedAtMs: parts.nowMs(),
+  });
+  await submitChange(parts, caller.context, (now) => {
+    const row = now.row(Table.stacks, stack);
+    const earlier = withoutServices(row?.releases.commands ?? [], Waves.flat(), 'command');
+    const commands = [...earlier, command].filter(isKept);
+    const memory = newStackMemory({ nameKey: parts.key });
+    const releases = newStackReleases({ commands, isForCommands: true });
+    const op = row
+      ? putReleases(row, { commands })
+      : createOp({ kind: 'stack', value: newStack({ id: stack, memory, releases }) });
+    const reads = [readOf({ ...homeOf.stackReleases, key: stack }, row?.lifecycleVersion ?? 0)];
+    return { ...stagingChange([op]), reads, reason: reasonAs('stackCommand', stack, verb) };
+  });
+  return command.id;
+}
+
+/** Leaves jobs alone, because a new spec would run them. */
+function actionsOf(
+  { proposer, nowMs }: StagingParts,
+  row: ServiceRow,
+  { Verb, StopSeconds }: CommandRequest,
+  isLast: boolean,
+): readonly CommandAction[] {
+  const { spec } = row.current;
+  if (isJobSpec(spec)) return [];
+  const hook: CommandAction[] = spec.labels.has(HookLabel.pre_stop) ? ['check-hook'] : [];
+  const stop: CommandAction[] = ['stop', 'await-stop', ...(isStopped(spec) ? [] : hook)];
+  const start: CommandAction[] = isLast ? ['start'] : ['start', 'await-up'];
+  if (Verb === 'restart') return [...stop, ...start];
+  if (Verb === 'start') {
+    if (hasExited(serviceCondition(proposer.view, row, nowMs()))) return [...stop, ...start];
+    // A dependency that runs needs no rights, unless another command is about to change it.
+    const others = proposer.view.row(Table.stacks, stackOf(spec))?.releases.commands ?? [];
+    const isBusy = others.some(({ steps }) => steps.some(({ serviceId }) => serviceId === row.id));
+    return isStopped(spec) || isBusy ? start : start.slice(1);
+  }
+  // The removal itself stops the last wave.
+  return Verb !== 'stop' && isLast && StopSeconds === undefined && hook.length === 0 ? [] : stop;
+}
+
+async function authorize(
+  nodes: Nodes,
+  caller: ReleaseCaller,
+  { id, current }: ServiceRow,
+): Promise<void> {
+  const [{ spec, version }, { scope }] = [current, caller.context];
+  await caller.authorizeSpec(spec);
+  const update = { kind: 'update', ref: id, version, spec } as const;
+  if (scope) await submitInScope(nodes, scope, update, () => Promise.resolve([]));
+}

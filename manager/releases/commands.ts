@@ -1,0 +1,97 @@
+// The stored commands of a stack: what they wait for, and how a later request takes their services over.
+import { asId } from '../../common/pure/ids.ts';
+import type { CommandStep, StackCommand } from '../../proto/gen/objects.ts';
+import { shortList } from '../../proto/http/doctor-report.ts';
+import type { CommandAction, CommandStatus } from '../../proto/http/stack-commands.ts';
+import { hasReached } from '../../proto/http/stop-start.ts';
+import { isStalled } from '../lifecycle/node-health.ts';
+import { deployedStack } from '../specs/deployed.ts';
+import { isKeptStopped } from '../specs/stopped.ts';
+import { isDown } from '../store/node-status.ts';
+import { isStopped } from '../store/replicas.ts';
+import { isLive, isPlaced } from '../store/task-state.ts';
+import type { StoreView } from '../store/view.ts';
+import { serviceCondition } from './current-condition.ts';
+import { activeRelease } from './stack.ts';
+
+/** How long a failed command is reported, unless another request follows. */
+export const failureKeptMs = 86_400_000;
+
+export function isAction({ action }: CommandStep, ...among: readonly CommandAction[]): boolean {
+  return among.some((one) => one === action);
+}
+
+export function isKept({ steps, error }: StackCommand): boolean {
+  return steps.length > 0 || error !== '';
+}
+
+/** The first step of each service in the first wave. */
+export function dueSteps({ steps }: StackCommand): readonly CommandStep[] {
+  return steps.filter(
+    ({ wave, serviceId }, at) => wave === steps[0]?.wave && steps[at - 1]?.serviceId !== serviceId,
+  );
+}
+
+/** Takes services away from the commands, and forgets the failed ones. A start waits out a release, whose rollback would stop the service again. */
+export function withoutServices(
+  commands: readonly StackCommand[],
+  ids: readonly string[],
+  by: 'command' | 'release',
+): readonly StackCommand[] {
+  const rest = (step: CommandStep): CommandStep[] => {
+    if (!ids.includes(step.serviceId)) return [step];
+    return by === 'release' && isAction(step, 'start')
+      ? [{ ...step, action: 'await-release' }, step]
+      : [];
+  };
+  return commands
+    .map((one) => ({ ...one, steps: one.steps.flatMap(rest) }))
+    .filter(({ steps }) => steps.length > 0);
+}
+
+/** What a due step waits for; undefined if it can be taken. */
+export function awaitedBy(
+  view: StoreView,
+  { verb }: StackCommand,
+  step: CommandStep,
+  nowMs: number,
+): string | undefined {
+  const service = view.service(asId<'service'>(step.serviceId));
+  if (service === undefined) return undefined;
+  const { spec } = service.current;
+  if (isAction(step, 'await-release'))
+    return activeRelease(deployedStack(view, spec)) && 'the release in progress';
+  if (isAction(step, 'await-up')) {
+    const condition = serviceCondition(view, service, nowMs);
+    return condition.State === 'failed' || hasReached(condition, 'up')
+      ? undefined
+      : `${spec.name} to start`;
+  }
+  const running = view
+    .tasksOfService(service.id)
+    .filter(
+      (task) => !isKeptStopped(view, task) && !(isPlaced(task) && isDown(view.node(task.nodeId))),
+    );
+  // A restart stops no replica for a stalled node, and keeps none stopped for it.
+  const stalled = running.filter((task) => verb === 'restart' && isStalled(view.node(task.nodeId)));
+  if (isAction(step, 'stop') && stalled.some(isLive)) return `the impaired node of ${spec.name}`;
+  const isStopping =
+    isAction(step, 'await-stop') && isStopped(spec) && running.length > stalled.length;
+  return isStopping ? `${spec.name} to stop` : undefined;
+}
+
+export function commandStatus(
+  view: StoreView,
+  command: StackCommand,
+  nowMs: number,
+): CommandStatus {
+  const pending = command.steps.filter((step) => !isAction(step, 'await-up', 'remove'));
+  return {
+    ID: command.id,
+    Pending: [...new Set(pending.map(({ serviceId }) => serviceId))],
+    Message: shortList(
+      dueSteps(command).flatMap((step) => awaitedBy(view, command, step, nowMs) ?? []),
+    ),
+    Error: command.error || undefined,
+  };
+}
