@@ -1,5 +1,4 @@
 // The default timeout of a release starts again after a grace period, and after a pull that advances.
-import { asId } from '../../common/pure/ids.ts';
 import { newReleaseExtension, TaskState, type Release } from '../../proto/gen/objects.ts';
 import { isStalled } from '../lifecycle/node-health.ts';
 import { isStillStopping, stopMsMax } from '../orchestrator/restart/plan-restart.ts';
@@ -9,7 +8,8 @@ import type { Draft } from '../store/decider.ts';
 import type { TaskRow } from '../store/rows.ts';
 import type { PartRow, StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
-import { partsOf, predecessorsOf, putRelease, readReleases, serviceOfPart } from './stack.ts';
+import { putRelease, readReleases, serviceOfPart, tasksOfRemoved } from './stack.ts';
+import { isUp } from '../store/task-state.ts';
 
 /** A shorter wait moves no deadline. A longer one is stored this often, so that a new leader knows it. */
 export const extensionStepMs = 30_000;
@@ -61,13 +61,16 @@ function isPulling({ view, nowMs }: Moment, part: PartRow, image?: MissingImage)
   return image?.isAdvancing === true || tasksOf(view, part).filter(isWanted).some(advances);
 }
 
-function awaitsStop({ view, release, nowMs }: Moment, part: PartRow): boolean {
+/** The task of a removed service may still hold a network, a volume, or a lock of its program. */
+function awaitsStop({ view, stack, nowMs }: Moment, part: PartRow): boolean {
   const own = tasksOf(view, part);
-  if (!own.some((task) => isWanted(task) && task.reportedState < TaskState.starting)) return false;
-  const renamed = predecessorsOf(partsOf(view, release), part).flatMap(({ spec }) =>
-    view.tasksOfService(asId<'service'>(spec.serviceId)),
-  );
-  return [...own, ...renamed].some(
+  const waiting = own.filter((task) => isWanted(task) && !isUp(task));
+  if (waiting.length === 0) return false;
+  const removed = tasksOfRemoved(view, stack.id);
+  const awaited = waiting.some(({ reportedState }) => reportedState < TaskState.starting)
+    ? [...own, ...removed]
+    : removed.filter(({ revision }) => revision.spec.name === part.spec.service?.name);
+  return awaited.some(
     (task) =>
       isStillStopping(view, task) &&
       !isStalled(view.node(task.nodeId)) &&

@@ -1,5 +1,5 @@
 // Decides which exits of a service do not fail a release, because Compose would not mind them either.
-import { PartAction } from '../../proto/gen/objects.ts';
+import { PartAction, type Release } from '../../proto/gen/objects.ts';
 import { RestartCondition, type ServiceSpec } from '../../proto/gen/specs.ts';
 import { isSameSpec } from '../reports/timeline/spec-changes.ts';
 import { lastExitOf } from '../specs/exits.ts';
@@ -32,6 +32,7 @@ export interface Patience {
 export function patienceIn(
   view: StoreView,
   parts: readonly PartRow[],
+  { extensions }: Release,
 ): (part: PartRow) => Patience {
   let times: ReadonlyMap<string, number> | undefined;
   return (part) => {
@@ -40,8 +41,11 @@ export function patienceIn(
     for (const { spec } of parts)
       if (spec.dependsOn.some(({ name }) => dependents.has(name))) dependents.add(spec.name);
     const others = [...times].filter(([name, atMs]) => atMs > 0 && !dependents.has(name));
+    // A new service may need one that is still pulled, or the end of its own removed predecessor.
+    if (part.spec.action === PartAction.partCreate)
+      for (const { service, atMs } of extensions) others.push([service, atMs + warmUpMs]);
     const untilMs = Math.max(0, ...others.map(([, atMs]) => atMs));
-    return { untilMs, names: others.map(([name]) => name) };
+    return { untilMs, names: [...new Set(others.map(([name]) => name))] };
   };
 }
 

@@ -50,7 +50,7 @@ export function progressOf(view: StoreView, release: Release, nowMs: number): Pa
   );
   // An engine restart must not roll changes back.
   const needsEngine = changed.length === 0;
-  const patienceOf = patienceIn(view, parts);
+  const patienceOf = patienceIn(view, parts, release);
   const judged = new Map<string, PartProgress>();
   for (const part of parts) {
     const { name, action, dependsOn } = part.spec;

@@ -14,7 +14,7 @@ import {
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
 import { homeOf, putOp, readOf } from '../store/ops.ts';
-import type { ServiceRow } from '../store/rows.ts';
+import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { releaseKey, type PartRow, type StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
@@ -48,6 +48,14 @@ export function servicesOfStack(view: StoreView, stack: string): readonly Servic
 
 export function oneOffsOfStack(view: StoreView, stack: string): readonly ServiceRow[] {
   return view.services().filter(({ current: { spec } }) => stackOf(spec) === stack && spec.oneOff);
+}
+
+/** The tasks that the stack's removed services have left. */
+export function tasksOfRemoved(view: StoreView, stack: string): readonly TaskRow[] {
+  return [...view.servicesWithTasks()]
+    .filter((id) => view.row(Table.services, id) === undefined)
+    .flatMap((id) => view.tasksOfService(id))
+    .filter(({ revision }) => stackOf(revision.spec) === stack);
 }
 
 /** A service's name in the Compose file, as far as its name in the cluster tells. */

@@ -15,7 +15,7 @@ import {
   putReleases,
   servicesOfStack,
   shortName,
-  stackOf,
+  tasksOfRemoved,
 } from '../../releases/stack.ts';
 import { deleteOp, homeOf, putOp } from '../../store/ops.ts';
 import { stackKey, type StackRow } from '../../store/tables/stacks.ts';
@@ -205,13 +205,9 @@ export function hasStoppingTasks(view: StoreView, stack: string): boolean {
 }
 
 function countStoppingTasks(view: StoreView, stack: string): number {
-  return [...view.servicesWithTasks()]
-    .filter((id) => view.row(Table.services, id) === undefined)
-    .flatMap((id) => view.tasksOfService(id))
-    .filter(
-      (task) =>
-        stackOf(task.revision.spec) === stack && !isOver(task) && !isDown(view.node(task.nodeId)),
-    ).length;
+  return tasksOfRemoved(view, stack).filter(
+    (task) => !isOver(task) && !isDown(view.node(task.nodeId)),
+  ).length;
 }
 
 async function awaitTasks(

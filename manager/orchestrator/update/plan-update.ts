@@ -184,17 +184,10 @@ function settingsFor({ view, service, status }: Work): UpdateSettings {
   return inherits ? { ...settings, order } : settings;
 }
 
-/** How much longer an old task stays beside a successor that has shown nothing yet but a started container. */
-function overlapMs(
-  { view, service, slots }: Work,
-  settings: UpdateSettings,
-  now: DecideTime,
-): number {
-  if (settings.order !== UpdateOrder.startFirst || !mayBeSingleton(view, service)) return 0;
-  const successor = slots.find(({ stale }) => stale.some(isUp))?.fresh.find(isUp);
-  if (successor === undefined || hasHealthCheck(service.current.spec)) return 0;
-  const delayMs = Math.min(settings.monitorMs, overlapMsMax);
-  return remainingMs({ sinceMs: successor.runningSinceMs, delayMs }, now);
+/** How long an old task stays beside a successor that has shown nothing yet but a started container. */
+function overlapMs({ view, service }: Work, { order, monitorMs }: UpdateSettings): number {
+  const isBlind = mayBeSingleton(view, service) && !hasHealthCheck(service.current.spec);
+  return isBlind && order === UpdateOrder.startFirst ? Math.min(monitorMs, overlapMsMax) : 0;
 }
 
 function proceed(given: Work, now: DecideTime): UpdatePlan {
@@ -248,7 +241,8 @@ function advance(
     return { ...nothing, ...plan, more: openCanary(plan.status) === undefined };
   }
   const rolled = roll(work, { ...settings, delayMs: Math.max(settings.delayMs, extraMs) }, now);
-  const monitorMs = Math.max(settings.monitorMs, waitMs);
+  // During the overlap, the old task still answers for the new one.
+  const monitorMs = Math.max(overlapMs(work, settings) + settings.monitorMs, waitMs);
   const isAtEnd = !rolled.more && isDone(work, rolled.steps);
   const ended = isAtEnd ? complete(work, { ...settings, monitorMs }, now) : undefined;
   return {
@@ -342,7 +336,10 @@ function roll(work: Work, settings: UpdateSettings, now: DecideTime): UpdatePlan
   // replace.
   if (work.slots.some((slot) => prematureTasks(slot, settings.order).length > 0))
     return { ...nothing, steps: finishSteps(work.slots, settings.order), more: true };
-  const restMs = overlapMs(work, settings, now);
+  const delayMs = overlapMs(work, settings);
+  const successor =
+    delayMs > 0 && work.slots.find(({ stale }) => stale.some(isUp))?.fresh.find(isUp);
+  const restMs = successor ? remainingMs({ sinceMs: successor.runningSinceMs, delayMs }, now) : 0;
   if (restMs > 0) return { ...nothing, wakeAtMs: now.nowMs + restMs };
   const due = inTurn(work.slots.filter((slot) => slot.isDue));
   const next = nextSlots(work, { due, settings }, now);

@@ -153,9 +153,9 @@ export function patienceSteps(cluster: SlowCluster): void {
         text: expect.stringContaining('order: stop-first'),
       });
       await expect.poll(() => stack.containers(), soon).toBe(before);
-      expect((await stack.shoal('status')).text).toContain('release 2 of bot');
+      expect((await stack.shoal('status')).text).toContain('release 2 of stack bot');
       expect((await stack.deploy(bot(1))).text).toContain('up to date');
-      expect((await stack.shoal('status')).text).not.toContain('release 2 of bot');
+      expect((await stack.shoal('status')).text).not.toContain('release 2 of stack bot');
       expect((await stack.deploy(bot(2, stopFirst))).code).toBe(0);
     });
 
