@@ -50,6 +50,29 @@ export function databaseOfImage(image: string): string | undefined {
   return databaseNamed(imageWord(image));
 }
 
+const serverCommand =
+  /^(?:-|$)|\b(?:postgres|mysqld|mariadbd|mongod|influxd|etcd|\w+-server)(?:\s|$)/;
+const toolCommand =
+  /^(?:\S*\/)?(?:ch(?:own|mod|grp)|mkdir|touch|cp|mv|rm|ls|cat|tar|gzip|rsync|find|sleep|tail|echo|true|exit|set|psql|pg_dump(?:all)?|mysqldump|mariadb-dump|mongo(?:dump|sh)|(?:redis|valkey)-cli)(?:\s|$)/;
+
+/** Names the database whose server a known image starts. `words` are the service's entrypoint and command. */
+export function serverOfImage(image: string, words: readonly string[]): string | undefined {
+  if (!serverCommand.test(words.join(' '))) return undefined;
+  const word = imageWord(image).replace(/-server$/, '');
+  return /^(?:postgis|pgvector|timescaledb)$/.test(word) ? 'PostgreSQL' : databaseNamed(word);
+}
+
+/** True for a command or shell script of file tools and clients, and for a base image without a command. */
+export function runsOnlyTools(image: string, words: readonly string[]): boolean {
+  if (words.length === 0)
+    return /^(?:docker\.io\/)?(?:library\/)?(?:busybox|alpine)(?:[:@][^/]*)?$/.test(image);
+  const commands = words
+    .join(' ')
+    .replace(/^\S*sh -\w*c /, '')
+    .split(/[;&|\n]/);
+  return commands.every((one) => one.trim() === '' || toolCommand.test(one.trim()));
+}
+
 const dumpPrograms: readonly (readonly [database: string, program: RegExp])[] = [
   ['PostgreSQL', /\bpg_(?:dump|dumpall|basebackup)\b/],
   ['MySQL', /\b(?:mysql[dp]ump|mariadb-(?:dump|backup)|(?:maria|xtra)backup)\b/],
@@ -154,6 +177,24 @@ export function usualVolumesOfImage(image: string): readonly string[] {
 export function databaseOfFiles(paths: readonly string[]): string | undefined {
   const names = paths.map((path) => path.slice(path.lastIndexOf('/') + 1));
   return databases.find(([, , file]) => names.some((name) => file?.test(name)))?.[0];
+}
+
+const serverPrograms: readonly (readonly [database: string, program: RegExp])[] = [
+  ['PostgreSQL', /^post(?:gres|master)$/],
+  ['MySQL', /^(?:mysql|mariadb)d$/],
+  ['Redis', /^(?:redis|valkey|keydb)-server$/],
+];
+
+/** Names the database of a server that makes its data directory its working directory. */
+export function serverInDirectory(program: string): string | undefined {
+  return serverPrograms.find(([, name]) => name.test(program))?.[0];
+}
+
+/** Names the database whose server keeps this file open in its data directory. */
+export function databaseOfLock(path: string): string | undefined {
+  if (path.endsWith('/WiredTiger.lock')) return 'MongoDB';
+  const isHeld = /\/(?:node\.lock|influxd\.bolt|master\.mdf|MANIFEST-\d+)$/.test(path);
+  return isHeld ? databaseOfFiles([path]) : undefined;
 }
 
 /** The host name in the path of a RabbitMQ node's directory. */

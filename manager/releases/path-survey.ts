@@ -13,6 +13,9 @@ export interface PathSurvey {
   readonly accepted: readonly PlannedPath[];
 }
 
+/** Every node has its own files there, and none is a service's data. */
+const scratchPaths = ['/tmp', '/var/tmp'];
+
 /** The host paths of services that must share a node. */
 interface PathGroup {
   readonly paths: readonly string[];
@@ -57,6 +60,7 @@ export function nodesWithData(
 export function nodesForPaths(survey: PathSurvey, group: PathGroup): readonly NodeRow[] | string {
   const { paths, nodes, suits, anchor } = group;
   const found = paths
+    .filter((path) => !scratchPaths.includes(path))
     .map((path) => ({ path, holders: nodesWithData(survey, nodes, path) }))
     .filter(({ holders }) => holders.length > 0);
   const [doubt] = found.flatMap(

@@ -153,6 +153,8 @@ export const featureLevel = {
   hostListeners: 5,
   /** A release tries its quiet routes, and stores the results. */
   routeProbes: 5,
+  /** Nodes report the databases in their containers. */
+  seenDatabases: 5,
   /** A seed records the stack whose deploy has sent it. */
   seedStacks: 4,
   /** A pushed image records the inputs of its build. */

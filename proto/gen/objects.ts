@@ -2706,6 +2706,9 @@ export interface VolumeInventory {
   readonly deviceVolumes: readonly string[];
   /** Those of them that give a container a path or a device of the host. */
   readonly hostPathVolumes: readonly string[];
+  readonly databases: readonly SeenDatabase[];
+  /** The host paths of copies of mounted SQLite files, with commits that the node could not write to the original. */
+  readonly databasesSetAside: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2717,6 +2720,8 @@ export function newVolumeInventory(fields: Partial<VolumeInventory> = {}): Volum
     truncated: fields.truncated ?? false,
     deviceVolumes: fields.deviceVolumes ?? noItems,
     hostPathVolumes: fields.hostPathVolumes ?? noItems,
+    databases: fields.databases ?? noItems,
+    databasesSetAside: fields.databasesSetAside ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2742,10 +2747,16 @@ export function writeVolumeInventory(writer: Writer, value: VolumeInventory): vo
   if (value.truncated) writer.bool(16, value.truncated);
   for (const item of value.deviceVolumes) writer.string(26, item);
   for (const item of value.hostPathVolumes) writer.string(34, item);
+  for (const item of value.databases) {
+    const mark = writer.begin(6082);
+    writeSeenDatabase(writer, item);
+    writer.finish(mark);
+  }
+  for (const item of value.databasesSetAside) writer.string(6090, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeInventoryFields: readonly number[] = [1, 2, 3, 4];
+const volumeInventoryFields: readonly number[] = [1, 2, 3, 4, 760, 761];
 
 export function readVolumeInventory(reader: Reader): VolumeInventory {
   const value: Draft<VolumeInventory> = {
@@ -2753,6 +2764,8 @@ export function readVolumeInventory(reader: Reader): VolumeInventory {
     truncated: false,
     deviceVolumes: noItems,
     hostPathVolumes: noItems,
+    databases: noItems,
+    databasesSetAside: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2773,8 +2786,93 @@ export function readVolumeInventory(reader: Reader): VolumeInventory {
       case 34:
         value.hostPathVolumes = reader.added('hostPathVolumes', value.hostPathVolumes, reader.string('hostPathVolumes'));
         break;
+      case 6082: {
+        const outerEnd = reader.enter('databases');
+        value.databases = reader.added('databases', value.databases, readSeenDatabase(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 6090:
+        value.databasesSetAside = reader.added('databasesSetAside', value.databasesSetAside, reader.string('databasesSetAside'));
+        break;
       default:
         unknown = reader.skip(tag, volumeInventoryFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** A database that a node has found in the container of a task. */
+export interface SeenDatabase {
+  readonly taskId: string;
+  /** Such as `Redis`. */
+  readonly database: string;
+  /** In the container: the directory of a running server, or else a file that lies, or whose write-ahead log lies, outside every mount. */
+  readonly path: string;
+  readonly isServer: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A SeenDatabase of `fields`, with defaults for the rest. */
+export function newSeenDatabase(fields: Partial<SeenDatabase> = {}): SeenDatabase {
+  const value: SeenDatabase = {
+    taskId: fields.taskId ?? '',
+    database: fields.database ?? '',
+    path: fields.path ?? '',
+    isServer: fields.isServer ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeSeenDatabase(value: SeenDatabase): Uint8Array {
+  const writer = new Writer();
+  writeSeenDatabase(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeSeenDatabase(bytes: Uint8Array): SeenDatabase {
+  return readSeenDatabase(new Reader(bytes, 'SeenDatabase'));
+}
+
+export function writeSeenDatabase(writer: Writer, value: SeenDatabase): void {
+  if (value.taskId !== '') writer.string(10, value.taskId);
+  if (value.database !== '') writer.string(18, value.database);
+  if (value.path !== '') writer.string(26, value.path);
+  if (value.isServer) writer.bool(32, value.isServer);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const seenDatabaseFields: readonly number[] = [1, 2, 3, 4];
+
+export function readSeenDatabase(reader: Reader): SeenDatabase {
+  const value: Draft<SeenDatabase> = {
+    taskId: '',
+    database: '',
+    path: '',
+    isServer: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.taskId = reader.string('taskId');
+        break;
+      case 18:
+        value.database = reader.string('database');
+        break;
+      case 26:
+        value.path = reader.string('path');
+        break;
+      case 32:
+        value.isServer = reader.bool('isServer');
+        break;
+      default:
+        unknown = reader.skip(tag, seenDatabaseFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -18,7 +18,11 @@ export const riskKinds = {
     until: 'the service is removed, or such a list changes',
   },
   'database-no-volume': {
-    when: 'A service runs the image of a known database, and no volume holds its data directory. A tmpfs or a disposable path counts as intended.',
+    when: 'A node has found the files of a database in a container, or a service runs the image of a known database, and no volume holds its data directory. A tmpfs or a disposable path counts as intended.',
+    until: 'the service is removed',
+  },
+  'database-file-mount': {
+    when: 'A service mounts a single SQLite file, whose write-ahead log lies in the container.',
     until: 'the service is removed',
   },
   'volume-no-backup': {

@@ -1,5 +1,5 @@
 import type { VolumeUser } from '../../common/ports/engine-api.ts';
-import type { CopyRecord, KeptCopy, VolumeCopy } from '../gen/objects.ts';
+import type { CopyRecord, KeptCopy, SeenDatabase, VolumeCopy } from '../gen/objects.ts';
 import type { CopyDigest } from '../gen/volumes.ts';
 
 /** A copy's record as its node stores it. */
@@ -53,6 +53,7 @@ export interface DeviceVolume {
 /** The volumes of a node's engine and the files behind them. Methods throw `ShoalError`s with a message for users. */
 export interface VolumeHost {
   readonly pairs?: PairHost;
+  readonly databases?: DatabaseHost;
   /** The engine's named volumes, and the anonymous volumes and host paths that have a record. */
   list(signal: AbortSignal): Promise<readonly HostVolume[]>;
   /** The volumes that have a `device` option or another driver, which `list` leaves out. */
@@ -86,6 +87,24 @@ export interface VolumeHost {
   storage(signal: AbortSignal): Promise<{ readonly freeBytes: number; readonly idMapping: string }>;
   /** Calls `changed` whenever the engine creates, mounts, unmounts or removes a volume, or events may have been lost, until `signal` aborts. */
   watch(changed: () => void, signal: AbortSignal): Promise<void>;
+}
+
+export type FoundDatabase = Pick<SeenDatabase, 'database' | 'path' | 'isServer'>;
+
+/** The databases in a node's containers. SQLite keeps commits in `FILE-wal`, which stays in a container that mounts only `FILE`. */
+export interface DatabaseHost {
+  /** Looks at a limited number of a running container's processes and files. */
+  find(pid: number, signal: AbortSignal): Promise<readonly FoundDatabase[]>;
+  /** The container's path of such a log that is not empty, for a file of the volume. */
+  pendingWal(
+    containerId: string,
+    volume: HostVolume,
+    signal: AbortSignal,
+  ): Promise<string | undefined>;
+  /** Writes an exited container's logs to their files. If another process has used a file, it sets a copy of both aside instead. */
+  checkpoint(containerId: string, finishedAtMs: number, signal: AbortSignal): Promise<void>;
+  /** The host paths of those copies. */
+  setAside(signal: AbortSignal): Promise<readonly string[]>;
 }
 
 export interface VolumeRemovals {

@@ -30,6 +30,7 @@ import {
   sharedUploadSteps,
   writerSteps,
 } from './project-data/writer-steps.ts';
+import { evidenceSteps } from './project-data/evidence-steps.ts';
 
 const images = {
   postgres: loadPostgresVolumeImage,
@@ -51,6 +52,7 @@ describe('a fresh deploy', () => {
   const cluster = new Cluster(images);
   sharedUploadSteps(cluster);
   projectSteps(cluster);
+  evidenceSteps(cluster);
 });
 
 function projectSteps(cluster: Cluster): void {

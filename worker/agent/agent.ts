@@ -166,6 +166,7 @@ export class Agent implements AsyncDisposable {
       secrets: parts.secrets,
       sockets: parts.sockets,
       guard: parts.volumes?.guard,
+      databases: parts.volumes?.databases,
       drained: (taskId, signal) => parts.endpointServer.drained(taskId, signal),
       isServed: (serviceId) => {
         const { endpoints = [], members = [] } =

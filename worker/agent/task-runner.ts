@@ -42,6 +42,7 @@ import {
   type IdentitySource,
 } from '../task/image-volumes.ts';
 import { deadlines } from '../deadlines.ts';
+import { mayMountFile, type TaskDatabases } from '../volumes/task-databases.ts';
 
 /**
  * Delay before the runner inspects a container again after an engine error or while its health is
@@ -56,6 +57,7 @@ export interface TaskRunnerParts extends DrainProbes, ShareParts {
   readonly secrets: TaskSecrets;
   readonly sockets?: TaskSockets | undefined;
   readonly guard?: StartGuard | undefined;
+  readonly databases?: TaskDatabases | undefined;
   /** Resolves when this node's routes and DNS know the task. @throws ShoalError `timeout` with the cause */
   readonly routed: (assignment: Assignment, signal: AbortSignal) => Promise<void>;
   /** Limits how many containers are being created and started at once. */
@@ -242,6 +244,7 @@ export class TaskRunner {
 
   async #step(signal: AbortSignal): Promise<void> {
     const container = this.#earlyChecks.apply(await this.#inspect(signal));
+    if (this.#parts.databases) await this.#saveDatabases(container, signal);
     await this.#observe(container, signal);
     if (this.#isRemoved) return;
     this.#isRecreating &&=
@@ -290,6 +293,18 @@ export class TaskRunner {
     if (step.action === 'stop' && !(await this.#mayStop(signal))) return;
     await this.#act(step.action, signal);
     this.kick();
+  }
+
+  /** The container of a task that has ended may be older than its files. */
+  async #saveDatabases(container: ContainerView | undefined, signal: AbortSignal): Promise<void> {
+    if (container === undefined || this.#status.state > TaskState.running) return;
+    try {
+      await this.#parts.databases?.observe(this.#assignment, container, signal);
+    } catch (error) {
+      if (isShoalError(error) && !signal.aborted && this.#status.message !== error.message)
+        this.#setStatus({ ...this.#status, message: error.message });
+      throw error;
+    }
   }
 
   /** Looks at the task's targets and ports. */
@@ -625,6 +640,9 @@ export class TaskRunner {
         });
       }
     }
+    if (this.#parts.databases && mayMountFile(this.#assignment))
+      await this.#saveDatabases(await executor.inspect(taskId, signal), signal);
+    this.#parts.databases?.forget(taskId);
     await this.#remove(container, signal);
     await this.#parts.secrets.release(this.#assignment);
     return true;
@@ -716,6 +734,7 @@ export class TaskRunner {
 
   #setStatus(status: TaskStatus): void {
     this.#status = this.#hooks.mark(status);
+    if (status.state > TaskState.running) this.#parts.databases?.forget(this.#assignment.taskId);
     this.#parts.report(this.#assignment.taskId, this.#status);
   }
 }

@@ -12,6 +12,7 @@ import type { StartGuard } from '../volumes/start-guard.ts';
 import type { DrainProbes } from './connection-drain.ts';
 import { TaskRunner } from './task-runner.ts';
 import type { TaskSecrets } from './task-secrets.ts';
+import type { TaskDatabases } from '../volumes/task-databases.ts';
 
 /**
  * Delay before the removal of orphaned containers is retried after an engine error, in
@@ -24,6 +25,7 @@ export interface TaskSetParts extends DrainProbes {
   readonly secrets: TaskSecrets;
   readonly sockets?: TaskSockets | undefined;
   readonly guard?: StartGuard | undefined;
+  readonly databases?: TaskDatabases | undefined;
   /** Resolves when this node's routes and DNS know the task. @throws ShoalError `timeout` with the cause */
   readonly routed: (assignment: Assignment, signal: AbortSignal) => Promise<void>;
   readonly clock: Clock;

@@ -36,12 +36,14 @@ const recheck = { minMs: 2_000, factor: 100 };
 const entryOverheadBytes = 3;
 /** With names of up to 255 bytes, these still fit into the node's description. */
 const deviceVolumesMax = 100;
+const setAsideMax = 5;
 
 export interface InventoryParts {
   readonly nodeId: string;
   readonly host: VolumeHost;
   readonly clock: Clock;
   readonly log: Log;
+  readonly databases?: { readonly seen: VolumeInventory['databases'] } | undefined;
   /** Called when `current` has changed. */
   readonly changed: () => void;
 }
@@ -152,9 +154,14 @@ export class Inventory {
           .map(({ name }) => name)
           .toSorted()
           .slice(0, deviceVolumesMax);
+      const setAside = this.#parts.host.databases
+        ? await this.#parts.host.databases.setAside(signal)
+        : [];
       this.#current = newVolumeInventory({
         copies: kept,
         truncated,
+        databases: this.#parts.databases?.seen ?? [],
+        databasesSetAside: setAside.slice(0, setAsideMax),
         deviceVolumes: namesOf(devices),
         hostPathVolumes: namesOf(devices.filter(({ mapsHostPath }) => mapsHostPath)),
       });

@@ -23,6 +23,7 @@ import { moveConversion } from './move/conversion.ts';
 import { NodePairs } from './node-pairs.ts';
 import type { PairVolumes } from '../../proto/ports/pair-volumes.ts';
 import type { StandbyHost } from '../../proto/ports/standby-host.ts';
+import { TaskDatabases } from './task-databases.ts';
 
 /** How long `docker volume rm` waits for the managers. */
 const reportMs = 5_000;
@@ -62,6 +63,7 @@ export interface NodeVolumesParts extends VolumePorts {
 export interface NodeVolumes extends VolumeRemovals {
   readonly inventory: Inventory;
   readonly guard: StartGuard;
+  readonly databases: TaskDatabases | undefined;
   readonly trees: NodeTrees | undefined;
   readonly pairs: PairVolumes | undefined;
   readonly calls: readonly RpcHandler[];
@@ -78,8 +80,11 @@ export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
     pairs?.refresh();
     parts.inventoryChanged();
   };
-  const inventory = new Inventory({ nodeId, host, clock, log, changed });
-  const copies = new LocalCopies({ nodeId, host, changed: () => inventory.refresh() });
+  const refresh = (): void => inventory.refresh();
+  const databases =
+    host.databases && new TaskDatabases({ host: host.databases, clock, log, changed: refresh });
+  const inventory = new Inventory({ databases, nodeId, host, clock, log, changed });
+  const copies = new LocalCopies({ nodeId, host, changed: refresh });
   const pairs =
     standbyHost && host.pairs && new NodePairs({ ...parts, host: host.pairs, standbyHost, copies });
   const repair = backupPorts && swapRepair(backupPorts.files);
@@ -94,7 +99,6 @@ export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
   const move = parts.volumeCopier && { copies, copier: parts.volumeCopier, repair, clock };
   if (move !== undefined) streams.push(moveSource(move), moveDestination(move));
   if (move && pairs) streams.push(moveConversion({ ...move, nodeId, pairs }));
-  if (pairs !== undefined) jobs.push((signal) => pairs.run(signal));
   if (backupPorts !== undefined) {
     const backups = new BackupServer({ ...parts, ...backupPorts, copies });
     streams.push(backups);
@@ -104,12 +108,23 @@ export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
     );
   }
   const trees = parts.treeHost && new NodeTrees({ ...parts, host: parts.treeHost, volumes: host });
-  if (trees !== undefined) jobs.push((signal) => trees.run(signal));
+  for (const part of [pairs, trees, databases]) if (part) jobs.push((signal) => part.run(signal));
   const reportRemoval = async (name: string, signal: AbortSignal): Promise<void> => {
     const client = volumeHomesClient(parts.cluster.manager());
     await client.reportRemoval({ name }, { signal, deadlineMs: reportMs });
   };
   const hasStandby = async (name: string, signal: AbortSignal): Promise<boolean> =>
     (await host.pairs?.isExposed(name, signal)) === true;
-  return { reportRemoval, hasStandby, inventory, guard, trees, pairs, calls, streams, jobs };
+  return {
+    reportRemoval,
+    hasStandby,
+    inventory,
+    guard,
+    databases,
+    trees,
+    pairs,
+    calls,
+    streams,
+    jobs,
+  };
 }

@@ -142,6 +142,10 @@ function readPath(reading: Reading, source: string, one: Classified): ProjectPat
     ofGlobal?.place.changed(
       `${path} is uploaded only to the nodes that start first, and is empty on the others; to give every node the files, set x-shoal.mounts to { ${path}: config }`,
     );
+  if (tree?.isFile === true && disk.status(`${source}-wal`)?.size)
+    uses[0]?.place.changed(
+      `${path} is shipped without the commits in ${path}-wal: first run "PRAGMA wal_checkpoint(TRUNCATE)" on it`,
+    );
   if (tree?.skipped.length)
     uses[0]?.place.changed(`${path}: sockets, pipes and devices are left out`);
   if (one.pathClass !== 'config') {

@@ -19,7 +19,7 @@ const clock = new NodeClock();
  * connection pool.
  */
 export interface EngineCall {
-  readonly method: 'GET' | 'POST' | 'DELETE';
+  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
   readonly path: string;
   readonly body?: unknown;
   /** A streamed body, instead of `body`. */

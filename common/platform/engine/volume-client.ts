@@ -1,7 +1,11 @@
+import { basename, dirname } from 'node:path';
+import { Readable } from 'node:stream';
 import type { VolumeUser, StringMap } from '../../ports/engine-api.ts';
 import { listOf, member, parseEngineJson, textMapOf, textOf, textsOf } from './parse.ts';
 import type { EngineCall, EngineTransport } from './transport.ts';
 import { engineAnswerMs } from './limits.ts';
+import { isShoalError } from '../../pure/errors.ts';
+import { blockBytes, padded, readerOf, tarHeader } from '../../run/image-archive/tar.ts';
 
 /** How long the engine may take to delete a volume. */
 const volumeRemovalMs = 3_600_000;
@@ -72,6 +76,43 @@ export class EngineVolumeClient {
       .filter(({ mounts }) => mounts.length > 0);
   }
 
+  /** The host paths that a container can write to, by their path in the container. */
+  async writableBinds(id: string, signal: AbortSignal): Promise<ReadonlyMap<string, string>> {
+    const body = await this.#json({ ...get(`/containers/${id}/json`), accept: [404] }, signal);
+    const binds = listOf(body, 'Mounts').filter(
+      (one) => textOf(one, 'Type') === 'bind' && member(one, 'RW') === true,
+    );
+    return new Map(binds.map((one) => [textOf(one, 'Destination'), textOf(one, 'Source')]));
+  }
+
+  /** Yields nothing unless the container, which need not run, has a regular file there. */
+  async *readFile(id: string, path: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+    try {
+      await using archive = readerOf(
+        await this.#transport.stream(archiveCall(id, path), engineAnswerMs, signal),
+      );
+      const { reader } = archive;
+      let entry = await reader.header();
+      for (; entry?.type === 'x'; entry = await reader.header())
+        await reader.skip(padded(entry.size));
+      if (entry?.type === '0') yield* reader.chunks(entry.size);
+    } catch (error) {
+      if (!isShoalError(error, 'notFound')) throw error;
+    }
+  }
+
+  /** Replaces a container's file with an empty one that any user can write to. It skips a name that no tar header can hold. */
+  async emptyFile(id: string, path: string, signal: AbortSignal): Promise<void> {
+    const name = basename(path);
+    if (Buffer.byteLength(name) > 100) return;
+    const header = tarHeader({ name, type: '0', size: 0, link: '', mode: 0o666 });
+    const upload = Readable.from([header, new Uint8Array(2 * blockBytes)]);
+    await this.#transport.request(
+      { ...archiveCall(id, dirname(path)), method: 'PUT', upload },
+      signal,
+    );
+  }
+
   async storage(signal: AbortSignal): Promise<EngineStorage> {
     const info = await this.#json(get('/info'), signal);
     return {
@@ -87,6 +128,10 @@ export class EngineVolumeClient {
 
 function get(path: string): EngineCall {
   return { method: 'GET', path, pool: 'call', limitMs: engineAnswerMs };
+}
+
+function archiveCall(id: string, path: string): EngineCall {
+  return get(`/containers/${id}/archive?path=${encodeURIComponent(path)}`);
 }
 
 function volumePath(name: string): string {

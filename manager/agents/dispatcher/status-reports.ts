@@ -154,7 +154,7 @@ export function nodeStatusOp(view: StoreView, nodeId: NodeId, seen: SeenStatus):
   const description = seen.description
     ? {
         ...seen.description,
-        volumes: seen.description.volumes ?? before.description?.volumes,
+        volumes: storedVolumes(view, seen.description) ?? before.description?.volumes,
         listeners: storedListeners(view, before, seen.description.listeners),
         standby: storedStandby(view, seen.description.standby),
         memoryPressure: storedPressure(view, seen.description),
@@ -180,6 +180,11 @@ function storedPressure(
   if (memoryPressure === undefined || !hasFeature(view, 'memoryPressure')) return undefined;
   if (hasFeature(view, 'hostMemoryCause')) return memoryPressure;
   return { ...memoryPressure, outsideTasks: false, outsideProcess: '' };
+}
+
+function storedVolumes(view: StoreView, { volumes }: NodeDescription): NodeDescription['volumes'] {
+  if (volumes === undefined || hasFeature(view, 'seenDatabases')) return volumes;
+  return { ...volumes, databases: [], databasesSetAside: [] };
 }
 
 function openPortsOf({ readiness }: Pick<TaskRow, 'readiness'>): string | undefined {

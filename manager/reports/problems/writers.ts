@@ -15,15 +15,14 @@ import {
   isShipped,
   policySetting,
   replicasAtMost,
-  rivalryOf,
-  serversOf,
   volumeOf,
 } from '../../volumes/rules/writers.ts';
-import type { ServiceRow, TaskRow } from '../../store/rows.ts';
+import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isLive, isPlaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeNameOf } from '../timeline/names.ts';
 import { isOfStopped } from '../../specs/stopped.ts';
+import { candidatesOf, rivalryOf, type Candidate } from '../../volumes/rules/servers.ts';
 
 type Finding = Omit<VolumeProblem, 'Services'>;
 
@@ -38,6 +37,7 @@ export function writerFindings(
   services: readonly ServiceRow[],
 ): readonly Finding[] {
   const all = services.map(({ id, current: { spec } }) => ({
+    id,
     spec,
     tasks: view
       .tasksOfService(id)
@@ -45,18 +45,29 @@ export function writerFindings(
   }));
   const unasked = all.filter(({ spec }) => !allowsWriters(spec));
   const servers = unasked.flatMap((one) =>
-    serversOf(one.spec).map(({ directory }) => ({ ...one, directory })),
+    candidatesOf(view, one.spec, one.id).map((candidate) => ({ ...one, ...candidate })),
   );
   return [
+    ...view.nodes().flatMap((node) => setAside(view, node)),
     ...all.flatMap(({ tasks }) => tasks.flatMap((task) => foreignWriters(view, task))),
     ...unasked
       .filter(({ spec }) => replicasAtMost(spec) > 1)
       .flatMap((one) => [...secondWriters(view, one), ...forks(view, one)]),
     ...all.filter(({ spec }) => !allowsCopies(spec)).flatMap((one) => imageForks(view, one)),
     ...[...Map.groupBy(servers, ({ directory }) => directory).values()].flatMap((same) =>
-      same.flatMap((one, at) => same.slice(at + 1).flatMap((other) => rivals(one, other))),
+      same.flatMap((one, at) => same.slice(at + 1).flatMap((other) => rivals(view, one, other))),
     ),
   ];
+}
+
+function setAside(view: StoreView, { id, status }: NodeRow): readonly Finding[] {
+  return (status.description?.volumes?.databasesSetAside ?? []).map((path) =>
+    finding(
+      path,
+      `several containers have used one mounted SQLite file, so the last commits of one are only in the copy ${path} on ${nodeNameOf(view, id)}`,
+      'read them from that copy with sqlite3, and delete it; mount the directory of the database instead of its file',
+    ),
+  );
 }
 
 function foreignWriters(view: StoreView, task: TaskRow): readonly Finding[] {
@@ -149,10 +160,14 @@ function imageForks(view: StoreView, { spec, tasks }: Writer): readonly Finding[
   });
 }
 
-function rivals(one: Writer, other: Writer): Finding | readonly Finding[] {
+function rivals(
+  view: StoreView,
+  one: Writer & Candidate,
+  other: Writer & Candidate,
+): Finding | readonly Finding[] {
   const meet = one.tasks.some(({ nodeId }) => other.tasks.some((task) => task.nodeId === nodeId));
-  const rivalry = meet ? rivalryOf(one.spec, other.spec) : undefined;
-  if (rivalry === undefined) return [];
+  const rivalry = meet ? rivalryOf(view, [one], [other]) : undefined;
+  if (rivalry?.isCertain !== true) return [];
   return finding(
     rivalry.volume,
     `the services ${one.spec.name} and ${other.spec.name} both write to the ${rivalry.database} data in ${describeVolume(rivalry.volume)}`,

@@ -11,6 +11,8 @@ import { isUp } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 import { inComposeFile } from './remedies.ts';
+import { containerCause, containerDatabases } from '../../volumes/rules/seen-databases.ts';
+import type { ServiceRow } from '../../store/rows.ts';
 
 /** Programs for which people use a database's image without its server. */
 const clientProgram =
@@ -19,6 +21,8 @@ const clientProgram =
 /** Databases that lose their data with their container. */
 export function databaseRisks({ view }: RiskSources): readonly RiskFinding[] {
   return view.services().flatMap((service) => {
+    const seen = seenRisks(view, service);
+    if (seen.length > 0) return seen;
     const { spec } = service.current;
     const { image = '', env = [], command = [], args = [] } = spec.task?.container ?? {};
     const database = databaseOfImage(image);
@@ -36,6 +40,21 @@ export function databaseRisks({ view }: RiskSources): readonly RiskFinding[] {
       remedy: `dump the data first, because this starts the database empty: ${mountRemedy(view, spec, directory)}`,
     };
   });
+}
+
+/** One finding of each kind, for what the nodes have seen. */
+function seenRisks(view: StoreView, service: ServiceRow): readonly RiskFinding[] {
+  const { spec } = service.current;
+  const byKind = new Map(containerDatabases(view, service).map((one) => [!one.mount, one]));
+  return [...byKind.values()].map((found) => ({
+    kind: found.mount ? 'database-file-mount' : 'database-no-volume',
+    subject: serviceSubject(service),
+    instance: service.id,
+    cause: `service ${spec.name} ${containerCause(found)}`,
+    remedy: found.mount
+      ? `stop the service, copy ${found.path} into a directory with "shoal compose cp", and mount that directory instead; until then, backups need the label shoal.backup.mode=stop`
+      : `dump the data first, because this starts the database empty: ${mountRemedy(view, spec, found.directory)}`,
+  }));
 }
 
 /** True when a mount holds the data, or the user has declared that it may be lost. */

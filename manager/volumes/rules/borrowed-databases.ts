@@ -3,7 +3,8 @@ import { VolumePolicy, type Mount, type ServiceSpec } from '../../../proto/gen/s
 import type { StoreView } from '../../store/view.ts';
 import { borrowedMounts, type BorrowedMount } from './borrowed.ts';
 import { labelledPolicy } from './policy.ts';
-import { directoryOf, serversOf } from './writers.ts';
+import { candidatesOf } from './servers.ts';
+import { directoryOf } from './writers.ts';
 
 /** The borrowed mounts as a task gets them. `database` is set for one that was made read-only. */
 export function protectedMounts(
@@ -12,7 +13,7 @@ export function protectedMounts(
 ): readonly (BorrowedMount & { readonly database?: string })[] {
   return borrowedMounts(view, spec).map(({ mount, lender }) => {
     const database =
-      mount.readOnly || allowsSecondWriter(spec) ? undefined : serverOn(lender, mount);
+      mount.readOnly || allowsSecondWriter(spec) ? undefined : serverOn(view, lender, mount);
     return database === undefined
       ? { mount, lender }
       : { mount: { ...mount, readOnly: true }, lender, database };
@@ -25,8 +26,9 @@ function allowsSecondWriter(spec: ServiceSpec): boolean {
   return isDeclared && labelledPolicy(spec) === VolumePolicy.volumesShared;
 }
 
-function serverOn(lender: ServiceSpec, mount: Mount): string | undefined {
-  return serversOf(lender).find(({ directory }) =>
-    `${directory}/`.startsWith(`${directoryOf(mount)}/`),
+function serverOn(view: StoreView, lender: ServiceSpec, mount: Mount): string | undefined {
+  return candidatesOf(view, lender).find(
+    ({ database, directory }) =>
+      database !== undefined && `${directory}/`.startsWith(`${directoryOf(mount)}/`),
   )?.database;
 }

@@ -4,7 +4,6 @@ import { containerPathOf } from '../../../common/pure/image-volumes.ts';
 import { ComposeLabel } from '../../../common/pure/labels.ts';
 import { MountType, VolumePolicy, type Mount, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
-import { isJobSpec } from '../../store/job.ts';
 import type { StoreView } from '../../store/view.ts';
 import { copiesOf } from './copies.ts';
 import { localMountsOf } from './mounts.ts';
@@ -77,51 +76,22 @@ export function replicasAtMost({ mode, scaling }: ServiceSpec): number {
 
 /** Names the database in a mount, by the spec or by the files that a node reports. */
 export function databaseIn(view: StoreView, spec: ServiceSpec, mount: Mount): string | undefined {
-  return (
-    databaseBySpec(spec, mount) ??
-    copiesOf(view, volumeOf(spec, mount)).find(
-      ({ copy: { name, database, databaseFile } }) =>
-        database !== '' && `${name}/${databaseFile}/`.startsWith(`${directoryOf(mount)}/`),
-    )?.copy.database
-  );
+  return databaseBySpec(spec, mount) ?? databaseByFiles(view, spec, mount);
 }
 
-/** A directory on which two services run a database server. */
-export interface Rivalry {
-  readonly volume: string;
-  readonly database: string;
-}
-
-/** Only the specs count: a service that mounts a database's files elsewhere, as for a backup, runs no server on them. */
-export function rivalryOf(spec: ServiceSpec, other: ServiceSpec): Rivalry | undefined {
-  if (spec.name === other.name) return undefined;
-  const others = serversOf(other).map(({ directory }) => directory);
-  return serversOf(spec).find(({ directory }) => others.includes(directory));
-}
-
-/** The database servers that a service runs. SQLite has none, and its processes lock the file. */
-export function serversOf(
+export function databaseByFiles(
+  view: StoreView,
   spec: ServiceSpec,
-): readonly (Rivalry & { readonly directory: string })[] {
-  if (isJobSpec(spec) || replicasAtMost(spec) === 0 || isDataContainer(spec)) return [];
-  return commonMounts(spec).flatMap((mount) => {
-    const database = databaseBySpec(spec, mount);
-    if (database === undefined || database === 'SQLite' || mount.source.includes('{{')) return [];
-    const prefix = `PGDATA=${containerPathOf(mount.target)}/`;
-    const entry = spec.task?.container?.env.find((one) => one.startsWith(prefix)) ?? '';
-    const directory = cleanPath(`${directoryOf(mount)}/${entry.slice(prefix.length)}`);
-    return { volume: volumeOf(spec, mount), database, directory };
-  });
+  mount: Mount,
+): string | undefined {
+  return copiesOf(view, volumeOf(spec, mount)).find(
+    ({ copy: { name, database, databaseFile } }) =>
+      database !== '' && `${name}/${databaseFile}/`.startsWith(`${directoryOf(mount)}/`),
+  )?.copy.database;
 }
 
-/** True for a base image without a command, which only holds its mounts. */
-function isDataContainer({ task }: ServiceSpec): boolean {
-  const { image = '', command = [], args = [] } = task?.container ?? {};
-  const isBase = /^(?:docker\.io\/)?(?:library\/)?(?:busybox|alpine)(?:[:@][^/]*)?$/.test(image);
-  return isBase && command.length + args.length === 0;
-}
-
-function databaseBySpec({ task }: ServiceSpec, { target }: Mount): string | undefined {
+/** Guesses from the mount's path. */
+export function databaseBySpec({ task }: ServiceSpec, { target }: Mount): string | undefined {
   const { image = '', env = [] } = task?.container ?? {};
   const byImage = containerPathOf(target) === '/data' ? databaseOfImage(image) : undefined;
   return databaseAtPath(target, env) ?? byImage;

@@ -6,6 +6,7 @@ import { extraReplicas } from './replicas.ts';
 import { secondServers } from './second-server.ts';
 import type { Finding, Rule, Transition } from './transition.ts';
 import { unsharedVolumes } from './unshared.ts';
+import { containerData } from './container-data.ts';
 
 const rules: readonly Rule[] = [
   awayFromHome,
@@ -13,6 +14,7 @@ const rules: readonly Rule[] = [
   unsharedVolumes,
   extraReplicas,
   secondServers,
+  containerData,
   imageVolumes,
   formerNames,
 ];

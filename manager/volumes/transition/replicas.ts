@@ -13,6 +13,7 @@ import { imageVolumesOf } from '../rules/slots.ts';
 import {
   allowsCopies,
   allowsWriters,
+  databaseByFiles,
   databaseIn,
   isTranslated,
   commonMounts,
@@ -24,6 +25,7 @@ import { isJobSpec } from '../../store/job.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { membersOf, type Finding, type ServiceChange, type Transition } from './transition.ts';
+import { candidatesOf } from '../rules/servers.ts';
 
 /** Refuses a second task on a database. What runs already is only warned about, unless the project changes that service. */
 export function* extraReplicas(transition: Transition): Iterable<Finding> {
@@ -48,14 +50,42 @@ function isGuarded(view: StoreView, { spec, before }: ServiceChange): boolean {
 function commonWriters({ view, kind }: Transition, change: ServiceChange): readonly Finding[] {
   const { name: service, action, spec, before, volumeFacts } = change;
   const isChanged = action !== 'unchanged' && action !== 'restart';
-  const risk = isAllowed(change) ? undefined : databaseRisk(view, spec, volumeFacts?.databases);
+  const known = knownDatabases(view, change);
+  const risk = isAllowed(change) ? undefined : databaseRisk(view, spec, known);
   if (risk === undefined)
     return isChanged ? sharingNotes(change).map((text) => ({ effect: 'warn', service, text })) : [];
   const isOld = kind !== 'deploy' && before && !addsRisk(view, spec, before.current.spec);
   const hint = volumeFacts || kind !== 'deploy' ? '' : ' (if it is set, upgrade the shoal command)';
   const text = risk + hint;
   if (!isChanged || isOld) return [{ effect: 'warn', service, text }];
+  // Outside a release there is no plan that could ask or warn.
+  if (known.size === 0 && kind !== 'update')
+    return [
+      {
+        effect: 'ask',
+        id: `replicas/${service}`,
+        consent: 'optional',
+        service,
+        text: `If ${service} is a database, ${text}.`,
+      },
+    ];
   return [{ effect: 'refuse', service, text, isSecondWriter: !hasSeparateCopies(spec) }];
+}
+
+/** By source: the databases for which there is more evidence than a path. */
+function knownDatabases(
+  view: StoreView,
+  { spec, before, volumeFacts }: ServiceChange,
+): ReadonlyMap<string, string> {
+  const servers = candidatesOf(view, spec, before?.id).filter(({ isCertain }) => isCertain);
+  const entries = commonMounts(spec).flatMap((mount) => {
+    const database =
+      servers.find((one) => one.mount === mount)?.database ??
+      databaseByFiles(view, spec, mount) ??
+      volumeFacts?.databases.get(mount.source);
+    return database === undefined ? [] : [[mount.source, database] as const];
+  });
+  return new Map(entries);
 }
 
 /** Says how more replicas would split a database whose volume only the image declares. */
@@ -100,7 +130,7 @@ function sharingNotes(service: ServiceChange): readonly string[] {
     });
 }
 
-/** Says how several tasks of the spec would harm a database. `seen` names the databases in the project's files, by volume. */
+/** Says how several tasks of the spec would harm a database. `seen` names further databases, by source. */
 function databaseRisk(
   view: StoreView,
   spec: ServiceSpec,

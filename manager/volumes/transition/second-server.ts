@@ -2,35 +2,68 @@
 import { describeVolume, homedPaths, isHostPath } from '../rules/policy.ts';
 import { withImageMounts } from '../rules/slots.ts';
 import { servicesWithMounts } from '../rules/users.ts';
-import { isTranslated, rivalryOf, serversOf } from '../rules/writers.ts';
+import { candidatesOf, rivalryOf, type Candidate, type Rivalry } from '../rules/servers.ts';
+import { isTranslated } from '../rules/writers.ts';
 import { membersOf, type Finding, type ServiceChange, type Transition } from './transition.ts';
 import { isAllowed } from './replicas.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 
-/** Refuses a second server. Two that run already are only warned about. */
+/** Refuses a second server in any stack, and asks if only a path suggests one. Two that run already are only warned about. */
 export function* secondServers(transition: Transition): Iterable<Finding> {
-  for (const change of membersOf(transition)) {
-    const { spec, before } = change;
-    if (transition.kind === 'update' && !(before && isTranslated(spec))) continue;
-    if (!isAllowed(change) && serversOf(spec).length > 0) yield* rivalsOf(transition, change);
+  const { view, kind } = transition;
+  const members = membersOf(transition).filter(
+    (one) => !isAllowed(one) && (kind !== 'update' || (one.before && isTranslated(one.spec))),
+  );
+  if (members.length === 0) return;
+  const candidates = (
+    { before }: ServiceChange,
+    spec: ServiceSpec | undefined,
+  ): readonly Candidate[] =>
+    spec ? candidatesOf(view, withImageMounts(view, spec), before?.id) : [];
+  const former = (one: ServiceChange): readonly Candidate[] =>
+    candidates(one, one.before?.current.spec);
+  const others = new Map(
+    servicesDuring(transition)
+      .filter((one) => !isAllowed(one))
+      .map((one) => [one, candidates(one, one.spec)]),
+  );
+  // Each pair is reported once, for the newer service.
+  for (const change of members.toSorted(
+    (left, right) => Number(!right.before) - Number(!left.before),
+  )) {
+    const own = others.get(change) ?? [];
+    others.delete(change);
+    for (const [other, theirs] of others) {
+      const rivalry = rivalryOf(view, own, theirs);
+      // A host path without a home may be on another node.
+      if (!rivalry || (isHostPath(rivalry.volume) && homedPaths(other.spec).length === 0)) continue;
+      yield* findingsOf(change, other, rivalry, rivalryOf(view, former(change), former(other)));
+    }
   }
 }
 
-function* rivalsOf(
-  transition: Transition,
-  { name: service, spec, before }: ServiceChange,
+function* findingsOf(
+  { name: service }: ServiceChange,
+  other: ServiceChange,
+  { database, volume, isCertain }: Rivalry,
+  old: Rivalry | undefined,
 ): Iterable<Finding> {
-  for (const other of servicesDuring(transition)) {
-    const rivalry = rivalryOf(spec, withImageMounts(transition.view, other.spec));
-    if (rivalry === undefined || isAllowed(other)) continue;
-    // A host path without a home may be on another node.
-    if (isHostPath(rivalry.volume) && homedPaths(other.spec).length === 0) continue;
-    const isOld =
-      before && other.before && rivalryOf(before.current.spec, other.before.current.spec);
-    if (isOld && other.action === 'remove') continue;
-    const text = `the service ${other.spec.name} also writes to the ${rivalry.database} data in ${describeVolume(rivalry.volume)}, and two servers can destroy it: give each its own volume, or mount it with :ro or set x-shoal.volumes to shared in the one that runs no server`;
-    yield isOld
-      ? { effect: 'warn', service, text }
-      : { effect: 'refuse', service, text, isSecondWriter: true };
+  const data = `the ${database} data in ${describeVolume(volume)}`;
+  const remedy =
+    'give each its own volume, or mount it with :ro or set x-shoal.volumes to shared in the one that runs no server';
+  if (isCertain) {
+    const text = `the service ${other.spec.name} also writes to ${data}, and two servers can destroy it: ${remedy}`;
+    if (old?.isCertain !== true) yield { effect: 'refuse', service, text, isSecondWriter: true };
+    else if (other.action !== 'remove') yield { effect: 'warn', service, text };
+  } else if (old === undefined) {
+    const text = `If both ${service} and ${other.name} run a server on ${data}, they can destroy it: ${remedy}.`;
+    yield {
+      effect: 'ask',
+      id: `server/${service}/${other.name}`,
+      consent: 'optional',
+      service,
+      text,
+    };
   }
 }
 

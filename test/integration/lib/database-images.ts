@@ -41,3 +41,14 @@ export async function loadSqliteImage(socketPath: string, reference: string): Pr
     changes: ['ENV PATH=/usr/bin:/bin', 'CMD ["/idle"]'],
   });
 }
+
+/** Loads Redis, which saves to `/store` when it stops. A shell is its parent. */
+export async function loadRedisImage(socketPath: string, reference: string): Promise<void> {
+  await loadDebianImage(socketPath, reference, {
+    programs: ['/usr/bin/redis-server', '/usr/bin/redis-cli'],
+    files: {
+      '/serve': '#!/bin/sh\ntrap "redis-cli shutdown" TERM\nredis-server --dir /store &\nwait\n',
+    },
+    changes: ['ENV PATH=/usr/bin:/bin', 'CMD ["/serve"]'],
+  });
+}

@@ -1,6 +1,10 @@
 import type { ByteStream, StreamListener } from '../../../common/ports/net.ts';
 import type { TaskSockets } from '../../../common/ports/task-sockets.ts';
-import type { HostVolume, VolumeContents } from '../../../proto/ports/volume-host.ts';
+import type {
+  FoundDatabase,
+  HostVolume,
+  VolumeContents,
+} from '../../../proto/ports/volume-host.ts';
 import type { FakeContainer } from '../../lib/fakes/engine/container.ts';
 import type { MemoryNetwork } from '../../lib/fakes/memory-net.ts';
 import type { Receipt } from '../../walk/cluster.ts';
@@ -56,6 +60,12 @@ export class Programs {
     this.#world = world;
     for (const node of world.nodes) {
       node.volumes.contents = async (volume) => this.#contents(volume);
+      node.volumes.databases = {
+        find: async (pid) => this.#databasesOf(node, pid),
+        pendingWal: async () => undefined,
+        checkpoint: async () => undefined,
+        setAside: async () => [],
+      };
       node.engine.observe(({ kind, container }) => {
         if (kind === 'started') this.#start(node, container);
         else this.#end(container);
@@ -86,6 +96,15 @@ export class Programs {
     };
   }
 
+  #databasesOf(node: SimNode, pid: number): readonly FoundDatabase[] {
+    const process = this.running.find((one) => one.node === node && one.container.pid === pid);
+    if (process?.role !== 'db') return [];
+    const [database, file] = filesOf(imageOf(process.container));
+    const path = databases[imageOf(process.container)].directory;
+    const inLayer = { database, path: `${path}/${file}`, isServer: false };
+    return [{ database, path, isServer: true }, ...(process.volume === '' ? [inLayer] : [])];
+  }
+
   #contents({ name, isEmpty }: HostVolume): VolumeContents {
     const [database = '', databaseFile = ''] = (!isEmpty && this.#files.get(name)) || [];
     return {
@@ -112,11 +131,7 @@ export class Programs {
     };
     if (process.volume !== '') {
       this.#checkOneServer(process);
-      const isPostgres = image.startsWith('postgres');
-      this.#files.set(
-        process.volume,
-        isPostgres ? ['PostgreSQL', 'PG_VERSION'] : ['Redis', 'dump.rdb'],
-      );
+      this.#files.set(process.volume, filesOf(image));
     }
     this.#running.set(container, process);
     this.started(process);
@@ -254,6 +269,10 @@ export class Programs {
     const listener = await host.listen({ kind: 'tcp', host: address, port }, accept).catch(ignore);
     if (listener !== undefined) this.#listeners.set(process, { address, listener });
   }
+}
+
+function filesOf(image: string): readonly [database: string, file: string] {
+  return image.startsWith('postgres') ? ['PostgreSQL', 'PG_VERSION'] : ['Redis', 'dump.rdb'];
 }
 
 function imageOf({ body }: FakeContainer): string {

@@ -52,7 +52,9 @@ export function volumeParts(
   const restic = { storage, copies: node.volumes, files, stamp, work };
   return {
     callHandlers: [],
-    volumeHost: held(override<VolumeHost>(node.volumes, { watch }), life, delay),
+    volumeHost: override(held(override<VolumeHost>(node.volumes, { watch }), life, delay), {
+      databases: node.volumes.databases && held(node.volumes.databases, life, () => life.pass()),
+    }),
     volumeCopier: new SimCopier(node.volumes, clock, random.fork('copier')),
     backupPorts: {
       repository: ({ location }) => held(simRepository(restic, location), life, delay),

@@ -15,6 +15,7 @@ import { noSnapshot, type BackupPorts } from './port.ts';
 import { requireEmpty } from './volume-restore.ts';
 import { fillWithin, requirePair, whileItFits } from './pair-filling.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
+import { requireCommits } from '../task-databases.ts';
 
 /** Marks an engine volume that an import has created, so that it goes again if the import breaks off. */
 const createdLabel = 'shoal.created-by-import';
@@ -70,6 +71,7 @@ export class VolumeArchives {
     const options = { activity: 'exporting', preempt: false };
     return copies.hold(name, options, stream.signal, async ({ signal }) => {
       const volume = await this.#wholeCopy(name, signal);
+      await requireCommits(copies.host, volume, signal);
       const before = await copies.host.measure(volume, signal);
       // With clean pages, every later write changes a timestamp, also one through `mmap`.
       await copies.host.flush(volume, signal);

@@ -14,6 +14,7 @@ import { manualTags } from './snapshot-tags.ts';
 import { factTags, openOrCreate, storeFile } from './snapshots.ts';
 import { TreeBackup, type BackupRun } from './tree-backup.ts';
 import { VolumeWriters, type VolumeWritersParts } from './volume-writers.ts';
+import { requireCommits } from '../task-databases.ts';
 
 /** The file in which a snapshot holds a command's output. */
 const dumpFileName = 'dump';
@@ -40,6 +41,8 @@ export class VolumeBackup {
       // Throws for an outdated home. A copy that is not marked yet may be backed up.
       isLiveAt(volume, job);
       if (!isHostPath(job.name)) await files.settle(volume);
+      if (job.pass !== BackupPass.passCommand && job.pass !== BackupPass.passWarm)
+        await requireCommits(copies.host, volume, hold.signal);
       const run = { repository: this.#parts.repository(access), volume, hold };
       if (job.pass === BackupPass.passFlush) return await this.#flush(access, run);
       return await (job.pass === BackupPass.passCommand

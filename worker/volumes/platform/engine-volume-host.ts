@@ -44,6 +44,7 @@ import { readNote } from './pairs/note-file.ts';
 import { bindsLink, linkOf, targetOf } from './pairs/pair-links.ts';
 import { PairReads } from './pairs/pair-reads.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { EngineDatabases } from './databases/engine-databases.ts';
 
 const volumeName = /^[a-zA-Z0-9][a-zA-Z0-9_.-]*$/;
 /** The errors of a daemon that is not root, or whose engine runs on another host. */
@@ -67,6 +68,7 @@ export interface EngineVolumeHostParts {
  */
 export class EngineVolumeHost implements VolumeHost {
   readonly pairs: EnginePairs;
+  readonly databases: EngineDatabases;
   readonly #parts: EngineVolumeHostParts;
   readonly #reads: PairReads;
   /** The pairs of the last listing, which stand for those that do not respond. */
@@ -79,6 +81,7 @@ export class EngineVolumeHost implements VolumeHost {
     this.#reads = new PairReads(parts.clock);
     const storage = (signal: AbortSignal): Promise<EngineStorage> => this.#engineStorage(signal);
     this.pairs = new EnginePairs({ ...parts, reads: this.#reads, storage });
+    this.databases = new EngineDatabases({ ...parts, storage });
   }
 
   async list(signal: AbortSignal): Promise<readonly HostVolume[]> {

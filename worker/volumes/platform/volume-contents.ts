@@ -32,15 +32,13 @@ interface Entry {
 export async function readContents(root: string, signal: AbortSignal): Promise<VolumeContents> {
   const differs = await differsFromShipped(root, signal);
   const hasOwnFiles = differs === true;
-  for await (const { path, place } of walk(root, databaseSearch, signal)) {
-    const database =
-      databaseOfFiles([path]) ??
-      (mayBeSqlite(path) && (await isSqlite(place)) ? 'SQLite' : undefined);
+  for await (const entry of walk(root, databaseSearch, signal)) {
+    const database = await databaseOfEntry(entry);
     if (database === undefined) continue;
     const node = database === 'RabbitMQ' ? await newestRabbitNode(root, signal) : undefined;
     return {
       database,
-      databaseFile: node ?? path,
+      databaseFile: node ?? entry.path,
       hasOwnFiles,
       isOnlyShipped: false,
       isReplaceable: false,
@@ -49,6 +47,12 @@ export async function readContents(root: string, signal: AbortSignal): Promise<V
   const isOnlyShipped = differs === false;
   const isReplaceable = isOnlyShipped && (await equalsShipped(root, signal));
   return { database: '', databaseFile: '', hasOwnFiles, isOnlyShipped, isReplaceable };
+}
+
+export async function databaseOfEntry({ path, place }: Entry): Promise<string | undefined> {
+  return (
+    databaseOfFiles([path]) ?? (mayBeSqlite(path) && (await isSqlite(place)) ? 'SQLite' : undefined)
+  );
 }
 
 /** Also finds deletions, links and edits that keep the mtime. Empty files, such as `acme.json`, are there to be filled, so they alone do not count. */
@@ -102,11 +106,12 @@ async function differsFromShipped(root: string, signal: AbortSignal): Promise<bo
   return timed > timedFilesMax ? undefined : isEdited;
 }
 
-/** Visits the entries breadth first. */
-async function* walk(
+/** Visits the entries breadth first. It enters no directory whose path matches `skipped`. */
+export async function* walk(
   root: string,
   limits: typeof databaseSearch,
   signal: AbortSignal,
+  skipped?: RegExp,
 ): AsyncGenerator<Entry> {
   const queue: (readonly string[])[] = [[]];
   for (const parents of queue) {
@@ -117,7 +122,8 @@ async function* walk(
     for await (const dirent of await opendir(pathIn(directory))) {
       const names = [...parents, dirent.name];
       yield { path: names.join('/'), place: pathIn(directory, dirent.name), dirent };
-      if (dirent.isDirectory() && names.length < limits.depth && queue.length < limits.directories)
+      const isEntered = dirent.isDirectory() && skipped?.test(names.join('/')) !== true;
+      if (isEntered && names.length < limits.depth && queue.length < limits.directories)
         queue.push(names);
       count += 1;
       if (count >= limits.entries) break;

@@ -48,6 +48,12 @@ it.each([
   expect(rig.view.services()).toEqual([]);
 });
 
+it('does not compare what the nodes have in /tmp', async () => {
+  const rig = rigWith({ n1: { '/tmp': null }, n2: { '/tmp': 'y', ...a('x') } });
+  await rig.deploy({ db: { volumes: [bind('/tmp'), bind('/srv/a')] } });
+  expect(nodesOf(rig)).toEqual(['n2']);
+});
+
 it('avoids a silent node once the user has agreed', async () => {
   const rig = rigWith({ n1: 'no session' });
   await rig.deploy({ db }, { options: { Answers: ['paths/n1'] } });

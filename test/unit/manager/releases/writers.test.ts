@@ -5,6 +5,7 @@ import { withReplicas } from '../../../../manager/store/replicas.ts';
 import {
   newFileTree,
   newFileTreeSpec,
+  newSeenDatabase,
   newVolumeCopy,
   newVolumeInventory,
 } from '../../../../proto/gen/objects.ts';
@@ -22,7 +23,7 @@ const project = { volumes: { data: { name: 'shop_data' }, nfs } };
 const at = (target, more = {}) => ({
   volumes: [{ type: 'volume', source: 'data', target, ...more }],
 });
-const db = at(pgdata);
+const db = { ...at(pgdata), image: 'postgres:17' };
 const policy = (volumes) => ({ 'x-shoal': { volumes } });
 const startFirst = { deploy: { update_config: { order: 'start-first' } } };
 const text = (notes) => notes.map(({ Message }) => Message).join('\n');
@@ -57,17 +58,21 @@ function forgetChoice(rig, name) {
 describe('a known database', () => {
   it.each([
     ['two replicas', { ...db, scale: 2 }, '2 replicas would all write to the PostgreSQL data'],
-    ['PGDATA', { ...at('/x'), environment: { PGDATA: '/x/pg' }, scale: 2 }, 'PostgreSQL'],
+    ['PGDATA', { ...db, ...at('/x'), environment: { PGDATA: '/x/pg' }, scale: 2 }, 'PostgreSQL'],
     ['its image', { ...at('/data'), image: 'host:5000/redis:7', scale: 2 }, 'Redis'],
     [
       'a host path',
-      { ...at('/var/lib/mysql', { type: 'bind', source: '/srv/a' }), scale: 2 },
+      { ...at('/var/lib/mysql', { type: 'bind', source: '/srv/a' }), image: 'mariadb', scale: 2 },
       'MySQL',
     ],
-    ['an anonymous volume', { ...at('/data/db', { source: undefined }), scale: 2 }, 'MongoDB'],
+    [
+      'an anonymous volume',
+      { ...at('/data/db', { source: undefined }), image: 'mongo', scale: 2 },
+      'MongoDB',
+    ],
     ['autoscaling', { ...db, scale: 2, 'x-shoal': { scale: { max: 4, cpu: '50%' } } }, 'up to 4'],
     ['the global mode', { ...db, deploy: { mode: 'global' } }, 'separate copies'],
-    ['start-first on NFS', { ...at(pgdata, { source: 'nfs' }), ...startFirst }, 'two tasks'],
+    ['start-first on NFS', { ...db, ...at(pgdata, { source: 'nfs' }), ...startFirst }, 'two tasks'],
   ])('is refused with %s until the project sets a policy', async (_, service, cause) => {
     const rig = new ReleasesRig();
     expect(await errors(rig, { db: service })).toContain(cause);
@@ -123,10 +128,82 @@ describe('a known database', () => {
     expect(await errors(rig, { db, twin: db })).toContain(cause);
     const holder = { ...db, image: 'busybox' };
     expect(await errors(rig, { db, holder })).toBe('');
-    expect(await errors(rig, { db, twin: { ...holder, command: ['/pg'] } })).toContain(cause);
     expect(await errors(rig, { db }, { ...project, name: 'crm' })).toContain(cause);
     expect(await errors(rig, { db, twin: { ...db, ...policy('shared') } })).toBe('');
     expect(await errors(rig, { renamed: db }, { ...project, options: { Prune: true } })).toBe('');
+  });
+});
+
+describe('evidence', () => {
+  const store = { ...at('/store'), image: 'store:1' };
+  const preview = { ...project, name: 'pr' };
+  const redis = { database: 'Redis', path: '/store', isServer: true };
+  const verdict = async (rig, services, more = project) => {
+    const { Errors, Questions } = await rig.plan(services, more);
+    return text(Errors) + Questions.map(({ ID, Consent }) => `${ID} ${Consent}`).join();
+  };
+  async function running(service, seen) {
+    const rig = new ReleasesRig();
+    await rig.deploy({ db: service }, project);
+    const [{ id: taskId, nodeId }] = rig.view.tasks();
+    const databases = seen ? [newSeenDatabase({ taskId, ...seen })] : [];
+    const copies = [newVolumeCopy({ name: 'shop_data' })];
+    rig.nodeDescription(nodeId, { volumes: newVolumeInventory({ databases, copies }) });
+    return rig;
+  }
+
+  it.each([
+    ['chown', { ...db, command: ['sh', '-c', 'mkdir -p x && chown -R postgres .'] }, /^$/],
+    ['an unknown program', at(pgdata), /^server\/other\/db optional$/],
+    [
+      'chown before the server',
+      { ...db, command: ['sh', '-c', 'chown 1 .; postgres'] },
+      /also writes/,
+    ],
+  ])('decides about %s beside a server', async (_, other, expected) => {
+    expect(await verdict(await running(db), { db, other })).toMatch(expected);
+  });
+
+  it('only asks about replicas if a path alone names a database', async () => {
+    expect(await verdict(new ReleasesRig(), { db: { ...at(pgdata), scale: 2 } })).toBe(
+      'replicas/db optional',
+    );
+  });
+
+  it('keeps other stacks and replicas off a server that a node has seen', async () => {
+    const rig = await running(store, redis);
+    for (const services of [{ db: { ...store, image: 'built:2' } }, { renamed: store }])
+      expect(await verdict(rig, services, preview)).toContain('also writes to the Redis data');
+    expect(await verdict(rig, { db: { ...store, scale: 2 } })).toContain('all write to the Redis');
+    expect(await verdict(rig, { backup: at('/backup') }, preview)).toBe('');
+  });
+
+  it("lets stacks share a volume until it has a server's files", async () => {
+    const rig = await running(store);
+    report(rig, 'n1', { database: 'SQLite', databaseFile: 'app.db' });
+    expect(await verdict(rig, { db: store }, preview)).toBe('');
+    report(rig, 'n1', { database: 'Redis', databaseFile: 'dump.rdb' });
+    expect(await verdict(rig, { db: store }, preview)).toContain('also writes');
+    expect(await verdict(rig, { db: store, worker: store })).toBe('');
+  });
+
+  it('lets servers use different subdirectories', async () => {
+    const [a, b] = ['/store/a', '/store/b'].map((DIR) => ({ ...store, environment: { DIR } }));
+    expect(await verdict(await running(a, { ...redis, path: '/store/a' }), { db: a, b })).toBe('');
+  });
+
+  it('names a database in a container, and asks before that is replaced', async () => {
+    const rig = await running({}, { database: 'SQLite', path: '/app/a.db' });
+    expect(text((await rig.plan({ db: {} })).Warnings)).toContain('outside every volume');
+    expect(await verdict(rig, { db: { image: 'db:2' } })).toBe('container/db//app/a.db optional');
+    const disposable = { image: 'db:2', 'x-shoal': { mounts: { '/app': 'disposable' } } };
+    expect(await verdict(rig, { db: disposable })).toBe('');
+  });
+
+  it('shows commits that a node has set aside', () => {
+    const rig = new ReleasesRig();
+    rig.nodeDescription('n1', { volumes: newVolumeInventory({ databasesSetAside: ['/x/a.db'] }) });
+    expect(problems(rig)).toContain('only in the copy /x/a.db on n1');
   });
 });
 

@@ -4,7 +4,15 @@ import { basename } from 'node:path';
 import { unless } from '../file-errors.ts';
 
 /** A process may end or close a file at any time, and may be closed to the daemon. */
-const outOfReach = ['ENOENT', 'ESRCH', 'EACCES', 'EPERM', 'ESTALE', 'ENOTCONN', 'ENAMETOOLONG'];
+export const outOfReach: readonly string[] = [
+  'ENOENT',
+  'ESRCH',
+  'EACCES',
+  'EPERM',
+  'ESTALE',
+  'ENOTCONN',
+  'ENAMETOOLONG',
+];
 
 /** Finds the files that a process of this host has open for writing. It reads `/proc` once, at the first question. */
 export class OpenWriters {

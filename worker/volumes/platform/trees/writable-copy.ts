@@ -270,12 +270,16 @@ async function placeDirectory(place: string, entry: TreeEntry): Promise<boolean>
   return directory !== undefined;
 }
 
+export function exposedFile(root: string): string {
+  return `${dirname(root)}/shoal-file`;
+}
+
 /**
  * Returns a hard link to the single file, beside the volume. The engine follows links in the source
  * of a bind mount, so it must never get a path that a container can replace.
  */
 async function exposeFile(root: string): Promise<string> {
-  const exposed = `${dirname(root)}/shoal-file`;
+  const exposed = exposedFile(root);
   const next = `${exposed}.new`;
   await rm(next, { force: true });
   try {

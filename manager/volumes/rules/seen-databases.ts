@@ -1,0 +1,54 @@
+// What the nodes have found in the containers of a service.
+import { asId } from '../../../common/pure/ids.ts';
+import { containerPathOf } from '../../../common/pure/image-volumes.ts';
+import type { SeenDatabase } from '../../../proto/gen/objects.ts';
+import type { Mount, ServiceSpec } from '../../../proto/gen/specs.ts';
+import { isJobSpec } from '../../store/job.ts';
+import type { ServiceRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import { disposablePaths } from './slots.ts';
+
+/** A database of which a container holds all, or the write-ahead log. */
+export interface ContainerDatabase {
+  readonly database: string;
+  readonly path: string;
+  readonly directory: string;
+  /** Present for a SQLite file that is mounted without its log. */
+  readonly mount: Mount | undefined;
+}
+
+export function seenDatabases(view: StoreView, serviceId: string): readonly SeenDatabase[] {
+  return view.tasksOfService(asId<'service'>(serviceId)).flatMap(({ id, nodeId }) => {
+    const all = view.node(nodeId)?.status.description?.volumes?.databases ?? [];
+    return all.filter(({ taskId }) => taskId === id);
+  });
+}
+
+/** Leaves out what `spec` declares disposable. */
+export function containerDatabases(
+  view: StoreView,
+  { id, current }: ServiceRow,
+  spec: ServiceSpec = current.spec,
+): readonly ContainerDatabase[] {
+  const files = isJobSpec(spec) ? [] : seenDatabases(view, id).filter(({ isServer }) => !isServer);
+  const mounts = current.spec.task?.container?.mounts ?? [];
+  return [...new Map(files.map(({ path, database }) => [path, database]))]
+    .filter(([path]) => !disposablePaths(spec).some((one) => isAtOrBelow(path, one)))
+    .map(([path, database]) => ({
+      database,
+      path,
+      directory: path.slice(0, path.lastIndexOf('/')) || path,
+      mount: mounts.find(({ target }) => containerPathOf(target) === path),
+    }));
+}
+
+/** Continues a sentence that begins with the service. */
+export function containerCause({ database, path, mount }: ContainerDatabase): string {
+  return mount === undefined
+    ? `keeps ${database} data in ${path}, outside every volume, so a new task starts without it`
+    : `mounts ${path} without its write-ahead log, so other containers, exports, backups and standbys get SQLite's last commits only when it stops`;
+}
+
+export function isAtOrBelow(path: string, directory: string): boolean {
+  return `${path}/`.startsWith(`${directory}/`);
+}

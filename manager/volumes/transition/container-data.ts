@@ -1,0 +1,22 @@
+import { containerCause, containerDatabases } from '../rules/seen-databases.ts';
+import type { Finding, Transition } from './transition.ts';
+
+/** Repeats the risk of a database in a container, and asks before that container goes. It may be a cache, so nothing is refused. */
+export function* containerData({ view, services }: Transition): Iterable<Finding> {
+  for (const { name: service, before, spec, restarts, action } of services) {
+    for (const found of before ? containerDatabases(view, before, spec) : []) {
+      const { database, path, directory, mount } = found;
+      if (mount === undefined && (restarts || action === 'remove')) {
+        const text = `${service} will LOSE the ${database} data in ${path}, which lies in its container. To keep it, first stop the service, copy ${directory} into the project with "shoal compose cp", and mount that copy.`;
+        yield {
+          effect: 'ask',
+          id: `container/${service}/${path}`,
+          consent: 'optional',
+          service,
+          text,
+        };
+      } else
+        yield { effect: 'warn', service, text: `it ${containerCause(found)}: see "shoal risk ls"` };
+    }
+  }
+}

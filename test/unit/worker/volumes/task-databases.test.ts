@@ -1,0 +1,16 @@
+import { expect, it, vi } from 'vitest';
+import { ShoalError } from '../../../../common/pure/errors.ts';
+import { TaskDatabases } from '../../../../worker/volumes/task-databases.ts';
+
+it('repeats the checkpoint of an exit until it succeeds, and then no more', async () => {
+  const checkpoint = vi
+    .fn<() => Promise<void>>()
+    .mockRejectedValueOnce(new ShoalError('diskFull', 'no space'));
+  const databases = new TaskDatabases({ host: { checkpoint }, clock: { nowMs: () => 0 } });
+  const assignment = { spec: { container: { trees: [{ writable: true }] } } };
+  const exit = (startedAtMs) =>
+    databases.observe(assignment, { taskId: 't', state: 'exited', startedAtMs });
+  await expect(exit(1)).rejects.toThrow('no space');
+  for (const startedAtMs of [1, 1, 2]) await exit(startedAtMs);
+  expect(checkpoint).toHaveBeenCalledTimes(3);
+});

@@ -1,0 +1,64 @@
+// Finds the databases of a running container in its processes and its writable layer, without the engine.
+import { lstat, readdir, readFile, readlink } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { databaseOfLock, serverInDirectory } from '../../../../common/pure/databases.ts';
+import type { FoundDatabase } from '../../../../proto/ports/volume-host.ts';
+import { unless } from '../file-errors.ts';
+import { outOfReach } from '../trees/open-writers.ts';
+import { databaseOfEntry, walk } from '../volume-contents.ts';
+
+/** A server is among a container's first processes, and takes its lock early. */
+const searched = { processes: 12, descriptors: 100 };
+const layerSearch = { depth: 6, directories: 64, entries: 256 };
+/** Directories whose files nobody expects to last. */
+const scratch = /(?:^|\/)(?:tmp|\.?cache|node_modules|\.pki|rpm|dnf|yum)$|^run$/;
+
+export async function findDatabases(pid: number, signal: AbortSignal): Promise<FoundDatabase[]> {
+  const found: FoundDatabase[] = [];
+  const pids = [String(pid)];
+  for (const one of pids) {
+    for await (const server of serversOf(`/proc/${one}`)) found.push(server);
+    const children = (await textOf(`/proc/${one}/task/${one}/children`)).match(/\d+/g) ?? [];
+    pids.push(...children.slice(0, searched.processes - pids.length));
+  }
+  for await (const file of inLayer(pid, signal)) found.push(file);
+  return found;
+}
+
+async function* serversOf(process: string): AsyncGenerator<FoundDatabase> {
+  const server = serverInDirectory((await textOf(`${process}/comm`)).trim());
+  if (server !== undefined) {
+    const path = await unless(outOfReach, readlink(`${process}/cwd`));
+    if (path !== undefined) yield { database: server, path, isServer: true };
+    return;
+  }
+  const descriptors = (await unless(outOfReach, readdir(`${process}/fd`))) ?? [];
+  for (const fd of descriptors.filter((one) => Number(one) < searched.descriptors)) {
+    const path = (await unless(outOfReach, readlink(`${process}/fd/${fd}`))) ?? '';
+    const database = databaseOfLock(path);
+    if (database !== undefined) yield { database, path: dirname(path), isServer: true };
+  }
+}
+
+/** Only OverlayFS keeps what a container has written apart from its image. */
+async function* inLayer(pid: number, signal: AbortSignal): AsyncGenerator<FoundDatabase> {
+  const mounts = await textOf(`/proc/${pid}/mountinfo`);
+  const layer = /^(?:\S+ ){4}\/ .*,upperdir=([^,\n]+)/m.exec(mounts)?.[1];
+  if (layer === undefined) return;
+  const seen = new Set<string>();
+  for await (const entry of walk(layer, layerSearch, signal, scratch)) {
+    const database =
+      entry.path.endsWith('-wal') && entry.dirent.isFile()
+        ? 'SQLite'
+        : await databaseOfEntry(entry);
+    if (database === undefined || seen.has(database)) continue;
+    // Mount points and the marks of deleted files are empty.
+    if (!(await unless(outOfReach, lstat(entry.place)))?.size) continue;
+    if (database !== 'SQLite') seen.add(database);
+    yield { database, path: `/${entry.path.replace(/-wal$/, '')}`, isServer: false };
+  }
+}
+
+async function textOf(path: string): Promise<string> {
+  return (await unless(outOfReach, readFile(path, 'utf8'))) ?? '';
+}

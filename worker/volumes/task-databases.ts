@@ -1,0 +1,143 @@
+import type { Clock } from '../../common/ports/clock.ts';
+import type { Log } from '../../common/ports/log.ts';
+import { isShoalError, lastingRefusal } from '../../common/pure/errors.ts';
+import { holdsNoData } from '../../common/pure/system-paths.ts';
+import { withDeadline } from '../../common/run/deadline.ts';
+import { Wakeup } from '../../common/run/wakeup.ts';
+import type { Assignment } from '../../proto/gen/dispatcher.ts';
+import { newSeenDatabase, type SeenDatabase } from '../../proto/gen/objects.ts';
+import { MountType } from '../../proto/gen/specs.ts';
+import type { DatabaseHost, HostVolume, VolumeHost } from '../../proto/ports/volume-host.ts';
+import type { ContainerView } from '../executor/contract.ts';
+import { mounts } from './users.ts';
+import { encodeUtf8 } from '../../common/pure/utf8.ts';
+
+/** The interval between two searches of a container doubles, because most programs open their database soon after they start. */
+const search = { firstMs: 2000, maxMs: 600_000, pauseMs: 100 };
+/** What fits into the node's description. */
+const reported = { perTask: 4, all: 48, pathBytes: 160 };
+
+export interface TaskDatabasesParts {
+  readonly host: DatabaseHost;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly changed: () => void;
+}
+
+interface Run {
+  readonly container: ContainerView;
+  readonly sinceMs: number;
+  dueMs: number;
+  seen: readonly SeenDatabase[];
+}
+
+/** Reports the databases in the tasks' containers, and saves what a container that has exited holds of a mounted one. */
+export class TaskDatabases {
+  readonly #parts: TaskDatabasesParts;
+  readonly #runs = new Map<string, Run>();
+  readonly #started = new Wakeup();
+
+  constructor(parts: TaskDatabasesParts) {
+    this.#parts = parts;
+  }
+
+  get seen(): readonly SeenDatabase[] {
+    return [...this.#runs.values()].flatMap(({ seen }) => seen).slice(0, reported.all);
+  }
+
+  /** Must succeed before an exit is reported or the container is removed, because successors, moves and backups wait for that. */
+  async observe(
+    assignment: Assignment,
+    container: ContainerView,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { taskId, state, startedAtMs } = container;
+    const last = this.#runs.get(taskId);
+    if (last?.container.state === state && last.container.startedAtMs === startedAtMs) return;
+    if (state === 'exited' && mayMountFile(assignment)) await this.#checkpoint(container, signal);
+    const sinceMs = this.#parts.clock.nowMs();
+    const dueMs = state === 'running' ? sinceMs + search.firstMs : Infinity;
+    this.#runs.set(taskId, { container, sinceMs, dueMs, seen: last?.seen ?? [] });
+    if (state === 'running') this.#started.notify();
+  }
+
+  forget(taskId: string): void {
+    if (this.#runs.get(taskId)?.seen.length) this.#parts.changed();
+    this.#runs.delete(taskId);
+  }
+
+  /** Runs until `signal` aborts. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { clock } = this.#parts;
+    try {
+      for (;;) {
+        let nextMs = clock.nowMs() + search.maxMs;
+        for (const run of this.#runs.values()) {
+          if (run.dueMs <= clock.nowMs()) await this.#search(run, signal);
+          nextMs = Math.min(nextMs, run.dueMs);
+        }
+        const durationMs = Math.max(search.pauseMs, nextMs - clock.nowMs());
+        await withDeadline({ clock, durationMs, signal }, (timed) => this.#started.wait(timed));
+        signal.throwIfAborted();
+      }
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    }
+  }
+
+  async #search(run: Run, signal: AbortSignal): Promise<void> {
+    const { host, clock, changed } = this.#parts;
+    const { taskId, pid } = run.container;
+    run.dueMs = clock.nowMs() + Math.min(clock.nowMs() - run.sinceMs, search.maxMs);
+    const found = await host.find(pid, signal).catch((error: unknown) => {
+      if (signal.aborted || !isShoalError(error)) throw error;
+      return run.seen;
+    });
+    const seen = [...new Map(found.map((one) => [one.path, one])).values()]
+      .filter(({ path }) => encodeUtf8(path).length <= reported.pathBytes && !/\p{C}/u.test(path))
+      .slice(0, reported.perTask)
+      .map((one) => newSeenDatabase({ ...one, taskId }));
+    if (JSON.stringify(seen) !== JSON.stringify(run.seen)) changed();
+    run.seen = seen;
+    await clock.sleep(search.pauseMs, signal);
+  }
+
+  async #checkpoint(
+    { taskId, containerId, finishedAtMs }: ContainerView,
+    signal: AbortSignal,
+  ): Promise<void> {
+    try {
+      await this.#parts.host.checkpoint(containerId, finishedAtMs, signal);
+    } catch (error) {
+      // No retry helps if the container is gone, or the engine cannot mount it.
+      if (!isShoalError(error, 'notFound') && !isShoalError(error, 'engineRefused')) throw error;
+      this.#parts.log.at('warn', "cannot reach a container's write-ahead log", { taskId, error });
+    }
+  }
+}
+
+export function mayMountFile({ spec }: Assignment): boolean {
+  const { trees = [], mounts: all = [] } = spec?.container ?? {};
+  const binds = all.filter(({ type, readOnly }) => type === MountType.bind && !readOnly);
+  return (
+    trees.some(({ writable }) => writable) ||
+    binds.some(({ source }) => !holdsNoData(source, false))
+  );
+}
+
+/** @throws ShoalError if a copy of the volume would lack commits that lie in a running container */
+export async function requireCommits(
+  host: VolumeHost,
+  volume: HostVolume,
+  signal: AbortSignal,
+): Promise<void> {
+  if (host.databases === undefined) return;
+  for (const user of await host.users(signal)) {
+    if (!user.isRunning || !mounts(user, volume.name)) continue;
+    const wal = await host.databases.pendingWal(user.containerId, volume, signal);
+    if (wal === undefined) continue;
+    throw lastingRefusal(
+      `${volume.name} lacks the commits that SQLite keeps in ${wal}, inside the container ${user.containerName}: stop the service first, which saves them; for backups, set its label shoal.backup.mode=stop`,
+    );
+  }
+}
