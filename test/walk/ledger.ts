@@ -11,6 +11,8 @@ export class Ledger {
   readonly #stack: string;
   readonly #events = new Set<Event>();
   #rows: number[] = [];
+  /** `status` has said that the rows lie in a container, which any drain, failure or `down` takes away. */
+  #isAtRisk = false;
   /** Each consent covers one loss. It lapses once its change is over and the database has answered. */
   #consents: { isOver: boolean }[] = [];
 
@@ -44,14 +46,20 @@ export class Ledger {
     if (receipt === undefined) return undefined;
     const found = new Set(receipt.rows);
     const missing = this.#rows.filter((one) => !found.has(one));
-    const loss = missing.length > 0 && this.#consents.length === 0;
+    const loss = missing.length > 0 && this.#consents.length === 0 && !this.#isAtRisk;
     const result = loss && this.last ? this.#lossOf(missing, this.last, receipt) : 'kept';
     if (missing.length > 0 && this.#consents.shift()) this.#cluster.reached('a loss was agreed to');
     this.#consents = this.#consents.filter((one) => !lapsed.includes(one));
     this.#rows = [...this.#rows.filter((one) => found.has(one)), row];
     this.last = receipt;
     this.#events.clear();
+    this.#isAtRisk = receipt.volume === '' && (this.#isAtRisk || (await this.#hasRisk()));
     return result;
+  }
+
+  async #hasRisk(): Promise<boolean> {
+    const risks = (await this.#cluster.get('/shoal/risks')) ?? [];
+    return risks.some(({ ID }) => ID.startsWith(`database-no-volume:${this.#stack}_`));
   }
 
   #lossOf(missing: readonly number[], before: Receipt, now: Receipt): Loss {
