@@ -8,7 +8,6 @@ import type { Assignment } from '../../proto/gen/dispatcher.ts';
 import { newSeenDatabase, type SeenDatabase } from '../../proto/gen/objects.ts';
 import { MountType } from '../../proto/gen/specs.ts';
 import type { DatabaseHost, HostVolume, VolumeHost } from '../../proto/ports/volume-host.ts';
-import type { ContainerView } from '../executor/contract.ts';
 import { mounts } from './users.ts';
 import { encodeUtf8 } from '../../common/pure/utf8.ts';
 
@@ -22,6 +21,15 @@ export interface TaskDatabasesParts {
   readonly clock: Clock;
   readonly log: Log;
   readonly changed: () => void;
+}
+
+interface ContainerView {
+  readonly taskId: string;
+  readonly containerId: string;
+  readonly state: 'created' | 'running' | 'exited';
+  readonly pid: number;
+  readonly startedAtMs: number;
+  readonly finishedAtMs: number;
 }
 
 interface Run {
