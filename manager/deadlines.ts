@@ -57,6 +57,8 @@ export const deadlines = {
   imageReadMs: 600_000,
   /** A node fetches an image. The next call then continues with the layers that the engine has kept. */
   imageFetchMs: 3_600_000,
+  /** A node inspects the image that a release replaces. The release then goes on without knowing its volumes. */
+  formerImageMs: 10_000,
 
   // ---- Volumes and moves ----
 

@@ -1,7 +1,7 @@
 // Decides which nodes fetch which images before a release or an update stops anything.
 import { Capability } from '../../common/pure/capabilities.ts';
 import { digestOf } from '../../common/pure/image-reference.ts';
-import { PartAction, ReleaseState, type Release } from '../../proto/gen/objects.ts';
+import { PartAction, ReleaseState, Table, type Release } from '../../proto/gen/objects.ts';
 import { UpdateFailureAction, UpdateOrder, type ServiceSpec } from '../../proto/gen/specs.ts';
 import { Freshness } from '../orchestrator/slot/freshness.ts';
 import type { ImageNeed } from '../orchestrator/update/image-needs.ts';
@@ -22,12 +22,14 @@ import type { StoreView } from '../store/view.ts';
 import { boundUses } from '../volumes/rules/mounts.ts';
 import { isMember, partsOf, serviceOfPart } from './stack.ts';
 import { healthOf, isStalled } from '../lifecycle/node-health.ts';
+import { volumeRow } from '../volumes/rules/users.ts';
+import { entriesFor } from './data-record.ts';
 
 export function imageOf(spec: ServiceSpec): string {
   return spec.task?.container?.image ?? '';
 }
 
-/** The needs of each service of a release that has not taken its first step. One that only adds services stops nothing, and has none. */
+/** The needs of each service of a release that has not taken its first step. One that only adds services stops nothing, and needs only the new images of recorded data. */
 export function needsOfRelease(
   view: StoreView,
   release: Release,
@@ -35,7 +37,8 @@ export function needsOfRelease(
   const parts = partsOf(view, release);
   const hasBegun = parts.some(({ step }) => step !== undefined);
   if (release.state !== ReleaseState.releaseRunning || hasBegun) return [];
-  if (parts.every(({ before }) => before === undefined)) return [];
+  const onlyAdds = parts.every(({ before }) => before === undefined);
+  const record = view.row(Table.stacks, parts[0]?.spec.stack ?? '')?.memory.data?.mounts ?? [];
   return parts.filter(isMember).flatMap((part) => {
     const { service: spec, action } = part.spec;
     if (spec === undefined || action === PartAction.partUnchanged) return [];
@@ -43,7 +46,16 @@ export function needsOfRelease(
     if (service !== undefined && isSameVersion(service.current.spec, spec)) return [];
     const tasks = service === undefined ? [] : view.tasksOfService(service.id);
     const replaced = tasks.filter((task) => isLive(task) && isPlaced(task));
-    return { part, needs: needsOf(view, { scope: part.id, service, spec, replaced }) };
+    const [data] = entriesFor(record, spec);
+    const formerImage = service ? imageOf(service.current.spec) : data?.image;
+    if (onlyAdds && (formerImage ?? imageOf(spec)) === imageOf(spec)) return [];
+    const homeId = data && volumeRow(view, data.volume)?.home.nodeId;
+    const hasRun = (id: string): boolean =>
+      id === homeId || replaced.some(({ nodeId }) => nodeId === id);
+    const needs = needsOf(view, { scope: part.id, service, spec, replaced, homeId }).map((need) =>
+      hasRun(need.nodeId) ? { ...need, formerImage } : need,
+    );
+    return { part, needs };
   });
 }
 
@@ -69,18 +81,20 @@ interface Change {
   readonly service: ServiceRow | undefined;
   readonly spec: ServiceSpec;
   readonly replaced: readonly TaskRow[];
+  /** The node that has the service's data. */
+  readonly homeId?: string | undefined;
 }
 
 /**
  * Chooses the nodes of the replaced tasks and, unless the tasks stay there, the emptiest nodes, which the scheduler prefers.
  * Those also stand in for nodes of an older release, which cannot be asked.
  */
-function needsOf(view: StoreView, { scope, service, spec, replaced }: Change): ImageNeed[] {
+function needsOf(view: StoreView, { scope, service, spec, replaced, homeId }: Change): ImageNeed[] {
   const isOther = (task: TaskRow): boolean => isLive(task) && task.serviceId !== service?.id;
   const able = ableNodes(view, demandOf(view, service?.id ?? '', spec), isOther);
   const used = new Set(replaced.map(({ nodeId }) => nodeId));
   const stays = able.some(({ id }) => used.has(id)) && staysPut(view, service, replaced);
-  const planned = able.filter(({ id }) => id === spec.group?.nodeId);
+  const planned = able.filter(({ id }) => id === (spec.group?.nodeId ?? homeId));
   const offered = planned.length > 0 ? planned : healthiest(able);
   // The update of a global service takes stalled nodes last, so they hold up no other.
   const isGlobal = spec.mode?.mode?.kind === 'global';

@@ -155,6 +155,8 @@ export const featureLevel = {
   routeProbes: 5,
   /** Nodes report the databases in their containers. */
   seenDatabases: 5,
+  /** A stack records its data, the volumes of its images, and the answers of its latest release. */
+  dataRecords: 5,
   /** A seed records the stack whose deploy has sent it. */
   seedStacks: 4,
   /** A pushed image records the inputs of its build. */

@@ -11,6 +11,8 @@ export interface FetchImageRequest {
   readonly image: string;
   readonly registryAuth: string;
   readonly pushedImage: boolean;
+  /** Use the copy that the node has, without looking its tag up again. */
+  readonly keepsCopy: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -21,6 +23,7 @@ export function newFetchImageRequest(fields: Partial<FetchImageRequest> = {}): F
     image: fields.image ?? '',
     registryAuth: fields.registryAuth ?? '',
     pushedImage: fields.pushedImage ?? false,
+    keepsCopy: fields.keepsCopy ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -41,16 +44,18 @@ export function writeFetchImageRequest(writer: Writer, value: FetchImageRequest)
   if (value.image !== '') writer.string(10, value.image);
   if (value.registryAuth !== '') writer.string(18, value.registryAuth);
   if (value.pushedImage) writer.bool(24, value.pushedImage);
+  if (value.keepsCopy) writer.bool(5920, value.keepsCopy);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const fetchImageRequestFields: readonly number[] = [1, 2, 3];
+const fetchImageRequestFields: readonly number[] = [1, 2, 3, 740];
 
 export function readFetchImageRequest(reader: Reader): FetchImageRequest {
   const value: Draft<FetchImageRequest> = {
     image: '',
     registryAuth: '',
     pushedImage: false,
+    keepsCopy: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -65,6 +70,9 @@ export function readFetchImageRequest(reader: Reader): FetchImageRequest {
       case 24:
         value.pushedImage = reader.bool('pushedImage');
         break;
+      case 5920:
+        value.keepsCopy = reader.bool('keepsCopy');
+        break;
       default:
         unknown = reader.skip(tag, fetchImageRequestFields, unknown);
     }
@@ -74,13 +82,20 @@ export function readFetchImageRequest(reader: Reader): FetchImageRequest {
 }
 
 export interface FetchImageResponse {
+  /** The paths that the image declares as a `VOLUME`. */
+  readonly volumePaths: readonly string[];
+  /** False from a node before 0.5.0. */
+  readonly isInspected: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
 /** A FetchImageResponse of `fields`, with defaults for the rest. */
 export function newFetchImageResponse(fields: Partial<FetchImageResponse> = {}): FetchImageResponse {
-  const value: FetchImageResponse = {};
+  const value: FetchImageResponse = {
+    volumePaths: fields.volumePaths ?? noItems,
+    isInspected: fields.isInspected ?? false,
+  };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
 
@@ -97,17 +112,31 @@ export function decodeFetchImageResponse(bytes: Uint8Array): FetchImageResponse 
 }
 
 export function writeFetchImageResponse(writer: Writer, value: FetchImageResponse): void {
+  for (const item of value.volumePaths) writer.string(5922, item);
+  if (value.isInspected) writer.bool(5928, value.isInspected);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const fetchImageResponseFields: readonly number[] = [];
+const fetchImageResponseFields: readonly number[] = [740, 741];
 
 export function readFetchImageResponse(reader: Reader): FetchImageResponse {
-  const value: Draft<FetchImageResponse> = {};
+  const value: Draft<FetchImageResponse> = {
+    volumePaths: noItems,
+    isInspected: false,
+  };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
     const tag = reader.tag();
-    unknown = reader.skip(tag, fetchImageResponseFields, unknown);
+    switch (tag) {
+      case 5922:
+        value.volumePaths = reader.added('volumePaths', value.volumePaths, reader.string('volumePaths'));
+        break;
+      case 5928:
+        value.isInspected = reader.bool('isInspected');
+        break;
+      default:
+        unknown = reader.skip(tag, fetchImageResponseFields, unknown);
+    }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
   return value;

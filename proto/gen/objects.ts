@@ -7746,6 +7746,8 @@ export interface StackMemory {
   readonly origin: StackOrigin | undefined;
   /** What else the client has decided about each project path. Only the client reads the values. */
   readonly pathStates: ReadonlyMap<string, string>;
+  /** Absent until the stack has data. Needs the feature `dataRecords`. */
+  readonly data: StackData | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -7758,6 +7760,7 @@ export function newStackMemory(fields: Partial<StackMemory> = {}): StackMemory {
     volumes: fields.volumes ?? noItems,
     origin: fields.origin,
     pathStates: fields.pathStates ?? noEntries,
+    data: fields.data,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -7784,10 +7787,15 @@ export function writeStackMemory(writer: Writer, value: StackMemory): void {
     writer.finish(mark);
   }
   writer.stringMap(1210, value.pathStates);
+  if (value.data !== undefined) {
+    const mark = writer.begin(5922);
+    writeStackData(writer, value.data);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const stackMemoryFields: readonly number[] = [1, 2, 3, 150, 151];
+const stackMemoryFields: readonly number[] = [1, 2, 3, 150, 151, 740];
 
 export function readStackMemory(reader: Reader): StackMemory {
   const value: Draft<StackMemory> = {
@@ -7796,6 +7804,7 @@ export function readStackMemory(reader: Reader): StackMemory {
     volumes: noItems,
     origin: undefined,
     pathStates: noEntries,
+    data: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -7819,8 +7828,241 @@ export function readStackMemory(reader: Reader): StackMemory {
       case 1210:
         value.pathStates = reader.stringEntry('pathStates', value.pathStates);
         break;
+      case 5922: {
+        const outerEnd = reader.enter('data');
+        value.data = readStackData(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, stackMemoryFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The record of a stack's data. An entry outlives its service, and ends with its volume. */
+export interface StackData {
+  readonly mounts: readonly DataMount[];
+  /** The images of the kept releases and of the latest one, as far as nodes have fetched them ahead. */
+  readonly images: readonly ImagePaths[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A StackData of `fields`, with defaults for the rest. */
+export function newStackData(fields: Partial<StackData> = {}): StackData {
+  const value: StackData = {
+    mounts: fields.mounts ?? noItems,
+    images: fields.images ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeStackData(value: StackData): Uint8Array {
+  const writer = new Writer();
+  writeStackData(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeStackData(bytes: Uint8Array): StackData {
+  return readStackData(new Reader(bytes, 'StackData'));
+}
+
+export function writeStackData(writer: Writer, value: StackData): void {
+  for (const item of value.mounts) {
+    const mark = writer.begin(10);
+    writeDataMount(writer, item);
+    writer.finish(mark);
+  }
+  for (const item of value.images) {
+    const mark = writer.begin(18);
+    writeImagePaths(writer, item);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const stackDataFields: readonly number[] = [1, 2];
+
+export function readStackData(reader: Reader): StackData {
+  const value: Draft<StackData> = {
+    mounts: noItems,
+    images: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const outerEnd = reader.enter('mounts');
+        value.mounts = reader.added('mounts', value.mounts, readDataMount(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 18: {
+        const outerEnd = reader.enter('images');
+        value.images = reader.added('images', value.images, readImagePaths(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, stackDataFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface DataMount {
+  /** The service's name in the cluster. */
+  readonly service: string;
+  /** Empty if the service was removed before the stack had a record. */
+  readonly image: string;
+  readonly target: string;
+  /** The mount's source with its subpath. */
+  readonly place: string;
+  /** The volume or host path under which the data has its home. Empty for a mount that keeps no data. */
+  readonly volume: string;
+  /** Only the image declares the path. */
+  readonly isOfImage: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A DataMount of `fields`, with defaults for the rest. */
+export function newDataMount(fields: Partial<DataMount> = {}): DataMount {
+  const value: DataMount = {
+    service: fields.service ?? '',
+    image: fields.image ?? '',
+    target: fields.target ?? '',
+    place: fields.place ?? '',
+    volume: fields.volume ?? '',
+    isOfImage: fields.isOfImage ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeDataMount(value: DataMount): Uint8Array {
+  const writer = new Writer();
+  writeDataMount(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeDataMount(bytes: Uint8Array): DataMount {
+  return readDataMount(new Reader(bytes, 'DataMount'));
+}
+
+export function writeDataMount(writer: Writer, value: DataMount): void {
+  if (value.service !== '') writer.string(10, value.service);
+  if (value.image !== '') writer.string(18, value.image);
+  if (value.target !== '') writer.string(26, value.target);
+  if (value.place !== '') writer.string(34, value.place);
+  if (value.volume !== '') writer.string(42, value.volume);
+  if (value.isOfImage) writer.bool(48, value.isOfImage);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const dataMountFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+
+export function readDataMount(reader: Reader): DataMount {
+  const value: Draft<DataMount> = {
+    service: '',
+    image: '',
+    target: '',
+    place: '',
+    volume: '',
+    isOfImage: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.service = reader.string('service');
+        break;
+      case 18:
+        value.image = reader.string('image');
+        break;
+      case 26:
+        value.target = reader.string('target');
+        break;
+      case 34:
+        value.place = reader.string('place');
+        break;
+      case 42:
+        value.volume = reader.string('volume');
+        break;
+      case 48:
+        value.isOfImage = reader.bool('isOfImage');
+        break;
+      default:
+        unknown = reader.skip(tag, dataMountFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The paths that an image declares as a `VOLUME`. */
+export interface ImagePaths {
+  readonly image: string;
+  readonly paths: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ImagePaths of `fields`, with defaults for the rest. */
+export function newImagePaths(fields: Partial<ImagePaths> = {}): ImagePaths {
+  const value: ImagePaths = {
+    image: fields.image ?? '',
+    paths: fields.paths ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeImagePaths(value: ImagePaths): Uint8Array {
+  const writer = new Writer();
+  writeImagePaths(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeImagePaths(bytes: Uint8Array): ImagePaths {
+  return readImagePaths(new Reader(bytes, 'ImagePaths'));
+}
+
+export function writeImagePaths(writer: Writer, value: ImagePaths): void {
+  if (value.image !== '') writer.string(10, value.image);
+  for (const item of value.paths) writer.string(18, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const imagePathsFields: readonly number[] = [1, 2];
+
+export function readImagePaths(reader: Reader): ImagePaths {
+  const value: Draft<ImagePaths> = {
+    image: '',
+    paths: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.image = reader.string('image');
+        break;
+      case 18:
+        value.paths = reader.added('paths', value.paths, reader.string('paths'));
+        break;
+      default:
+        unknown = reader.skip(tag, imagePathsFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -8084,6 +8326,8 @@ export interface StackReleases {
   readonly lock: StackLock | undefined;
   /** Present if the stack expires. Needs the feature `previews`. */
   readonly preview: Preview | undefined;
+  /** The ids of the questions that the author of the latest release has accepted. Needs the feature `dataRecords`. */
+  readonly answers: readonly string[];
   /** Oldest first. This and the next field need the feature `stackCommands`. */
   readonly commands: readonly StackCommand[];
   /** The row exists only for the commands of a stack of `docker stack deploy`. */
@@ -8098,6 +8342,7 @@ export function newStackReleases(fields: Partial<StackReleases> = {}): StackRele
     history: fields.history ?? noItems,
     lock: fields.lock,
     preview: fields.preview,
+    answers: fields.answers ?? noItems,
     commands: fields.commands ?? noItems,
     isForCommands: fields.isForCommands ?? false,
   };
@@ -8132,6 +8377,7 @@ export function writeStackReleases(writer: Writer, value: StackReleases): void {
     writePreview(writer, value.preview);
     writer.finish(mark);
   }
+  for (const item of value.answers) writer.string(5922, item);
   for (const item of value.commands) {
     const mark = writer.begin(6082);
     writeStackCommand(writer, item);
@@ -8141,13 +8387,14 @@ export function writeStackReleases(writer: Writer, value: StackReleases): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const stackReleasesFields: readonly number[] = [1, 2, 135, 760, 761];
+const stackReleasesFields: readonly number[] = [1, 2, 135, 740, 760, 761];
 
 export function readStackReleases(reader: Reader): StackReleases {
   const value: Draft<StackReleases> = {
     history: noItems,
     lock: undefined,
     preview: undefined,
+    answers: noItems,
     commands: noItems,
     isForCommands: false,
   };
@@ -8173,6 +8420,9 @@ export function readStackReleases(reader: Reader): StackReleases {
         reader.leave(outerEnd);
         break;
       }
+      case 5922:
+        value.answers = reader.added('answers', value.answers, reader.string('answers'));
+        break;
       case 6082: {
         const outerEnd = reader.enter('commands');
         value.commands = reader.added('commands', value.commands, readStackCommand(reader));

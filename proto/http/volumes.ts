@@ -252,3 +252,8 @@ export function standbyCheckText(
       : `; comparing now, ${Math.floor((100 * ComparedBytes) / Size)}%`;
   return (ago === undefined ? 'never' : `equal ${ago}`) + running;
 }
+
+/** The warning before a volume gets another home in place of a lost one. */
+export function keepOffText(node: string): string {
+  return `Switch ${node} off first, and keep it off until it can reach the managers: its containers may still run, and accept writes that the new home never gets.`;
+}

@@ -95,8 +95,11 @@ class RealWalkCluster implements WalkCluster {
       words[0] === 'deploy' && file.includes('"deaf"') ? [...words, '--timeout=2m'] : words;
     const limitMs = vanishesAfter === undefined ? releaseMs : 1000 + vanishesAfter * writeMs;
     const first = await this.#run(all, limitMs);
-    if (!first.text.includes('confirm with --yes') || answer?.(first.errors) !== true) return first;
-    return await this.#run([...all, '--yes'], limitMs);
+    if (!first.text.includes('confirm with --') || answer?.(first.errors) !== true) return first;
+    const accepts = [...first.errors.matchAll(/\[--accept (\S+)]/g)].map(
+      ([, id]) => `--accept=${id}`,
+    );
+    return await this.#run([...all, '--yes', ...accepts], limitMs);
   }
 
   async get(path: string): Promise<unknown> {

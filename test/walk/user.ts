@@ -32,7 +32,6 @@ export class User {
   /** The commands whose changes may still go on in the cluster. */
   readonly #open = new Set<{ readonly defect: Defect | undefined }>();
   #idleSinceMs = 0;
-  #command: Promise<Outcome> = Promise.resolve({ code: 0, text: '' });
   #rows = 0;
   #hasRepository = false;
   readonly #backedUp = new Set<string>();
@@ -70,7 +69,7 @@ export class User {
       beganMs: cluster.nowMs(),
     };
     if (project.db === undefined) clients.expect('db', false);
-    const outcome = await this.run(['deploy', ...flags], manner, { stack, defect, isStored });
+    const outcome = await this.#release(['deploy', ...flags], manner, { stack, defect, isStored });
     const hasWarned = outcome.text.includes('Warning: web answers GET / with status 5');
     const known = { ...deploy, hasWarned, specs: isAlone ? specs : undefined };
     await judgeVerdict(cluster, clients, known, verdictOf(outcome));
@@ -99,8 +98,7 @@ export class User {
     this.#open.add(open);
     const change = isStored ? { web: { version: '${SITE_VERSION}' } } : {};
     const file = composeFile(edited(this.project, { change }), stack, defect);
-    this.#command = this.#cluster.shoal(words, { file, answer, vanishesAfter });
-    const outcome = await this.#command;
+    const outcome = await this.#cluster.shoal(words, { file, answer, vanishesAfter });
     if (outcome.isStuck)
       this.#cluster.fail('C2', 'a command', `shoal ${words.join(' ')} does not end`);
     this.#cluster.spawn('a change', async () => {
@@ -143,7 +141,7 @@ export class User {
         // The earlier release may have no database.
         this.giveUp(production, ['db']);
         ledger?.note('rollback');
-        return await this.run(['stack', 'rollback', production], manner);
+        return await this.#release(['stack', 'rollback', production], manner);
       case 'stop':
       case 'down':
         this.giveUp(production);
@@ -175,6 +173,22 @@ export class User {
       case 'rest':
         return undefined;
     }
+  }
+
+  /** A release that has changed nothing may ask to be repeated, or to move a volume first. */
+  async #release(
+    words: readonly string[],
+    manner: Manner,
+    change?: Partial<Change>,
+  ): Promise<Outcome> {
+    let outcome = await this.run(words, manner, change);
+    for (let round = 0; round < 2 && outcome.text.includes('nothing was changed'); round += 1) {
+      const move = /, but volume .*: run "shoal (volume move [^"]+)"/.exec(outcome.text)?.[1];
+      if (move === undefined && !verdictOf(outcome).includes('--accept')) break;
+      if (move !== undefined) await this.run(move.split(' '), manner);
+      outcome = await this.run(words, manner, change);
+    }
+    return outcome;
   }
 
   async #edit(action: Extract<Action, { edit: unknown }>, manner: Manner): Promise<void> {
@@ -253,10 +267,9 @@ export class User {
 
   /** An automatic rollback has nobody to ask. It may hide rows if its verdict names their volume. */
   async #judgeLoss(stack: string, { cause, volume, detail }: Loss): Promise<void> {
-    const command = this.#command;
     const release = (await this.#cluster.get(`/shoal/stacks/${stack}`))?.Release;
     const isRollback = release?.State.startsWith('roll') && /volume|image/.test(cause);
-    if (isRollback && verdictOf(await command).includes(volume)) return;
+    if (isRollback && release.Failure.Cause.includes(volume)) return;
     this.#cluster.fail('C1', isRollback ? 'an automatic rollback' : cause, detail);
   }
 }

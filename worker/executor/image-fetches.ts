@@ -6,24 +6,28 @@ import { imageFetchesHandlers } from '../../proto/rpc/images.ts';
 import type { Executor } from './contract.ts';
 
 /** Serves the leader's requests to fetch an image, in the way in which a task fetches it. */
-export function imageFetchCalls(executor: () => Pick<Executor, 'pull'>): readonly RpcHandler[] {
+export function imageFetchCalls(
+  executor: () => Pick<Executor, 'pull' | 'imageVolumes'>,
+): readonly RpcHandler[] {
   const running = new Set<{ readonly image: string; text: string }>();
   return imageFetchesHandlers({
     readProgress: ({ image }) => {
       const text = running.values().find((one) => one.image === image)?.text ?? '';
       return Promise.resolve(newFetchProgress({ text }));
     },
-    fetchImage: async ({ image, registryAuth, pushedImage }, { signal }) => {
+    fetchImage: async ({ image, registryAuth, pushedImage, keepsCopy }, { signal }) => {
       const container = newContainerSpec({ image, registryAuth, pushedImage });
       const assignment = newAssignment({ spec: newTaskSpec({ container }) });
       const fetch = { image, text: '' };
       running.add(fetch);
       try {
-        await executor().pull(assignment, (text) => void (fetch.text = text), signal);
+        if (!keepsCopy)
+          await executor().pull(assignment, (text) => void (fetch.text = text), signal);
       } finally {
         running.delete(fetch);
       }
-      return newFetchImageResponse();
+      const volumePaths = await executor().imageVolumes(assignment, signal);
+      return newFetchImageResponse({ volumePaths, isInspected: true });
     },
   });
 }

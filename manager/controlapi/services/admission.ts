@@ -82,8 +82,8 @@ export function admitService(
   const { id, row, given } = subjectOf(view, request, parts);
   const before = row?.current.spec;
   // A release checks all its services together.
-  if (request.kind !== 'restore' && parts.declaresPolicy === undefined)
-    admitData(view, id, given, row);
+  const isAlone = request.kind !== 'restore' && parts.declaresPolicy === undefined;
+  const dataWarnings = isAlone ? admitData(view, id, given, row) : [];
   checkDependencies(view, given, before);
   const networks = resolveNetworks(view, given, before);
   const isBack = request.kind === 'rollback' || request.kind === 'restore';
@@ -104,6 +104,7 @@ export function admitService(
     claims: [...write.claims, ...portClaims(view, specChange), ...route.claims, ...vipClaims],
     ops: [...write.ops, ...networks.ops, ...route.ops],
     result: [
+      ...dataWarnings,
       ...serviceLabelWarnings(spec),
       ...(row ? dormantLabelWarnings(spec) : newJobWarnings(spec)),
       ...(before ? changeWarnings(before, spec, request.kind === 'rollback') : []),

@@ -5,13 +5,13 @@ import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { checkTransition } from '../../volumes/transition/check.ts';
 
-/** Passes a change of one service through the transition check. @throws ShoalError `failedPrecondition` */
+/** Passes a change of one service through the transition check. The Docker API cannot ask, so it returns warnings. @throws ShoalError `failedPrecondition` */
 export function admitData(
   view: StoreView,
   id: string,
   spec: ServiceSpec,
   before: ServiceRow | undefined,
-): void {
+): readonly string[] {
   const stack = stackOf(spec);
   const action = before ? 'update' : 'create';
   const change = {
@@ -25,4 +25,5 @@ export function admitData(
   const findings = checkTransition({ kind: 'update', view, stack, services: [change] });
   const refusal = findings.find(({ effect }) => effect === 'refuse');
   if (refusal !== undefined) throw new ShoalError('failedPrecondition', refusal.text);
+  return findings.filter(({ hidesData }) => hidesData).map(({ text }) => text);
 }

@@ -90,6 +90,7 @@ export function nextCleanup(view: StoreView, stack: StackRow, nowMs: number): Dr
       ops: [putReleases(stack, { history: [] })],
     };
   if (releases.preview !== undefined || releases.commands.length > 0) return undefined;
+  if (memory.data?.mounts.length) return undefined;
   const remembered = releases.history.length + memory.pathClasses.size + memory.volumes.length;
   if (remembered + imageVolumesOfStack(view, stack.id).length > 0) return undefined;
   // Without the row, nothing would remove the networks and secrets of a one-off.

@@ -1,12 +1,15 @@
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import type { Mount, ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isLive } from '../../store/task-state.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { withImageMounts } from '../../volumes/rules/slots.ts';
 import type { StoreView } from '../../store/view.ts';
 import { removeServiceChange, serviceNamed } from '../services/service.ts';
 import { attempt } from './draft.ts';
-import { contestedData } from '../../volumes/transition/hidden-data.ts';
+import { VolumeLabel } from '../../../common/pure/labels.ts';
+import { isData, placeOf, writtenBy } from '../../releases/data-record.ts';
+import { overlaps } from '../../releases/host-paths.ts';
+import { isJobSpec } from '../../store/job.ts';
 import {
   planService,
   type ServiceContext,
@@ -81,4 +84,19 @@ function sharePort(one: ServiceSpec, other: ServiceSpec): boolean {
       ),
     );
   return !keysOf(one).isDisjointFrom(keysOf(other));
+}
+
+/** Names data that an exclusive service begins to write and `other` writes too, as after a database was renamed. */
+function contestedData(
+  spec: ServiceSpec,
+  before: ServiceSpec | undefined,
+  other: ServiceSpec,
+): string | undefined {
+  const isExclusive = spec.labels.get(VolumeLabel.policy) === 'exclusive';
+  if (!isExclusive || isJobSpec(spec) || isJobSpec(other)) return undefined;
+  const writes = (writer: ServiceSpec | undefined, mount: Mount): boolean =>
+    writtenBy(writer).some((own) => overlaps(placeOf(own), placeOf(mount)));
+  return writtenBy(spec).find(
+    (mount) => isData(spec, mount) && writes(other, mount) && !writes(before, mount),
+  )?.source;
 }

@@ -4,7 +4,7 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
-import { Table } from '../../../proto/gen/objects.ts';
+import { newStackMemory, Table } from '../../../proto/gen/objects.ts';
 import type { StackContents, StackRemoval } from '../../../proto/http/stacks.ts';
 import { copiesOf, homeNode, nodeName } from '../../volumes/rules/copies.ts';
 import { pendingSeed } from '../../volumes/rules/file-trees.ts';
@@ -33,6 +33,7 @@ import { deadlines } from '../../deadlines.ts';
 import { isDown } from '../../store/node-status.ts';
 import { withStallLimit } from '../../../common/run/deadline.ts';
 import type { RequestContext } from '../../../common/ports/api-call.ts';
+import { currentData } from '../../releases/data-record.ts';
 
 const taskPollMs = 100;
 /** Marks a removal's lock, which a resumed removal takes over instead of waiting for it to expire. */
@@ -86,7 +87,9 @@ export async function removeStack(
   };
   const work = async (): Promise<StackRemoval> => {
     const [volumes, seeded] = [volumesOfStack(view, stack), seededByStack(view, stack)];
-    await lock.write((_, row) => stagingChange([putMemory(row, { volumes })]));
+    await lock.write((now, row) =>
+      stagingChange([putMemory(row, { volumes, data: currentData(now, row) })]),
+    );
     // `docker stack deploy` does not take the lock.
     if (resumed) checkNothingNew(view, stack, resumed);
     const services = servicesOfStack(view, stack);
@@ -126,10 +129,8 @@ export async function removeStack(
     await lock.write((_, row) => {
       const left = volumes.filter((name) => KeptVolumes.includes(name) || !doomed.includes(name));
       const isGone = withVolumes && left.length === 0;
-      const pathClasses = isGone ? new Map<string, string>() : row.memory.pathClasses;
-      const origin = isGone ? undefined : row.memory.origin;
-      const pathStates = isGone ? new Map<string, string>() : row.memory.pathStates;
-      const value = { ...row.memory, pathClasses, pathStates, origin, volumes: left };
+      const kept = isGone ? newStackMemory({ nameKey: row.memory.nameKey }) : row.memory;
+      const value = { ...kept, volumes: left };
       const memory = putOp({ ...homeOf.stackMemory, key: stack }, { kind: 'stackMemory', value });
       const change = stagingChange([memory, putReleases(row, { lock: undefined, commands: [] })]);
       return { ...change, reason: reasonAs('stackRemove', stack) };

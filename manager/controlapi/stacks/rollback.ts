@@ -7,6 +7,8 @@ import { currentRelease, isMember, keptReleases, partsOf } from '../../releases/
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Goal } from './plan.ts';
+import { checkTransition } from '../../volumes/transition/check.ts';
+import { backwardTransition } from '../../volumes/transition/of-release.ts';
 
 /** @throws ShoalError `notFound` if the release is not kept */
 export function rollbackTarget(
@@ -55,4 +57,18 @@ export function stopText(stack: StackRow | undefined, active: Release): string {
   if (!active.hasFallback) return stopped;
   const current = currentRelease(stack);
   return `${stopped} and rolled back${current ? ` to release ${current.number}` : ''}`;
+}
+
+/** Asks about the data that the rollback of the release in progress would hide. No question keeps a script from stopping it. */
+export function stopQuestions(
+  view: StoreView,
+  stack: string,
+  active: Release,
+): StackPlan['Questions'] {
+  if (!active.hasFallback || active.failure) return [];
+  return checkTransition(backwardTransition(view, stack, active)).flatMap((one) =>
+    one.effect === 'ask' && one.hidesData
+      ? { ID: one.id, Text: one.text, Consent: 'optional' }
+      : [],
+  );
 }

@@ -51,7 +51,7 @@ import {
 } from './plan.ts';
 import { withPulls } from './pulls.ts';
 import { removeStack, withoutClient } from './removal.ts';
-import { goalOfRelease, rollbackTarget, stopText, withTarget } from './rollback.ts';
+import { goalOfRelease, rollbackTarget, stopQuestions, stopText, withTarget } from './rollback.ts';
 import {
   busyText,
   knowsPaths,
@@ -432,7 +432,7 @@ export class StackControl implements StackApi {
   async #start(
     staging: StagingParts,
     { context }: ReleaseCaller,
-    checked: Planned & Omit<Staged, 'timeoutMs'>,
+    checked: Planned & Omit<Staged, 'timeoutMs' | 'answers'>,
     options: http.ReleaseOptions,
   ): Promise<http.ReleaseStart> {
     const { plan } = checked;
@@ -451,7 +451,8 @@ export class StackControl implements StackApi {
       return { Plan: plan };
     }
     const timeoutMs = Math.ceil(1000 * (options.TimeoutSeconds ?? 0));
-    return { Plan: plan, Release: await startRelease(staging, context, { ...checked, timeoutMs }) };
+    const staged = { ...checked, answers: options.Answers ?? [], timeoutMs };
+    return { Plan: plan, Release: await startRelease(staging, context, staged) };
   }
 
   /** Stores the path classes and the origin of a deploy that changes no spec. */
@@ -483,7 +484,12 @@ export class StackControl implements StackApi {
     if (active === undefined) throw stalePlan(name);
     await authorizeStop(view, caller, active);
     const Message = stopText(view.row(Table.stacks, name), active);
-    const lists = { Services: [], Creates: [], Questions: [], Errors: [] };
+    const lists = {
+      Services: [],
+      Creates: [],
+      Questions: stopQuestions(view, name, active),
+      Errors: [],
+    };
     const Plan = {
       Stack: name,
       Basis: active.id,

@@ -54,13 +54,16 @@ import { isRestoring } from '../../store/cluster-restore.ts';
 import { isExpired } from '../../releases/previews.ts';
 import { nextPreview } from '../previews/plan-preview.ts';
 import { deadlines } from '../../deadlines.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { withoutServices } from '../../releases/commands.ts';
 import { putRecord } from '../variables/plan-variables.ts';
+import { hasFeature } from '../../store/levels.ts';
 
 /** The reason of the change sets that the timeline leaves out. */
 const stagingReason = 'release staging';
 const timeoutMsDefault = 600_000;
+/** Bounds of what a client can make the managers store. */
+const answersMax = 100;
+const answerLengthMax = 512;
 
 export interface StagingParts extends SubmitParts, Naming {
   readonly nowMs: () => number;
@@ -69,6 +72,7 @@ export interface StagingParts extends SubmitParts, Naming {
 export interface Staged extends Planned {
   /** 0 for the default. */
   readonly timeoutMs: number;
+  readonly answers: readonly string[];
   readonly rollbackTo: number;
   readonly origin: StackOrigin | undefined;
   readonly pathClasses: ReadonlyMap<string, string>;
@@ -321,6 +325,9 @@ function startChange(
   );
   const history = [...stack.releases.history, release];
   const preview = nextPreview(view, staged, begun.startedAtMs, begun.id);
+  const answers = hasFeature(view, 'dataRecords')
+    ? staged.answers.filter(({ length }) => length <= answerLengthMax).slice(-answersMax)
+    : [];
   const back = rollbackTo === 0 ? '' : ` as a rollback to release ${rollbackTo}`;
   return {
     reason: reasonAs('releaseStart', release.number, stack.id, back, release.summary),
@@ -330,6 +337,7 @@ function startChange(
       putMemory(stack, { nameKey: key, volumes, pathClasses, pathStates, origin }),
       putReleases(stack, {
         history,
+        answers,
         preview,
         commands: commandsAfter(stack, services),
         lock: undefined,

@@ -22,7 +22,6 @@ import {
   nodeRef,
   standingOf,
 } from '../../volumes/rules/copies.ts';
-import { isBound } from '../../volumes/rules/mounts.ts';
 import { cleanPath, isHostPath } from '../../volumes/rules/policy.ts';
 import { slotsUsing, volumeGroup, volumeRow } from '../../volumes/rules/users.ts';
 import { hasFeature, nodeHasFeature } from '../../store/levels.ts';
@@ -40,6 +39,8 @@ import {
   refuseIfPairSurvives,
 } from '../../volumes/rules/standby/lost.ts';
 import { pairReportOf } from '../../volumes/rules/standby/pairs.ts';
+import { checkVolumes } from '../../volumes/transition/check.ts';
+import { keepOffText } from '../../../proto/http/volumes.ts';
 
 const keptText = 'The node keeps it until "shoal volume prune".';
 
@@ -88,8 +89,7 @@ export function planRestore(view: StoreView, target: RestoreTarget): RestorePlan
     consequences.push(
       'The standby is given up. What is left of its two copies is kept as diverged.',
     );
-  if (slots.some(({ uses }) => uses.some((use) => use.name === name && !isBound(use))))
-    consequences.push('Per-node tasks on other nodes keep their own copies.');
+  consequences.push(...checkVolumes(view, 'restore', [name]).map(({ text }) => text));
   return { name, node, isInPlace, consequences };
 }
 
@@ -183,6 +183,7 @@ function recoveryConsequences(
   else if (row.home.nodeId !== '') {
     lines.push(
       `Everything written since the snapshot is lost, unless ${from} returns. Its copy is then kept as diverged.`,
+      ...(isReporting(homeNode(view, row)) ? [] : [keepOffText(from)]),
     );
   }
   const others = volumeGroup(view, row).filter(({ id }) => id !== name);

@@ -32,11 +32,11 @@ import {
   type Change,
   type SubmitParts,
 } from '../../proposer/submit.ts';
-import { whichVanished } from '../../volumes/rules/vanished.ts';
 import { tiedVolumes } from '../../volumes/rules/group-volumes.ts';
 import { isPastCancel } from '../../volumes/rules/standby/conversions.ts';
 import { whyUntrusted } from '../../volumes/rules/standby/trust.ts';
 import { standbyName } from '../../volumes/rules/standby/pairs.ts';
+import { checkVolumes } from '../../volumes/transition/check.ts';
 
 /** The use cases of `shoal volume move`. */
 export class VolumeMoveControl implements VolumeMoveApi {
@@ -145,16 +145,15 @@ function whyNotMovable(
 ): string | undefined {
   if (volume.home.nodeId === node.id) return 'that node is its home already';
   if (isHostPath(volume.id)) return 'copy it yourself, then use shoal volume adopt';
-  const path = namesOf(group).find(isHostPath);
-  if (path !== undefined) return `a service ties it to host path ${path}, which Shoal never moves`;
   const busy = group.find((row) => activeOperation(row) !== undefined);
   if (busy !== undefined)
     return `a move, restore or backup of volume ${busy.id} is under way; wait for it, or end a move with --cancel`;
   if (!isReporting(homeNode(view, volume)))
     return `its home, node ${homeName(view, volume)}, is unavailable; wait for it, or see shoal ${volume.home.standby ? 'status' : 'volume recover'}`;
-  const vanished = whichVanished(view, group);
-  if (vanished !== undefined) return `${vanished}; see shoal volume recover`;
-  return whyNotTarget(view, group, node);
+  const refusal = checkVolumes(view, 'move', namesOf(group)).find(
+    ({ effect }) => effect === 'refuse',
+  );
+  return refusal?.text ?? whyNotTarget(view, group, node);
 }
 
 function findVolume(view: StoreView, given: string): VolumeRow {

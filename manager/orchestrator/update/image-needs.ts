@@ -15,6 +15,8 @@ export interface ImageNeed {
   readonly spec: ServiceSpec;
   /** False if the release or update goes on after a failure on this node. */
   readonly isRequired: boolean;
+  /** The image that the service last ran on this node. Its volumes are compared with the new ones. */
+  readonly formerImage?: string | undefined;
 }
 
 /** A service's image is not on all of its nodes. */
@@ -32,4 +34,6 @@ export interface ImageFetches {
   ofUpdate(view: StoreView, service: ServiceRow): MissingImage | undefined;
   /** The first of `needs` that has failed, or else the first that is not met yet. */
   missing(view: StoreView, needs: readonly ImageNeed[]): MissingImage | undefined;
+  /** The paths that the images of `needs` declare as a `VOLUME`, by image, as far as nodes have reported them. */
+  declaredPaths(needs: readonly ImageNeed[]): ReadonlyMap<string, readonly string[]>;
 }

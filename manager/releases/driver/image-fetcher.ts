@@ -23,13 +23,17 @@ import { fetchRequestOf } from '../../specs/image-fetch.ts';
 import { UpdatingServices } from './updating-services.ts';
 import { deadlines } from '../../deadlines.ts';
 import { describeImpairment } from '../../lifecycle/node-health.ts';
-import { newFetchImageRequest } from '../../../proto/gen/images.ts';
+import { newFetchImageRequest, type FetchImageResponse } from '../../../proto/gen/images.ts';
+import { containerPathOf } from '../../../common/pure/image-volumes.ts';
 
 const retryMs = 1000;
 /** Longer than the pause between two progress messages of a pull. */
 const progressPollMs = 45_000;
 /** Leaves room for the node's other calls. */
 const fetchesPerNode = 4;
+/** Bounds of what a node can make the managers store for an image. */
+const pathsMax = 64;
+const pathLengthMax = 256;
 
 interface ImageFetcherParts {
   readonly view: () => StoreView;
@@ -46,6 +50,7 @@ interface Fetch {
   polledAtMs: number;
   progress?: string;
   isAdvancing?: boolean;
+  readonly paths: Map<string, readonly string[]>;
 }
 
 /** The leader's job that has nodes fetch the images for which releases and updates wait. */
@@ -76,6 +81,10 @@ export class ImageFetcher implements ImageFetches {
       (one) => errorOf(one) === undefined && this.#fetches.get(one.key)?.isAdvancing === true,
     );
     return { hasFailed: failed !== undefined, isAdvancing, text };
+  }
+
+  declaredPaths(needs: readonly ImageNeed[]): ReadonlyMap<string, readonly string[]> {
+    return new Map(needs.flatMap(({ key }) => [...(this.#fetches.get(key)?.paths ?? [])]));
   }
 
   /** Runs for one term, until `signal` aborts. */
@@ -113,12 +122,17 @@ export class ImageFetcher implements ImageFetches {
       const { key, nodeId } = need;
       const busy = fetches.values().filter((one) => one.nodeId === nodeId && !('error' in one));
       if (busy.toArray().length >= fetchesPerNode) continue;
-      const fetch: Fetch = { nodeId, cancel: new AbortController(), polledAtMs: nowMs };
+      const fetch: Fetch = {
+        nodeId,
+        cancel: new AbortController(),
+        polledAtMs: nowMs,
+        paths: new Map(),
+      };
       fetches.set(key, fetch);
       group.spawn(key, async (outer) => {
         const signal = AbortSignal.any([outer, fetch.cancel.signal]);
         try {
-          fetch.error = await this.#fetch(need, signal);
+          fetch.error = await this.#fetch(need, fetch, signal);
         } catch (error) {
           if (!signal.aborted) throw error;
         }
@@ -147,15 +161,31 @@ export class ImageFetcher implements ImageFetches {
   }
 
   /** Returns why the node cannot get the image, or an empty text. Asks again while the node or its engine does not respond. */
-  async #fetch({ nodeId, spec }: ImageNeed, signal: AbortSignal): Promise<string> {
+  async #fetch(
+    { nodeId, spec, formerImage }: ImageNeed,
+    { paths }: Fetch,
+    signal: AbortSignal,
+  ): Promise<string> {
     const { view, channelTo, clock } = this.#parts;
     for (; ; await clock.sleep(retryMs, signal)) {
       try {
         const client = imageFetchesClient(channelTo(nodeId));
-        await client.fetchImage(fetchRequestOf(view(), spec), {
+        const request = fetchRequestOf(view(), spec);
+        const fetched = await client.fetchImage(request, {
           signal,
           deadlineMs: deadlines.imageFetchMs,
         });
+        if (!fetched.isInspected) return '';
+        paths.set(imageOf(spec), pathsIn(fetched));
+        if (!formerImage || paths.has(formerImage)) return '';
+        // The check does without a former image that is gone.
+        const former = await client
+          .fetchImage(
+            { ...request, image: formerImage, registryAuth: '', keepsCopy: true },
+            { signal, deadlineMs: deadlines.formerImageMs },
+          )
+          .catch(() => undefined);
+        if (former !== undefined) paths.set(formerImage, pathsIn(former));
         return '';
       } catch (error) {
         if (signal.aborted || !isShoalError(error)) throw error;
@@ -165,4 +195,12 @@ export class ImageFetcher implements ImageFetches {
       }
     }
   }
+}
+
+function pathsIn({ volumePaths }: FetchImageResponse): readonly string[] {
+  return volumePaths
+    .filter(({ length }) => length <= pathLengthMax)
+    .map(containerPathOf)
+    .toSorted()
+    .slice(0, pathsMax);
 }

@@ -1,6 +1,7 @@
 import { isShoalError, type ShoalError } from '../../../common/pure/errors.ts';
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import {
+  Facet,
   PartAction,
   ReleaseState,
   StepState,
@@ -61,6 +62,7 @@ import { conversionDeadlineMs } from '../standby-progress.ts';
 import { countsFromMs, extensionFor, extensionStepMs } from '../extensions.ts';
 import { nextCommandStep } from './command-steps.ts';
 import { earlier } from '../../orchestrator/slot/decision-time.ts';
+import { checkedStepBack, checkFetched, nextRecord } from './data-steps.ts';
 
 /** A new service that has failed stays this long, so that the client can read its logs. */
 const logGraceMs = 3000;
@@ -95,6 +97,8 @@ export class ReleaseDecider implements Decider {
 
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.stacks) return [stackKey(event.key)];
+    if (event.table === Table.slots)
+      return event.after ? [stackKey(event.after.identity.stack)] : [];
     if (event.table === Table.backupRepositories) return [...this.allKeys(view)].flat();
     // No task changes when an engine returns to containers that have outlived it.
     if (event.table === Table.nodes && [event.before, event.after].some(isStalled))
@@ -106,7 +110,8 @@ export class ReleaseDecider implements Decider {
     const name = spec === undefined ? '' : stackOf(spec);
     const stack = name === '' ? undefined : view.row(Table.stacks, name);
     const matters =
-      activeRelease(stack) !== undefined || (stack && service && event.kind === 'delete');
+      activeRelease(stack) !== undefined ||
+      (stack && service && (event.kind !== 'update' || event.facets.includes(Facet.spec)));
     return matters ? [stackKey(name)] : [];
   }
 
@@ -134,7 +139,7 @@ export class ReleaseDecider implements Decider {
     const step = nextCommandStep(view, stack, nowMs);
     if (step !== undefined) return step;
     const release = activeRelease(stack);
-    if (release === undefined) return nextCleanup(view, stack, nowMs);
+    if (release === undefined) return nextRecord(view, stack) ?? nextCleanup(view, stack, nowMs);
     const scope = { view, stack, release, nowMs, checks: this.#checks };
     const extension = nextExtension(scope, this.#images);
     if (extension !== undefined) return extension;
@@ -145,6 +150,7 @@ export class ReleaseDecider implements Decider {
     const routes = this.#routes.get(stack.id);
     return (
       awaitImages(scope, this.#images) ??
+      checkFetched(scope, this.#images) ??
       awaitProbes(scope, now, routes) ??
       advance(scope, now, routes)
     );
@@ -306,7 +312,9 @@ function rollBack(scope: Scope): Next {
   const isLate = nowMs >= deadlineMs;
   const judged = restorationOf(view, release, nowMs);
   const all = isLate ? judged.map((progress) => ({ ...progress, awaits: undefined })) : judged;
-  const { draft, refused } = firstAdmitted(all, (part) => restoringStep(scope, part));
+  const { draft, refused } = firstAdmitted(all, (part) =>
+    checkedStepBack(scope, part, restoringStep(scope, part)),
+  );
   if (draft !== undefined) return draft;
   const removal = nextRemoval(scope);
   if (refused !== undefined) {
@@ -355,5 +363,5 @@ function nextRemoval(scope: Scope, isDue: (part: PartRow) => boolean = () => tru
   );
   if (part === undefined) return undefined;
   const atMs = part.spec.name === release.failure?.service ? release.failedAtMs + logGraceMs : 0;
-  return nowMs < atMs ? atMs : undoingStep(scope, part);
+  return nowMs < atMs ? atMs : checkedStepBack(scope, part, undoingStep(scope, part));
 }

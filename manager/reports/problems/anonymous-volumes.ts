@@ -46,7 +46,7 @@ function findingOf(view: StoreView, service: ServiceRow): Finding | undefined {
   );
 }
 
-/** Only the node learns that a new image keeps its data at another path, so the plan cannot say it. */
+/** An update outside a release asks no question, and accepted leftovers still take up space. */
 function droppedData(view: StoreView, { id, current }: ServiceRow): Finding | undefined {
   const { name } = current.spec;
   const volume = droppedVolumesOf(view, current.spec).find((one) =>

@@ -59,8 +59,12 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
       property: 'memory',
       versionProperty: 'specVersion',
       empty: newStackMemory,
-      levelOf: ({ origin, pathStates }: StackMemory) =>
-        levelNeeded({ stackOrigins: origin !== undefined, composeMounts: pathStates.size > 0 }),
+      levelOf: ({ origin, data, pathStates }: StackMemory) =>
+        levelNeeded({
+          stackOrigins: origin !== undefined,
+          dataRecords: data !== undefined,
+          composeMounts: pathStates.size > 0,
+        }),
     },
     {
       facet: Facet.lifecycle,
@@ -69,8 +73,9 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
       property: 'releases',
       versionProperty: 'lifecycleVersion',
       empty: newStackReleases,
-      levelOf: ({ history, preview, commands, isForCommands }: StackReleases) =>
+      levelOf: ({ history, answers, preview, commands, isForCommands }: StackReleases) =>
         levelNeeded({
+          dataRecords: answers.length > 0,
           previews: preview !== undefined,
           stackCommands: commands.length > 0 || isForCommands,
           patientReleases: history.some((one) => one.isExtensible || one.isWithdrawn),

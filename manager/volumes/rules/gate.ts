@@ -139,7 +139,7 @@ function stoppedHold(view: StoreView, row: VolumeRow, task: TaskRow): VolumeHold
   return mayLand && stopsTasks(row) ? operationHold(view, row) : undefined;
 }
 
-function splitHold(view: StoreView, rows: readonly VolumeRow[]): VolumeHold | undefined {
+export function splitHold(view: StoreView, rows: readonly VolumeRow[]): VolumeHold | undefined {
   const [first] = rows;
   const other = rows.find(({ home }) => home.nodeId !== first?.home.nodeId);
   if (first === undefined || other === undefined) return undefined;

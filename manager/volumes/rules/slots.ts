@@ -88,6 +88,16 @@ export function droppedVolumesOf(view: StoreView, spec: ServiceSpec): readonly I
     .flatMap((row) => leftToImage(row, spec, spec).filter(({ isDeclared }) => !isDeclared));
 }
 
+/** Like `droppedVolumesOf` for one slot, which gets such a volume again with an image that declares its path. */
+export function formerVolumesOfSlot(
+  view: StoreView,
+  spec: ServiceSpec,
+  slot: number,
+): readonly ImageVolume[] {
+  const row = view.row(Table.slots, `${spec.name}.${slot}`);
+  return row ? leftToImage(row, spec, spec).filter(({ isDeclared }) => !isDeclared) : none;
+}
+
 function mountingRows(view: StoreView, spec: ServiceSpec): readonly SlotRow[] {
   return keepsSlots(view, spec) ? view.rowsBy(Table.slots, mountingKey(spec.name)) : none;
 }

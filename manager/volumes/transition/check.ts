@@ -1,5 +1,5 @@
-import { awayFromHome } from './homes.ts';
-import { hiddenData } from './hidden-data.ts';
+import { awayFromHome, splitHomes } from './homes.ts';
+import { foreignVolumes, hiddenData } from './hidden-data.ts';
 import { imageVolumes } from './image-volumes.ts';
 import { formerNames } from './names.ts';
 import { extraReplicas } from './replicas.ts';
@@ -7,10 +7,15 @@ import { secondServers } from './second-server.ts';
 import type { Finding, Rule, Transition } from './transition.ts';
 import { unsharedVolumes } from './unshared.ts';
 import { containerData } from './container-data.ts';
+import { partialMoves, partialRestores } from './relocation.ts';
+import { knownImages } from '../../releases/data-record.ts';
+import type { StoreView } from '../../store/view.ts';
 
 const rules: readonly Rule[] = [
   awayFromHome,
+  splitHomes,
   hiddenData,
+  foreignVolumes,
   unsharedVolumes,
   extraReplicas,
   secondServers,
@@ -19,11 +24,27 @@ const rules: readonly Rule[] = [
   formerNames,
 ];
 
+/** A move or a restore changes no spec. */
+const volumeRules: Partial<Record<Transition['kind'], readonly Rule[]>> = {
+  move: [partialMoves],
+  restore: [partialRestores],
+};
+
 /** Says what a change would do to data. Nothing but a second writer blocks an automatic rollback. */
-export function checkTransition(transition: Transition): readonly Finding[] {
-  const findings = rules.flatMap((rule) => [...rule(transition)]);
+export function checkTransition(given: Transition): readonly Finding[] {
+  const transition = { images: knownImages(given.view, given.stack), ...given };
+  const findings = (volumeRules[transition.kind] ?? rules).flatMap((rule) => [...rule(transition)]);
   if (transition.kind !== 'automatic-rollback') return findings;
   return findings.map((one) =>
     one.effect === 'refuse' && one.isSecondWriter !== true ? { ...one, effect: 'warn' } : one,
   );
+}
+
+/** Checks a move or a restore of volumes, whose services may belong to any stack. */
+export function checkVolumes(
+  view: StoreView,
+  kind: 'move' | 'restore',
+  volumes: readonly string[],
+): readonly Finding[] {
+  return checkTransition({ kind, view, stack: '', services: [], volumes });
 }

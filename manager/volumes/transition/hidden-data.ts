@@ -1,78 +1,191 @@
-// What a plan does to the data that a stack's services mount.
-import { VolumeLabel } from '../../../common/pure/labels.ts';
-import { MountType, type Mount, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { databaseIn } from '../rules/writers.ts';
-import { overlaps } from '../../releases/host-paths.ts';
+// Data that a service has or had at a path, and no longer finds there.
+import { containerPathOf } from '../../../common/pure/image-volumes.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import type { DataMount } from '../../../proto/gen/objects.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import {
+  dataOfSpec,
+  entriesFor,
+  exists,
+  isData,
+  mountsOf,
+  placeOf,
+} from '../../releases/data-record.ts';
 import { otherOwnerOf } from '../../releases/stack-volumes.ts';
 import { stackOf } from '../../releases/stack.ts';
-import { isJobSpec } from '../../store/job.ts';
-import type { Finding, Transition } from './transition.ts';
+import { isHostPath } from '../rules/policy.ts';
+import { disposablePaths, imageVolumesOf } from '../rules/slots.ts';
+import {
+  askToLeave,
+  databaseOf,
+  formerData,
+  isMountedBy,
+  isObserved,
+  whereIs,
+} from './left-data.ts';
+import {
+  declaredPaths,
+  membersOf,
+  type Finding,
+  type ServiceChange,
+  type Transition,
+} from './transition.ts';
 
-function mountsOf(spec: ServiceSpec | undefined): readonly Mount[] {
-  return spec?.task?.container?.mounts ?? [];
-}
+/** How a service comes to lack `old`. */
+type Loss = { readonly old: DataMount } & (
+  | { readonly cause: 'unmounted' | 'mode' | 'undeclared' }
+  /** `by` is the data that is mounted instead, or the path of the image's new `VOLUME`. */
+  | { readonly cause: 'replaced' | 'moved'; readonly by: string }
+);
 
-function writtenBy(spec: ServiceSpec | undefined): readonly Mount[] {
-  return mountsOf(spec).filter(({ type, readOnly }) => type !== MountType.tmpfs && !readOnly);
-}
-
-/** True for a named volume, and for a host path that has a home. Other host paths may be the system's. */
-function isData(spec: ServiceSpec, { type, source }: Mount): boolean {
-  if (type !== MountType.bind) return type === MountType.volume && source !== '';
-  const paths = spec.labels.get(VolumeLabel.paths)?.split(',') ?? [];
-  return paths.some((path) => overlaps(path.trim(), source));
-}
-
-function placeOf({ source, volumeSubpath }: Mount): string {
-  return [source || 'an anonymous volume', volumeSubpath].filter(Boolean).join('/');
-}
-
-/** Asks before a service finds other data at a path, and names the data that is left behind or is another stack's too. */
-export function* hiddenData({ view, stack, services }: Transition): Iterable<Finding> {
-  const staying = services.filter(({ action }) => action !== 'remove');
-  const mounted = staying.flatMap(({ spec }) => mountsOf(spec).map(({ source }) => source));
-  for (const { name, action, spec, before: row } of services) {
+/** Compares each service with the record of its data. */
+export function* hiddenData(transition: Transition): Iterable<Finding> {
+  const { view, kind, services, stack } = transition;
+  if (stack === '') return;
+  const former = formerData(transition);
+  for (const change of services) {
+    const { action, before, spec } = change;
     if (action === 'unchanged' || action === 'orphan') continue;
-    const warn = (text: string): Finding => ({ effect: 'warn', service: name, text });
-    const before = row?.current.spec;
-    const mounts = action === 'remove' ? [] : mountsOf(spec);
-    for (const old of writtenBy(before)) {
-      const { target, source } = old;
-      const next = mounts.find((mount) => mount.target === target);
-      const wasData = before !== undefined && isData(before, old);
-      const isDropped = wasData && action !== 'remove' && !(next && isData(spec, next));
-      const database = isDropped ? databaseIn(view, before, old) : undefined;
-      if (database !== undefined) {
-        const text = `${name} will start without its ${database} data in ${target}, because it no longer mounts ${source} there. That data is not deleted.`;
-        yield { effect: 'ask', service: name, id: `mount/${name}/${target}`, text };
-      } else if (next && isData(spec, next) && placeOf(next) !== placeOf(old)) {
-        const fate = source === '' ? 'is not copied' : 'is kept but not copied';
-        const text = `${name} gets ${placeOf(next)} at ${target}, in place of ${placeOf(old)}, whose data ${fate}.`;
-        yield { effect: 'ask', service: name, id: `mount/${name}/${target}`, text };
-      } else if (wasData && !mounted.some((other) => overlaps(other, source)))
-        yield warn(`no service of the project mounts ${source} any more; its data stays`);
-    }
-    for (const { source, volumeLabels: labels } of mounts) {
-      const isNew = !mountsOf(before).some((old) => old.source === source);
-      if (!isNew || stackOf({ labels }) !== stack) continue;
-      const owner = otherOwnerOf(view, stack, source);
-      if (owner !== undefined)
-        yield warn(`the volume ${source} also belongs to the stack ${owner}`);
+    const had = before ? dataOfSpec(view, before.current.spec) : entriesFor(former, spec);
+    for (const old of had) {
+      const loss: Loss | undefined =
+        action === 'remove' ? { old, cause: 'unmounted' } : lossOf(transition, spec, old, had);
+      const finding =
+        loss && (kind === 'automatic-rollback' ? undone : asked)(transition, change, loss);
+      if (finding !== undefined) yield finding;
     }
   }
 }
 
-/** Names data that an exclusive service begins to write and `other` writes too, as after a database was renamed. */
-export function contestedData(
+function lossOf(
+  transition: Transition,
   spec: ServiceSpec,
-  before: ServiceSpec | undefined,
-  other: ServiceSpec,
+  old: DataMount,
+  had: readonly DataMount[],
+): Loss | undefined {
+  const next = mountsOf(spec).find(({ target }) => containerPathOf(target) === old.target);
+  if (next && (old.isOfImage ? next.source !== '' : isData(spec, next))) {
+    if (placeOf(next) !== old.place) return { old, cause: 'replaced', by: placeOf(next) };
+  } else if (!old.isOfImage) return old.volume === '' ? undefined : { old, cause: 'unmounted' };
+  else if (disposablePaths(spec).includes(old.target)) return undefined;
+  else if (!imageVolumesOf(transition.view, spec).some(({ name }) => name === old.volume))
+    return { old, cause: next ? 'unmounted' : 'mode' };
+  else if (declaredPaths(transition, spec)?.includes(old.target) === false)
+    return { old, cause: 'undeclared' };
+  const by = movedVolume(transition, spec, old, had);
+  return by === undefined ? undefined : { old, cause: 'moved', by };
+}
+
+/** A `VOLUME` of a new image that covers a part of the mounted data, or takes the place of its path. */
+function movedVolume(
+  transition: Transition,
+  spec: ServiceSpec,
+  old: DataMount,
+  had: readonly DataMount[],
 ): string | undefined {
-  const isExclusive = spec.labels.get(VolumeLabel.policy) === 'exclusive';
-  if (!isExclusive || isJobSpec(spec) || isJobSpec(other)) return undefined;
-  const writes = (writer: ServiceSpec | undefined, mount: Mount): boolean =>
-    writtenBy(writer).some((own) => overlaps(placeOf(own), placeOf(mount)));
-  return writtenBy(spec).find(
-    (mount) => isData(spec, mount) && writes(other, mount) && !writes(before, mount),
-  )?.source;
+  const [was, is = []] = [transition.images?.get(old.image), declaredPaths(transition, spec)];
+  const known = [
+    ...[...had, ...mountsOf(spec)].map(({ target }) => containerPathOf(target)),
+    ...disposablePaths(spec),
+    ...(was ?? []),
+  ];
+  const added = is.filter((path) => !known.includes(path));
+  if (added.length === 0) return undefined;
+  // An application chooses the path of its SQLite file, whatever its image declares.
+  const hasServer = (databaseOf(transition.view, spec, old) ?? 'SQLite') !== 'SQLite';
+  const isGivenUp = (hasServer || was?.includes(old.target) === true) && !is.includes(old.target);
+  return added.find((path) => isGivenUp || path.startsWith(`${old.target}/`));
+}
+
+function asked(transition: Transition, change: ServiceChange, loss: Loss): Finding | undefined {
+  const [{ view }, { name: service, action, before, spec }, { old, cause }] = [
+    transition,
+    change,
+    loss,
+  ];
+  const database = databaseOf(view, before?.current.spec ?? spec, old);
+  const question = askToLeave(view, change, old, lossText(transition, change, loss, database));
+  if (cause === 'unmounted' && (action === 'remove' || database === undefined)) {
+    if (old.volume === '' || isStillMounted(transition, old)) return undefined;
+    if (action !== 'remove' && isObserved(view, old.volume))
+      return { ...question, consent: 'optional' };
+    const text = `no service of the project mounts ${old.place} any more; its data stays`;
+    return { effect: 'warn', service, text };
+  }
+  if (before === undefined || cause === 'undeclared' || cause === 'moved') return question;
+  // These are the questions of 0.4.0, which keep their ids and which `--yes` answers.
+  const written = mountsOf(before.current.spec).find(
+    (one) => containerPathOf(one.target) === old.target,
+  );
+  const id = `${cause === 'mode' ? 'mode-volume' : 'mount'}/${service}/${(written ?? old).target}`;
+  return { ...question, id, consent: undefined };
+}
+
+function isStillMounted({ services }: Transition, old: DataMount): boolean {
+  return isMountedBy(
+    services.filter(({ action }) => action !== 'remove'),
+    old,
+  );
+}
+
+function lossText(
+  { view }: Transition,
+  { name }: ServiceChange,
+  loss: Loss,
+  database: string | undefined,
+): string {
+  const { target, place, volume, isOfImage } = loss.old;
+  const without = `start without its ${database ? `${database} ` : ''}data in ${target}`;
+  const stays = `That data stays in ${whereIs(view, loss.old)}.`;
+  switch (loss.cause) {
+    case 'replaced': {
+      const fate = volume === '' && !isHostPath(place) ? 'is not copied' : 'is kept but not copied';
+      const copy =
+        ' To copy it, first scale the service to 0 and use "shoal volume export" and "import".';
+      return `${name} gets ${loss.by} at ${target}, in place of ${place}, whose data ${fate}.${isOfImage ? copy : ''}`;
+    }
+    case 'unmounted':
+      return `${name} will ${without}, because it no longer mounts ${place} there. That data is not deleted.`;
+    case 'mode':
+      return `In its new mode, ${name} starts without its data in ${target}, a VOLUME of its image. ${stays}`;
+    case 'undeclared':
+      return `${name} would ${without}: its new image has no VOLUME there. ${stays}`;
+    case 'moved':
+      return `${name} may ${without}: its new image has a separate VOLUME at ${loss.by}. ${stays}`;
+  }
+}
+
+/** Names what the failed version may have written. A volume that never had a task does not exist. */
+function undone(
+  transition: Transition,
+  change: ServiceChange,
+  { old, cause }: Loss,
+): Finding | undefined {
+  const { view } = transition;
+  if (!exists(view, old.volume) || (cause === 'unmounted' && isStillMounted(transition, old)))
+    return undefined;
+  const remedy = isHostPath(old.volume)
+    ? ''
+    : ` ("shoal volume export ${shellQuote(old.volume)} FILE" saves it)`;
+  const text = `the rollback hides what ${change.name} wrote to ${old.target}, which stays in ${whereIs(view, old)}${remedy}`;
+  const question = askToLeave(view, change, old, text);
+  // Most added services that fail have written nothing.
+  return change.action === 'remove' && question.consent === 'optional' ? undefined : question;
+}
+
+/** Warns of a newly mounted volume that another stack counts as its own. */
+export function* foreignVolumes(transition: Transition): Iterable<Finding> {
+  const { view, stack } = transition;
+  for (const { name: service, spec, before } of stack === '' ? [] : membersOf(transition)) {
+    for (const { source, volumeLabels: labels } of mountsOf(spec)) {
+      const isNew = !mountsOf(before?.current.spec).some((old) => old.source === source);
+      const owner = isNew && stackOf({ labels }) === stack && otherOwnerOf(view, stack, source);
+      if (owner)
+        yield {
+          effect: 'warn',
+          service,
+          text: `the volume ${source} also belongs to the stack ${owner}`,
+        };
+    }
+  }
 }

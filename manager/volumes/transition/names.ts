@@ -1,37 +1,75 @@
 // Data that a service finds only under its former name or host name.
 import { databaseAtPath, hostnameInData } from '../../../common/pure/databases.ts';
 import { splitImageReference } from '../../../common/pure/image-reference.ts';
-import { volumeNameAt } from '../../../common/pure/image-volumes.ts';
+import { containerPathOf, volumeNameAt } from '../../../common/pure/image-volumes.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { copiesOf } from '../rules/copies.ts';
-import { mainSlotOf } from '../rules/mounts.ts';
-import { withImageMounts, imageVolumesOf, slotHostname } from '../rules/slots.ts';
+import { localMountsOf, mainSlotOf } from '../rules/mounts.ts';
+import { withImageMounts, imageVolumesOfStack, slotHostname } from '../rules/slots.ts';
 import { commonMounts, volumeOf } from '../rules/writers.ts';
 import { replicasUnder } from '../../store/replicas.ts';
 import type { StoreView } from '../../store/view.ts';
-import type { Finding, ServiceChange, Transition } from './transition.ts';
+import { membersOf, type Finding, type ServiceChange, type Transition } from './transition.ts';
+import { newDataMount, Table, type DataMount } from '../../../proto/gen/objects.ts';
+import { exists } from '../../releases/data-record.ts';
+import { shortName } from '../../releases/stack.ts';
+import { isJobSpec } from '../../store/job.ts';
+import { askToLeave, formerData, isMountedBy, isObserved, whereIs } from './left-data.ts';
 
 /** Asks before a new name or host name makes a service start empty. */
-export function* formerNames({ view, services }: Transition): Iterable<Finding> {
-  const absent = services.filter(({ action }) => action === 'remove' || action === 'orphan');
-  const mounted = services
-    .filter((one) => !absent.includes(one))
-    .flatMap(({ spec }) => commonMounts(spec).map(({ source }) => source));
-  for (const service of services.filter(({ restarts }) => restarts)) {
-    yield* askAboutHostname(view, service);
-    if (service.action !== 'create') continue;
-    for (const former of absent.filter(({ spec }) => imageOf(spec) === imageOf(service.spec))) {
-      for (const { target, name } of anonymousVolumesOf(view, former.spec)) {
-        const text = `If ${service.name} is ${former.name} under a new name, it will start EMPTY in ${target}: that data stays in ${name}. To keep it, mount that volume there as an external one.`;
-        if (!mounted.includes(name))
-          yield {
-            effect: 'ask',
-            service: service.name,
-            id: `rename/${service.name}/${name}`,
-            text,
-          };
-      }
-    }
+export function* formerNames(transition: Transition): Iterable<Finding> {
+  const members = membersOf(transition);
+  const former = formerData(transition);
+  const left = former.filter(
+    (old) => !members.some(({ spec }) => spec.name === old.service) && !isMountedBy(members, old),
+  );
+  for (const change of members.filter(({ restarts }) => restarts)) {
+    yield* askAboutHostname(transition.view, change);
+    const isNew =
+      change.action === 'create' && !former.some((old) => old.service === change.spec.name);
+    for (const old of isNew ? left : []) yield* askAboutRename(transition, change, old);
+  }
+  yield* askAboutUnrecorded(transition);
+}
+
+function* askAboutRename(
+  { view, stack, services }: Transition,
+  change: ServiceChange,
+  old: DataMount,
+): Iterable<Finding> {
+  const { name: service, spec } = change;
+  const { target, volume } = old;
+  const live = services.find((one) => one.spec.name === old.service);
+  const formerName = shortName(stack, { ...spec, name: old.service });
+  const text = `If ${service} is ${formerName} under a new name, it will start EMPTY in ${target}: that data stays in ${old.place}. To keep it, mount that volume there as an external one.`;
+  const isNamedAfterIt = old.isOfImage || volume === volumeNameAt(old.service, target);
+  if (live && isNamedAfterIt && imageOf(live.spec) === imageOf(spec)) {
+    yield { effect: 'ask', service, id: `rename/${service}/${volume}`, text };
+    return;
+  }
+  const hasImage = imageOf(spec) !== '' && splitImageReference(old.image).name === imageOf(spec);
+  const hasPath = commonMounts(spec).some((one) => containerPathOf(one.target) === target);
+  if (isJobSpec(spec) || !(hasImage || hasPath)) return;
+  const question = askToLeave(view, change, old, text);
+  // A partial deploy leaves out services that the project still has.
+  const isLikely = hasImage && (hasPath || isNamedAfterIt) && live?.action !== 'orphan';
+  yield isLikely ? question : { ...question, consent: 'optional' };
+}
+
+/** A stack that was removed before it had a record remembers only the names of its volumes. */
+function* askAboutUnrecorded({ view, stack, kind, services }: Transition): Iterable<Finding> {
+  const { volumes = [], data } = view.row(Table.stacks, stack)?.memory ?? {};
+  if (kind !== 'deploy' || services.some(({ before, spec }) => before ?? spec.oneOff)) return;
+  const recorded = data?.mounts ?? [];
+  if (recorded.some(({ image }) => image !== '')) return;
+  const fresh = services.find(({ spec }) =>
+    localMountsOf(spec).some(({ name }) => !exists(view, name)),
+  );
+  for (const volume of volumes.filter((name) => !imageVolumesOfStack(view, stack).includes(name))) {
+    const old = newDataMount({ volume, place: volume });
+    if (!fresh || isMountedBy(services, old) || !isObserved(view, volume)) continue;
+    const text = `${fresh.name} gets an empty volume, while no service mounts the data in ${whereIs(view, old)} any more.`;
+    yield askToLeave(view, fresh, old, text);
   }
 }
 
@@ -70,17 +108,6 @@ function volumesOf(view: StoreView, spec: ServiceSpec): readonly Mounted[] {
     target: one.target,
     name: volumeOf(spec, one),
   }));
-}
-
-/** The volumes that Shoal has named after the service. */
-function anonymousVolumesOf(view: StoreView, spec: ServiceSpec): readonly Mounted[] {
-  const own = commonMounts(spec).filter(
-    ({ source, target }) => source === volumeNameAt(spec.name, target),
-  );
-  return [
-    ...own.map(({ source: name, target }) => ({ target, name })),
-    ...imageVolumesOf(view, spec),
-  ];
 }
 
 /** Built images all count as one, because they are named after their service too. */

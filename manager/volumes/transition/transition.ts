@@ -7,12 +7,16 @@ import type { StoreView } from '../../store/view.ts';
 /** A change to the services that use data. */
 export interface Transition {
   /** An `update` changes one service outside a release, as scaling does. */
-  readonly kind: 'deploy' | 'rollback' | 'automatic-rollback' | 'update';
+  readonly kind: 'deploy' | 'rollback' | 'automatic-rollback' | 'update' | 'move' | 'restore';
   /** The store before the change. */
   readonly view: StoreView;
   /** Empty for a service outside every stack. */
   readonly stack: string;
   readonly services: readonly ServiceChange[];
+  /** The volumes that are moved or restored. */
+  readonly volumes?: readonly string[];
+  /** The paths that each image declares as a `VOLUME`. The default is what the stack's record knows. */
+  readonly images?: ReadonlyMap<string, readonly string[]>;
 }
 
 export interface ServiceChange {
@@ -37,7 +41,12 @@ export interface ServiceChange {
   readonly leavesFirst?: boolean;
 }
 
-export type Finding = { readonly service: string; readonly text: string } & (
+export type Finding = {
+  readonly service: string;
+  readonly text: string;
+  /** The text names data that the service no longer sees. */
+  readonly hidesData?: boolean;
+} & (
   | { readonly effect: 'warn' }
   /** Only a second writer blocks an automatic rollback. */
   | { readonly effect: 'refuse'; readonly isSecondWriter?: boolean }
@@ -50,4 +59,12 @@ export type Rule = (transition: Transition) => Iterable<Finding>;
 /** The services that the transition gives a spec, changed or not. */
 export function membersOf({ services }: Transition): readonly ServiceChange[] {
   return services.filter(({ action }) => action !== 'remove' && action !== 'orphan');
+}
+
+/** The paths that the spec's image declares as a `VOLUME`; undefined until a node has fetched it. */
+export function declaredPaths(
+  { images }: Transition,
+  spec: ServiceSpec,
+): readonly string[] | undefined {
+  return images?.get(spec.task?.container?.image ?? '');
 }

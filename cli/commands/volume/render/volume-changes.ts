@@ -1,10 +1,11 @@
 import { humanBytes } from '../../../../common/pure/byte-size.ts';
 import { parseRfc3339 } from '../../../../common/pure/rfc3339.ts';
-import type {
-  HomeChange,
-  ListedCopy,
-  VolumeCopyInfo,
-  VolumeRemoval,
+import {
+  keepOffText,
+  type HomeChange,
+  type ListedCopy,
+  type VolumeCopyInfo,
+  type VolumeRemoval,
 } from '../../../../proto/http/volumes.ts';
 import { agoText, isOperating, replacedSize } from './volumes.ts';
 
@@ -84,9 +85,7 @@ export function homeConsequences(
     return `${copy.Node} (${copy.State}, ${copyFacts(copy, nowMs)})${newer}`;
   });
   const lines = [
-    Home &&
-      Home.State !== 'ready' &&
-      `The home of ${Name}, ${Home.Node}, ${lossTexts[Home.State]}.`,
+    ...lostHomeLines(volume),
     from === 'empty' || chosen === undefined
       ? freshStart(Name, Node, Shipped)
       : `${Name} continues with the copy on ${Node} (${copyFacts(chosen, nowMs)}).`,
@@ -106,6 +105,14 @@ export function homeConsequences(
     Tied.length > 0 && `The tasks wait until ${Node} is also the home of ${Tied.join(', ')}.`,
   ];
   return lines.filter((line) => typeof line === 'string');
+}
+
+function lostHomeLines({ Name, Home }: HomeChange['Volume']): readonly string[] {
+  if (Home === undefined || Home.State === 'ready') return [];
+  const line = `The home of ${Name}, ${Home.Node}, ${lossTexts[Home.State]}.`;
+  return Home.State === 'down' || Home.State === 'removed'
+    ? [line, keepOffText(Home.Node)]
+    : [line];
 }
 
 function freshStart(name: string, node: string, shipped: HomeChange['Shipped']): string {

@@ -1,59 +1,9 @@
 // Releases whose nodes are slow to fetch an image, or fail to.
-import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { ImageFetcher } from '../../../../manager/releases/driver/image-fetcher.ts';
-import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 import { Impairment } from '../../../../proto/gen/objects.ts';
-
-class FetchRig extends ReleasesRig {
-  /** The node and image of each call, as `n1 db:2`. */
-  asked = [];
-  /** What a node does with an image. */
-  fetch = async (_image) => undefined;
-  progress = () => '';
-  #term = new AbortController();
-
-  /** Starts a leader that knows nothing of earlier fetches. */
-  lead() {
-    this.#term.abort();
-    this.#term = new AbortController();
-    const call = (nodeId, { image }) => {
-      this.asked.push(`${nodeId} ${image.replace(/@.*/, '')}`);
-      return this.fetch(image);
-    };
-    this.images = new ImageFetcher({
-      view: () => this.view,
-      subscribe: (_, wake) => {
-        const timer = setInterval(wake, 1);
-        return () => clearInterval(timer);
-      },
-      channelTo: (nodeId) => ({
-        unary: async ({ name }, request) =>
-          name.endsWith('readProgress') ? { text: this.progress() } : await call(nodeId, request),
-      }),
-      clock: { nowMs: () => this.nowMs, sleep: (_, signal) => turn(undefined, { signal }) },
-    });
-    this.images.run(this.#term.signal).catch(() => undefined);
-    this.newLeader();
-  }
-
-  async verdict({ Release }) {
-    const step = () => {
-      this.run(1000);
-      return this.status(Release);
-    };
-    await expect
-      .poll(step, { interval: 5, timeout: 10_000 })
-      .toHaveProperty('EndedAt', expect.any(String));
-    return await this.status(Release);
-  }
-
-  [Symbol.dispose]() {
-    this.#term.abort();
-  }
-}
+import { FetchRig } from '../../../lib/manager/fetch-rig.ts';
 
 const stack = (tag) => ({
   db: { image: `db:${tag}` },

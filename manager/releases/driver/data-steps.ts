@@ -1,0 +1,94 @@
+// The leader keeps the record of a stack's data, and checks a release and its rollback against it.
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { newImagePaths, newStackData, Table, type StackData } from '../../../proto/gen/objects.ts';
+import { putMemory, stagingChange } from '../../controlapi/stacks/staging.ts';
+import type { ImageFetches } from '../../orchestrator/update/image-needs.ts';
+import type { Draft } from '../../store/decider.ts';
+import { hasFeature } from '../../store/levels.ts';
+import { homeOf, readOf } from '../../store/ops.ts';
+import { stackKey, type PartRow, type StackRow } from '../../store/tables/stacks.ts';
+import type { StoreView } from '../../store/view.ts';
+import { checkTransition } from '../../volumes/transition/check.ts';
+import { backwardTransition, forwardTransition } from '../../volumes/transition/of-release.ts';
+import type { Finding } from '../../volumes/transition/transition.ts';
+import { currentData, knownImages } from '../data-record.ts';
+import { imageOf, needsOfRelease } from '../needed-fetches.ts';
+import { afterFailure, faultWith } from '../progress.ts';
+import { putRelease, readReleases } from '../stack.ts';
+import { verdictDraft } from '../verdict.ts';
+import type { Scope } from './steps.ts';
+
+/** Bounds what a rollback of many services adds to its verdict. */
+const verdictLengthMax = 4000;
+
+/** Brings the record up to date while no release is in progress. */
+export function nextRecord(view: StoreView, stack: StackRow): Draft | undefined {
+  if (stack.releases.isForCommands) return undefined;
+  const data = currentData(view, stack);
+  return data === stack.memory.data ? undefined : dataDraft(stack, data);
+}
+
+function dataDraft(stack: StackRow, data: StackData | undefined): Draft {
+  const { reason, claims, ops } = stagingChange([putMemory(stack, { data })]);
+  const memory = readOf({ ...homeOf.stackMemory, key: stack.id }, stack.specVersion);
+  return { reason, claims, ops, reads: [readReleases(stack), memory] };
+}
+
+/** Before the first step: stores the volumes of the fetched images, and fails the release if they need a consent that it lacks. */
+export function checkFetched(scope: Scope, fetches: ImageFetches | undefined): Draft | undefined {
+  const { view, stack, release, nowMs } = scope;
+  const needs = needsOfRelease(view, release).flatMap((one) => one.needs);
+  const learned = [...(fetches?.declaredPaths(needs) ?? [])];
+  if (learned.length === 0 || !hasFeature(view, 'dataRecords')) return undefined;
+  if (!stack.memory.data && learned.every(([, paths]) => paths.length === 0)) return undefined;
+  const known = knownImages(view, stack.id);
+  if (learned.some(([image, paths]) => known.get(image)?.join() !== paths.join())) {
+    const parts = view.rowsBy(Table.releaseParts, stackKey(stack.id));
+    const used = new Set(parts.map(({ spec }) => spec.service && imageOf(spec.service)));
+    const kept = new Map([...known.entries().filter(([image]) => used.has(image)), ...learned]);
+    const images = [...kept].map(([image, paths]) => newImagePaths({ image, paths }));
+    return dataDraft(stack, newStackData({ ...currentData(view, stack), images }));
+  }
+  const transition = forwardTransition(view, stack.id, release);
+  // The plan has settled what does not depend on the images, with facts that only the client had.
+  const settled = checkTransition({ ...transition, images: new Map() }).map(({ text }) => text);
+  const open = checkTransition(transition).find(
+    (one) => blocks(one, stack.releases.answers) && !settled.includes(one.text),
+  );
+  if (open === undefined) return undefined;
+  const cause =
+    open.effect === 'ask'
+      ? `${open.text} To continue without it, repeat the command with --accept ${shellQuote(open.id)}`
+      : `${open.service} cannot be released: ${open.text}`;
+  const fault = faultWith(open.service, `nothing was changed, because ${cause}`);
+  return verdictDraft(stack, afterFailure(release, fault, nowMs));
+}
+
+function blocks(finding: Finding, answers: readonly string[]): boolean {
+  if (finding.effect !== 'ask') return finding.effect === 'refuse';
+  return finding.consent !== 'optional' && !answers.includes(finding.id);
+}
+
+/**
+ * Lets a step of a rollback add the data that it hides to the verdict.
+ * @throws ShoalError `invalidSpec` if the step would start a second writer
+ */
+export function checkedStepBack(
+  { view, stack, release }: Scope,
+  part: PartRow,
+  step: Draft,
+): Draft {
+  const findings = checkTransition(backwardTransition(view, stack.id, release)).filter(
+    ({ service }) => service === part.spec.name,
+  );
+  const refusal = findings.find(({ effect }) => effect === 'refuse');
+  if (refusal && part.before) throw new ShoalError('invalidSpec', refusal.text);
+  const hidden = findings.filter(({ hidesData }) => hidesData).map(({ text }) => text);
+  const { failure } = release;
+  if (hidden.length === 0 || !failure || failure.cause.length > verdictLengthMax) return step;
+  // The cause may quote a task's output, which must come last.
+  const cause = [...hidden, failure.cause].join('; ');
+  const verdict = putRelease(stack, { ...release, failure: { ...failure, cause } });
+  return { ...step, ops: [...step.ops, verdict] };
+}

@@ -1,0 +1,35 @@
+// What a move or a restore of volumes means for the services that use them.
+import { isBound } from '../rules/mounts.ts';
+import { isHostPath } from '../rules/policy.ts';
+import { slotsUsing, volumeRow } from '../rules/users.ts';
+import { whichVanished } from '../rules/vanished.ts';
+import type { Finding, Transition } from './transition.ts';
+
+/** Refuses a move after which a service would lack some of its data. */
+export function* partialMoves({ view, volumes = [] }: Transition): Iterable<Finding> {
+  const path = volumes.find(isHostPath);
+  if (path !== undefined) {
+    const text = `a service ties it to host path ${path}, which Shoal never moves`;
+    yield { effect: 'refuse', service: '', text };
+  }
+  const vanished = whichVanished(
+    view,
+    volumes.flatMap((name) => volumeRow(view, name) ?? []),
+  );
+  if (vanished !== undefined)
+    yield { effect: 'refuse', service: '', text: `${vanished}; see shoal volume recover` };
+}
+
+/** Names the copies that a restore does not reach. */
+export function* partialRestores({ view, volumes = [] }: Transition): Iterable<Finding> {
+  const isPerNode = (name: string): boolean =>
+    slotsUsing(view, name).some(({ uses }) =>
+      uses.some((use) => use.name === name && !isBound(use)),
+    );
+  if (volumes.some(isPerNode))
+    yield {
+      effect: 'warn',
+      service: '',
+      text: 'Per-node tasks on other nodes keep their own copies.',
+    };
+}

@@ -1,0 +1,60 @@
+import { setImmediate as turn } from 'node:timers/promises';
+import { expect } from 'vitest';
+
+import { ImageFetcher } from '../../../manager/releases/driver/image-fetcher.ts';
+import { ReleasesRig } from './releases-rig.ts';
+
+/** Releases whose leader has the nodes fetch images first. */
+export class FetchRig extends ReleasesRig {
+  /** The node and image of each call, as `n1 db:2`. */
+  asked = [];
+  /** What a node does with an image. */
+  fetch = async (_image) => undefined;
+  progress = () => '';
+  #term = new AbortController();
+
+  /** Starts a leader that knows nothing of earlier fetches. */
+  lead() {
+    this.#term.abort();
+    this.#term = new AbortController();
+    const call = async (nodeId, { image, keepsCopy }) => {
+      const response = {
+        isInspected: true,
+        volumePaths: this.imageVolumes[image.replace(/@.*/, '')] ?? [],
+      };
+      if (keepsCopy) return response;
+      this.asked.push(`${nodeId} ${image.replace(/@.*/, '')}`);
+      await this.fetch(image);
+      return response;
+    };
+    this.images = new ImageFetcher({
+      view: () => this.view,
+      subscribe: (_, wake) => {
+        const timer = setInterval(wake, 1);
+        return () => clearInterval(timer);
+      },
+      channelTo: (nodeId) => ({
+        unary: async ({ name }, request) =>
+          name.endsWith('readProgress') ? { text: this.progress() } : await call(nodeId, request),
+      }),
+      clock: { nowMs: () => this.nowMs, sleep: (_, signal) => turn(undefined, { signal }) },
+    });
+    this.images.run(this.#term.signal).catch(() => undefined);
+    this.newLeader();
+  }
+
+  async verdict({ Release }) {
+    const step = () => {
+      this.run(1000);
+      return this.status(Release);
+    };
+    await expect
+      .poll(step, { interval: 5, timeout: 10_000 })
+      .toHaveProperty('EndedAt', expect.any(String));
+    return await this.status(Release);
+  }
+
+  [Symbol.dispose]() {
+    this.#term.abort();
+  }
+}

@@ -1,0 +1,174 @@
+// Changes that are checked against the record of a stack's data.
+import { describe, expect, it } from 'vitest';
+import { newVolumeCopy, newVolumeInventory, Table } from '../../../../proto/gen/objects.ts';
+import { deleteOp } from '../../../../manager/store/ops.ts';
+import { FetchRig } from '../../../lib/manager/fetch-rig.ts';
+import { putValue } from '../../../lib/manager/store-fixture.ts';
+
+const volumes = { data: { name: 'shop_data' }, other: { name: 'shop_other' } };
+const db = (source, image = 'db:1', target = '/data') => ({
+  image,
+  volumes: source ? [{ type: source.startsWith('/') ? 'bind' : 'volume', source, target }] : [],
+});
+const on = (node) => ({ deploy: { placement: { constraints: [`node.id==${node}`] } } });
+
+class Rig extends FetchRig {
+  imageVolumes = {
+    'db:1': ['/data'],
+    'db:2': ['/data'],
+    'db:moved': ['/srv'],
+    'db:crash': ['/srv'],
+    'db:inner': ['/data', '/data/db'],
+    'db:more': ['/data', '/logs'],
+  };
+
+  static async running(services) {
+    const rig = new Rig();
+    rig.lead();
+    await rig.release(services);
+    rig.fill();
+    rig.started.length = 0;
+    return rig;
+  }
+
+  async release(services, Answers = []) {
+    return await this.verdict(
+      await this.start(services, { volumes, options: { Answers, Prune: true } }),
+    );
+  }
+
+  /** Every home reports files. */
+  fill() {
+    for (const [node, rows] of Map.groupBy(
+      this.view.rows(Table.volumes),
+      ({ home }) => home.nodeId,
+    )) {
+      const copies = rows.map(({ id }) => newVolumeCopy({ name: id }));
+      this.nodeDescription(node, { volumes: newVolumeInventory({ copies }) });
+    }
+    this.run();
+  }
+
+  async down() {
+    await this.api.stacks.remove(this.caller, 'shop', false);
+    this.run(1000);
+  }
+
+  async questions(services) {
+    const { Questions } = await this.plan(services, { volumes });
+    return Questions.map(({ ID, Consent = 'yes' }) => `${ID} ${Consent}`);
+  }
+
+  forgetRecord() {
+    const value = { ...this.view.row(Table.stacks, 'shop').memory, data: undefined };
+    this.fixture.change({ ops: [putValue('shop', { kind: 'stackMemory', value })] });
+    this.run();
+  }
+}
+
+describe('after a removal', () => {
+  it.each([
+    ['data', 'shop_data'],
+    ['/srv/db', '/srv/db'],
+  ])('a plan asks before it leaves %s, for as long as that exists', async (source, name) => {
+    using rig = await Rig.running({ db: db(source) });
+    expect(await rig.questions({ db: db('other') })).toEqual(['mount/db//data yes']);
+    await rig.down();
+    expect(await rig.questions({ db: db(source) })).toEqual([]);
+    expect(await rig.questions({ web: {} })).toEqual([]);
+    expect(await rig.questions({ db: db('other') })).toEqual([`leave/db/${name} explicit`]);
+    expect(await rig.questions({ pg: db('other') })).toEqual([`leave/pg/${name} explicit`]);
+    for (const node of ['n1', 'n2']) rig.nodeDescription(node, { volumes: newVolumeInventory() });
+    rig.fixture.change({ ops: [deleteOp(Table.volumes, name)] });
+    expect(await rig.questions({ db: db('other') })).toEqual([]);
+  });
+
+  it('an accepted question does not return', async () => {
+    using rig = await Rig.running({ db: db('data') });
+    await rig.down();
+    await rig.release({ db: db('other') }, ['leave/db/shop_data']);
+    await rig.down();
+    expect(await rig.questions({ db: db('other') })).toEqual([]);
+  });
+
+  it.each(['pruned', 'down'])(
+    'a stack from before the record knows the data of a service that is %s',
+    async (how) => {
+      using rig = await Rig.running({ db: db('data'), web: {} });
+      await (how === 'down' ? rig.down() : rig.release({ web: {} }));
+      rig.forgetRecord();
+      expect(await rig.questions({ db: db('other') })).toEqual(['leave/db/shop_data explicit']);
+    },
+  );
+});
+
+describe('a new image', () => {
+  it.each([
+    ['', 'db:moved', false],
+    ['', 'db:bare', false],
+    ['', 'db:moved', true],
+    ['data', 'db:moved', false],
+    ['data', 'db:inner', false],
+    ['data', 'db:moved', true],
+  ])(
+    'that hides the volume "%s" needs a consent: %s, after a removal: %s',
+    async (source, image, isDown) => {
+      using rig = await Rig.running({ db: db(source) });
+      if (isDown) await rig.down();
+      const [next, running] = [{ db: db(source, image) }, rig.running()];
+      const [, id] = /--accept (\S+)$/.exec((await rig.release(next)).Failure.Cause);
+      expect([rig.started, rig.running()]).toEqual([[], running]);
+      expect(await rig.questions(next)).toEqual([`${id} explicit`]);
+      expect((await rig.release(next, [id])).State).toBe('succeeded');
+    },
+  );
+
+  it.each([
+    ['', 'db:2'],
+    ['', 'db:more'],
+    ['data', 'db:bare'],
+    ['data', 'db:more'],
+  ])('that keeps the volume "%s" needs none: %s', async (source, image) => {
+    using rig = await Rig.running({ db: db(source) });
+    expect((await rig.release({ db: db(source, image) })).State).toBe('succeeded');
+  });
+
+  it('stops nothing if its former volume is on another node than the mounted one', async () => {
+    using rig = new Rig();
+    await rig.deploy({ db: { ...db('', 'db:moved'), ...on('n1') } });
+    await rig.deploy({ db: db('', 'db:bare') });
+    await rig.deploy({ db: { ...db('data', 'db:bare'), ...on('n2') } }, { volumes });
+    rig.lead();
+    rig.started.length = 0;
+    const { Failure } = await rig.release({ db: db('data', 'db:moved') });
+    expect(Failure.Cause).toMatch(/shoal volume move shop_db.1_srv-\w+ n2/);
+    expect([rig.started, rig.running()]).toEqual([[], ['db db:bare']]);
+  });
+});
+
+describe('an automatic rollback', () => {
+  it('names the volumes that it hides, once each', async () => {
+    using rig = await Rig.running({ db: db('data') });
+    const { State, Failure } = await rig.release({ db: db('other', 'db:crash') }, [
+      'mount/db//data',
+    ]);
+    expect([State, rig.running()]).toEqual(['rolled-back', ['db db:1']]);
+    expect(Failure.Cause.match(/(?<=volume export )[\w.]+/g)).toEqual([
+      'shop_other',
+      'shop_db.1_srv',
+    ]);
+  });
+
+  it('starts no second server on a volume that another stack has taken', async () => {
+    const server = (source, tag) => ({ db: db(source, `mysql:${tag}`, '/var/lib/mysql') });
+    using rig = await Rig.running(server('data', 1));
+    const options = { Answers: ['mount/db//var/lib/mysql'] };
+    const started = await rig.start(server('other', 'hang'), { volumes, options });
+    await expect.poll(() => (rig.run(1000), rig.started)).toHaveLength(1);
+    await rig.deploy(server('data', 2), { volumes, name: 'taker' });
+    const { Plan } = await rig.api.stacks.rollBack(rig.caller, 'shop', {});
+    expect(Plan.Questions).toMatchObject([{ ID: 'leave/db/shop_other', Consent: 'optional' }]);
+    expect((await rig.verdict(started)).RollbackFailure.Cause).toContain('taker_db');
+    expect(rig.running()).toEqual(['taker_db mysql:2']);
+  });
+});
