@@ -23,6 +23,7 @@ import { importSteps } from './project-data/import-steps.ts';
 import { postgresLedger, rabbitLedger, sqliteLedger } from './project-data/ledger.ts';
 import { originSteps } from './project-data/origin-steps.ts';
 import { writeBooks } from './project-data/projects.ts';
+import { recordSteps } from './project-data/record-steps.ts';
 import { replacementSteps, restartSteps } from './project-data/restart-steps.ts';
 import { upgradeSteps } from './project-data/upgrade-steps.ts';
 import {
@@ -50,6 +51,7 @@ for (const release of releases.filter(({ level }) => level >= 3)) {
 
 describe('a fresh deploy', () => {
   const cluster = new Cluster(images);
+  recordSteps(cluster);
   sharedUploadSteps(cluster);
   projectSteps(cluster);
   evidenceSteps(cluster);

@@ -57,6 +57,7 @@ import { deadlines } from '../../deadlines.ts';
 import { withoutServices } from '../../releases/commands.ts';
 import { putRecord } from '../variables/plan-variables.ts';
 import { hasFeature } from '../../store/levels.ts';
+import { currentData } from '../../releases/data-record.ts';
 
 /** The reason of the change sets that the timeline leaves out. */
 const stagingReason = 'release staging';
@@ -328,13 +329,14 @@ function startChange(
   const answers = hasFeature(view, 'dataRecords')
     ? staged.answers.filter(({ length }) => length <= answerLengthMax).slice(-answersMax)
     : [];
+  const data = currentData(view, stack);
   const back = rollbackTo === 0 ? '' : ` as a rollback to release ${rollbackTo}`;
   return {
     reason: reasonAs('releaseStart', release.number, stack.id, back, release.summary),
     reads: present.map((row) => readServiceSpec(row.id, row)),
     claims: [],
     ops: [
-      putMemory(stack, { nameKey: key, volumes, pathClasses, pathStates, origin }),
+      putMemory(stack, { nameKey: key, volumes, data, pathClasses, pathStates, origin }),
       putReleases(stack, {
         history,
         answers,

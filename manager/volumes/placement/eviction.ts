@@ -4,7 +4,6 @@ import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { activeOperation, beginOperation, readVolume, stopsTasks } from '../rules/changes.ts';
 import { homeNode, isReporting, nodeName } from '../rules/copies.ts';
 import { isStranded, keepsVolumes } from '../rules/holds.ts';
-import { isHostPath } from '../rules/policy.ts';
 import { volumeGroup, slotsBoundTo } from '../rules/users.ts';
 import { isExcludedBy } from '../../lifecycle/fitness.ts';
 import { remainingMs } from '../../orchestrator/slot/decision-time.ts';
@@ -19,13 +18,13 @@ import { canMoveVolumes } from './destination.ts';
 import { hasBehaviour } from '../../specs/behaviours.ts';
 import { nodeMatcher } from '../../specs/constraint.ts';
 import { ComposeLabel } from '../../../common/pure/labels.ts';
-import { whichVanished } from '../rules/vanished.ts';
 import { tiedVolumes, usersOf } from '../rules/group-volumes.ts';
 import { asksForReboot } from '../../specs/reboot.ts';
 import { pickTarget, readyStandby } from './standby-swap.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { describeImpairment, healthOf, isStalled } from '../../lifecycle/node-health.ts';
 import { wouldFit } from '../../scheduler/has-room.ts';
+import { checkVolumes } from '../transition/check.ts';
 
 /** The pause after an automatic move has failed. It grows with each further failure. */
 const retryMs = 30_000;
@@ -136,10 +135,12 @@ function mustLeave(group: Group): boolean {
 
 /** Returns why the volumes cannot move to any node, or undefined. */
 export function whyImmovable({ view, volumes, node }: Group): string | undefined {
-  const path = volumes.find(({ id }) => isHostPath(id));
-  if (path !== undefined) return `Shoal never moves the host path ${path.id}`;
-  const vanished = whichVanished(view, volumes);
-  if (vanished !== undefined) return vanished;
+  const refusal = checkVolumes(
+    view,
+    'move',
+    volumes.map(({ id }) => id),
+  ).find(({ effect }) => effect === 'refuse');
+  if (refusal !== undefined) return refusal.text;
   const sticky = volumes
     .flatMap(({ id }) => slotsBoundTo(view, id))
     .map(({ service }) => service.current)

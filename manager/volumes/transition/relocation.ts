@@ -9,7 +9,7 @@ import type { Finding, Transition } from './transition.ts';
 export function* partialMoves({ view, volumes = [] }: Transition): Iterable<Finding> {
   const path = volumes.find(isHostPath);
   if (path !== undefined) {
-    const text = `a service ties it to host path ${path}, which Shoal never moves`;
+    const text = `Shoal never moves the host path ${path}`;
     yield { effect: 'refuse', service: '', text };
   }
   const vanished = whichVanished(
