@@ -130,7 +130,7 @@ function isStillMounted({ services }: Transition, old: DataMount): boolean {
 
 function lossText(
   { view }: Transition,
-  { name }: ServiceChange,
+  { name, before }: ServiceChange,
   loss: Loss,
   database: string | undefined,
 ): string {
@@ -142,7 +142,7 @@ function lossText(
       const fate = volume === '' && !isHostPath(place) ? 'is not copied' : 'is kept but not copied';
       const copy =
         ' To copy it, first scale the service to 0 and use "shoal volume export" and "import".';
-      return `${name} gets ${loss.by} at ${target}, in place of ${place}, whose data ${fate}.${isOfImage ? copy : ''}`;
+      return `${name} gets ${loss.by} at ${target}, in place of ${place}, whose data ${fate}.${before ? '' : ' To keep using that data, undo the change to the mount.'}${isOfImage ? copy : ''}`;
     }
     case 'unmounted':
       return `${name} will ${without}, because it no longer mounts ${place} there. That data is not deleted.`;

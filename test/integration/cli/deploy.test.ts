@@ -192,6 +192,24 @@ test('local data is uploaded only after a question, and --plan only shows the qu
   );
 });
 
+test.for([
+  [undefined, '--yes', 0],
+  [undefined, '--accept=leave/web/rows', 0],
+  [undefined, '--accept=other', 1],
+  ['explicit', '--yes', 1],
+  ['explicit', '--accept=leave/web/rows', 0],
+  ['optional', '--accept=other', 0],
+])(
+  'a question with the consent %s and the flag %s exits with %i',
+  async ([Consent, flag, wanted]) => {
+    const Questions = [{ ID: 'leave/web/rows', Text: 'web starts empty.', Consent }];
+    daemon.answer('POST /shoal/stacks/shop/plan', { json: { ...plan, Questions } });
+    const { code, err } = await deploy('', flag);
+    expect([code, daemon.seen(releaseRoute).length]).toEqual([wanted, 1 - wanted]);
+    expect(err).toContain('web starts empty. [--accept leave/web/rows]');
+  },
+);
+
 test('a manager without releases is named as the cause', async () => {
   daemon.answer('GET /shoal/stacks/shop', { status: 404, json: { message: 'page not found' } });
   expect(await deploy('')).toMatchObject({ code: 1, err: expect.stringContaining('upgrade it') });

@@ -188,6 +188,7 @@ describe('a destructive verb', () => {
     expect(recovered.posts[1]).toEqual({ Name: 'pg', Node: 'n2', From: 'stale', Token: 't' });
     expect(recovered.err + recovered.out).toMatchInlineSnapshot(`
       "The home of pg, n1, is down.
+      Switch n1 off first, and keep it off until it can reach the managers: its containers may still run, and accept writes that the new home never gets.
       pg continues with the copy on n2 (1GiB, last changed 5 hours ago).
       Every write since that copy was left behind is given up.
       These copies are given up, but not deleted:

@@ -85,7 +85,7 @@ test.each([
   ['pg', 'down', /^cannot move volume pg to node down: .*down/],
   ['lost', 'b', 'its home, node down, is unavailable'],
   ['/srv/', 'b', 'cannot move host path /srv to node b'],
-  ['uploads', 'b', 'a service ties it to host path /srv'],
+  ['uploads', 'b', 'Shoal never moves the host path /srv'],
 ])('a move of %s to %s is refused', async (name, node, error) => {
   await expect(start().move(name, node)).rejects.toThrow(error);
 });
