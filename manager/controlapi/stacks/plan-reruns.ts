@@ -11,14 +11,11 @@ import type { StoreView } from '../../store/view.ts';
 import { hasImageVolumes } from '../../volumes/rules/slots.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import type { PlanDraft } from './draft.ts';
+import { checkTransition } from '../../volumes/transition/check.ts';
+import type { ServiceChange } from '../../volumes/transition/transition.ts';
 
 /** A service that the job depends on, whose change the plan's view already has. */
-interface Dependency {
-  readonly id: string;
-  readonly name: string;
-  readonly before: ServiceRow | undefined;
-  readonly restarts: boolean;
-}
+type Dependency = ServiceChange;
 
 export function rerunCauses(
   { view, stack }: PlanDraft,
@@ -29,8 +26,11 @@ export function rerunCauses(
   if (migration === undefined) return [];
   const volume = volumeWithout(view, migration);
   if (volume !== undefined) return [`the data of ${volume} is older than its last run`];
+  const hiding = checkTransition({ kind: 'deploy', view, stack, services: dependencies })
+    .filter(({ hidesData }) => hidesData)
+    .map(({ service }) => service);
   return dependencies
-    .filter((one) => mayLoseWork(view, migration, one))
+    .filter((one) => hiding.includes(one.name) || mayLoseWork(view, migration, one))
     .map(({ name }) => `${name} may lack the data of its last run`);
 }
 

@@ -103,7 +103,7 @@ function imageSteps(cluster: Cluster): void {
     return idIn(stderr);
   };
 
-  test.for([
+  test.for<[string, string[]]>([
     ['unnamed', []],
     ['named', [`rows:${postgresData}`]],
   ])(

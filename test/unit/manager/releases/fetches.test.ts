@@ -1,4 +1,5 @@
 // Releases whose nodes are slow to fetch an image, or fail to.
+import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
