@@ -12,7 +12,6 @@ import type { StoreView } from '../../store/view.ts';
 import { momentMs, recentMs } from '../../traffic/route-judge.ts';
 import type { ProbeCall, StartProbe } from '../../traffic/route-probes.ts';
 import { trafficWindowMsMax } from '../../traffic/traffic-view.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import { isInCrashLoop } from '../restart/backoff.ts';
 import { isWanted } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
@@ -129,6 +128,7 @@ function isInterrupted({ view, now }: Inquiry, service: ServiceRow, sinceMs: num
 
 function noteOf(node: NodeRow | undefined, stopped: ServiceRow | undefined): string {
   if (node === undefined) return stopped ? `, while ${stopped.current.spec.name} was down` : '';
+  const name = node.status.description?.hostname || node.id;
   const impairment = describeImpairment(node);
-  return `, while node ${nodeName(node)} ${impairment ? `was impaired (${impairment})` : 'did not answer'}`;
+  return `, while node ${name} ${impairment ? `was impaired (${impairment})` : 'did not answer'}`;
 }
