@@ -11,6 +11,8 @@ import { launcher } from './lib/run.ts';
 import { dotenvLine } from '../../../cli/compose/load/dotenv.ts';
 import { hardValues } from '../../lib/cli/hard-values.ts';
 
+const reference = 'docker-compose';
+
 test.each(sampleNames())('%s loads as in Docker Compose', (name) => {
   const { files, options = {}, variables } = readSample(name);
   using folder = mkdtempDisposableSync(join(tmpdir(), 'shoal-compose-'));
@@ -27,7 +29,7 @@ test.each(sampleNames())('%s loads as in Docker Compose', (name) => {
     const args = [...verb, ...flags, 'config', '--format', 'json'];
     return JSON.parse(execFileSync(program, args, { cwd, env, encoding: 'utf8', stdio: 'pipe' }));
   };
-  expect(modelOf(launcher, 'compose')).toEqual(modelOf('docker-compose'));
+  expect(modelOf(launcher, 'compose')).toEqual(modelOf(reference));
 });
 
 test('Docker Compose reads exported variables as they were stored', () => {
@@ -38,7 +40,7 @@ test('Docker Compose reads exported variables as they were stored', () => {
     join(folder.path, 'compose.yaml'),
     'services: { web: { image: a, env_file: .env } }',
   );
-  const json = execFileSync('docker-compose', ['config', '--format', 'json'], {
+  const json = execFileSync(reference, ['config', '--format', 'json'], {
     cwd: folder.path,
     encoding: 'utf8',
   });
