@@ -89,6 +89,7 @@ export function commandStatus(
   return {
     ID: command.id,
     Pending: [...new Set(pending.map(({ serviceId }) => serviceId))],
+    Removing: command.steps.flatMap((step) => (isAction(step, 'remove') ? step.serviceId : [])),
     Message: shortList(
       dueSteps(command).flatMap((step) => awaitedBy(view, command, step, nowMs) ?? []),
     ),

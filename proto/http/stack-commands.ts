@@ -24,6 +24,8 @@ export interface CommandStatus {
   readonly ID: string;
   /** The ids of the services that are yet to be stopped or started. */
   readonly Pending: readonly string[];
+  /** The ids of the services that it is yet to remove. A later command or deploy can take them over. */
+  readonly Removing: readonly string[];
   /** What it waits for. */
   readonly Message: string;
   readonly Error?: string | undefined;

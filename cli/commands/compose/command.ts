@@ -1,11 +1,11 @@
 // Hands a command to the cluster in one request, and follows it.
 import type { CommandRequest } from '../../../proto/http/stack-commands.ts';
-import { isKeptStopped } from '../../../proto/http/stop-start.ts';
+import { hasStopMark, isKeptStopped } from '../../../proto/http/stop-start.ts';
 import { printable } from '../../render/text.ts';
 import type { TaskView } from '../../render/views.ts';
 import { CliError, type CommandContext } from '../context.ts';
 import { adviseOnOutage } from '../outage.ts';
-import { listNodes, listTasks } from '../resources.ts';
+import { askList, listNodes, listTasks } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { checkWith, type Observation, waitFor } from '../waiter.ts';
 import { awaitStop } from './await-stop.ts';
@@ -14,6 +14,7 @@ import { startServices, stopServices } from './older-managers.ts';
 
 /** What a command waits for is shown only after this time. */
 const silentMs = 15_000;
+const takenOver = 'a later command or deploy has taken over its services';
 
 type Wave = readonly StackService[];
 
@@ -49,13 +50,30 @@ export async function beginCommand(
   return async (wave) => {
     const [service, startMs] = [wave.map(({ ID }) => ID), context.clock.nowMs()];
     const observe = async (): Promise<Observation<string>> => {
-      const { Commands } = await callRoute(context, 'GET /shoal/stacks/:name', { name }, signal);
+      const { Commands, Services } = await callRoute(
+        context,
+        'GET /shoal/stacks/:name',
+        { name },
+        signal,
+      );
       const {
         Pending = [],
+        Removing = [],
         Message = '',
         Error: result = '',
       } = Commands?.find(({ ID }) => ID === begun.ID) ?? {};
-      if (!service.some((id) => Pending.includes(id))) return { result };
+      // Otherwise the caller would go on to remove what someone has just deployed or started.
+      const isSpared = ({ ID }: StackService): boolean =>
+        Waves.flat().includes(ID) && !Removing.includes(ID);
+      if ((verb === 'down' || verb === 'remove') && result === '' && Services.some(isSpared))
+        return { result: takenOver };
+      if (!service.some((id) => Pending.includes(id))) {
+        const stopped =
+          verb === 'stop' ? await askList(context, '/services', { id: service }, signal) : [];
+        return {
+          result: result || (stopped.every((one) => hasStopMark(one?.Spec)) ? '' : takenOver),
+        };
+      }
       const isShown = Message !== '' && context.clock.nowMs() - startMs >= silentMs;
       return { result: undefined, lines: new Map(isShown ? [['', `waiting for ${Message}`]] : []) };
     };

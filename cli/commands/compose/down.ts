@@ -58,7 +58,9 @@ export async function runComposeDown(
     if (early.length > 0)
       unlessRemoved.defer(() =>
         context.err(
-          'Note: the services that are left may be stopped; "shoal compose start" starts them\n',
+          signal.aborted && stack.Commands !== undefined
+            ? 'Note: the cluster goes on to remove the services; "shoal compose up -d" brings them back\n'
+            : 'Note: the services that are left may be stopped; "shoal compose start" starts them\n',
         ),
       );
     const verb = services.length === 0 ? 'down' : 'remove';

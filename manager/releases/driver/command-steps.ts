@@ -12,7 +12,14 @@ import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { awaitedBy, dueSteps, failureKeptMs, isAction, isKept } from '../commands.ts';
 import { serviceCondition } from '../current-condition.ts';
-import { putReleases, readReleases, servicesOfStack, shortName, stackOf } from '../stack.ts';
+import {
+  oneOffsOfStack,
+  putReleases,
+  readReleases,
+  servicesOfStack,
+  shortName,
+  stackOf,
+} from '../stack.ts';
 
 /** The client of a `down` gets this long to remove the stack itself, which also reports on the volumes. */
 const clientMs = 30_000;
@@ -89,6 +96,12 @@ function removal(
     rest.steps.length === 0 &&
     servicesOfStack(view, stack.id).every(({ id }) => id === service?.id);
   if (rest.verb !== 'down' || !isLast) return stored(stack, rest, change);
+  // The step stays due until the one-offs are gone.
+  const [oneOff] = oneOffsOfStack(view, stack.id);
+  if (oneOff !== undefined) {
+    const { reason, reads, claims, ops } = removeServiceChange(view, oneOff.id);
+    return { reason, reads: [...reads, readReleases(stack)], claims, ops };
+  }
   const error = rest.withVolumes ? 'it was interrupted, so the volumes were kept' : '';
   return stored(
     { ...stack, releases: { ...stack.releases, history: [] } },

@@ -1,6 +1,7 @@
 // What the manager does with the labels of `shoal compose stop` and `pull`.
 import { expect, it } from 'vitest';
 
+import { beginCommand } from '../../../../cli/commands/compose/command.ts';
 import { VerbLabel } from '../../../../common/pure/labels.ts';
 import { admitService } from '../../../../manager/controlapi/services/admission.ts';
 import { pendingSeed } from '../../../../manager/volumes/rules/file-trees.ts';
@@ -11,7 +12,9 @@ import { seedChange, uploadChange } from '../../../../manager/trees/tree-changes
 import { context } from '../../../lib/manager/control-rig.ts';
 import { newSeed, newTaskStatus, TaskState } from '../../../../proto/gen/objects.ts';
 import { putValue } from '../../../lib/manager/store-fixture.ts';
-import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+import { ReleasesRig, requestOf } from '../../../lib/manager/releases-rig.ts';
+import { JsonFields } from '../../../../common/pure/json-fields.ts';
+import { readProject } from '../../../../node/httpapi/shapes/release-reader.ts';
 import { releaseFindings } from '../../../../manager/reports/problems/releases.ts';
 
 function mark(rig, name, label) {
@@ -130,6 +133,11 @@ it('reports a slow restart, and ends it although a release is rolled back meanwh
 
 it('finishes a down without its client, and says that the volumes stay', async () => {
   const rig = await deployedPair();
+  const oneOff = readProject(
+    new JsonFields(requestOf({ db: {} }, { options: { OneOff: { Detach: true } } })),
+    String,
+  );
+  await rig.api.stacks.createOneOff(rig.caller, 'shop', oneOff, {});
   await command(rig, 'down', ['web', 'db'], { Volumes: true });
   rig.run(90_000);
   expect([rig.view.services(), rig.names('networks')]).toEqual([[], ['ingress']]);
@@ -148,6 +156,24 @@ it.for([
   await request(rig);
   rig.run(90_000);
   expect(rig.running()).toEqual(['db db:1', 'web web:1']);
+});
+
+it.for(['down', 'stop'])('the client of a %s fails once a deploy has taken over', async (verb) => {
+  const rig = await deployedPair();
+  const call = async ({ method, path, body }) => {
+    if (method === 'POST') return { ID: await rig.api.stacks.command(rig.caller, 'shop', body) };
+    if (path.includes('/stacks/')) return await rig.api.stacks.get(context, 'shop');
+    const Labels = Object.fromEntries(rig.named('web').current.spec.labels);
+    return path === '/services' ? [{ Spec: { Labels } }] : [];
+  };
+  const clock = { nowMs: () => 0, sleep: async () => rig.run(1000) };
+  const client = { api: { call }, clock, err: () => {}, openScreen: () => undefined };
+  const found = { name: 'shop', stack: await rig.api.stacks.get(context, 'shop') };
+  const waves = ['web', 'db'].map((name) => [{ ID: rig.named(name).id }]);
+  const finish = await beginCommand(client, { found, verb, waves, flags: {} }, context.signal);
+  await finish(waves[0]);
+  await rig.deploy(pair);
+  await expect(finish(waves[0])).rejects.toThrow('has taken over');
 });
 
 it('refuses a command for a service of another stack, or beyond the role', async () => {
