@@ -22,7 +22,7 @@ export interface VariableChange {
 export interface ServiceVariables {
   /** The first 16 hexadecimal digits of each value's SHA-256, or an empty text for an unset variable. */
   readonly Digests: Readonly<Record<string, string>>;
-  /** The unset variables without a default, each with the Compose key that it fills, such as `environment.DEBUG`. */
+  /** The unset variables without a default, each with the Compose key that it fills, such as `environment.DEBUG`. With an empty key, a name counts only if an earlier release has recorded it. */
   readonly Unset: readonly { readonly Name: string; readonly Key: string }[];
   /** The local `env_file` of each name in the environment that comes from one. */
   readonly Files: Readonly<Record<string, string>>;

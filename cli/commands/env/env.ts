@@ -79,9 +79,13 @@ export async function runEnvImport(
 ): Promise<void> {
   const { host, options } = args;
   const [file = `${loadName(options, host).found?.directory ?? '.'}/.env`] = args.words;
+  const projectName = await nameOf(context, args, signal);
+  const target = { ...args, options: { ...options, projectName } };
+  const { Values } = await read(context, target, signal);
   const { values, errors, warnings } = loadDotenv(
     file === '-' ? file : resolvePath(host.directory, file),
     host,
+    new Map(Object.entries(Values)),
   );
   context.err(warnings.map((line) => `WARNING: ${printable(line)}\n`).join(''));
   if (errors.length > 0)
@@ -89,7 +93,12 @@ export async function runEnvImport(
   if (values.size === 0)
     throw usageError('the input has no line NAME=VALUE, so nothing was stored');
   decoded(() => checkVariables(values));
-  await change(context, args, { Set: Object.fromEntries(values) }, signal);
+  const isChosen = Boolean(options.projectName ?? host.variable('COMPOSE_PROJECT_NAME'));
+  if (!isChosen && (values.get('COMPOSE_PROJECT_NAME') || projectName) !== projectName)
+    throw usageError(
+      `the input's COMPOSE_PROJECT_NAME is not ${printable(projectName)}, so nothing was stored: choose the stack with -p`,
+    );
+  await change(context, target, { Set: Object.fromEntries(values) }, signal);
   if (values.has('COMPOSE_PROJECT_NAME'))
     context.err(
       'WARNING: a stored COMPOSE_PROJECT_NAME cannot choose the stack: put "name:" into the Compose file, or pass -p\n',

@@ -115,11 +115,16 @@ function variablesOf(
   const digestOf = (value: string | undefined): string =>
     value === undefined ? '' : disk.sha256(encodeUtf8(value)).slice(0, digestLength);
   // A line such as `A=${A:-1}` reads its own name while that is still unset.
-  const setLast = [...reads, ...reads.filter(({ value }) => value !== undefined)];
+  const setLast = [
+    ...reads.filter(({ isHidden }) => isHidden !== true),
+    ...reads.filter(({ value }) => value !== undefined),
+  ];
   return {
     Digests: Object.fromEntries(setLast.map(({ name, value }) => [name, digestOf(value)])),
-    Unset: reads.flatMap(({ name, key, value, hasDefault }) =>
-      value === undefined && hasDefault !== true ? { Name: name, Key: key } : [],
+    Unset: reads.flatMap(({ name, key, value, hasDefault, isHidden }) =>
+      value === undefined && hasDefault !== true
+        ? { Name: name, Key: isHidden === true ? '' : key }
+        : [],
     ),
     Files: files,
     MissingFiles: missingFiles,

@@ -47,6 +47,7 @@ export function interpolate(
         origin,
         'a $ starts a variable that is not set; to keep the $, put the value in single quotes',
       );
+      reads.push({ name, value, isHidden });
       return '';
     }
     reads.push({ name, value });

@@ -53,13 +53,27 @@ export function loadCompose(options: ComposeOptions, host: ComposeHost): LoadRes
   return { project: sources.problems.errors.length === 0 ? loaded : undefined, ...report(sources) };
 }
 
-/** Reads one file as Compose reads `.env`. */
+/** Reads one file as Compose reads `.env`. Its values may refer to the `stored` ones. */
 export function loadDotenv(
   path: string,
   host: ComposeHost,
+  stored: ReadonlyMap<string, string>,
 ): Omit<LoadResult, 'project'> & { readonly values: ReadonlyMap<string, string> } {
   const sources = new Sources(host);
-  return { values: sources.variables([{ path }], host.variable), ...report(sources) };
+  const origins = new Map<string, Pick<Origin, 'reads'>>();
+  const all = sources.variables([{ path }], host.variable, new Map(stored), origins);
+  const values = new Map([...all].filter(([name]) => origins.has(name)));
+  for (const [key, { reads = [] }] of origins) {
+    const hasGap = reads.some(
+      ({ value, hasDefault }) => value === undefined && hasDefault !== true,
+    );
+    if (hasGap && stored.get(key) && stored.get(key) !== values.get(key))
+      sources.problems.error(
+        undefined,
+        `${key} uses a variable that is not set, and would lose its stored value`,
+      );
+  }
+  return { values, ...report(sources) };
 }
 
 /** All unset variables share one warning. */

@@ -22,6 +22,8 @@ export interface VariableRead {
   readonly value: string | undefined;
   /** True if the text says what stands for an unset variable. */
   readonly hasDefault?: boolean;
+  /** The name may be a part of a password with a dollar sign, so it must not be shown or recorded. */
+  readonly isHidden?: boolean;
 }
 
 /** YAML's integers are `bigint`, which keeps their digits and tells them from floats. */

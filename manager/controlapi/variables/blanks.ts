@@ -14,7 +14,7 @@ interface Update {
 /** The names of the variables that had a value and are now unset. */
 export function blankedVariables(
   { before, after, record, emptyDigest }: Update,
-  { Unset, MissingFiles }: ServiceVariables,
+  { Unset, Files, MissingFiles }: ServiceVariables,
 ): ReadonlySet<string> {
   const unset = Unset.filter(({ Name, Key }) => {
     const digest = record?.digests.get(Name);
@@ -27,7 +27,8 @@ export function blankedVariables(
   const dropped = [...environmentOf(before)].filter(
     ([name, value]) =>
       value !== '' &&
-      !next.has(name) &&
+      // A file of defaults may have `NAME=` beneath the missing file.
+      (!next.has(name) || (next.get(name) === '' && record !== undefined && name in Files)) &&
       MissingFiles.some((file) => record === undefined || record.files.get(name) === file),
   );
   return new Set([...unset.map(({ Name }) => Name), ...dropped.map(([name]) => name)]);

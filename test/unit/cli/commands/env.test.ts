@@ -165,6 +165,13 @@ describe('stored variables', () => {
     expect(await deploy({ timeout: '5s' })).toMatch(/earlier values of PW.*exit 3$/s);
   });
 
+  test('fill an import, which blanks none of them', async () => {
+    await set('PW=hunter2');
+    await shoal(env.runEnvImport, dotenv('URL=db://${PW}@db'));
+    expect(await shoal(env.runEnvImport, dotenv('PW=${VAULT}'))).toContain('would lose');
+    expect(await stored()).toEqual({ PW: 'hunter2', URL: 'db://hunter2@db' });
+  });
+
   test('refuse an older client', async () => {
     await set('PW=1');
     expect(await deploy({ isOld: true })).toMatch(/this client would ignore.*exit 1$/s);
@@ -209,6 +216,10 @@ describe('stored variables', () => {
     ['write NAME=VALUE', () => set('A hunter2')],
     ["a variable's name", () => set('hunter2!=')],
     ['is empty', () => set('A=1', { projectName: '' })],
+    [
+      'is not shop',
+      () => shoal(env.runEnvImport, { words: ['a'], files: { a: 'COMPOSE_PROJECT_NAME=staging' } }),
+    ],
     ['such as pr-*', () => set('A=1', { projectName: 'p*r' })],
     ['A is larger than 64 KiB', () => set(`A=${'hunter2'.repeat(10_000)}`)],
     ['128 KiB in all', () => set('A= B= C='.replaceAll('=', `=${'é'.repeat(30_000)}`))],
@@ -223,6 +234,18 @@ describe('stored variables', () => {
     expect(await stored()).toEqual({});
   });
 });
+
+test.each(['URL=db://$PW@db', 'PW='])(
+  'a missing .env stops a deploy whose env_file has %s',
+  async (line) => {
+    web = { env_file: ['app.env', ...(line === 'PW=' ? [{ path: '.env', required: false }] : [])] };
+    const files = { 'app.env': `${line}\nKEY=a$hunter3` };
+    await deploy({ files: { ...files, '.env': 'PW=hunter2' } });
+    const said = await deploy({ files });
+    expect(said).toMatch(/unset\/PW.*exit 1$/s);
+    expect(said).not.toContain('hunter');
+  },
+);
 
 describe.each([false, true])('an unset variable; deployed by 0.4.0: %s', (isOld) => {
   test.each([
