@@ -45,6 +45,12 @@ export function tieOf(view: StoreView, task: TaskRow): Tie {
   };
 }
 
+/** True if the task may migrate data when it starts. A rollback would then start the old version on half-migrated data. */
+export function mayMigrate(view: StoreView, task: TaskRow): boolean {
+  const { home, writes, writesRemotely } = tieOf(view, task);
+  return home !== 'free' || writes || writesRemotely;
+}
+
 function homeTie(view: StoreView, task: TaskRow): Tie['home'] {
   const uses = usesOfTask(view, task);
   if (uses.length === 0 || !isPlaced(task)) return 'free';

@@ -1,7 +1,7 @@
 // What the stored probes of a release mean for its tasks and its verdict.
 import {
   PartAction,
-  ReleaseState,
+  StepState,
   Table,
   type ProbedRoute,
   type Release,
@@ -24,10 +24,12 @@ export function awaitedProbe(
   { revision, serviceId, byUpdate }: TaskRow,
 ): RouteProbe | undefined {
   const release = activeRelease(view.row(Table.stacks, stackOf(revision.spec)));
-  if (release?.state !== ReleaseState.releaseRunning || !revision.spec.route) return undefined;
+  if (release === undefined || !revision.spec.route) return undefined;
   const parts = partsOf(view, release);
   const part = parts.find(({ spec }) => spec.service?.name === revision.spec.name);
-  if (part?.step === undefined || part.spec.action !== PartAction.partUpdate) return undefined;
+  // A rollback restores the dependencies first, and the task must not take over meanwhile.
+  if (part?.step?.state !== StepState.stepWritten || part.spec.action !== PartAction.partUpdate)
+    return undefined;
   const isAwaited =
     byUpdate &&
     revision.version >= part.statusVersion &&

@@ -21,7 +21,7 @@ import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { servesTraffic } from '../../specs/serving.ts';
 import { sharedServices } from '../../specs/shares.ts';
 import { isHealthAwaited, networkGuests } from './sharing.ts';
-import { tieOf } from '../../lifecycle/tie.ts';
+import { mayMigrate } from '../../lifecycle/tie.ts';
 import { awaitedProbe } from '../../releases/route-probes.ts';
 
 export function readinessChecksOf(view: StoreView, task: TaskRow): ReadinessChecks | undefined {
@@ -42,9 +42,6 @@ export function readinessChecksOf(view: StoreView, task: TaskRow): ReadinessChec
   const isProven = hasGuests || ran.some((one) => isSameVersion(one.revision.spec, spec));
   if (!isDeployed(view, spec))
     return newReadinessChecks({ awaitedPorts: asPorts(routed), isProven });
-  // A rollback in the middle of a migration would start the old version on half-migrated data.
-  const { home, writes, writesRemotely } = tieOf(view, task);
-  const mayMigrate = !isProven && (home !== 'free' || writes || writesRemotely);
   return newReadinessChecks({
     awaitedPorts: asPorts([...new Set([...routed, ...(isLent ? [] : inheritedPorts(task, ran))])]),
     watchedPorts: asPorts(publishedTargets(front)),
@@ -53,7 +50,7 @@ export function readinessChecksOf(view: StoreView, task: TaskRow): ReadinessChec
     isProven,
     sharesPorts:
       hasGuests ||
-      mayMigrate ||
+      (!isProven && mayMigrate(view, task)) ||
       (target !== undefined && !view.tasksOfService(target.id).some(servesTraffic)),
     hasDeadline: activeRelease(view.row(Table.stacks, stackOf(spec))) !== undefined,
   });

@@ -10,6 +10,7 @@ import {
   type ReleaseFault,
 } from '../../../proto/gen/objects.ts';
 import { scanCost } from '../../orchestrator/slot/chunks.ts';
+import { isInProgress } from '../../orchestrator/slot/update-state.ts';
 import { fetchPollMs, type ImageFetches } from '../../orchestrator/update/image-needs.ts';
 import { isStalled } from '../../lifecycle/node-health.ts';
 import { needsOfRelease } from '../needed-fetches.ts';
@@ -213,14 +214,17 @@ function advance(scope: Scope, now: DecideTime, routes?: RouteWatch): Next {
   if (failed !== undefined) return fail(faultOf(failed, release.timeoutMs));
   const open = all.filter((progress) => !isSettled(progress));
   const [first] = open;
-  const deadlineOf = (part?: PartRow): number =>
-    Math.max(commonMs, countsFromMs(release, part) + release.timeoutMs);
+  // A service that has finished its update has met its own deadline, also if a task restarts later.
+  const deadlineOf = ({ part, service }: Partial<PartProgress> = {}): number => {
+    const isOwn = service?.job !== undefined || isInProgress(service?.lifecycle);
+    return Math.max(commonMs, countsFromMs(release, isOwn ? part : undefined) + release.timeoutMs);
+  };
   const commonMs = Math.max(
     releaseDeadlineMs(release, all, nowMs),
     conversionDeadlineMs(view, release, all, nowMs),
     restoredAtMs(view) + release.timeoutMs,
   );
-  const deadlineMs = Math.min(deadlineOf(), ...open.map(({ part }) => deadlineOf(part)));
+  const deadlineMs = Math.min(deadlineOf(), ...open.map((one) => deadlineOf(one)));
   const ofRoutes = routes?.judge({ view, release, now }, all, nowMs >= deadlineMs);
   if (ofRoutes !== undefined) return ofRoutes === 'wait' ? nowMs + routePollMs : fail(ofRoutes);
   if (first === undefined) {
@@ -228,7 +232,7 @@ function advance(scope: Scope, now: DecideTime, routes?: RouteWatch): Next {
     return succeed({ ...scope, release: { ...release, tally: releaseTally(all), probed } });
   }
   if (nowMs >= deadlineMs) {
-    const late = open.filter(({ part }) => nowMs >= deadlineOf(part));
+    const late = open.filter((one) => nowMs >= deadlineOf(one));
     const slowest = late.find(({ condition }) => condition?.isUp === false) ?? late[0] ?? first;
     return fail(faultOf(slowest, release.timeoutMs));
   }

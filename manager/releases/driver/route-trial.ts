@@ -11,7 +11,6 @@ export class RouteTrial {
   readonly probe: RouteProbe;
   /** The latest status, which is 0 if the task gave none. Undefined until a node has answered. */
   status: number | undefined;
-  failures = 0;
   readonly #start: StartProbe | undefined;
   #call: ProbeCall | undefined;
   #calls = 0;
@@ -27,10 +26,7 @@ export class RouteTrial {
     const outcome = this.#call?.outcome;
     if (outcome === 'pending') return true;
     this.#call = undefined;
-    if (typeof outcome === 'number') {
-      this.status = outcome;
-      this.failures = isGoodStatus(outcome) ? 0 : this.failures + 1;
-    }
+    if (typeof outcome === 'number') this.status = outcome;
     const hasTried = this.status !== undefined || this.#calls >= fewRequests;
     if (persists ? isGoodStatus(this.status) : hasTried) return false;
     if (nowMs < this.#nextMs) return true;

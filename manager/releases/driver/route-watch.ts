@@ -8,6 +8,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
+import { mayMigrate } from '../../lifecycle/tie.ts';
 import { isWanted } from '../../orchestrator/slot/slot.ts';
 import type { Inquiry } from '../../orchestrator/update/disturbances.ts';
 import type { TrafficSource } from '../../orchestrator/update/update-watch.ts';
@@ -17,6 +18,7 @@ import { hasFeature } from '../../store/levels.ts';
 import { isAsleep, isStopped, replicasOf } from '../../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { PartRow } from '../../store/tables/stacks.ts';
+import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import {
   allFailed,
@@ -56,8 +58,6 @@ interface Route extends Moment, Inquiry {
 /** What speaks against a route. */
 interface Complaint extends Evidence {
   readonly cause: string;
-  /** The application may be migrating its data, so it gets the release's whole timeout. */
-  readonly mayMigrate?: boolean;
 }
 
 /** Watches one release, on the monotonic clock. A new leader starts again, and takes the visitors' figures that it then sees for normal. */
@@ -68,6 +68,9 @@ export class RouteWatch {
   readonly #visitors = new Map<string, Sample>();
   readonly #before = new Map<string, RouteTrial>();
   readonly #after = new Map<string, RouteTrial>();
+  /** The probes that ask how a failing route fails, which the visitors' figures do not say. */
+  readonly #failing = new Map<string, RouteTrial>();
+  readonly #migratingAtMs = new Map<string, number>();
   #settledAtMs: number | undefined;
 
   constructor(source: TrafficSource, moment: Moment) {
@@ -131,17 +134,31 @@ export class RouteWatch {
   #weigh(route: Route, complaint: Complaint, isLate: boolean): ReleaseFault | 'wait' | undefined {
     if (judgeRoute('release', complaint) === 'fine') return undefined;
     const { isPending, note } = this.#source.disturbances.inquire(route);
-    const forMs =
-      isPending || complaint.mayMigrate
-        ? 0
-        : Math.min(this.#settledMs(route), this.#source.disturbances.calmMs(route));
+    const { part, now } = route;
+    if (this.#awaitsMigration(route)) this.#migratingAtMs.set(part.spec.name, now.nowMs);
+    const migratedMs = now.nowMs - (this.#migratingAtMs.get(part.spec.name) ?? -Infinity);
+    const forMs = isPending
+      ? 0
+      : Math.min(this.#settledMs(route), migratedMs, this.#source.disturbances.calmMs(route));
     const verdict = judgeRoute('release', { ...complaint, forMs: isLate ? Infinity : forMs });
     if (verdict !== 'failing') return verdict === 'unproven' ? undefined : 'wait';
     const held = heldTask(route.view, route.service);
     return {
-      ...faultWith(route.part.spec.name, complaint.cause + note),
+      ...faultWith(part.spec.name, complaint.cause + note),
       taskIds: held ? [held.id] : [],
     };
+  }
+
+  /** A changed service may be migrating its data, so it gets the release's whole timeout. Status 500 shows an application that has started. */
+  #awaitsMigration({ view, part, service, changed, now }: Route): boolean {
+    const held = heldTask(view, service);
+    if (held !== undefined && mayMigrate(view, held)) return true;
+    const probe = probeOf(service.current.spec);
+    if (!probe || !changed.some((one) => writesData(view, one))) return false;
+    const trial =
+      this.#failing.get(part.spec.name) ?? new RouteTrial(probe, this.#source.startProbe);
+    this.#failing.set(part.spec.name, trial);
+    return trial.poll(view, service, now.nowMs, true) && trial.status !== 500;
   }
 
   #ofVisitors(route: Route): Complaint | 'wait' | undefined {
@@ -167,18 +184,18 @@ export class RouteWatch {
   }
 
   #ofProbes(route: Route): Complaint | 'wait' | undefined {
-    const { view, release, part, service, now, changed } = route;
+    const { view, release, part, service, now } = route;
     const before = probedOf(release, part)?.before;
     const trial = this.#trial(this.#after, route, service.current.spec);
     if (!trial?.poll(view, service, now.nowMs, isGoodStatus(before))) return undefined;
-    const { status, failures, probe } = trial;
+    const { status, probe } = trial;
     if (status === undefined) return 'wait';
     const answer =
       status === 0
         ? `has not answered GET ${probe.path}`
         : `has answered GET ${probe.path} with status ${status} instead of ${before}`;
-    const mayMigrate = status !== 500 && changed.some(writesData);
-    return { latest: allFailed(failures), cause: causeOf(route, answer), mayMigrate };
+    // The trial goes on until a probe passes, so time proves the fault. A page that hangs allows only few probes.
+    return { latest: allFailed(fewRequests), cause: causeOf(route, answer) };
   }
 
   /** Returns the route's trial, and begins one if the route has too few visitors or was tried before. */
@@ -229,7 +246,7 @@ function ofHeldTask({ view, release, part, service }: Route): Complaint | undefi
   const detail = heldTask(view, service)?.readiness?.detail;
   if (detail === undefined) return undefined;
   const cause = `${part.spec.name} failed: ${detail} instead of ${probedOf(release, part)?.before}`;
-  return { latest: allFailed(fewRequests), cause, mayMigrate: writesData(part) };
+  return { latest: allFailed(fewRequests), cause };
 }
 
 function causeOf({ part, changed }: Route, predicate: string): string {
@@ -245,8 +262,10 @@ function isChanged(part: PartRow): boolean {
   return isMember(part) && part.spec.action !== PartAction.partUnchanged;
 }
 
-function writesData({ spec }: PartRow): boolean {
-  return spec.service?.task?.container?.mounts.some(({ readOnly }) => !readOnly) === true;
+function writesData(view: StoreView, part: PartRow): boolean {
+  const service = serviceOfPart(view, part);
+  const tasks = service === undefined ? [] : view.tasksOfService(service.id);
+  return tasks.some((task) => isLive(task) && mayMigrate(view, task));
 }
 
 /** True if the release stops the service or scales it to 0, so failed requests are expected. */

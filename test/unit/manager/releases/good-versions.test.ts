@@ -46,6 +46,24 @@ test('the grace period of one service does not prolong the failure of another', 
   expect((await rig.status(2)).Failure).toMatchObject({ Service: 'web', TimedOut: true });
 });
 
+test('an updated service may restart late in the grace period of another', async () => {
+  const { rig, started } = await silent(
+    { worker: worker(1), web: {} },
+    { worker: worker(2), web: { image: 'web:2' } },
+  );
+  const [old, fresh] = rig.view
+    .tasksOfService(rig.named('web').id)
+    .toSorted((a, b) => a.revision.version - b.revision.version);
+  report(rig, fresh, { state: TaskState.running });
+  rig.run(10_000);
+  report(rig, old, { state: TaskState.shutdown });
+  rig.run(700_000);
+  report(rig, fresh, { state: TaskState.failed, exitCode: 137 });
+  rig.run(1000);
+  rig.playsNodes = true;
+  expect((await rig.finish(started)).State).toBe('succeeded');
+});
+
 test('an explicit timeout holds, and the plan warns', async () => {
   const more = { options: { TimeoutSeconds: 90 } };
   const { rig, Warnings } = await silent({ worker: worker(1) }, { worker: worker(2) }, more);

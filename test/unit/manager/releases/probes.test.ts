@@ -1,7 +1,9 @@
 // Releases of a site without visitors. The simulator and the real hosts cover the task that its node holds back.
 import { expect, test } from 'vitest';
 
+import { awaitedProbe } from '../../../../manager/releases/route-probes.ts';
 import { routeFindings } from '../../../../manager/reports/problems/routes.ts';
+import { TrafficMeter } from '../../../../worker/dataplane/http/traffic-meter.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
 const site = (tag, labels = {}, keys = {}) => ({
@@ -66,6 +68,52 @@ test.each([
   rig.answer = 200;
   rig.run(5000);
   expect(await rig.status(2)).toMatchObject({ State: 'succeeded' });
+});
+
+test("visitors do not end the migration of an image's volume", async () => {
+  const rig = new Rig();
+  rig.imageVolumes = { 'app:200': ['/data'], 'app:502': ['/data'] };
+  await rig.release(site(200));
+  await rig.start(site(502));
+  const meter = new TrafficMeter(() => undefined);
+  for (let second = 0; second < 200; second += 1) {
+    if (second === 150) rig.answer = 200;
+    rig.run(1000);
+    meter.counter(rig.named('web').id, 1).answered(second < 155 ? 502 : 200, 5);
+    rig.traffic.record({ nodeId: 'n1', source: rig }, meter.take(rig.nowMs, false), rig.nowMs);
+  }
+  expect((await rig.status(2)).State).toBe('succeeded');
+});
+
+test('a tmpfs does not prolong an outage', async () => {
+  const rig = new Rig();
+  const keys = { volumes: [{ type: 'tmpfs', target: '/tmp' }] };
+  await rig.release(site(200, {}, keys));
+  expect((await rig.release(site(502, {}, keys))).State).toBe('rolled-back');
+});
+
+test('a page that hangs fails a release with a short timeout', async () => {
+  const rig = new Rig();
+  await rig.release(site(200));
+  const outcomes = [200, 0];
+  rig.startProbe = (_, { probe }) => ({ outcome: probe ? (outcomes.shift() ?? 'pending') : 0 });
+  const { State } = await rig.release(site(0), { options: { TimeoutSeconds: 60 } });
+  expect(State).toBe('rolled-back');
+});
+
+test('a new task must pass its probe while the rollback restores a dependency', async () => {
+  const rig = new Rig();
+  const stack = (tag, image) => ({
+    ...site(tag),
+    web: { ...site(tag).web, image, depends_on: { app: { condition: 'service_started' } } },
+  });
+  await rig.release(stack(200, 'web:1'));
+  await rig.release(stack(204, 'web:hang'), { options: { TimeoutSeconds: 130 } });
+  const task = rig.view.tasksOfService(rig.named('web').id).find(({ byUpdate }) => byUpdate);
+  rig.playsNodes = false;
+  rig.run(20_000);
+  expect((await rig.status(2)).State).toBe('rolling-back');
+  expect(awaitedProbe(rig.view, task)).toMatchObject({ path: '/' });
 });
 
 test.each([
