@@ -295,11 +295,10 @@ export class TaskRunner {
     this.kick();
   }
 
-  /** The container of a task that has ended may be older than its files. */
   async #saveDatabases(container: ContainerView | undefined, signal: AbortSignal): Promise<void> {
-    if (container === undefined || this.#status.state > TaskState.running) return;
+    if (container === undefined) return;
     try {
-      await this.#parts.databases?.observe(this.#assignment, container, signal);
+      await this.#parts.databases?.observe(this.#assignment, this.#status, container, signal);
     } catch (error) {
       if (isShoalError(error) && !signal.aborted && this.#status.message !== error.message)
         this.#setStatus({ ...this.#status, message: error.message });

@@ -5,7 +5,12 @@ import { holdsNoData } from '../../common/pure/system-paths.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { Assignment } from '../../proto/gen/dispatcher.ts';
-import { newSeenDatabase, type SeenDatabase } from '../../proto/gen/objects.ts';
+import {
+  newSeenDatabase,
+  TaskState,
+  type SeenDatabase,
+  type TaskStatus,
+} from '../../proto/gen/objects.ts';
 import { MountType } from '../../proto/gen/specs.ts';
 import type { DatabaseHost, HostVolume, VolumeHost } from '../../proto/ports/volume-host.ts';
 import { mounts } from './users.ts';
@@ -56,11 +61,15 @@ export class TaskDatabases {
   /** Must succeed before an exit is reported or the container is removed, because successors, moves and backups wait for that. */
   async observe(
     assignment: Assignment,
+    status: TaskStatus,
     container: ContainerView,
     signal: AbortSignal,
   ): Promise<void> {
     const { taskId, state, startedAtMs } = container;
     const last = this.#runs.get(taskId);
+    // The container of a task that has ended may be older than its files, unless it has run until now.
+    const isCurrent = state === 'running' || last?.container.state === 'running';
+    if (status.state > TaskState.running && !isCurrent) return;
     if (last?.container.state === state && last.container.startedAtMs === startedAtMs) return;
     if (state === 'exited' && mayMountFile(assignment)) await this.#checkpoint(container, signal);
     const sinceMs = this.#parts.clock.nowMs();

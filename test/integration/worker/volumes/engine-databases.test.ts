@@ -1,5 +1,13 @@
 // Real SQLite writes the logs and judges the result.
-import { copyFileSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import {
+  copyFileSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -22,7 +30,11 @@ function killedAfter(statements: string, pageBytes = 4096) {
   copyFileSync(`${root}/live`, file);
   const container = { wal: readFileSync(`${root}/live-wal`) };
   const volumes = {
-    writableBinds: async () => new Map([['/app.db', file]]),
+    writableBinds: async () =>
+      new Map([
+        ['/app.db', file],
+        ['/all', root],
+      ]),
     async *readFile() {
       yield container.wal;
     },
@@ -75,6 +87,14 @@ it.each(['has changed', 'is open'])('sets the commits aside if the file %s', asy
     await once(other.stdout, 'data');
   }
   await host.checkpoint('c', what === 'is open' ? Date.now() : 1, signal);
+  expect([file, ...(await host.setAside(signal))].map(rowsOf)).toEqual([0, 5]);
+});
+
+it('writes through no link in a directory that the container mounts', async () => {
+  const { root, file, host } = killedAfter(`pragma wal_checkpoint; ${insert(5)}`);
+  renameSync(file, `${root}/other`);
+  symlinkSync('other', file);
+  await host.checkpoint('c', Infinity, signal);
   expect([file, ...(await host.setAside(signal))].map(rowsOf)).toEqual([0, 5]);
 });
 

@@ -1,5 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
+import { TaskState } from '../../../../proto/gen/objects.ts';
 import { TaskDatabases } from '../../../../worker/volumes/task-databases.ts';
 
 it('repeats the checkpoint of an exit until it succeeds, and then no more', async () => {
@@ -9,8 +10,24 @@ it('repeats the checkpoint of an exit until it succeeds, and then no more', asyn
   const databases = new TaskDatabases({ host: { checkpoint }, clock: { nowMs: () => 0 } });
   const assignment = { spec: { container: { trees: [{ writable: true }] } } };
   const exit = (startedAtMs) =>
-    databases.observe(assignment, { taskId: 't', state: 'exited', startedAtMs });
+    databases.observe(
+      assignment,
+      { state: TaskState.running },
+      { taskId: 't', state: 'exited', startedAtMs },
+    );
   await expect(exit(1)).rejects.toThrow('no space');
   for (const startedAtMs of [1, 1, 2]) await exit(startedAtMs);
   expect(checkpoint).toHaveBeenCalledTimes(3);
+});
+
+it.each([
+  [['exited'], 0],
+  [['running', 'exited'], 1],
+])('an ended task whose container is %j gets %i checkpoints', async (states, count) => {
+  const checkpoint = vi.fn<() => Promise<void>>();
+  const databases = new TaskDatabases({ host: { checkpoint }, clock: { nowMs: () => 0 } });
+  const assignment = { spec: { container: { trees: [{ writable: true }] } } };
+  for (const state of states)
+    await databases.observe(assignment, { state: TaskState.failed }, { taskId: 't', state });
+  expect(checkpoint).toHaveBeenCalledTimes(count);
 });

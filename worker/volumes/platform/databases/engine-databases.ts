@@ -7,6 +7,7 @@ import {
   open,
   readdir,
   readFile,
+  readlink,
   realpath,
   rename,
   rm,
@@ -39,6 +40,8 @@ interface MountedFile {
   readonly source: string;
   readonly wal: string;
   readonly file: FileHandle;
+  /** The file may be another than the engine has mounted, so nothing may write to it. */
+  readonly isRedirected: boolean;
 }
 
 /**
@@ -95,7 +98,7 @@ export class EngineDatabases implements DatabaseHost {
   async #checkpoint(
     containerId: string,
     finishedAtMs: number,
-    { wal, file }: MountedFile,
+    { wal, file, isRedirected }: MountedFile,
     signal: AbortSignal,
   ): Promise<void> {
     const { volumes } = this.#parts;
@@ -113,7 +116,7 @@ export class EngineDatabases implements DatabaseHost {
     if (commits === undefined) return await rm(fetched);
     const status = await file.stat({ bigint: true });
     // The pages of a log fit only the file that its container has left.
-    if ((!hasBegun && status.mtimeMs > finishedAtMs) || (await isLocked(status))) {
+    if (isRedirected || (!hasBegun && status.mtimeMs > finishedAtMs) || (await isLocked(status))) {
       await copyFile(pathIn(file), `${base}.db`);
       return await rename(fetched, `${base}.db-wal`);
     }
@@ -135,13 +138,26 @@ export class EngineDatabases implements DatabaseHost {
       const status = await held?.stat();
       if (!held || !status?.isFile() || status.size === 0 || binds.has(wal)) continue;
       await using file = await unless(outOfReach, open(pathIn(held)));
-      if (file && (await isInWalMode(file))) yield { source, wal, file };
+      if (!file || !(await isInWalMode(file))) continue;
+      yield { source, wal, file, isRedirected: await crossesLink(file, source, binds.values()) };
     }
   }
 
   async #directory(signal: AbortSignal): Promise<string> {
     return join((await this.#parts.storage(signal)).root, 'shoal-sqlite');
   }
+}
+
+/** True if `source` has led to the file through a link in one of the `writable` directories. */
+async function crossesLink(
+  file: FileHandle,
+  source: string,
+  writable: Iterable<string>,
+): Promise<boolean> {
+  const [outermost] = [...writable].filter((one) => source.startsWith(`${one}/`)).toSorted();
+  if (outermost === undefined) return false;
+  const direct = join(await realpath(outermost), source.slice(outermost.length));
+  return (await readlink(pathIn(file))) !== direct;
 }
 
 /** A connection in WAL mode locks bytes just past the first gigabyte until it closes. Btrfs lists another device here than in `stat`. */
