@@ -8,6 +8,8 @@ import type { CommandStatus } from './stack-commands.ts';
 export interface ReleaseOptions {
   /** The `ID` of each question of the plan to which the answer is yes. A release needs all but the optional ones. */
   readonly Answers?: readonly string[] | undefined;
+  /** For a plan: the client reads `Consent`. Any other client gets the optional questions as warnings. */
+  readonly KnowsConsent?: boolean | undefined;
   /** The `Basis` of the plan that was accepted. The release is refused with 409 if the stack has changed since. */
   readonly Basis?: string | undefined;
   /** The release fails if it has not succeeded after this time. The default is 600, without grace periods and pulls that advance. */

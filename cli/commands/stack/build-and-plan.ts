@@ -25,7 +25,7 @@ export async function buildAndPlan(
 ): Promise<StackPlan> {
   const PendingTrees = prepared.paths.flatMap(({ tree }) => tree?.hash ?? []);
   const ask = async (): Promise<StackPlan> => {
-    const input = { name, body: images.withPending({ ...body, PendingTrees }) };
+    const input = { name, body: images.withPending({ ...body, PendingTrees, KnowsConsent: true }) };
     const plan = await callRoute(context, 'POST /shoal/stacks/:name/plan', input, signal);
     checkSharingSupport(body, plan);
     checkStandbySupport(body, plan);

@@ -60,7 +60,7 @@ export async function runStackRollback(
   const { Plan: plan } = await callRoute(
     context,
     route,
-    { name, body: { ...body, PlanOnly: true } },
+    { name, body: { ...body, PlanOnly: true, KnowsConsent: true } },
     signal,
   );
   if (flags.json === true && flags.plan === true) printJson(context, plan);

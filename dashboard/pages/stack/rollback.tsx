@@ -41,7 +41,7 @@ function Plan({ name, to }: RollbackProps): VNode {
   const { client } = useSession();
   const [{ data: plan, error }, setPlan] = useState<Live<StackPlan>>({});
   useEffect(() => {
-    rollBackStack(client, name, { To: to, PlanOnly: true }).then(
+    rollBackStack(client, name, { To: to, PlanOnly: true, KnowsConsent: true }).then(
       (start) => setPlan({ data: start.Plan }),
       (failure: unknown) => setPlan({ error: messageOf(failure) }),
     );

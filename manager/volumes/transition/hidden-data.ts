@@ -10,6 +10,7 @@ import {
   isData,
   mountsOf,
   placeOf,
+  writtenBy,
 } from '../../releases/data-record.ts';
 import { otherOwnerOf } from '../../releases/stack-volumes.ts';
 import { stackOf } from '../../releases/stack.ts';
@@ -51,7 +52,7 @@ export function* hiddenData(transition: Transition): Iterable<Finding> {
       const loss: Loss | undefined =
         action === 'remove' ? { old, cause: 'unmounted' } : lossOf(transition, spec, old, had);
       const finding =
-        loss && (kind === 'automatic-rollback' ? undone : asked)(transition, change, loss);
+        loss && (kind === 'automatic-rollback' ? undone : asked)(transition, change, loss, had);
       if (finding !== undefined) yield finding;
     }
   }
@@ -97,7 +98,12 @@ function movedVolume(
   return added.find((path) => isGivenUp || path.startsWith(`${old.target}/`));
 }
 
-function asked(transition: Transition, change: ServiceChange, loss: Loss): Finding | undefined {
+function asked(
+  transition: Transition,
+  change: ServiceChange,
+  loss: Loss,
+  had: readonly DataMount[],
+): Finding | undefined {
   const [{ view }, { name: service, action, before, spec }, { old, cause }] = [
     transition,
     change,
@@ -108,7 +114,7 @@ function asked(transition: Transition, change: ServiceChange, loss: Loss): Findi
   if (cause === 'unmounted' && (action === 'remove' || database === undefined)) {
     if (old.volume === '' || isStillMounted(transition, old)) return undefined;
     if (action !== 'remove' && isObserved(view, old.volume))
-      return { ...question, consent: 'optional' };
+      return gainsData(spec, had) ? question : { ...question, consent: 'optional' };
     const text = `no service of the project mounts ${old.place} any more; its data stays`;
     return { effect: 'warn', service, text };
   }
@@ -119,6 +125,13 @@ function asked(transition: Transition, change: ServiceChange, loss: Loss): Findi
   );
   const id = `${cause === 'mode' ? 'mode-volume' : 'mount'}/${service}/${(written ?? old).target}`;
   return { ...question, id, consent: undefined };
+}
+
+/** Tells a mount that was renamed on both sides from one that was only deleted. */
+function gainsData(spec: ServiceSpec, had: readonly DataMount[]): boolean {
+  return writtenBy(spec).some(
+    (one) => isData(spec, one) && !had.some(({ place }) => place === placeOf(one)),
+  );
 }
 
 function isStillMounted({ services }: Transition, old: DataMount): boolean {

@@ -59,7 +59,8 @@ function* findingsOf(
     const text = `If both ${service} and ${other.name} run a server on ${data}, they can destroy it: ${remedy}.`;
     yield {
       effect: 'ask',
-      id: `server/${service}/${other.name}`,
+      // A stack token must not learn the other service's name, and no id is masked.
+      id: `server/${service}/${volume}`,
       consent: 'optional',
       service,
       text,

@@ -14,6 +14,7 @@ import type { ApiParts } from '../parts.ts';
 import { booleanParameter, type Query } from '../query.ts';
 import type { RegistryLookups } from '../registry-lookups.ts';
 import { lookUpImage } from '../release-images.ts';
+import { planForClient } from '../shapes/plan-questions.ts';
 import { readProject, readReleaseOptions } from '../shapes/release-reader.ts';
 import { specDifference } from '../shapes/spec-difference.ts';
 import { rawShoalRoute, shoalRoute } from '../shoal-route.ts';
@@ -58,8 +59,11 @@ export function stackRoutes(parts: ApiParts, registries: RegistryLookups): reado
     }),
     shoalRoute(
       'POST /shoal/stacks/:name/plan',
-      async (call) =>
-        await stacks().plan(callerOf(call), call.params.name, projectOf(call, await call.body())),
+      async (call) => {
+        const body = await call.body();
+        const plan = await stacks().plan(callerOf(call), call.params.name, projectOf(call, body));
+        return planForClient(plan, body);
+      },
       slow,
     ),
     shoalRoute(
@@ -78,10 +82,11 @@ export function stackRoutes(parts: ApiParts, registries: RegistryLookups): reado
     shoalRoute('POST /shoal/stacks/:name/rollback', async (call) => {
       const body = await call.body();
       const target = { To: body.count('To') || undefined, PlanOnly: body.flag('PlanOnly') };
-      return await stacks().rollBack(callerOf(call), call.params.name, {
+      const start = await stacks().rollBack(callerOf(call), call.params.name, {
         ...readReleaseOptions(body),
         ...target,
       });
+      return { ...start, Plan: planForClient(start.Plan, body) };
     }),
     ...removalRoutes(stacks, callerOf),
     ...oneOffRoutes(parts, callerOf, projectOf),

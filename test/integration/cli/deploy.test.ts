@@ -210,6 +210,13 @@ test.for([
   },
 );
 
+test('a guess that is only printed is not sent as answered', async () => {
+  const Questions = [{ ID: 'leave/web/rows', Text: 'web starts empty.', Consent: 'optional' }];
+  daemon.answer('POST /shoal/stacks/shop/plan', { json: { ...plan, Questions } });
+  await deploy('', '--yes');
+  expect(daemon.seen(releaseRoute)[0].body.Answers).toEqual([]);
+});
+
 test('a manager without releases is named as the cause', async () => {
   daemon.answer('GET /shoal/stacks/shop', { status: 404, json: { message: 'page not found' } });
   expect(await deploy('')).toMatchObject({ code: 1, err: expect.stringContaining('upgrade it') });

@@ -83,6 +83,15 @@ describe('after a removal', () => {
     expect(await rig.questions({ db: db('other') })).toEqual([]);
   });
 
+  it('a mount that is renamed on both sides needs a consent, unlike a deleted one', async () => {
+    using rig = await Rig.running({ db: db('data', 'db:bare') });
+    await rig.down();
+    expect(await rig.questions({ db: db('other', 'db:bare', '/storage') })).toEqual([
+      'leave/db/shop_data explicit',
+    ]);
+    expect(await rig.questions({ db: db('', 'db:bare') })).toEqual(['leave/db/shop_data optional']);
+  });
+
   it('an accepted question does not return', async () => {
     using rig = await Rig.running({ db: db('data') });
     await rig.down();

@@ -154,7 +154,7 @@ describe('evidence', () => {
 
   it.each([
     ['chown', { ...db, command: ['sh', '-c', 'mkdir -p x && chown -R postgres .'] }, /^$/],
-    ['an unknown program', at(pgdata), /^server\/other\/db optional$/],
+    ['an unknown program', at(pgdata), /^server\/other\/shop_data optional$/],
     [
       'chown before the server',
       { ...db, command: ['sh', '-c', 'chown 1 .; postgres'] },
