@@ -52,12 +52,14 @@ export function databaseOfImage(image: string): string | undefined {
 
 const serverCommand =
   /^(?:-|$)|\b(?:postgres|mysqld|mariadbd|mongod|influxd|etcd|\w+-server)(?:\s|$)/;
+/** A client's user, host and database are often named like the server's program. Only clients take `-U`. */
+const clientArguments = /\s(?:-U|--username)[^;&|\n]*|(?:\s(?:-[hd]|--host|--dbname) |=)[\w-]+/g;
 const toolCommand =
   /^(?:\S*\/)?(?:ch(?:own|mod|grp)|mkdir|touch|cp|mv|rm|ls|cat|tar|gzip|rsync|find|sleep|tail|echo|true|exit|set|psql|pg_dump(?:all)?|mysqldump|mariadb-dump|mongo(?:dump|sh)|(?:redis|valkey)-cli)(?:\s|$)/;
 
 /** Names the database whose server a known image starts. `words` are the service's entrypoint and command. */
 export function serverOfImage(image: string, words: readonly string[]): string | undefined {
-  if (!serverCommand.test(words.join(' '))) return undefined;
+  if (!serverCommand.test(words.join(' ').replaceAll(clientArguments, ''))) return undefined;
   const word = imageWord(image).replace(/-server$/, '');
   return /^(?:postgis|pgvector|timescaledb)$/.test(word) ? 'PostgreSQL' : databaseNamed(word);
 }

@@ -32,20 +32,24 @@ export function dueSteps({ steps }: StackCommand): readonly CommandStep[] {
   );
 }
 
-/** Takes services away from the commands, and forgets the failed ones. A start waits out a release, whose rollback would stop the service again. */
+/** Takes services away from the commands, and forgets the failed ones. A start waits out a release, whose rollback would stop the service again, and so does a restart that has not begun. */
 export function withoutServices(
   commands: readonly StackCommand[],
   ids: readonly string[],
   by: 'command' | 'release',
 ): readonly StackCommand[] {
-  const rest = (step: CommandStep): CommandStep[] => {
+  const rest = ({ verb, steps }: StackCommand, step: CommandStep): CommandStep[] => {
     if (!ids.includes(step.serviceId)) return [step];
-    return by === 'release' && isAction(step, 'start')
-      ? [{ ...step, action: 'await-release' }, step]
-      : [];
+    if (by === 'command') return [];
+    const isWhole =
+      verb === 'restart' &&
+      steps.some((one) => one.serviceId === step.serviceId && isAction(one, 'stop'));
+    if (isAction(step, isWhole ? 'stop' : 'start'))
+      return [{ ...step, action: 'await-release' }, step];
+    return isWhole && !isAction(step, 'await-release') ? [step] : [];
   };
   return commands
-    .map((one) => ({ ...one, steps: one.steps.flatMap(rest) }))
+    .map((one) => ({ ...one, steps: one.steps.flatMap((step) => rest(one, step)) }))
     .filter(({ steps }) => steps.length > 0);
 }
 

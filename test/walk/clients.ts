@@ -5,6 +5,7 @@ import { Ledger, type Loss } from './ledger.ts';
 export type Role = 'web' | 'db';
 
 const insertMs = 2000;
+const gapMs = 1.5 * insertMs;
 /** An outage of a minute must be in `status`. The rest is the time that a manager gets to notice. */
 const outageMs = 75_000;
 /** These problems say nothing about an outage. */
@@ -38,6 +39,8 @@ export class StackClients {
     web: { isExpected: false, servedAtMs: -1, downSinceMs: undefined },
     db: { isExpected: false, servedAtMs: -1, downSinceMs: undefined },
   };
+  /** The periods between two inserts in which the database failed or was slow. */
+  readonly #gaps: { readonly fromMs: number; readonly toMs: number }[] = [];
   #isOver = false;
 
   constructor(parts: ClientParts) {
@@ -63,6 +66,12 @@ export class StackClients {
 
   hasServedSince(role: Role, sinceMs: number): boolean {
     return this.#watches[role].servedAtMs >= sinceMs;
+  }
+
+  /** True if the database served without a gap throughout that time. */
+  hadDatabase(fromMs: number, toMs: number): boolean {
+    const gaps = [...this.#gaps, { fromMs: this.#watches.db.servedAtMs + gapMs, toMs: Infinity }];
+    return !gaps.some((gap) => gap.fromMs < toMs && gap.toMs > fromMs);
   }
 
   /** The site's page; undefined if it fails. */
@@ -91,6 +100,8 @@ export class StackClients {
   async #note(role: Role, hasServed: boolean): Promise<void> {
     const { cluster, stack, explain } = this.#parts;
     const [watch, nowMs] = [this.#watches[role], cluster.nowMs()];
+    if (hasServed && role === 'db' && nowMs - watch.servedAtMs > gapMs)
+      this.#gaps.push({ fromMs: watch.servedAtMs, toMs: nowMs });
     if (hasServed) watch.servedAtMs = nowMs;
     watch.downSinceMs = hasServed || !watch.isExpected ? undefined : (watch.downSinceMs ?? nowMs);
     if (watch.downSinceMs === undefined || nowMs - watch.downSinceMs < outageMs) return;

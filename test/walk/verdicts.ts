@@ -17,6 +17,8 @@ export interface Deploy {
 /** How long a fault still has effects after its end. */
 const aftermathMs = 60_000;
 const serveMs = 20_000;
+/** Without faults, a release has sent its first probe after this time. */
+const probedMs = 10_000;
 /** Shoal cannot tell these faults from a program that fails. */
 const likeCrashes = /^(?:containerExit|containerRemoved|unhealthy|exitWhileAway)$/;
 
@@ -74,7 +76,11 @@ async function checkServes(
   { stack, project, defect, beganMs, hasWarned }: Deploy,
 ): Promise<void> {
   // A release only warns unless the site worked when it began. A backup may have stopped its database just then.
-  const isCalm = !project.db && cluster.faultsSince(beganMs - aftermathMs).length === 0;
+  const hadData =
+    clients.lackedSchemaAtMs < beganMs - aftermathMs &&
+    clients.hadDatabase(beganMs, Math.min(cluster.nowMs(), beganMs + probedMs));
+  const isCalm =
+    (!project.db || hadData) && cluster.faultsSince(beganMs - aftermathMs).length === 0;
   if (defect === 'errors' && hasWarned && !(isCalm && clients.hasServedSince('web', beganMs)))
     return;
   const [endedMs, wanted] = [cluster.nowMs(), `version ${project.web.version}`];

@@ -30,8 +30,12 @@ const watchedPauseMsMax = 60_000;
 /** Each search for a missing program starts processes in the container. */
 const searchPauseMs = 5000;
 const probePauseMs = 1000;
+/** A replica without the sidecar gets twice the time that the one with it took to open its ports, and this. */
+const replicaLagMs = 15_000;
 
-interface ReadinessParts {
+export interface ReadinessParts {
+  /** The `startMs` of the other replica that a sidecar has joined. */
+  readonly joinedStartMs: (assignment: Assignment) => number | undefined;
   /** Without it, every port counts as open. */
   readonly sockets?: TaskSockets | undefined;
   readonly executor: Executor;
@@ -61,6 +65,7 @@ export class Readiness {
   readonly #probed = new Set<number>();
   readonly #hasRun: boolean;
   #sinceMs: number | undefined;
+  #startMs: number | undefined;
   #elsewhereSinceMs: number | undefined;
   #searchAtMs = 0;
   #probeAtMs = 0;
@@ -78,6 +83,11 @@ export class Readiness {
   /** True while an awaited port accepts no connections, or the route's probe fails. */
   get isUnreachable(): boolean {
     return this.#obstacle.obstacle === 'port' || this.#obstacle.obstacle === 'route';
+  }
+
+  /** How long the run took to become ready; undefined until it is. */
+  get startMs(): number | undefined {
+    return this.#startMs;
   }
 
   /** When to look at the ports again; undefined if nothing is left to see. */
@@ -101,6 +111,8 @@ export class Readiness {
     this.#sinceMs ??= clock.nowMs();
     const isStarting = run.state < TaskState.running;
     const isWatching = checks.watchedPorts.length > 0;
+    // The run may be older than the daemon.
+    if (!isStarting) this.#startMs ??= patienceMs;
     if (!isStarting && !isWatching) return;
     const listeners = await sockets.listeners(container.pid);
     this.#noteOpenPorts(checks.watchedPorts, listeners);
@@ -108,6 +120,7 @@ export class Readiness {
     else if (container.health === 'none' || container.health === 'healthy') {
       this.#obstacle = await this.#closedPort(sockets, assignment, container, listeners);
       if (!this.isUnreachable) this.#obstacle = await this.#badStatus(sockets, assignment, signal);
+      if (!this.isUnreachable) this.#startMs = this.#waitedMs();
       if (this.isUnreachable) this.#pause(pauseMsMin, awaitedPauseMsMax);
       else if (isWatching) this.#pause(watchedPauseMsMin, watchedPauseMsMax);
     } else if (checks.findsCheckProgram && clock.nowMs() >= this.#searchAtMs) {
@@ -177,6 +190,9 @@ export class Readiness {
         const detail = `port ${port} is open, but the program does not accept connections yet`;
         return { obstacle: 'port', detail, isLasting: isLate };
       }
+      // The port is the sidecar's, or this replica would have opened it by now.
+      const joinedMs = this.#parts.joinedStartMs(assignment) ?? Infinity;
+      if (this.#waitedMs() >= 2 * joinedMs + replicaLagMs) continue;
       const nowMs = this.#parts.clock.nowMs();
       const sinceMs = listensElsewhere(port, listeners)
         ? (this.#elsewhereSinceMs ?? nowMs)

@@ -29,6 +29,20 @@ export function hasTargets({ spec }: Assignment): boolean {
   return spec?.container?.shares.some(({ mode }) => mode === '') === true;
 }
 
+/** The replica of the task's service whose network a sidecar joins, if that is in another slot. */
+export function joinedReplica(
+  own: Assignment,
+  peers: readonly Assignment[],
+): Assignment | undefined {
+  const service = { name: own.serviceName, labels: own.serviceLabels };
+  const joins = (share: Share): boolean => share.kind === 'network' && isTargetOf(share, service);
+  const wanted = peers.filter(({ desiredState }) => desiredState <= TaskState.running);
+  if (!wanted.some(({ spec }) => spec?.container?.shares.some(joins))) return undefined;
+  return wanted
+    .filter(({ serviceId, slot }) => serviceId === own.serviceId && slot < own.slot)
+    .toSorted((a, b) => a.slot - b.slot || b.specVersion - a.specVersion)[0];
+}
+
 /** Suspends a task that restarts in place while it has an obstacle, so that following a target counts as no crash. */
 export function heldBy(obstacle: string, assignment: Assignment): Assignment {
   const { inPlace } = assignment;

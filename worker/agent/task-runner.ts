@@ -28,7 +28,7 @@ import {
   type ShareParts,
   type Sharing,
 } from './shares.ts';
-import { Readiness } from './readiness.ts';
+import { Readiness, type ReadinessParts } from './readiness.ts';
 import { currentRun, Restarts, type RestartChange } from './restarts.ts';
 import type { ActionFailure } from '../task/step.ts';
 import type { StartGuard } from '../volumes/start-guard.ts';
@@ -53,7 +53,7 @@ const engineRetryMs = 1_000;
 /** Delay between inspections of a task that waits to become healthy. A failed check emits no event that the agent watches. */
 const checkPollMs = 2_000;
 
-export interface TaskRunnerParts extends DrainProbes, ShareParts {
+export interface TaskRunnerParts extends ReadinessParts, DrainProbes, ShareParts {
   readonly secrets: TaskSecrets;
   readonly sockets?: TaskSockets | undefined;
   readonly guard?: StartGuard | undefined;
@@ -119,7 +119,7 @@ export class TaskRunner {
   /** Undefined unless the task is meant to run, and shares with another container. */
   #sharing: Sharing | undefined;
   #earlyChecks = new EarlyChecks();
-  #readiness: Readiness;
+  readiness: Readiness;
   /** The engine's last error message, so that a repeated error is logged only once. */
   #trouble = '';
   /** What the executor has noticed while it prepared the task. It follows every message until the task ends. */
@@ -137,7 +137,7 @@ export class TaskRunner {
     this.#restarts = new Restarts(parts.clock);
     this.#hooks = new Hooks(parts, this.#status);
     this.#notes = new HealthNotes(this.#status);
-    this.#readiness = new Readiness(parts, this.#status);
+    this.readiness = new Readiness(parts, this.#status);
   }
 
   get assignment(): Assignment {
@@ -272,7 +272,7 @@ export class TaskRunner {
       failure: this.#failure,
       lostAddresses: lostAddresses(this.#assignment, container),
       waitsForHealth: this.#assignment.waitsForHealth,
-      isUnreachable: this.#readiness.isUnreachable || this.#hooks.isPending,
+      isUnreachable: this.readiness.isUnreachable || this.#hooks.isPending,
       fault: this.#hooks.fault || obstacle,
       anonymousVolumes: anonymousVolumes(this.#assignment, container),
     });
@@ -318,7 +318,7 @@ export class TaskRunner {
     if (this.#hooks.isPending) return;
     const addresses = this.#sharing?.addresses ?? [];
     const reached = container && addresses.length > 0 ? { ...container, addresses } : container;
-    await this.#readiness.look(assignment, currentRun(this.#status), reached, signal);
+    await this.readiness.look(assignment, currentRun(this.#status), reached, signal);
   }
 
   /** The assignment from which to create the container. Undefined, after a pause, if a target is missing. */
@@ -357,7 +357,7 @@ export class TaskRunner {
       return;
     }
     if (container?.state === 'running') this.#reportReadiness();
-    const pauseMs = againInMs ?? this.#readiness.pauseMs;
+    const pauseMs = againInMs ?? this.readiness.pauseMs;
     if (pauseMs === 0) this.kick();
     else if (pauseMs !== undefined) await this.#lookAgainSoon(signal, pauseMs);
     else if (isStarting && container?.state === 'running') await this.#watchChecks(signal);
@@ -365,7 +365,7 @@ export class TaskRunner {
   }
 
   #reportReadiness(): void {
-    const readiness = this.#readiness.news(this.#status);
+    const readiness = this.readiness.news(this.#status);
     if (readiness === undefined) return;
     const message =
       readiness.detail === '' ? this.#status.message : `not ready: ${readiness.detail}`;
@@ -382,7 +382,7 @@ export class TaskRunner {
     this.#drain = new ConnectionDrain({ ...this.#parts, kicked: this.#kicked });
     this.#stopRetry = new StopRetry(this.#parts.clock);
     this.#earlyChecks = new EarlyChecks();
-    this.#readiness = new Readiness(this.#parts, this.#status);
+    this.readiness = new Readiness(this.#parts, this.#status);
   }
 
   /**
@@ -716,7 +716,7 @@ export class TaskRunner {
         notice: hasNotice ? this.#notice : '',
         error: change.error.slice(0, limits.taskTextLength),
         errorCode: change.errorCode ?? '',
-        readiness: this.#readiness.at(change.state, this.#status),
+        readiness: this.readiness.at(change.state, this.#status),
         containerId: container?.containerId ?? this.#status.containerId,
         pid: container?.pid ?? 0,
         exitCode: container?.exitCode ?? this.#status.exitCode,

@@ -10,6 +10,7 @@ import type { TaskStatus } from '../../proto/gen/objects.ts';
 import type { Executor, ExecutorEvent } from '../executor/contract.ts';
 import type { StartGuard } from '../volumes/start-guard.ts';
 import type { DrainProbes } from './connection-drain.ts';
+import { joinedReplica } from './shares.ts';
 import { TaskRunner } from './task-runner.ts';
 import type { TaskSecrets } from './task-secrets.ts';
 import type { TaskDatabases } from '../volumes/task-databases.ts';
@@ -85,7 +86,10 @@ export class TaskSet {
     }
     const turns = { launches: this.#launches, removals: this.#removals };
     const peers = (): Assignment[] => Array.from(this.#runners.values(), (one) => one.assignment);
-    const runner = new TaskRunner({ ...this.#parts, ...turns, peers }, assignment, status);
+    const joinedStartMs = (own: Assignment): number | undefined =>
+      this.#runners.get(joinedReplica(own, peers())?.taskId ?? '')?.readiness.startMs;
+    const parts = { ...this.#parts, ...turns, peers, joinedStartMs };
+    const runner = new TaskRunner(parts, assignment, status);
     this.#runners.set(assignment.taskId, runner);
     this.#parts.group.spawn(`task ${assignment.taskId}`, (signal) => this.#run(runner, signal));
   }
@@ -168,8 +172,16 @@ export class TaskSet {
   }
 
   async #removedOrphan(taskId: string, signal: AbortSignal): Promise<boolean> {
+    const { executor, databases } = this.#parts;
     try {
-      await this.#parts.executor.remove(taskId, signal);
+      if (databases !== undefined) {
+        await executor.stop(taskId, 0, signal).catch((error: unknown) => {
+          if (!isShoalError(error, 'engineRefused')) throw error;
+        });
+        const container = await executor.inspect(taskId, signal);
+        if (container?.state === 'exited') await databases.checkpoint(container, signal);
+      }
+      await executor.remove(taskId, signal);
       return true;
     } catch (error) {
       if (!isShoalError(error)) throw error;

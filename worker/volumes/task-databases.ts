@@ -1,6 +1,6 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
-import { isShoalError, lastingRefusal } from '../../common/pure/errors.ts';
+import { isShoalError, lastingRefusal, ShoalError } from '../../common/pure/errors.ts';
 import { holdsNoData } from '../../common/pure/system-paths.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
@@ -20,6 +20,8 @@ import { encodeUtf8 } from '../../common/pure/utf8.ts';
 const search = { firstMs: 2000, maxMs: 600_000, pauseMs: 100 };
 /** What fits into the node's description. */
 const reported = { perTask: 4, all: 48, pathBytes: 160 };
+/** A refused checkpoint is repeated sooner, unless someone has removed the container. */
+const refusalShownMs = 30_000;
 
 export interface TaskDatabasesParts {
   readonly host: DatabaseHost;
@@ -49,6 +51,7 @@ export class TaskDatabases {
   readonly #parts: TaskDatabasesParts;
   readonly #runs = new Map<string, Run>();
   readonly #started = new Wakeup();
+  #refusal: { readonly taskId: string; readonly text: string; readonly atMs: number } | undefined;
 
   constructor(parts: TaskDatabasesParts) {
     this.#parts = parts;
@@ -56,6 +59,12 @@ export class TaskDatabases {
 
   get seen(): readonly SeenDatabase[] {
     return [...this.#runs.values()].flatMap(({ seen }) => seen).slice(0, reported.all);
+  }
+
+  /** Names the first container that is kept for its log. */
+  get warnings(): readonly string[] {
+    const last = this.#refusal;
+    return last && this.#parts.clock.nowMs() - last.atMs < refusalShownMs ? [last.text] : [];
   }
 
   /** Must succeed before an exit is reported or the container is removed, because successors, moves and backups wait for that. */
@@ -71,7 +80,7 @@ export class TaskDatabases {
     const isCurrent = state === 'running' || last?.container.state === 'running';
     if (status.state > TaskState.running && !isCurrent) return;
     if (last?.container.state === state && last.container.startedAtMs === startedAtMs) return;
-    if (state === 'exited' && mayMountFile(assignment)) await this.#checkpoint(container, signal);
+    if (state === 'exited' && mayMountFile(assignment)) await this.checkpoint(container, signal);
     const sinceMs = this.#parts.clock.nowMs();
     const dueMs = state === 'running' ? sinceMs + search.firstMs : Infinity;
     this.#runs.set(taskId, { container, sinceMs, dueMs, seen: last?.seen ?? [] });
@@ -119,15 +128,22 @@ export class TaskDatabases {
     await clock.sleep(search.pauseMs, signal);
   }
 
-  async #checkpoint(
+  /** @throws ShoalError while the container may hold commits, and must be kept */
+  async checkpoint(
     { taskId, containerId, finishedAtMs }: ContainerView,
     signal: AbortSignal,
   ): Promise<void> {
     try {
       await this.#parts.host.checkpoint(containerId, finishedAtMs, signal);
+      if (this.#refusal?.taskId === taskId) this.#refusal = undefined;
     } catch (error) {
-      // No retry helps if the container is gone, or the engine cannot mount it.
-      if (!isShoalError(error, 'notFound') && !isShoalError(error, 'engineRefused')) throw error;
+      if (isShoalError(error, 'engineRefused')) {
+        const text = `cannot save SQLite's write-ahead log from a stopped container; "docker rm ${containerId.slice(0, 12)}" on the node gives up its commits: ${error.message}`;
+        if (this.warnings.length === 0 || this.#refusal?.taskId === taskId)
+          this.#refusal = { taskId, text, atMs: this.#parts.clock.nowMs() };
+        throw new ShoalError('unavailable', text);
+      }
+      if (!isShoalError(error, 'notFound')) throw error;
       this.#parts.log.at('warn', "cannot reach a container's write-ahead log", { taskId, error });
     }
   }

@@ -6,9 +6,7 @@ import { portWarning } from '../../specs/port-warning.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { PlanDraft } from './draft.ts';
 import type { ServicePlan } from './plan-service.ts';
-import { isTargetOf } from '../../../common/pure/share-targets.ts';
-import { sharesOf } from '../../specs/shares.ts';
-import { replicasUnder } from '../../store/replicas.ts';
+import { shortList } from '../../../proto/http/doctor-report.ts';
 
 /** Warns about requests that will fail although the deploy succeeds. */
 export function warnOfFailingVisits(
@@ -16,7 +14,6 @@ export function warnOfFailingVisits(
   stored: StoreView,
   members: readonly ServicePlan[],
 ): void {
-  warnOfLoneSidecars(draft, members);
   let updatesSite = false;
   for (const { name, action, before } of members) {
     if (before === undefined) continue;
@@ -35,15 +32,12 @@ export function warnOfFailingVisits(
   draft.warnings.push({ Message });
 }
 
-/** As under Compose, a sidecar joins only the first replica. No plan can tell which of the two opens the port. */
-function warnOfLoneSidecars(draft: PlanDraft, members: readonly ServicePlan[]): void {
-  for (const { name, spec, before, action } of members) {
-    if (!spec.route || action === 'unchanged' || (replicasUnder(spec, before) ?? 0) < 2) continue;
-    const sidecar = members.find((one) =>
-      sharesOf(one.spec).some((share) => share.kind === 'network' && isTargetOf(share, spec)),
-    );
-    if (sidecar === undefined) continue;
-    const Message = `${sidecar.name} joins only its first replica. If only ${sidecar.name} opens port ${spec.route.port}, the others never become ready and the release times out: set replicas to 1`;
-    draft.warnings.push({ Service: name, Message });
-  }
+/** The verdict itself prunes, so no probe sees the stack without those services. */
+export function warnOfUntriedRemovals(draft: PlanDraft, services: readonly ServicePlan[]): void {
+  const removed = services.filter(({ action, before }) => action === 'remove' && !before?.job);
+  const sites = services.filter(({ action, spec }) => action !== 'remove' && spec.route);
+  if (removed.length === 0 || sites.length === 0) return;
+  const [gone, left] = [removed, sites].map((some) => shortList(some.map(({ name }) => name)));
+  const Message = `the release removes ${gone} after it has tried the routes, and succeeds even if that breaks one: check ${left} afterwards`;
+  draft.warnings.push({ Message });
 }

@@ -38,7 +38,7 @@ import {
 } from './plan-service.ts';
 import { askEmptyStarts, type Losses } from '../volumes/empty-start.ts';
 import { warnOfSleepers } from './plan-sleep.ts';
-import { warnOfFailingVisits } from './plan-visitors.ts';
+import { warnOfFailingVisits, warnOfUntriedRemovals } from './plan-visitors.ts';
 import { emptyVolumes } from './plan-empty-volumes.ts';
 import { withLinks } from './plan-links.ts';
 import { planGroups, type GroupPlan } from './plan-groups.ts';
@@ -169,6 +169,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   warnOfSleepers(draft, members);
   checkVariableChanges(context, members);
   warnOfFailingVisits(draft, stored, members);
+  warnOfUntriedRemovals(draft, services);
   const { outcomes, groups, complete } = planNodes(context, members, others);
   const placed = [...members.map(complete), ...others];
   const HostPaths = context.survey && planPaths(draft, context.survey, members, outcomes);

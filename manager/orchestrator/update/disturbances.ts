@@ -3,14 +3,17 @@ import type { NodeId, ServiceId } from '../../../common/pure/ids.ts';
 import { Impairment } from '../../../proto/gen/objects.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { describeImpairment, healthOf, impairmentOf } from '../../lifecycle/node-health.ts';
+import { mayMigrate } from '../../lifecycle/tie.ts';
+import { probeOf } from '../../specs/route-probe.ts';
 import { isServing, repeats } from '../../specs/serving.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import { isDown } from '../../store/node-status.ts';
 import { isStopped } from '../../store/replicas.ts';
-import type { NodeRow, ServiceRow } from '../../store/rows.ts';
+import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { momentMs, recentMs } from '../../traffic/route-judge.ts';
 import type { ProbeCall, StartProbe } from '../../traffic/route-probes.ts';
+import { RouteTrial } from '../../traffic/route-trial.ts';
 import { trafficWindowMsMax } from '../../traffic/traffic-view.ts';
 import { isInCrashLoop } from '../restart/backoff.ts';
 import { isWanted } from '../slot/slot.ts';
@@ -49,6 +52,7 @@ export class Disturbances {
   readonly #start: StartProbe | undefined;
   readonly #seen = new Map<ServiceId, { firstMs: number; lastMs: number }>();
   readonly #pings = new Map<NodeId, Ping>();
+  readonly #migrations = new Map<ServiceId, { version: number; trial: RouteTrial }>();
 
   constructor(start?: StartProbe) {
     this.#start = start;
@@ -89,6 +93,29 @@ export class Disturbances {
     if (mayExcuse && (lost ?? stopped)) this.#seen.set(service.id, { firstMs, lastMs: nowMs });
     const named = lost ?? nodes.find((node) => healthOf(node) === 'impaired');
     return { isPending: mayExcuse && answers.includes('pending'), note: noteOf(named, stopped) };
+  }
+
+  /** Begins to ask the tasks of a failing version whether they migrate their data. */
+  suspectMigration({ view, service }: Inquiry, version: number): void {
+    const probe = probeOf(service.current.spec);
+    if (!probe || this.#migrations.get(service.id)?.version === version) return;
+    for (const id of this.#migrations.keys()) if (!view.service(id)) this.#migrations.delete(id);
+    const isWriter = (latest: StoreView, task: TaskRow): boolean =>
+      task.revision.version >= version && isServing(latest, task) && mayMigrate(latest, task);
+    const trial = new RouteTrial(probe, this.#start, isWriter);
+    this.#migrations.set(service.id, { version, trial });
+  }
+
+  /** True while a suspected migration may go on. It counts as a disturbance, for as long as a release's deadline allows. */
+  awaitsMigration(inquiry: Inquiry, version: number, hasDeadline: boolean): boolean {
+    const { view, service, now, startedAtMs } = inquiry;
+    const known = this.#migrations.get(service.id);
+    if (known?.version !== version) return false;
+    if (!hasDeadline && now.clusterMs - startedAtMs >= excusedMs) return false;
+    if (!known.trial.suggestsMigration(view, service, now.nowMs)) return false;
+    if (known.trial.status !== undefined)
+      this.#seen.set(service.id, { firstMs: now.nowMs, lastMs: now.nowMs });
+    return true;
   }
 
   #ping(node: NodeRow, nowMs: number): 'answered' | 'pending' | 'silent' {

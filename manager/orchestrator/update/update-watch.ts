@@ -7,6 +7,7 @@ import {
   ReleaseState,
   Table,
   UpdateState,
+  type Release,
   type RequestTally,
   type ServiceLifecycle,
   type UpdateTraffic,
@@ -93,13 +94,10 @@ export class UpdateWatch {
 
   /** Adds the record to the status of an update that starts now, if its labels or its release ask for that. */
   started(status: ServiceLifecycle): ServiceLifecycle {
-    const { route, rollout, labels } = this.#service.current.spec;
+    const { route, rollout } = this.#service.current.spec;
     const isFirstRun = status.updateState === UpdateState.updating && status.completedAtMs === 0;
     if (route === undefined || !isFirstRun) return status;
-    const stack = this.#view.row(Table.stacks, labels.get(stackNamespaceLabel) ?? '');
-    const release = stack?.releases.history.findLast(
-      ({ state }) => state === ReleaseState.releaseRunning,
-    );
+    const release = this.#release();
     if (rollout === undefined && release === undefined) return status;
     const { maxErrors = maxErrorsDefault, canaryShare = 0, canaryMs = 0 } = rollout ?? {};
     const isBack = release !== undefined && release.rollbackTo !== 0;
@@ -155,6 +153,9 @@ export class UpdateWatch {
     const [view, service, now] = [this.#view, this.#service, this.#now];
     const { startedAtMs, lastOld, maxErrors } = traffic;
     const inquiry = { view, service, now, startedAtMs, hasOldTasks: lastOld === undefined };
+    const awaitsMigration = (): boolean =>
+      disturbances.awaitsMigration(inquiry, status.specVersion, this.#release() !== undefined);
+    if (awaitsMigration()) return { kind: 'disturbed' };
     const recent = this.#read(2 * momentMs).sum;
     const { attempts, failures } = sampleOf(recent);
     const hidden = recent.retried + recent.newlyStalled;
@@ -166,8 +167,16 @@ export class UpdateWatch {
     if (judgement.kind !== 'failed')
       return this.#calmMs < recentMs ? { kind: 'disturbed' } : judgement;
     const { isPending, note } = disturbances.inquire(inquiry);
-    if (isPending || disturbances.calmMs(inquiry) <= 0) return { kind: 'disturbed' };
+    disturbances.suspectMigration(inquiry, status.specVersion);
+    if (awaitsMigration() || isPending || disturbances.calmMs(inquiry) <= 0)
+      return { kind: 'disturbed' };
     return { kind: 'failed', cause: judgement.cause + note };
+  }
+
+  #release(): Release | undefined {
+    const name = this.#service.current.spec.labels.get(stackNamespaceLabel) ?? '';
+    const history = this.#view.row(Table.stacks, name)?.releases.history;
+    return history?.findLast(({ state }) => state === ReleaseState.releaseRunning);
   }
 
   #judgeErrors(status: ServiceLifecycle, traffic: UpdateTraffic): Judgement {

@@ -1,4 +1,5 @@
 // Holds the verdict of a release while a route of its stack fails. An update judges only its own route, and only by its visitors.
+import { ProbeLabel } from '../../../common/pure/labels.ts';
 import {
   newProbedRoute,
   PartAction,
@@ -34,14 +35,15 @@ import {
   type Evidence,
   type Sample,
 } from '../../traffic/route-judge.ts';
+import { RouteTrial } from '../../traffic/route-trial.ts';
 import { trafficWindowMsMax, type TrafficReading } from '../../traffic/traffic-view.ts';
 import { faultWith, isSettled, type PartProgress } from '../progress.ts';
 import { probedOf } from '../route-probes.ts';
 import { isMember, partsOf, serviceOfPart } from '../stack.ts';
-import { RouteTrial } from './route-trial.ts';
 
 /** A page that has worked gets this long to answer, because a new task's caches are cold. */
 const slowPageMs = 25_000;
+const probeAdvice = ` (the label ${ProbeLabel.path} sets another path, or "off")`;
 
 interface Moment {
   readonly view: StoreView;
@@ -122,13 +124,12 @@ export class RouteWatch {
     const verdicts = routesOf(moment).flatMap((route) => {
       if (route.changed.length === 0) return [];
       const found =
-        open.length > 0 ? [ofHeldTask(route)] : [this.#ofVisitors(route), this.#ofProbes(route)];
+        open.length > 0
+          ? [ofHeldTask(route)]
+          : [this.#ofVisitors(route, isLate), this.#ofProbes(route, isLate)];
       return found.map((one) => (typeof one === 'object' ? this.#weigh(route, one, isLate) : one));
     });
-    return (
-      verdicts.find((one) => typeof one === 'object') ??
-      (isLate ? undefined : verdicts.find(Boolean))
-    );
+    return verdicts.find((one) => typeof one === 'object') ?? verdicts.find(Boolean);
   }
 
   #weigh(route: Route, complaint: Complaint, isLate: boolean): ReleaseFault | 'wait' | undefined {
@@ -149,19 +150,21 @@ export class RouteWatch {
     };
   }
 
-  /** A changed service may be migrating its data, so it gets the release's whole timeout. Status 500 shows an application that has started. */
+  /** A changed service may be migrating its data, so it gets the release's whole timeout. */
   #awaitsMigration({ view, part, service, changed, now }: Route): boolean {
     const held = heldTask(view, service);
-    if (held !== undefined && mayMigrate(view, held)) return true;
     const probe = probeOf(service.current.spec);
     if (!probe || !changed.some((one) => writesData(view, one))) return false;
+    const writer = held && mayMigrate(view, held) ? held : undefined;
+    const key = writer?.id ?? part.spec.name;
     const trial =
-      this.#failing.get(part.spec.name) ?? new RouteTrial(probe, this.#source.startProbe);
-    this.#failing.set(part.spec.name, trial);
-    return trial.poll(view, service, now.nowMs, true) && trial.status !== 500;
+      this.#failing.get(key) ??
+      new RouteTrial(probe, this.#source.startProbe, writer && ((_, { id }) => id === key));
+    this.#failing.set(key, trial);
+    return trial.suggestsMigration(view, service, now.nowMs);
   }
 
-  #ofVisitors(route: Route): Complaint | 'wait' | undefined {
+  #ofVisitors(route: Route, isLate: boolean): Complaint | 'wait' | undefined {
     const { part, now } = route;
     const [before, maxErrors] = [this.#visitors.get(part.spec.name), maxErrorsOf(part)];
     const changed = route.changed.filter((one) => one !== part);
@@ -176,26 +179,27 @@ export class RouteWatch {
     // At first, the figures may be of requests from before the services settled.
     if (latest === undefined || sinceMs < momentMs) {
       const { lastActiveMs = -Infinity } = this.#read(route, recentMs);
-      return Math.max(sinceMs, now.nowMs - lastActiveMs) < recentMs ? 'wait' : undefined;
+      return !isLate && Math.max(sinceMs, now.nowMs - lastActiveMs) < recentMs ? 'wait' : undefined;
     }
     const count = `${Math.round(minute.failures)} of its last ${Math.round(minute.attempts)} requests`;
     const cause = causeOf(route, `has failed ${count}`);
     return { latest, before, totals: [minute], maxErrors, cause };
   }
 
-  #ofProbes(route: Route): Complaint | 'wait' | undefined {
+  #ofProbes(route: Route, isLate: boolean): Complaint | 'wait' | undefined {
     const { view, release, part, service, now } = route;
     const before = probedOf(release, part)?.before;
     const trial = this.#trial(this.#after, route, service.current.spec);
     if (!trial?.poll(view, service, now.nowMs, isGoodStatus(before))) return undefined;
     const { status, probe } = trial;
-    if (status === undefined) return 'wait';
-    const answer =
-      status === 0
-        ? `has not answered GET ${probe.path}`
-        : `has answered GET ${probe.path} with status ${status} instead of ${before}`;
+    // The first probe gets its time, also past the deadline.
+    const isOverdue = isLate && isGoodStatus(before) && this.#settledMs(route) > slowPageMs;
+    if (status === undefined && !isOverdue) return 'wait';
+    const answer = !status
+      ? `has not answered GET ${probe.path}`
+      : `has answered GET ${probe.path} with status ${status} instead of ${before}`;
     // The trial goes on until a probe passes, so time proves the fault. A page that hangs allows only few probes.
-    return { latest: allFailed(fewRequests), cause: causeOf(route, answer) };
+    return { latest: allFailed(fewRequests), cause: causeOf(route, answer) + probeAdvice };
   }
 
   /** Returns the route's trial, and begins one if the route has too few visitors or was tried before. */
@@ -245,7 +249,7 @@ function heldTask(view: StoreView, { id }: ServiceRow): TaskRow | undefined {
 function ofHeldTask({ view, release, part, service }: Route): Complaint | undefined {
   const detail = heldTask(view, service)?.readiness?.detail;
   if (detail === undefined) return undefined;
-  const cause = `${part.spec.name} failed: ${detail} instead of ${probedOf(release, part)?.before}`;
+  const cause = `${part.spec.name} failed: ${detail} instead of ${probedOf(release, part)?.before}${probeAdvice}`;
   return { latest: allFailed(fewRequests), cause };
 }
 

@@ -209,15 +209,13 @@ function startSteps(cluster: SlowCluster): void {
     });
   });
 
-  test('warns of replicas whose port only a sidecar opens', async ({ expect }) => {
+  test('deploys replicas whose port only a sidecar opens', async ({ expect }) => {
     await using stack = project('side');
     const services = (replicas: number) => ({
       app: service(':', { deploy: { ...routed('side'), replicas } }),
       proxy: service(serve, { network_mode: 'service:app' }),
     });
-    expect((await stack.deploy(services(2), ' --timeout 80s')).text).toMatch(
-      /set replicas to 1.*not ready after/s,
-    );
+    expect((await stack.deploy(services(2))).code).toBe(0);
     expect((await stack.deploy(services(1))).code).toBe(0);
   });
 }

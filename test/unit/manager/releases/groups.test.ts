@@ -450,7 +450,7 @@ describe('a shared namespace', () => {
   it('holds although its services are apart from their proxy', async () => {
     const { rig } = await deployed({
       traefik: on('n1', traefik),
-      vpn: site,
+      vpn: { ...site, scale: 3 },
       app: on('n3', sidecar),
     });
     expect(rig.where('vpn', 'app')).toBe('n3');

@@ -287,6 +287,6 @@ describe('a plan that takes protection from a route', () => {
     const rig = new ReleasesRig();
     await rig.deploy(before);
     const { Warnings, Errors } = await rig.plan(after, { options: { Prune: true } });
-    expect(lines([...Errors, ...Warnings])).toEqual(expected);
+    expect(lines([...Errors, ...Warnings.filter(({ Service }) => Service)])).toEqual(expected);
   });
 });

@@ -3,6 +3,8 @@ import { expect, test } from 'vitest';
 
 import { awaitedProbe } from '../../../../manager/releases/route-probes.ts';
 import { routeFindings } from '../../../../manager/reports/problems/routes.ts';
+import { newTaskReadiness, newTaskStatus, TaskState } from '../../../../proto/gen/objects.ts';
+import { putValue } from '../../../lib/manager/store-fixture.ts';
 import { TrafficMeter } from '../../../../worker/dataplane/http/traffic-meter.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
@@ -18,6 +20,21 @@ class Rig extends ReleasesRig {
     if (probe === undefined) return { outcome: this.isSilent ? 'pending' : 0 };
     this.probes.push(probe);
     return { outcome: this.answer ?? Number(/app:(\d+)/.exec(this.running().join())[1]) };
+  }
+
+  meter = new TrafficMeter(() => undefined);
+  visit(seconds) {
+    for (let second = 0; second < seconds; second += 1) {
+      const { id, current } = this.named('web');
+      for (let at = 0; at < 4; at += 1)
+        this.meter.counter(id, current.version).answered(this.answer, 5);
+      this.traffic.record(
+        { nodeId: 'n1', source: this },
+        this.meter.take(this.nowMs, false),
+        this.nowMs,
+      );
+      this.run(1000);
+    }
   }
 
   async release(services, more?) {
@@ -36,7 +53,9 @@ test.each([
   rig.losesLeaders = true;
   expect(await rig.release(site(status))).toMatchObject({
     State: 'rolled-back',
-    Failure: { Cause: `the route of web ${text} since the release changed app` },
+    Failure: {
+      Cause: `the route of web ${text} since the release changed app (the label shoal.http.probe sets another path, or "off")`,
+    },
   });
 });
 
@@ -85,6 +104,53 @@ test("visitors do not end the migration of an image's volume", async () => {
   expect((await rig.status(2)).State).toBe('succeeded');
 });
 
+async function updatingWriter(order, status) {
+  const rig = Object.assign(new Rig(), { answer: 200 });
+  const web = (image) => ({
+    image,
+    volumes: [{ type: 'volume', source: 'data', target: '/data' }],
+    deploy: { ...site(0).web.deploy, update_config: { order } },
+  });
+  const more = { volumes: { data: { name: 'shop_data' } } };
+  await rig.release({ web: web('web:1') }, more);
+  rig.visit(30);
+  await rig.start({ web: web(order === 'stop-first' ? 'web:2' : 'web:hang') }, more);
+  rig.run(2000);
+  return Object.assign(rig, { answer: status });
+}
+
+test.each([
+  [503, 400, 'succeeded'],
+  [503, 700, 'rolled-back'],
+  [500, 30, 'rolled-back'],
+])('a writer that gives its visitors %i for %i s is %s', async (status, seconds, state) => {
+  const rig = await updatingWriter('stop-first', status);
+  rig.visit(seconds);
+  rig.answer = 200;
+  rig.visit(60);
+  expect((await rig.status(2)).State).toBe(state);
+});
+
+test.each([
+  [503, 'running'],
+  [500, 'rolled-back'],
+])('a writer that its node holds for status %i is %s after 150 s', async (status, state) => {
+  const rig = await updatingWriter('start-first', status);
+  const { id } = rig.view.tasks().find(({ byUpdate }) => byUpdate);
+  const readiness = newTaskReadiness({ obstacle: 'route', detail: 'fails' });
+  const value = newTaskStatus({ state: TaskState.starting, readiness });
+  rig.fixture.change({ ops: [putValue(id, { kind: 'taskStatus', value })] });
+  rig.run(150_000);
+  expect((await rig.status(2)).State).toBe(state);
+});
+
+test('the plan says that no probe follows a removal', async () => {
+  const rig = new Rig();
+  await rig.release(site(200));
+  const { Warnings } = await rig.plan({ web: site(200).web }, { options: { Prune: true } });
+  expect(JSON.stringify(Warnings)).toMatch(/removes app after .* check web/);
+});
+
 test('a tmpfs does not prolong an outage', async () => {
   const rig = new Rig();
   const keys = { volumes: [{ type: 'tmpfs', target: '/tmp' }] };
@@ -92,14 +158,16 @@ test('a tmpfs does not prolong an outage', async () => {
   expect((await rig.release(site(502, {}, keys))).State).toBe('rolled-back');
 });
 
-test('a page that hangs fails a release with a short timeout', async () => {
-  const rig = new Rig();
-  await rig.release(site(200));
-  const outcomes = [200, 0];
-  rig.startProbe = (_, { probe }) => ({ outcome: probe ? (outcomes.shift() ?? 'pending') : 0 });
-  const { State } = await rig.release(site(0), { options: { TimeoutSeconds: 60 } });
-  expect(State).toBe('rolled-back');
-});
+test.each([[200, 0], [200]])(
+  'a page that hangs fails a short timeout (%#)',
+  async (...outcomes) => {
+    const rig = new Rig();
+    await rig.release(site(200));
+    rig.startProbe = (_, { probe }) => ({ outcome: probe ? (outcomes.shift() ?? 'pending') : 0 });
+    const { State } = await rig.release(site(0), { options: { TimeoutSeconds: 60 } });
+    expect(State).toBe('rolled-back');
+  },
+);
 
 test('a new task must pass its probe while the rollback restores a dependency', async () => {
   const rig = new Rig();

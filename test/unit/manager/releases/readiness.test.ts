@@ -333,3 +333,39 @@ test.each([
 ])('describes the listener %s', (address, text) => {
   expect(closedPortText(80, parseListeners(`   0: ${address} 00000000:0000 0A 0:0\n`))).toBe(text);
 });
+
+test.each([
+  ['only their sidecar opens', { 80: 0 }, 1],
+  ['opens late', { 80: 90 }, 2],
+])('replicas deploy and update with a port that %s', async (_, ports, slots) => {
+  await group[Symbol.asyncDispose]();
+  const listeners = (id) => (assignments.get(id).slot <= slots ? listenersOf(id) : []);
+  const idAt = (host) =>
+    [...assignments.values()].findLast(({ addresses }) =>
+      addresses.some(({ address }) => address.startsWith(`${host}/`)),
+    ).taskId;
+  startAgent(async (host) => listeners(idAt(host)).length > 0, listeners);
+  const [prepare, joined] = [executor.prepare.bind(executor), new Map()];
+  executor.prepare = (one, ...rest) => {
+    joined.set(
+      one.taskId,
+      one.spec.container.shares.map(({ container }) => container),
+    );
+    return prepare(one, ...rest);
+  };
+  const inspect = executor.inspect.bind(executor);
+  executor.inspect = async (id, signal) => {
+    const view = await inspect(id, signal);
+    return view && { ...view, joined: joined.get(id) };
+  };
+  program = ports;
+  const depends_on = { web: { condition: 'service_started' } };
+  const side = { network_mode: 'service:web', networks: undefined, restart: 'always', depends_on };
+  for (const image of ['web:1', 'web:2']) {
+    const { Release } = await rig.start({ web: { ...routed, image, scale: 2 }, side });
+    gaps = 0;
+    await pass(240);
+    expect(await rig.status(Release)).toMatchObject({ State: 'succeeded' });
+  }
+  expect(gaps).toBe(0);
+});

@@ -22,6 +22,7 @@ import { NodeAvailability } from '../../../../proto/gen/specs.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 import { startedMessage } from '../../../../common/pure/image-volumes.ts';
 import { exportNode } from '../../../../manager/controlapi/volumes/archive-plan.ts';
+import { updateWrite } from '../../../../manager/controlapi/services/update.ts';
 import { putValue } from '../../../lib/manager/store-fixture.ts';
 
 const volume = 'shop_app.1_files-872fa104';
@@ -212,7 +213,10 @@ describe("an image's volume", () => {
     const copies = [newVolumeCopy({ name: volume })];
     rig.nodeDescription('n1', { volumes: newVolumeInventory({ copies }) });
     expect(problems()).toEqual([]);
-    await rig.deploy({ app: { image: 'app:2' } });
+    const { spec } = rig.named('app').current;
+    const task = { ...spec.task, container: { ...spec.task.container, image: 'app:2' } };
+    rig.fixture.change(updateWrite(rig.named('app'), { ...spec, task }));
+    rig.run(30_000);
     expect(problems()).toEqual([expect.stringContaining(`without the data of volume ${volume}`)]);
     await rig.deploy({ app: { image: 'app:2', ...disposable } });
     expect(problems()).toEqual([]);

@@ -131,6 +131,14 @@ it('reports a slow restart, and ends it although a release is rolled back meanwh
   expect(rig.running()).toEqual(['db db:1', 'web web:1']);
 });
 
+it('restarts the remaining services after a deploy', async () => {
+  const rig = await deployedPair();
+  await command(rig, 'restart', ['db', 'web']);
+  await rig.deploy({ ...pair, added: {} });
+  rig.run(60_000);
+  expect(rig.started).toEqual(['added added:1', 'db db:1', 'web web:1']);
+});
+
 it('finishes a down without its client, and says that the volumes stay', async () => {
   const rig = await deployedPair();
   const oneOff = readProject(

@@ -154,6 +154,11 @@ describe('evidence', () => {
 
   it.each([
     ['chown', { ...db, command: ['sh', '-c', 'mkdir -p x && chown -R postgres .'] }, /^$/],
+    [
+      'a client',
+      { ...db, command: ['pg_receivewal', '-h', 'postgres', '-U', 'postgres'] },
+      /^server\S+ optional$/,
+    ],
     ['an unknown program', at(pgdata), /^server\/other\/shop_data optional$/],
     [
       'chown before the server',

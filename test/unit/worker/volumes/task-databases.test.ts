@@ -2,6 +2,11 @@ import { expect, it, vi } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { TaskState } from '../../../../proto/gen/objects.ts';
 import { TaskDatabases } from '../../../../worker/volumes/task-databases.ts';
+import { TaskGroup } from '../../../../common/run/task-group.ts';
+import { TaskSet } from '../../../../worker/agent/task-set.ts';
+import { FakeExecutor } from '../../../lib/fakes/fake-executor.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 it('repeats the checkpoint of an exit until it succeeds, and then no more', async () => {
   const checkpoint = vi
@@ -30,4 +35,21 @@ it.each([
   for (const state of states)
     await databases.observe(assignment, { state: TaskState.failed }, { taskId: 't', state });
   expect(checkpoint).toHaveBeenCalledTimes(count);
+});
+
+it('keeps an orphan, with a warning, until the engine has handed over its log', async () => {
+  const [clock, executor] = [new VirtualClock(), new FakeExecutor()];
+  const checkpoint = vi
+    .fn<() => Promise<void>>()
+    .mockRejectedValueOnce(new ShoalError('engineRefused', 'cannot mount'));
+  const databases = new TaskDatabases({ host: { checkpoint }, clock });
+  await using group = new TaskGroup();
+  const secrets = { releaseOthers: async () => undefined };
+  executor.put('stray', { state: 'running' });
+  new TaskSet({ executor, databases, secrets, clock, group, log: new KeptLog() }).removeOrphans();
+  await clock.settle();
+  expect(executor.containers.size).toBe(1);
+  expect(databases.warnings).toEqual([expect.stringContaining('docker rm')]);
+  await clock.advance(3000);
+  expect([executor.containers.size, databases.warnings]).toEqual([0, []]);
 });

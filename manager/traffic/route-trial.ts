@@ -1,24 +1,33 @@
-import type { RouteProbe } from '../../../proto/gen/routes.ts';
-import { isGoodStatus } from '../../specs/route-probe.ts';
-import { isServing } from '../../specs/serving.ts';
-import type { ServiceRow } from '../../store/rows.ts';
-import type { StoreView } from '../../store/view.ts';
-import { fewRequests, momentMs } from '../../traffic/route-judge.ts';
-import type { ProbeCall, StartProbe } from '../../traffic/route-probes.ts';
+import type { RouteProbe } from '../../proto/gen/routes.ts';
+import { isGoodStatus } from '../specs/route-probe.ts';
+import { isServing } from '../specs/serving.ts';
+import type { ServiceRow, TaskRow } from '../store/rows.ts';
+import type { StoreView } from '../store/view.ts';
+import { fewRequests, momentMs } from './route-judge.ts';
+import type { ProbeCall, StartProbe } from './route-probes.ts';
 
-/** Probes the serving tasks of one service in turn, until one gives a good status. */
+type TaskFilter = (view: StoreView, task: TaskRow) => boolean;
+
+/** Probes tasks of one service in turn, by default the serving ones, until one gives a good status. */
 export class RouteTrial {
   readonly probe: RouteProbe;
   /** The latest status, which is 0 if the task gave none. Undefined until a node has answered. */
   status: number | undefined;
   readonly #start: StartProbe | undefined;
+  readonly #isTried: TaskFilter;
   #call: ProbeCall | undefined;
   #calls = 0;
   #nextMs = 0;
 
-  constructor(probe: RouteProbe, start: StartProbe | undefined) {
+  constructor(probe: RouteProbe, start: StartProbe | undefined, isTried: TaskFilter = isServing) {
     this.probe = probe;
+    this.#isTried = isTried;
     this.#start = start;
+  }
+
+  /** Polls, and returns true while the tasks fail as they would in a migration. Status 500 shows an application that has started. */
+  suggestsMigration(view: StoreView, service: ServiceRow, nowMs: number): boolean {
+    return this.poll(view, service, nowMs, true) && this.status !== 500;
   }
 
   /** Returns true while the trial goes on. Unless it `persists`, any status ends it, and so do a few calls without one. */
@@ -30,7 +39,7 @@ export class RouteTrial {
     const hasTried = this.status !== undefined || this.#calls >= fewRequests;
     if (persists ? isGoodStatus(this.status) : hasTried) return false;
     if (nowMs < this.#nextMs) return true;
-    const tasks = view.tasksOfService(service.id).filter((task) => isServing(view, task));
+    const tasks = view.tasksOfService(service.id).filter((task) => this.#isTried(view, task));
     const first = this.#calls % Math.max(1, tasks.length);
     for (const { id, nodeId } of [...tasks.slice(first), ...tasks]) {
       const node = view.node(nodeId);
