@@ -35,6 +35,8 @@ function projectConfig(project: Project): TestProjectInlineConfiguration {
         { name: 'shared', description: 'Needs a file in SHOAL_TEST_REFERENCE.' },
       ],
       pool: 'forks',
+      // Modules hold no state, and loading them again for each file takes longer than the tests.
+      isolate: project.name !== 'unit',
       testTimeout: project.testTimeoutMs,
       // A log of a run should show the whole difference.
       chaiConfig: { truncateThreshold: 0 },
