@@ -1,6 +1,6 @@
 // The life cycle table: what becomes of a task, given its node and what ties it there.
 import { TaskState } from '../../proto/gen/objects.ts';
-import { NodeAvailability } from '../../proto/gen/specs.ts';
+import { NodeAvailability, UpdateOrder } from '../../proto/gen/specs.ts';
 import { isRebooting } from '../specs/reboot.ts';
 import { isDown } from '../store/node-status.ts';
 import type { NodeRow, TaskRow } from '../store/rows.ts';
@@ -127,7 +127,10 @@ function hasOnlyNode(one: Case): boolean {
 function mayStartElsewhere(one: Case): boolean {
   const { view, task, tie } = one;
   if (!hasFeature(view, 'nodeHealth')) return false;
-  const isTooLate = isStalled(one.node) ? task.reportedState > TaskState.starting : hasStarted(one);
+  // A stalled node cannot stop a container that has started.
+  const mayOverlap = task.revision.spec.update?.order === UpdateOrder.startFirst;
+  const isTooLate =
+    mayOverlap && isStalled(one.node) ? task.reportedState > TaskState.starting : hasStarted(one);
   if (task.slot === 0 || !isPlaced(task) || isTooLate) return false;
   if (tie.home !== 'free' || tie.writes || tie.writesRemotely || isJobSpec(task.revision.spec))
     return false;

@@ -3,7 +3,7 @@ import { parseArgs } from 'node:util';
 
 import { runBatches, seedsPerProcess } from './runner/batches.ts';
 import { fixedFailures, knownFailures } from '../walk/known-failures.ts';
-import { describePlan } from './clients/plan.ts';
+import { describePlan, idsOf } from './clients/plan.ts';
 import { firstComposeSeed } from './runner/options.ts';
 import { optionsOf, parseReplay, replayCommand, UsageError, type Replay } from './runner/replay.ts';
 import { failureReport, successLine } from './runner/report.ts';
@@ -82,6 +82,9 @@ async function main(): Promise<number> {
   const known = values.known === undefined ? undefined : findKnown(values.known);
   const seeds = seedsOf(known === undefined ? values : { seed: String(known.seed) });
   const replay = known ?? parseReplay(seeds.first, values);
+  const ids = replay.keep && idsOf(planOf(replay, optionsOf(replay)));
+  const unknown = [...(replay.keep ?? [])].filter((id) => !ids.includes(id));
+  if (unknown.length > 0) throw new UsageError(`--keep: the plan has no ${unknown.join(', ')}`);
   if (values.plan === true) return printPlan(replay);
   const jobs = Number(values.jobs ?? 1);
   const isLong = seeds.count > seedsPerProcess || jobs > 1;

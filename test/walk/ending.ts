@@ -124,10 +124,14 @@ async function checkNothingLeft(cluster: WalkCluster): Promise<void> {
   cluster.fail('C9', left[0].split(' ')[0], left.join(', '));
 }
 
-/** Leaves out the report of a slow node while the slowness lasts. */
+/** Leaves out the true reports of lasting slowness, and of a clock's jump in the last hour. */
 async function problemsOf(cluster: WalkCluster): Promise<readonly Problem[] | undefined> {
   const problems = await cluster.get('/shoal/problems');
-  return problems?.filter(({ Kind }) => Kind !== 'node-impaired' || !slownessOf(cluster));
+  const isTrue = {
+    'node-impaired': slownessOf(cluster) !== undefined,
+    'clock-wrong': cluster.faultsSince(cluster.nowMs() - 3_600_000).includes('clockJump'),
+  };
+  return problems?.filter(({ Kind }) => !isTrue[Kind]);
 }
 
 function textOf(problems: readonly Problem[] | undefined): string {

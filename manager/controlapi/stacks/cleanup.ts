@@ -4,7 +4,7 @@ import { fileKinds, fileReferences } from '../../../common/pure/file-references.
 import { limits } from '../../../common/pure/limits.ts';
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import type { NetworkSpec } from '../../../proto/gen/specs.ts';
+import type { NetworkSpec, ServiceSpec } from '../../../proto/gen/specs.ts';
 import { imageVolumesOfStack } from '../../volumes/rules/slots.ts';
 import {
   keptReleases,
@@ -58,6 +58,15 @@ export function objectsOfStack(view: StoreView, stack: string): readonly StackOb
   return [...files, ...networks];
 }
 
+/** The secrets, configs and networks that a spec refers to. */
+export function objectIdsOf(spec: ServiceSpec | undefined): readonly string[] {
+  return [
+    ...fileReferences(spec?.task?.container).map(({ id }) => id),
+    ...(spec?.task?.networks ?? []).map(({ target }) => target),
+    ...routeSecretIds(spec?.route),
+  ];
+}
+
 /** Removes the parts of releases that are not kept, then what only they used, and at last a row that remembers nothing. */
 export function nextCleanup(view: StoreView, stack: StackRow, nowMs: number): Draft | undefined {
   const draft = { reason: 'release staging', reads: [readReleases(stack)], claims: [] };
@@ -68,13 +77,7 @@ export function nextCleanup(view: StoreView, stack: StackRow, nowMs: number): Dr
     .slice(0, limits.deciderChunkOps);
   if (old.length > 0)
     return { ...draft, ops: old.map(({ id }) => deleteOp(Table.releaseParts, id)) };
-  const used = new Set(
-    parts.flatMap(({ spec: { service } }) => [
-      ...fileReferences(service?.task?.container).map(({ id }) => id),
-      ...(service?.task?.networks ?? []).map(({ target }) => target),
-      ...routeSecretIds(service?.route),
-    ]),
-  );
+  const used = new Set(parts.flatMap(({ spec }) => objectIdsOf(spec.service)));
   for (const { id, spec, removal } of objectsOfStack(view, stack.id)) {
     if (used.has(id) || !spec.labels.has(managedLabel)) continue;
     const change = attempt(() => removal(view));

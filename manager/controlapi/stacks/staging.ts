@@ -58,6 +58,7 @@ import { withoutServices } from '../../releases/commands.ts';
 import { putRecord } from '../variables/plan-variables.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { currentData } from '../../releases/data-record.ts';
+import { objectIdsOf, objectsOfStack } from './cleanup.ts';
 
 /** The reason of the change sets that the timeline leaves out. */
 const stagingReason = 'release staging';
@@ -224,6 +225,10 @@ export function startRelease(
   const checkBasis = (view: StoreView): void => {
     if (basisOf(view, plan.Stack, parts) !== plan.Basis) throw stalePlan(plan.Stack);
   };
+  const objectIds = (view: StoreView): Set<string> =>
+    new Set(objectsOfStack(view, plan.Stack).map(({ id }) => id));
+  const used = new Set(services.flatMap(({ spec }) => objectIdsOf(spec)));
+  const reused = objectIds(parts.proposer.view).intersection(used);
   const prepare = (view: StoreView, stack: StackRow | undefined): readonly Release[] => {
     const busy = isRestoring(view)
       ? 'the cluster is still being restored: see "shoal status"'
@@ -243,6 +248,8 @@ export function startRelease(
     ]);
     return await lock.write((view, stack) => {
       checkBasis(view);
+      // Until the lock was taken, the leader could remove what only a failed release had used.
+      if (!reused.isSubsetOf(objectIds(view))) throw stalePlan(plan.Stack);
       const release = newRelease({
         id: lock.id,
         actor: actorName(context.actor),

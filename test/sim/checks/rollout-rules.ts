@@ -341,12 +341,14 @@ export class RolloutRules {
     if (before !== undefined && before.delayMs > 0) this.#seen('restart waited for its delay');
     const hasWaited = waitedMs + slackMs >= oldTaskStopMs;
     // A move to another node starts the new task while the old one runs, or abandons a replacement
-    // that never started.
+    // that never started; with start-first, also one that never became ready.
+    const tooLate =
+      orderOf(service) === UpdateOrder.stopFirst ? TaskState.starting : TaskState.running;
     const isMove = rows.some(
       (task) =>
         task.move &&
         task.updatedAtMs === after.updatedAtMs &&
-        (isWanted(task) || task.reportedState < TaskState.starting),
+        (isWanted(task) || task.reportedState < tooLate),
     );
     const isFirst = isMove || (after.byUpdate && orderOf(service) !== UpdateOrder.stopFirst);
     const old = rows.find((task) => task.id !== after.id && this.#isStopping(task));

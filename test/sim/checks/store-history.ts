@@ -230,6 +230,7 @@ class Follower {
     for (const table of [Table.volumes, Table.stacks, Table.releaseParts, Table.slots])
       add(table, view.rows(table));
     add(Table.backupRepositories, view.rows(Table.backupRepositories));
+    add(Table.variableSets, view.rows(Table.variableSets));
     this.#parts.restarted(view.revision);
     this.#resumed.replaced(view.revision);
   }

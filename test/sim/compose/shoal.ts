@@ -20,6 +20,7 @@ import { runRepositorySet } from '../../../cli/commands/volume/repository.ts';
 import { runVolumeRestore } from '../../../cli/commands/volume/restore.ts';
 import { releaseMs, type Outcome, type Session } from '../../walk/cluster.ts';
 import type { World } from '../world.ts';
+import { runJobRun } from '../../../cli/commands/job/jobs.ts';
 
 /** A shorter pause between two polls would cost steps, and show nothing more. */
 const pauseMsMin = 700;
@@ -57,6 +58,7 @@ const verbs: Record<string, (context: CommandContext, words: string[], args) => 
       ),
     'env set': (context, words, args) =>
       runEnvSet(context, { ...args, words, options: args.flags }, signal),
+    'job run': (context, [ref], args) => runJobRun(context, { ...args, ref }, signal),
     'node drain': (context, [node], args) => runNodeDrain(context, { ...args, node }, signal),
     'node update': (context, [node], args) => runNodeUpdate(context, { ...args, node }, signal),
     'volume move': (context, [name, node], args) =>
