@@ -38,3 +38,8 @@ export function checkVariables(values: ReadonlyMap<string, string>): void {
 function refuse(message: string): never {
   throw new ShoalError('invalidArgument', message);
 }
+
+/** False for the digest of an unset variable, and for that of the empty text. */
+export function hasValue(digest = ''): boolean {
+  return digest !== '' && digest !== 'e3b0c44298fc1c14';
+}

@@ -16,6 +16,7 @@ import { copiesOf } from '../volumes/rules/copies.ts';
 import { mainSlotOf, mountPointsOf } from '../volumes/rules/mounts.ts';
 import { imageVolumesOf } from '../volumes/rules/slots.ts';
 import { volumeRow } from '../volumes/rules/users.ts';
+import { givenToStack } from './given-variables.ts';
 import { overlaps } from './host-paths.ts';
 import { isMember, keptReleases, partsOf, servicesOfStack } from './stack.ts';
 
@@ -91,16 +92,17 @@ function reconstruct(view: StoreView, { id, releases }: StackRow): readonly Data
 }
 
 /** The record to store now. It is the stored object itself if nothing has changed. */
-export function currentData(view: StoreView, { id, memory }: StackRow): StackRow['memory']['data'] {
+export function currentData(view: StoreView, stack: StackRow): StackRow['memory']['data'] {
   if (!hasFeature(view, 'dataRecords')) return undefined;
-  const mounts = dataRecord(view, id);
-  const isSame = keyOf(mounts) === keyOf(memory.data?.mounts ?? []);
-  return isSame ? memory.data : newStackData({ ...memory.data, mounts });
+  const [{ data }, mounts] = [stack.memory, dataRecord(view, stack.id)];
+  const next = newStackData({ ...data, mounts, variables: givenToStack(view, stack, mounts) });
+  return keyOf(next) === keyOf(data) ? data : next;
 }
 
-function keyOf(mounts: readonly DataMount[]): string {
+function keyOf({ mounts, variables } = newStackData()): string {
   return mounts
     .map((one) => encodeDataMount(one).join())
+    .concat(variables.map(({ name, file }) => `${name}=${file}`))
     .toSorted()
     .join(' ');
 }

@@ -7847,6 +7847,8 @@ export interface StackData {
   readonly mounts: readonly DataMount[];
   /** The images of the kept releases and of the latest one, as far as nodes have fetched them ahead. */
   readonly images: readonly ImagePaths[];
+  /** The variables that had a value while the data was in use. */
+  readonly variables: readonly GivenVariable[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -7856,6 +7858,7 @@ export function newStackData(fields: Partial<StackData> = {}): StackData {
   const value: StackData = {
     mounts: fields.mounts ?? noItems,
     images: fields.images ?? noItems,
+    variables: fields.variables ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -7883,15 +7886,21 @@ export function writeStackData(writer: Writer, value: StackData): void {
     writeImagePaths(writer, item);
     writer.finish(mark);
   }
+  for (const item of value.variables) {
+    const mark = writer.begin(4562);
+    writeGivenVariable(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const stackDataFields: readonly number[] = [1, 2];
+const stackDataFields: readonly number[] = [1, 2, 570];
 
 export function readStackData(reader: Reader): StackData {
   const value: Draft<StackData> = {
     mounts: noItems,
     images: noItems,
+    variables: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -7909,8 +7918,74 @@ export function readStackData(reader: Reader): StackData {
         reader.leave(outerEnd);
         break;
       }
+      case 4562: {
+        const outerEnd = reader.enter('variables');
+        value.variables = reader.added('variables', value.variables, readGivenVariable(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, stackDataFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface GivenVariable {
+  readonly name: string;
+  /** The `env_file` that passed it on, if any. */
+  readonly file: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A GivenVariable of `fields`, with defaults for the rest. */
+export function newGivenVariable(fields: Partial<GivenVariable> = {}): GivenVariable {
+  const value: GivenVariable = {
+    name: fields.name ?? '',
+    file: fields.file ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeGivenVariable(value: GivenVariable): Uint8Array {
+  const writer = new Writer();
+  writeGivenVariable(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeGivenVariable(bytes: Uint8Array): GivenVariable {
+  return readGivenVariable(new Reader(bytes, 'GivenVariable'));
+}
+
+export function writeGivenVariable(writer: Writer, value: GivenVariable): void {
+  if (value.name !== '') writer.string(10, value.name);
+  if (value.file !== '') writer.string(18, value.file);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const givenVariableFields: readonly number[] = [1, 2];
+
+export function readGivenVariable(reader: Reader): GivenVariable {
+  const value: Draft<GivenVariable> = {
+    name: '',
+    file: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18:
+        value.file = reader.string('file');
+        break;
+      default:
+        unknown = reader.skip(tag, givenVariableFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -28,4 +28,6 @@ export interface ServiceVariables {
   readonly Files: Readonly<Record<string, string>>;
   /** The files of `env_file` that are missing or empty. */
   readonly MissingFiles: readonly string[];
+  /** The files of `env_file` that are the project's `.env`. A name that leaves one counts as unset. */
+  readonly DotenvFiles: readonly string[];
 }

@@ -111,7 +111,7 @@ function variablesOf(
   service: string,
   disk: ProjectDisk,
 ): ServiceVariables {
-  const { reads, files, missingFiles } = project.variableUses(service);
+  const { reads, files, missingFiles, dotenvFiles } = project.variableUses(service);
   const digestOf = (value: string | undefined): string =>
     value === undefined ? '' : disk.sha256(encodeUtf8(value)).slice(0, digestLength);
   // A line such as `A=${A:-1}` reads its own name while that is still unset.
@@ -128,6 +128,7 @@ function variablesOf(
     ),
     Files: files,
     MissingFiles: missingFiles,
+    DotenvFiles: dotenvFiles,
   };
 }
 

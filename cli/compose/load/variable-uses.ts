@@ -11,6 +11,7 @@ export interface VariableUses {
   readonly files: Readonly<Record<string, string>>;
   /** The files of `env_file` that are missing or empty. */
   readonly missingFiles: readonly string[];
+  readonly dotenvFiles: readonly string[];
 }
 
 /** `tree` is the completed project, and `declared` still has its `env_file` keys. */
@@ -18,7 +19,7 @@ export function variableUses(
   name: string,
   { tree, declared }: Record<'tree' | 'declared', Tree>,
   { directory, variables }: Discovery,
-  { host, derived, filled }: Sources,
+  { host, derived, filled, dotenvs }: Sources,
 ): VariableUses {
   const service = treeAt(tree, 'services', name);
   const reads = new Map<string, VariableUses['reads'][number]>();
@@ -54,10 +55,15 @@ export function variableUses(
   const files = [...entriesOf(treeAt(service, 'environment'))].flatMap(([key, { origin }]) =>
     origin.envFile === undefined ? [] : [[key, relative(origin.envFile)] as const],
   );
-  const missingFiles = envFilesOf(treeAt(declared, 'services', name)).flatMap((path) =>
-    filled.has(path) ? [] : relative(path),
-  );
-  return { reads: [...reads.values()], files: Object.fromEntries(files), missingFiles };
+  const paths = envFilesOf(treeAt(declared, 'services', name));
+  const missingFiles = paths.filter((path) => !filled.has(path)).map(relative);
+  const dotenvFiles = paths.filter((path) => dotenvs.has(path)).map(relative);
+  return {
+    reads: [...reads.values()],
+    files: Object.fromEntries(files),
+    missingFiles,
+    dotenvFiles,
+  };
 }
 
 function envFilesOf(service: Tree | undefined): string[] {

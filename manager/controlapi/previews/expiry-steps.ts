@@ -1,6 +1,6 @@
 // The change sets that remove an expired preview. From the first to the last, the stack accepts no request.
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
-import { newStackMemory, type Preview } from '../../../proto/gen/objects.ts';
+import { newStackMemory, Table, type Preview } from '../../../proto/gen/objects.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { Write } from '../../leader/leader-writer.ts';
 import { expiryMsOf, isVisiblePreview } from '../../releases/previews.ts';
@@ -12,7 +12,7 @@ import {
   servicesOfStack,
   stackOf,
 } from '../../releases/stack.ts';
-import { homeOf, putOp } from '../../store/ops.ts';
+import { deleteOp, homeOf, putOp } from '../../store/ops.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isSuspended } from '../../volumes/rules/previews.ts';
@@ -72,6 +72,8 @@ export function lastStep({ view, stack }: PreviewState, kept: readonly string[])
   // A remembered data path is never uploaded again, so a new stack would start without its files.
   const hasAll = volumes.length > 0 && memory.volumes.every((name) => kept.includes(name));
   const value = { ...(hasAll ? memory : newStackMemory({ nameKey: memory.nameKey })), volumes };
+  // Data that stays may need its passwords.
+  const variables = volumes.length === 0 && view.row(Table.variableSets, id);
   return {
     reason:
       kept.length === 0
@@ -81,6 +83,7 @@ export function lastStep({ view, stack }: PreviewState, kept: readonly string[])
     ops: [
       putOp({ ...homeOf.stackMemory, key: id }, { kind: 'stackMemory', value }),
       putReleases(stack, { preview: undefined }),
+      ...(variables ? [deleteOp(Table.variableSets, id)] : []),
     ],
   };
 }

@@ -1,42 +1,52 @@
 // Finds the values that a deploy would take from a service because a variable or a file is missing.
-import type { VariableRecord } from '../../../proto/gen/objects.ts';
+import { hasValue } from '../../../common/pure/variables.ts';
+import type { GivenVariable, VariableRecord } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { ServiceVariables } from '../../../proto/http/variables.ts';
+import { environmentOf, givenTo } from '../../releases/given-variables.ts';
 
 interface Update {
   readonly before: ServiceSpec;
   readonly after: ServiceSpec;
   /** What `before` was made from. Absent if 0.4.0 or an older release has deployed it. */
   readonly record: VariableRecord | undefined;
-  readonly emptyDigest: string;
 }
 
 /** The names of the variables that had a value and are now unset. */
 export function blankedVariables(
-  { before, after, record, emptyDigest }: Update,
-  { Unset, Files, MissingFiles }: ServiceVariables,
+  { before, after, record }: Update,
+  facts: ServiceVariables,
 ): ReadonlySet<string> {
-  const unset = Unset.filter(({ Name, Key }) => {
+  const unset = facts.Unset.filter(({ Name, Key }) => {
     const digest = record?.digests.get(Name);
-    if (digest !== undefined) return digest !== '' && digest !== emptyDigest;
+    if (digest !== undefined) return hasValue(digest);
     // The variable is new to the service, or nothing is recorded. The evidence is then a text that its key loses.
     const kept = textsAt(after, Key);
     return textsAt(before, Key).some((text) => Boolean(text) && !kept.includes(text));
   });
   const next = environmentOf(after);
-  const dropped = [...environmentOf(before)].filter(
-    ([name, value]) =>
-      value !== '' &&
-      // A file of defaults may have `NAME=` beneath the missing file.
-      (!next.has(name) || (next.get(name) === '' && record !== undefined && name in Files)) &&
-      MissingFiles.some((file) => record === undefined || record.files.get(name) === file),
-  );
-  return new Set([...unset.map(({ Name }) => Name), ...dropped.map(([name]) => name)]);
+  const dropped = record
+    ? lostVariables(givenTo(before, record), after, { ...facts, Unset: [] })
+    : [...environmentOf(before)].flatMap(([name, value]) =>
+        value && !next.has(name) && facts.MissingFiles.length > 0 ? name : [],
+      );
+  return new Set([...unset.map(({ Name }) => Name), ...dropped]);
 }
 
-export function environmentOf({ task }: ServiceSpec): ReadonlyMap<string, string> {
-  const pairs = task?.container?.env.map((line) => line.split(/=(.*)/s));
-  return new Map(pairs?.map(([name = '', value = '']) => [name, value]));
+/** The names among `given` that are unset, have left `.env`, or whose file is missing. */
+export function lostVariables(
+  given: readonly GivenVariable[],
+  after: ServiceSpec,
+  { Unset, Files, MissingFiles, DotenvFiles }: ServiceVariables,
+): readonly string[] {
+  const next = environmentOf(after);
+  const lost = given.filter(({ name, file }) => {
+    if (file === '') return Unset.some(({ Name }) => Name === name);
+    // A file of defaults may have `NAME=` beneath that file.
+    const isGone = !next.has(name) || (next.get(name) === '' && (Files[name] ?? file) !== file);
+    return isGone && (MissingFiles.includes(file) || DotenvFiles.includes(file));
+  });
+  return lost.map(({ name }) => name);
 }
 
 /** What a Compose key has become in a spec. Empty for a key that leaves no trace, such as the argument of a build. */

@@ -1,5 +1,6 @@
 // What a plan says about variables, and what its release records of them.
 import { equalBytes } from '../../../common/pure/bytes.ts';
+import { hasValue } from '../../../common/pure/variables.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import {
   encodeVariableRecord,
@@ -8,13 +9,15 @@ import {
   type VariableRecord,
 } from '../../../proto/gen/objects.ts';
 import type { Project, ProjectService } from '../../../proto/ports/stack-api.ts';
+import { dataRecord } from '../../releases/data-record.ts';
+import { environmentOf } from '../../releases/given-variables.ts';
 import { currentRelease, partsOf } from '../../releases/stack.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { homeOf, putOp } from '../../store/ops.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { PlanDraft } from '../stacks/draft.ts';
 import type { ServicePlan } from '../stacks/plan-service.ts';
-import { blankedVariables, environmentOf } from './blanks.ts';
+import { blankedVariables, lostVariables } from './blanks.ts';
 import { deployedRecords, digestOf, storedFor, type Hasher } from './stored.ts';
 
 interface Context extends Hasher {
@@ -48,7 +51,8 @@ export function admitVariables(
 export function checkVariableChanges(context: Context, members: readonly ServicePlan[]): void {
   const { draft, stored: view } = context;
   const records = deployedRecords(view, draft.stack);
-  const emptyDigest = digestOf(context, '');
+  const hasData = dataRecord(view, draft.stack).length > 0;
+  const given = (hasData && view.row(Table.stacks, draft.stack)?.memory.data?.variables) || [];
   const losers = new Map<string, string[]>();
   for (const service of members) {
     const { name: Service, action, before, spec: after, variableFacts: facts } = service;
@@ -63,16 +67,13 @@ export function checkVariableChanges(context: Context, members: readonly Service
         'until the next deploy, it gets earlier values of stored variables',
         revived(context, service, record),
       );
-    if (facts === undefined || before === undefined) continue;
-    const blanked = blankedVariables(
-      { before: before.current.spec, after, record, emptyDigest },
-      facts,
-    );
+    if (facts === undefined) continue;
+    const blanked = before
+      ? blankedVariables({ before: before.current.spec, after, record }, facts)
+      : new Set(lostVariables(given, after, facts));
     for (const name of blanked) losers.set(name, [...(losers.get(name) ?? []), Service]);
     const defaulted = [...(record?.digests ?? [])].flatMap(([name, digest]) =>
-      digest && digest !== emptyDigest && facts.Digests[name] === '' && !blanked.has(name)
-        ? name
-        : [],
+      hasValue(digest) && facts.Digests[name] === '' && !blanked.has(name) ? name : [],
     );
     warn('defaults replace variables that are no longer set', defaulted);
   }

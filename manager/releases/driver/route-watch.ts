@@ -39,7 +39,7 @@ import { RouteTrial } from '../../traffic/route-trial.ts';
 import { trafficWindowMsMax, type TrafficReading } from '../../traffic/traffic-view.ts';
 import { faultWith, isSettled, type PartProgress } from '../progress.ts';
 import { probedOf } from '../route-probes.ts';
-import { isMember, partsOf, serviceOfPart } from '../stack.ts';
+import { isMember, partsOf, serviceOfPart, servicesOfStack } from '../stack.ts';
 
 /** A page that has worked gets this long to answer, because a new task's caches are cold. */
 const slowPageMs = 25_000;
@@ -88,7 +88,7 @@ export class RouteWatch {
     const parts = partsOf(view, release);
     const isDue = release.hasFallback && release.probed.length === 0 && parts.some(isChanged);
     if (!isDue || parts.some((part) => part.step !== undefined || turnsOff(view, part))) return [];
-    const open = routesOf(moment).filter((route) => {
+    const open = routesOf(moment, formerServer).filter((route) => {
       const { part, service } = route;
       // The running tasks have the old port and protocol.
       const spec = { ...service.current.spec, labels: part.spec.service?.labels ?? new Map() };
@@ -202,7 +202,7 @@ export class RouteWatch {
     return { latest: allFailed(fewRequests), cause: causeOf(route, answer) + probeAdvice };
   }
 
-  /** Returns the route's trial, and begins one if the route has too few visitors or was tried before. */
+  /** Returns the route's trial, and begins one if the route has too few visitors, was tried before, or moves to another service. */
   #trial(trials: Map<string, RouteTrial>, route: Route, spec: ServiceSpec): RouteTrial | undefined {
     const { view, release, part } = route;
     const [{ name }, probe] = [part.spec, probeOf(spec)];
@@ -212,7 +212,7 @@ export class RouteWatch {
       this.#read(route, recentMs).sum.requests < manyRequests;
     const hasWorked = isGoodStatus(probedOf(release, part)?.before);
     const timeoutMs = hasWorked ? slowPageMs : probe.timeoutMs;
-    if (isQuiet || hasWorked)
+    if (isQuiet || hasWorked || spec.name !== part.spec.service?.name)
       trials.set(name, new RouteTrial({ ...probe, timeoutMs }, this.#source.startProbe));
     return trials.get(name);
   }
@@ -226,12 +226,23 @@ export class RouteWatch {
   }
 }
 
-function routesOf(moment: Moment): readonly Route[] {
+/** The service that has a part's route before the release: another one after a rename. */
+function formerServer(view: StoreView, part: PartRow): ServiceRow | undefined {
+  const [own, next] = [serviceOfPart(view, part), part.spec.service?.route];
+  const serves = ({ current: { spec } }: ServiceRow): boolean =>
+    spec.route?.hosts.some((host) => next?.hosts.includes(host)) === true &&
+    spec.route.path === next?.path;
+  return !next || (own && serves(own))
+    ? own
+    : (servicesOfStack(view, part.spec.stack).find(serves) ?? own);
+}
+
+function routesOf(moment: Moment, serviceOf = serviceOfPart): readonly Route[] {
   const { view, release } = moment;
   const parts = partsOf(view, release).filter(isMember);
   const changed = parts.filter(({ step }) => step !== undefined);
   return parts.flatMap((part) => {
-    const service = serviceOfPart(view, part);
+    const service = serviceOf(view, part);
     return service?.current.spec.route
       ? { ...moment, startedAtMs: release.startedAtMs, part, service, changed }
       : [];

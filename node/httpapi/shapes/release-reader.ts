@@ -169,6 +169,7 @@ function readVariables(fields: JsonFields | undefined): ProjectService['variable
         .map((one) => ({ Name: one.text('Name'), Key: one.text('Key') })),
       Files: Object.fromEntries(fields.textMap('Files')),
       MissingFiles: fields.texts('MissingFiles'),
+      DotenvFiles: fields.texts('DotenvFiles'),
     }
   );
 }

@@ -7,6 +7,7 @@ import { CliError, DaemonError } from '../../../../cli/commands/context.ts';
 import * as env from '../../../../cli/commands/env/env.ts';
 import { runDeploy } from '../../../../cli/commands/stack/deploy.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
+import { newVolumeCopy, newVolumeInventory } from '../../../../proto/gen/objects.ts';
 import { hardValues } from '../../../lib/cli/hard-values.ts';
 import { StacksRig } from '../../../lib/stacks-rig.ts';
 
@@ -47,7 +48,10 @@ async function shoal(
     terminal: { isInteractive: () => false },
     readFile: async () => Buffer.from(input),
   };
-  const project = JSON.stringify({ services: { web: { image: 'shell:1', ...web } } });
+  const project = JSON.stringify({
+    services: { web: { image: 'shell:1', ...web } },
+    volumes: web.volumes && { data: {} },
+  });
   const all = new Map(Object.entries({ 'compose.yaml': project, ...files }));
   const read = (path) => {
     const content = all.get(path.replace('/shop/', ''));
@@ -98,7 +102,8 @@ describe('stored variables', () => {
     await set('PW=hunter3 C=1');
     await shoal(env.runEnvUnset, { words: ['B'] });
     expect(await states()).toEqual(['B removed', 'C waiting', 'PW waiting']);
-    expect(await deploy()).not.toMatch(/hunter|exit/);
+    expect(await deploy()).toMatch(/unset\/B\nexit 1$/);
+    expect(await deploy({ accept: ['unset/B'] })).not.toMatch(/hunter|exit/);
     expect(await running()).toEqual(['C=1', 'PW=hunter3', 'URL=db://app:hunter3@db']);
     expect(await states()).toEqual(['C deployed', 'PW deployed']);
     const timeline = JSON.stringify(await rig.must('GET', '/shoal/timeline'));
@@ -285,3 +290,33 @@ describe.each([false, true])('an unset variable; deployed by 0.4.0: %s', (isOld)
     expect(await running()).toEqual(['A=', 'B=1', 'C=y']);
   });
 });
+
+test('a line that leaves .env is unset, unlike one that leaves another file', async () => {
+  web = { env_file: ['app.env', '.env'] };
+  await deploy({ files: { 'app.env': 'A=1\nB=1', '.env': 'K=1\nPW=hunter2' } });
+  const next = (text) => deploy({ files: { 'app.env': 'A=1', '.env': text } });
+  expect(await next('K=2')).toMatch(/confirm with --accept unset\/PW\nexit 1$/);
+  expect(await next('K=2\nPW=')).toContain('succeeded');
+  expect(await next('K=2')).toContain('succeeded');
+});
+
+test.each([{ environment: ['URL=db://$PW@db'] }, { env_file: '.env' }])(
+  'kept data remembers the variables of %j',
+  async (service) => {
+    web = { ...service, volumes: ['data:/data'] };
+    const down = async () => {
+      await rig.must('DELETE', '/shoal/stacks/shop');
+      rig.settle(1000);
+    };
+    expect(await deploy(dotenv('K=1\nPW=hunter2'))).toContain('succeeded');
+    const copies = [newVolumeCopy({ name: 'shop_data' })];
+    rig.cluster.nodeDescription([...rig.view.tasks()][0].nodeId, {
+      volumes: newVolumeInventory({ copies }),
+    });
+    await down();
+    expect(await deploy(dotenv('K=1'))).toMatch(/confirm with --accept unset\/PW\nexit 1$/);
+    expect(await deploy({ ...dotenv('K=1'), accept: ['unset/PW'] })).toContain('succeeded');
+    await down();
+    expect(await deploy(dotenv('K=1'))).toContain('succeeded');
+  },
+);

@@ -9,10 +9,16 @@ import { loadBackupState, takeOver } from '../../../../manager/backup/restore.ts
 import { encodeSnapshot, takeBackup } from '../../../../manager/backup/take.ts';
 import { bootstrapSet } from '../../../../manager/bootstrap/bootstrap.ts';
 import { parseBackup } from '../../../../manager/store/backup.ts';
-import { deleteOp } from '../../../../manager/store/ops.ts';
+import { createOp, deleteOp } from '../../../../manager/store/ops.ts';
 import { removedRaftIds } from '../../../../manager/store/raft-ids.ts';
 import { stateHash } from '../../../../manager/store/snapshot.ts';
-import { newNodeStatus, NodeState, Table } from '../../../../proto/gen/objects.ts';
+import {
+  newNodeStatus,
+  newVariableSet,
+  newVariableSetSpec,
+  NodeState,
+  Table,
+} from '../../../../proto/gen/objects.ts';
 import { newNodeSpec, NodeAvailability, NodeRole } from '../../../../proto/gen/specs.ts';
 import { StoreFixture } from '../../../lib/manager/store-fixture.ts';
 import { simBootstrap } from '../../../sim/machines/bootstrap.ts';
@@ -22,6 +28,16 @@ const { signal } = new AbortController();
 const clock = { sleep: async () => undefined, wallMs: () => 1_767_225_600_000 };
 const random = seededRandom(1);
 const bootstrap = simBootstrap('old', random, calmOptions(1));
+const successor = {
+  nodeId: 'new',
+  raftId: 77,
+  managerAddress: '10.0.0.9:2377',
+  nodeAddress: '10.0.0.9',
+  availability: NodeAvailability.active,
+  incarnation: 5,
+  wallMs: clock.wallMs(),
+  newSetId: () => newId(random),
+};
 
 function founded(): StoreFixture {
   const fixture = new StoreFixture();
@@ -63,6 +79,17 @@ test('a backup that is cut anywhere is refused, and a flipped bit never changes 
   }
 });
 
+test('a backup restores stored variables', async () => {
+  const fixture = founded();
+  const spec = newVariableSetSpec({ values: new Map([['PW', 'hunter2']]) });
+  fixture.change({
+    ops: [createOp({ kind: 'variableSet', value: newVariableSet({ id: 'shop', spec }) })],
+  });
+  const state = await load(await backupOf(fixture));
+  takeOver(state, successor);
+  expect(state.store.view.row(Table.variableSets, 'shop').spec.values.get('PW')).toBe('hunter2');
+});
+
 test('a snapshot of a newer format asks for an upgrade', async () => {
   const { snapshot } = parseBackup(await backupOf(founded()));
   // A backup starts with the record's length, the header's tag and length, then the tag and value
@@ -84,16 +111,7 @@ test.each([
   fixture.node('promoted', { status, spec: newNodeSpec({ role: NodeRole.manager }) });
   fixture.node('down', { status: newNodeStatus({ state: NodeState.nodeDown }) });
   const state = await load(await backupOf(fixture));
-  takeOver(state, {
-    nodeId: 'new',
-    raftId: 77,
-    managerAddress,
-    nodeAddress: '10.0.0.9',
-    availability: NodeAvailability.active,
-    incarnation: 5,
-    wallMs: clock.wallMs(),
-    newSetId: () => newId(random),
-  });
+  takeOver(state, { ...successor, managerAddress });
   const { view } = state.store;
   const managers = view
     .nodes()

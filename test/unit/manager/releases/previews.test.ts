@@ -266,3 +266,11 @@ it('refuses a bad duration, and a daemon that ignores it', () => {
     expect(() => expiresSeconds(text)).toThrow('is not a duration from 1s to 365d');
   expect(() => checkPreviewSupport({ ExpiresSeconds: 1 }, { Errors: [] })).toThrow('upgrade');
 });
+
+it("removes a preview's own variables, and not those of its pattern", async () => {
+  const rig = await deployed();
+  for (const name of ['shop', 'sh*'])
+    await rig.api.variables.change(rig.caller.context, name, { Set: { PW: '1' } });
+  await rig.after(2 * hourMs);
+  expect(rig.view.rows(Table.variableSets).map(({ id }) => id)).toEqual(['sh*']);
+});

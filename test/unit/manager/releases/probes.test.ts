@@ -151,6 +151,21 @@ test('the plan says that no probe follows a removal', async () => {
   expect(JSON.stringify(Warnings)).toMatch(/removes app after .* check web/);
 });
 
+test.each([0, 60])(
+  'a renamed service that fails gives the route back, after %i s of visits',
+  async (seconds) => {
+    const rig = Object.assign(new Rig(), { answer: 200 });
+    await rig.release({ web: { ...site(0).web, image: 'app:200' } });
+    rig.visit(seconds);
+    rig.answer = undefined;
+    const renamed = (image) =>
+      rig.release({ site: { ...site(0).web, image } }, { options: { Prune: true } });
+    expect((await renamed('app:500')).State).toBe('rolled-back');
+    expect(rig.named('web').current.spec.route.hosts).toEqual(['a.test']);
+    expect((await renamed('app:204')).State).toBe('succeeded');
+  },
+);
+
 test('a tmpfs does not prolong an outage', async () => {
   const rig = new Rig();
   const keys = { volumes: [{ type: 'tmpfs', target: '/tmp' }] };
