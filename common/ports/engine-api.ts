@@ -419,6 +419,7 @@ export interface ImageDetails {
   readonly PulledFrom?: readonly string[];
   /** The paths that the image declares as volumes; absent if there are none. */
   readonly Volumes?: readonly string[];
+  readonly Pgdata?: string;
   /** The reverse proxies that the image's own labels and variables configure; absent if there are none. */
   readonly Proxies?: readonly string[];
 }

@@ -147,10 +147,16 @@ const imageDirectories: readonly (readonly [image: RegExp, directory: string])[]
   [/^prometheus/, '/prometheus'],
 ];
 
+/** The absolute path in `PGDATA`, or an empty text. */
+export function pgdataIn(environment: readonly string[] = []): string {
+  const given = environment.findLast((entry) => entry.startsWith('PGDATA=/'));
+  return given === undefined ? '' : containerPathOf(given.slice('PGDATA='.length));
+}
+
 /** Where the image of a known database usually needs its volume. */
 export function usualDirectory(image: string, environment: readonly string[]): string {
-  const given = environment.findLast((entry) => entry.startsWith('PGDATA=/'));
-  if (given !== undefined) return containerPathOf(given.slice('PGDATA='.length));
+  const given = pgdataIn(environment);
+  if (given !== '') return given;
   const word = imageWord(image);
   if (/(?:^|\/)bitnami\w*\//.test(image)) return `/bitnami/${word}`;
   const tagged = `${image.replace(/@.*/s, '').replace(/.*\//s, '')}:latest`;

@@ -7,6 +7,7 @@ import {
   newStackData,
   Table,
   type DataMount,
+  type ImagePaths,
 } from '../../proto/gen/objects.ts';
 import { MountType, type Mount, type ServiceSpec } from '../../proto/gen/specs.ts';
 import { hasFeature } from '../store/levels.ts';
@@ -19,6 +20,7 @@ import { volumeRow } from '../volumes/rules/users.ts';
 import { givenToStack } from './given-variables.ts';
 import { overlaps } from './host-paths.ts';
 import { isMember, keptReleases, partsOf, servicesOfStack } from './stack.ts';
+import { pgdataIn } from '../../common/pure/databases.ts';
 
 export function mountsOf(spec: ServiceSpec | undefined): readonly Mount[] {
   return spec?.task?.container?.mounts ?? [];
@@ -41,7 +43,8 @@ export function placeOf({ source, volumeSubpath }: Mount): string {
 
 /** What the first replica of a service writes to. */
 export function dataOfSpec(view: StoreView, spec: ServiceSpec): readonly DataMount[] {
-  const user = { service: spec.name, image: spec.task?.container?.image ?? '' };
+  const { image = '', env } = spec.task?.container ?? {};
+  const user = { service: spec.name, image, pgdata: pgdataIn(env) };
   const own = writtenBy(spec).map((mount) => {
     const target = containerPathOf(mount.target);
     const points = mountPointsOf(view, { serviceId: '', spec, slot: mainSlotOf(view, spec) });
@@ -108,12 +111,9 @@ function keyOf({ mounts, variables } = newStackData()): string {
 }
 
 /** The paths that each image declares as a `VOLUME`, as far as the stack's releases have learned them. */
-export function knownImages(
-  view: StoreView,
-  stack: string,
-): ReadonlyMap<string, readonly string[]> {
+export function knownImages(view: StoreView, stack: string): ReadonlyMap<string, ImagePaths> {
   const images = view.row(Table.stacks, stack)?.memory.data?.images ?? [];
-  return new Map(images.map(({ image, paths }) => [image, paths]));
+  return new Map(images.map((one) => [one.image, one]));
 }
 
 /** The entries of a service, or else those of the volumes that it takes over. */

@@ -86,6 +86,8 @@ export interface FetchImageResponse {
   readonly volumePaths: readonly string[];
   /** False from a node before 0.5.0. */
   readonly isInspected: boolean;
+  /** The `PGDATA` that the image sets, if any. */
+  readonly pgdata: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -95,6 +97,7 @@ export function newFetchImageResponse(fields: Partial<FetchImageResponse> = {}):
   const value: FetchImageResponse = {
     volumePaths: fields.volumePaths ?? noItems,
     isInspected: fields.isInspected ?? false,
+    pgdata: fields.pgdata ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -114,15 +117,17 @@ export function decodeFetchImageResponse(bytes: Uint8Array): FetchImageResponse 
 export function writeFetchImageResponse(writer: Writer, value: FetchImageResponse): void {
   for (const item of value.volumePaths) writer.string(5922, item);
   if (value.isInspected) writer.bool(5928, value.isInspected);
+  if (value.pgdata !== '') writer.string(5938, value.pgdata);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const fetchImageResponseFields: readonly number[] = [740, 741];
+const fetchImageResponseFields: readonly number[] = [740, 741, 742];
 
 export function readFetchImageResponse(reader: Reader): FetchImageResponse {
   const value: Draft<FetchImageResponse> = {
     volumePaths: noItems,
     isInspected: false,
+    pgdata: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -133,6 +138,9 @@ export function readFetchImageResponse(reader: Reader): FetchImageResponse {
         break;
       case 5928:
         value.isInspected = reader.bool('isInspected');
+        break;
+      case 5938:
+        value.pgdata = reader.string('pgdata');
         break;
       default:
         unknown = reader.skip(tag, fetchImageResponseFields, unknown);

@@ -8004,6 +8004,8 @@ export interface DataMount {
   readonly volume: string;
   /** Only the image declares the path. */
   readonly isOfImage: boolean;
+  /** The `PGDATA` that the service sets, if any. */
+  readonly pgdata: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -8017,6 +8019,7 @@ export function newDataMount(fields: Partial<DataMount> = {}): DataMount {
     place: fields.place ?? '',
     volume: fields.volume ?? '',
     isOfImage: fields.isOfImage ?? false,
+    pgdata: fields.pgdata ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8040,10 +8043,11 @@ export function writeDataMount(writer: Writer, value: DataMount): void {
   if (value.place !== '') writer.string(34, value.place);
   if (value.volume !== '') writer.string(42, value.volume);
   if (value.isOfImage) writer.bool(48, value.isOfImage);
+  if (value.pgdata !== '') writer.string(58, value.pgdata);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const dataMountFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const dataMountFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
 
 export function readDataMount(reader: Reader): DataMount {
   const value: Draft<DataMount> = {
@@ -8053,6 +8057,7 @@ export function readDataMount(reader: Reader): DataMount {
     place: '',
     volume: '',
     isOfImage: false,
+    pgdata: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8076,6 +8081,9 @@ export function readDataMount(reader: Reader): DataMount {
       case 48:
         value.isOfImage = reader.bool('isOfImage');
         break;
+      case 58:
+        value.pgdata = reader.string('pgdata');
+        break;
       default:
         unknown = reader.skip(tag, dataMountFields, unknown);
     }
@@ -8088,6 +8096,8 @@ export function readDataMount(reader: Reader): DataMount {
 export interface ImagePaths {
   readonly image: string;
   readonly paths: readonly string[];
+  /** The `PGDATA` that the image sets, if any. */
+  readonly pgdata: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -8097,6 +8107,7 @@ export function newImagePaths(fields: Partial<ImagePaths> = {}): ImagePaths {
   const value: ImagePaths = {
     image: fields.image ?? '',
     paths: fields.paths ?? noItems,
+    pgdata: fields.pgdata ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8116,15 +8127,17 @@ export function decodeImagePaths(bytes: Uint8Array): ImagePaths {
 export function writeImagePaths(writer: Writer, value: ImagePaths): void {
   if (value.image !== '') writer.string(10, value.image);
   for (const item of value.paths) writer.string(18, item);
+  if (value.pgdata !== '') writer.string(26, value.pgdata);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const imagePathsFields: readonly number[] = [1, 2];
+const imagePathsFields: readonly number[] = [1, 2, 3];
 
 export function readImagePaths(reader: Reader): ImagePaths {
   const value: Draft<ImagePaths> = {
     image: '',
     paths: noItems,
+    pgdata: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8135,6 +8148,9 @@ export function readImagePaths(reader: Reader): ImagePaths {
         break;
       case 18:
         value.paths = reader.added('paths', value.paths, reader.string('paths'));
+        break;
+      case 26:
+        value.pgdata = reader.string('pgdata');
         break;
       default:
         unknown = reader.skip(tag, imagePathsFields, unknown);

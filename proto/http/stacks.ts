@@ -8,7 +8,7 @@ import type { CommandStatus } from './stack-commands.ts';
 export interface ReleaseOptions {
   /** The `ID` of each question of the plan to which the answer is yes. A release needs all but the optional ones. */
   readonly Answers?: readonly string[] | undefined;
-  /** For a plan: the client reads `Consent`. Any other client gets the optional questions as warnings. */
+  /** For a plan: the client reads `Consent`. Any other client gets the `optional` and `client` questions as warnings. */
   readonly KnowsConsent?: boolean | undefined;
   /** The `Basis` of the plan that was accepted. The release is refused with 409 if the stack has changed since. */
   readonly Basis?: string | undefined;
@@ -114,9 +114,14 @@ export interface PlanQuestion {
   readonly Text: string;
   /**
    * `explicit`: data or a running value is known to be at stake, so `--yes` is no answer. `optional`: the question rests on a guess, and
-   * a release needs no answer.
+   * a release needs no answer. `client`: the client must get an answer, but the managers need none, because older clients cannot ask.
    */
-  readonly Consent?: 'explicit' | 'optional' | undefined;
+  readonly Consent?: 'explicit' | 'optional' | 'client' | undefined;
+}
+
+/** True if the managers start no release without an answer. */
+export function isEnforced(consent: PlanQuestion['Consent']): boolean {
+  return consent !== 'optional' && consent !== 'client';
 }
 
 export interface EmptyVolume {

@@ -554,7 +554,7 @@ export class TaskRunner {
   /** Waits until the managers have given each of the image's volumes a name, and a home on this node. */
   async #awaitImageVolumes(signal: AbortSignal): Promise<void> {
     const source = {
-      imageVolumes: await this.#parts.executor.imageVolumes(this.#assignment, signal),
+      imageVolumes: (await this.#parts.executor.imagePaths(this.#assignment, signal)).paths,
     };
     while (!isSettled(this.#assignment, foundIdentity(this.#assignment, source))) {
       this.#identify(source);

@@ -1,6 +1,11 @@
 import type { ExecResult } from '../../common/ports/engine-api.ts';
 import type { Assignment } from '../../proto/gen/dispatcher.ts';
-import type { NodeDescription, TaskAddress, TaskStatus } from '../../proto/gen/objects.ts';
+import type {
+  NodeDescription,
+  TaskAddress,
+  TaskStatus,
+  ImagePaths,
+} from '../../proto/gen/objects.ts';
 
 /** The state of one task's container, as reported by the engine. */
 export interface ContainerView {
@@ -73,8 +78,8 @@ export interface Executor {
     progress: (message: string) => void,
     signal: AbortSignal,
   ): Promise<void>;
-  /** The paths that the task's image declares as volumes, after `pull`. */
-  imageVolumes(assignment: Assignment, signal: AbortSignal): Promise<readonly string[]>;
+  /** The paths that the task's image declares for data, after `pull`. */
+  imagePaths(assignment: Assignment, signal: AbortSignal): Promise<ImagePaths>;
   /**
    * Creates the task's networks and container, after `pull`. An image that was removed in the
    * meantime is pulled again. `notify` receives what the user should know although the task starts. Idempotent.

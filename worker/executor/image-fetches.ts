@@ -7,7 +7,7 @@ import type { Executor } from './contract.ts';
 
 /** Serves the leader's requests to fetch an image, in the way in which a task fetches it. */
 export function imageFetchCalls(
-  executor: () => Pick<Executor, 'pull' | 'imageVolumes'>,
+  executor: () => Pick<Executor, 'pull' | 'imagePaths'>,
 ): readonly RpcHandler[] {
   const running = new Set<{ readonly image: string; text: string }>();
   return imageFetchesHandlers({
@@ -26,8 +26,8 @@ export function imageFetchCalls(
       } finally {
         running.delete(fetch);
       }
-      const volumePaths = await executor().imageVolumes(assignment, signal);
-      return newFetchImageResponse({ volumePaths, isInspected: true });
+      const { paths, pgdata } = await executor().imagePaths(assignment, signal);
+      return newFetchImageResponse({ volumePaths: paths, pgdata, isInspected: true });
     },
   });
 }

@@ -34,6 +34,9 @@ export async function askQuestions(
   const open = questions
     .filter(({ ID, Consent }) => !accept.includes(ID) && (canAsk || Consent !== 'optional'))
     .filter(({ Consent }) => yes !== true || Consent === 'explicit');
+  const unmatched = accept.filter((id) => !questions.some(({ ID }) => ID === id));
+  for (const id of open.length > 0 ? unmatched : [])
+    context.err(`--accept ${printable(shellQuote(id))} matches no question of this plan\n`);
   if (!canAsk && open.some(({ Consent }) => Consent === 'explicit')) {
     const flags = printable(open.map(acceptFlag).join(' '));
     throw new CliError(

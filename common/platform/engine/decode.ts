@@ -18,6 +18,7 @@ import { imageIdentitySinceMinor } from '../../pure/image-reference.ts';
 import { isOlder } from './api-version.ts';
 import { listOf, mapOf, member, numberOf, textMapOf, textOf, textsOf } from './parse.ts';
 import { isHiddenFromTraefik, proxiesAskedFor } from '../../pure/proxy-marks.ts';
+import { pgdataIn } from '../../pure/databases.ts';
 
 /**
  * The functions in this file convert engine responses into the `EngineApi` types. They accept any
@@ -239,7 +240,9 @@ export function readImage(body: unknown, apiVersion: string): ImageDetails {
   // A container's own label can turn Traefik on again.
   if (isHiddenFromTraefik(labels)) labels.delete('traefik.enable');
   const Proxies = proxiesAskedFor(labels, textsOf(config, 'Env'));
+  const Pgdata = pgdataIn(textsOf(config, 'Env'));
   return {
+    ...(Pgdata === '' ? {} : { Pgdata }),
     ...(Volumes.length === 0 ? {} : { Volumes }),
     ...(Proxies.length === 0 ? {} : { Proxies }),
     ...(hasIdentity ? { PulledFrom: pulls.map((pull) => textOf(pull, 'Repository')) } : {}),

@@ -69,6 +69,7 @@ export interface Goal {
   readonly prune: boolean;
   /** True for a one-off, whose plan does not concern the stack's services. */
   readonly isAlone?: boolean;
+  readonly expires?: boolean;
 }
 
 /** A plan with what is needed to stage its release. */
@@ -120,7 +121,8 @@ export function goalOfProject(
       variables: recordOf(service),
     };
   });
-  return { services, spared: [], prune: project.prune && project.errors.length === 0 };
+  const expires = project.lifetimeMs !== undefined;
+  return { services, spared: [], prune: project.prune && project.errors.length === 0, expires };
 }
 
 /** A file or network with an error is left out, so that the service's other errors show in the same run. */
@@ -159,7 +161,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   const { others } = handovers;
   const services = [...members, ...others];
   const kind = context.runsJobs ? 'deploy' : 'rollback';
-  planData(draft, { kind, view: stored, stack: draft.stack, services });
+  planData(draft, { kind, view: stored, stack: draft.stack, services, expires: goal.expires });
   checkGuards(draft, services);
   if (others.filter(({ action }) => action === 'remove').length > removalsMax) {
     const Message = `a release may remove at most ${removalsMax} services: first remove some with "shoal service rm"`;

@@ -75,6 +75,7 @@ import { storeCommand } from './command.ts';
 import { commandStatus } from '../../releases/commands.ts';
 import type { CommandRequest } from '../../../proto/http/stack-commands.ts';
 import { recordOps } from '../variables/plan-variables.ts';
+import { isEnforced } from '../../../proto/http/stacks.ts';
 
 const keyBytes = 32;
 const nothingPending: Pick<Project, 'pendingImages' | 'pendingTrees'> = {
@@ -539,7 +540,7 @@ function checkAccepted({ plan }: Planned, { Basis, Answers = [] }: http.ReleaseO
   if (errors.length > 0)
     throw new ShoalError(isDenied ? 'permissionDenied' : 'invalidArgument', errors.join('\n'));
   const open = plan.Questions.filter(
-    ({ ID, Consent }) => Consent !== 'optional' && !Answers.includes(ID),
+    ({ ID, Consent }) => isEnforced(Consent) && !Answers.includes(ID),
   ).map(({ Text }) => Text);
   if (open.length > 0)
     throw new ShoalError('invalidArgument', `the release needs an answer: ${open.join(' ')}`);

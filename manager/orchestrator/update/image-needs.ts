@@ -3,6 +3,7 @@ import type { NodeId } from '../../../common/pure/ids.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
+import type { ImagePaths } from '../../../proto/gen/objects.ts';
 
 /** How often a decider that waits for an image reads `ImageFetches` again. */
 export const fetchPollMs = 200;
@@ -35,5 +36,5 @@ export interface ImageFetches {
   /** The first of `needs` that has failed, or else the first that is not met yet. */
   missing(view: StoreView, needs: readonly ImageNeed[]): MissingImage | undefined;
   /** The paths that the images of `needs` declare as a `VOLUME`, by image, as far as nodes have reported them. */
-  declaredPaths(needs: readonly ImageNeed[]): ReadonlyMap<string, readonly string[]>;
+  declaredPaths(needs: readonly ImageNeed[]): ReadonlyMap<string, ImagePaths>;
 }

@@ -1,7 +1,12 @@
 // The leader keeps the record of a stack's data, and checks a release and its rollback against it.
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
-import { newImagePaths, newStackData, Table, type StackData } from '../../../proto/gen/objects.ts';
+import {
+  newStackData,
+  Table,
+  type ImagePaths,
+  type StackData,
+} from '../../../proto/gen/objects.ts';
 import { putMemory, stagingChange } from '../../controlapi/stacks/staging.ts';
 import type { ImageFetches } from '../../orchestrator/update/image-needs.ts';
 import type { Draft } from '../../store/decider.ts';
@@ -18,6 +23,7 @@ import { afterFailure, faultWith } from '../progress.ts';
 import { putRelease, readReleases } from '../stack.ts';
 import { verdictDraft } from '../verdict.ts';
 import type { Scope } from './steps.ts';
+import { isEnforced } from '../../../proto/http/stacks.ts';
 
 /** Bounds what a rollback of many services adds to its verdict. */
 const verdictLengthMax = 4000;
@@ -41,13 +47,14 @@ export function checkFetched(scope: Scope, fetches: ImageFetches | undefined): D
   const needs = needsOfRelease(view, release).flatMap((one) => one.needs);
   const learned = [...(fetches?.declaredPaths(needs) ?? [])];
   if (learned.length === 0 || !hasFeature(view, 'dataRecords')) return undefined;
-  if (!stack.memory.data && learned.every(([, paths]) => paths.length === 0)) return undefined;
+  if (!stack.memory.data && learned.every(([, { paths }]) => paths.length === 0)) return undefined;
   const known = knownImages(view, stack.id);
-  if (learned.some(([image, paths]) => known.get(image)?.join() !== paths.join())) {
+  const keyOf = (one?: ImagePaths): string => JSON.stringify([one?.paths, one?.pgdata]);
+  if (learned.some(([image, one]) => keyOf(known.get(image)) !== keyOf(one))) {
     const parts = view.rowsBy(Table.releaseParts, stackKey(stack.id));
     const used = new Set(parts.map(({ spec }) => spec.service && imageOf(spec.service)));
     const kept = new Map([...known.entries().filter(([image]) => used.has(image)), ...learned]);
-    const images = [...kept].map(([image, paths]) => newImagePaths({ image, paths }));
+    const images = [...kept.values()];
     return dataDraft(stack, newStackData({ ...currentData(view, stack), images }));
   }
   const transition = forwardTransition(view, stack.id, release);
@@ -67,7 +74,7 @@ export function checkFetched(scope: Scope, fetches: ImageFetches | undefined): D
 
 function blocks(finding: Finding, answers: readonly string[]): boolean {
   if (finding.effect !== 'ask') return finding.effect === 'refuse';
-  return finding.consent !== 'optional' && !answers.includes(finding.id);
+  return isEnforced(finding.consent) && !answers.includes(finding.id);
 }
 
 /**

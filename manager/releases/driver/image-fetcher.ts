@@ -5,7 +5,7 @@ import type { NodeId } from '../../../common/pure/ids.ts';
 import { canonicalTag } from '../../../common/pure/image-reference.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
-import { Table } from '../../../proto/gen/objects.ts';
+import { Table, newImagePaths, type ImagePaths } from '../../../proto/gen/objects.ts';
 import { imageFetchesClient } from '../../../proto/rpc/images.ts';
 import { watchTables, type Subscribe } from '../../leader/jobs.ts';
 import {
@@ -50,7 +50,7 @@ interface Fetch {
   polledAtMs: number;
   progress?: string;
   isAdvancing?: boolean;
-  readonly paths: Map<string, readonly string[]>;
+  readonly paths: Map<string, ImagePaths>;
 }
 
 /** The leader's job that has nodes fetch the images for which releases and updates wait. */
@@ -83,7 +83,7 @@ export class ImageFetcher implements ImageFetches {
     return { hasFailed: failed !== undefined, isAdvancing, text };
   }
 
-  declaredPaths(needs: readonly ImageNeed[]): ReadonlyMap<string, readonly string[]> {
+  declaredPaths(needs: readonly ImageNeed[]): ReadonlyMap<string, ImagePaths> {
     return new Map(needs.flatMap(({ key }) => [...(this.#fetches.get(key)?.paths ?? [])]));
   }
 
@@ -176,7 +176,7 @@ export class ImageFetcher implements ImageFetches {
           deadlineMs: deadlines.imageFetchMs,
         });
         if (!fetched.isInspected) return '';
-        paths.set(imageOf(spec), pathsIn(fetched));
+        paths.set(imageOf(spec), pathsIn(imageOf(spec), fetched));
         if (!formerImage || paths.has(formerImage)) return '';
         // The check does without a former image that is gone.
         const former = await client
@@ -185,7 +185,7 @@ export class ImageFetcher implements ImageFetches {
             { signal, deadlineMs: deadlines.formerImageMs },
           )
           .catch(() => undefined);
-        if (former !== undefined) paths.set(formerImage, pathsIn(former));
+        if (former !== undefined) paths.set(formerImage, pathsIn(formerImage, former));
         return '';
       } catch (error) {
         if (signal.aborted || !isShoalError(error)) throw error;
@@ -197,10 +197,11 @@ export class ImageFetcher implements ImageFetches {
   }
 }
 
-function pathsIn({ volumePaths }: FetchImageResponse): readonly string[] {
-  return volumePaths
+function pathsIn(image: string, { volumePaths, pgdata }: FetchImageResponse): ImagePaths {
+  const paths = volumePaths
     .filter(({ length }) => length <= pathLengthMax)
     .map(containerPathOf)
     .toSorted()
     .slice(0, pathsMax);
+  return newImagePaths({ image, paths, pgdata: pgdata.slice(0, pathLengthMax) });
 }

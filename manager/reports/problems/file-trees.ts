@@ -3,6 +3,7 @@ import { hashesOf, holdersOfTree } from '../../volumes/rules/file-trees.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import { fileConflictOf } from '../../releases/file-conflicts.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
+import { containerDatabases, walRemedy } from '../../volumes/rules/seen-databases.ts';
 
 const missing = {
   kind: 'files-missing',
@@ -43,6 +44,10 @@ function conflictsOf({ view }: ProblemSources, service: ServiceRow): readonly Fi
   const { name } = service.current.spec;
   const cause = fileConflictOf(view, service);
   if (cause === undefined) return [];
-  const remedy = `copy the container's version into the project and deploy it as it is, then make your edit and deploy again; only if its changes may be lost, overwrite it in the container with the project's version and run "shoal service update --force ${name}"`;
+  // A database that stays a shipped file would conflict again at the next edit.
+  const file = containerDatabases(view, service).find(({ path }) => cause.includes(path));
+  const remedy = file?.mount
+    ? `${walRemedy(file)}; make your edit in that copy before you deploy`
+    : `stop the service, copy the container's version into the project and deploy it as it is, then make your edit and deploy again; only if its changes may be lost, overwrite it in the container with the project's version and run "shoal service update --force ${name}"`;
   return [{ kind: 'files-conflict', subject: serviceSubject(service), cause, remedy }];
 }

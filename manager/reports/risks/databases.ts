@@ -11,7 +11,11 @@ import { isUp } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 import { inComposeFile } from './remedies.ts';
-import { containerCause, containerDatabases } from '../../volumes/rules/seen-databases.ts';
+import {
+  containerCause,
+  containerDatabases,
+  walRemedy,
+} from '../../volumes/rules/seen-databases.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 
 /** Programs for which people use a database's image without its server. */
@@ -52,7 +56,7 @@ function seenRisks(view: StoreView, service: ServiceRow): readonly RiskFinding[]
     instance: service.id,
     cause: `service ${spec.name} ${containerCause(found)}`,
     remedy: found.mount
-      ? `stop the service, copy ${found.path} into a directory with "shoal compose cp", and mount that directory instead; until then, backups need the label shoal.backup.mode=stop`
+      ? `${walRemedy(found)}; until then, backups need the label shoal.backup.mode=stop`
       : `dump the data first, because this starts the database empty: ${mountRemedy(view, spec, found.directory)}`,
   }));
 }

@@ -49,6 +49,11 @@ export function containerCause({ database, path, mount }: ContainerDatabase): st
     : `mounts ${path} without its write-ahead log, so other containers, exports, backups and standbys get SQLite's last commits only when it stops`;
 }
 
+/** Stopping comes first, because only then does the SQLite file have every commit. */
+export function walRemedy({ path }: ContainerDatabase): string {
+  return `stop the service, copy ${path} into a directory with "shoal compose cp", mount that directory instead, and deploy with the --accept that the plan names`;
+}
+
 export function isAtOrBelow(path: string, directory: string): boolean {
   return `${path}/`.startsWith(`${directory}/`);
 }

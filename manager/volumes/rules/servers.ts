@@ -131,7 +131,7 @@ function isTwin(one: Candidate, other: Candidate): boolean {
   );
 }
 
-function withServer(database: string | undefined): string | undefined {
+export function withServer(database: string | undefined): string | undefined {
   return database === 'SQLite' ? undefined : database;
 }
 

@@ -3,7 +3,7 @@ import { foreignVolumes, hiddenData } from './hidden-data.ts';
 import { imageVolumes } from './image-volumes.ts';
 import { formerNames } from './names.ts';
 import { extraReplicas } from './replicas.ts';
-import { secondServers } from './second-server.ts';
+import { previewServers, secondServers } from './second-server.ts';
 import type { Finding, Rule, Transition } from './transition.ts';
 import { unsharedVolumes } from './unshared.ts';
 import { containerData } from './container-data.ts';
@@ -19,6 +19,7 @@ const rules: readonly Rule[] = [
   unsharedVolumes,
   extraReplicas,
   secondServers,
+  previewServers,
   containerData,
   imageVolumes,
   formerNames,

@@ -31,12 +31,16 @@ import {
   type ServiceChange,
   type Transition,
 } from './transition.ts';
+import { leftPgdata } from './pgdata.ts';
+import { copiesOf } from '../rules/copies.ts';
+import { isAtOrBelow } from '../rules/seen-databases.ts';
 
 /** How a service comes to lack `old`. */
 type Loss = { readonly old: DataMount } & (
   | { readonly cause: 'unmounted' | 'mode' | 'undeclared' }
   /** `by` is the data that is mounted instead, or the path of the image's new `VOLUME`. */
   | { readonly cause: 'replaced' | 'moved'; readonly by: string }
+  | { readonly cause: 'pgdata'; readonly directory: string }
 );
 
 /** Compares each service with the record of its data. */
@@ -74,7 +78,10 @@ function lossOf(
   else if (declaredPaths(transition, spec)?.includes(old.target) === false)
     return { old, cause: 'undeclared' };
   const by = movedVolume(transition, spec, old, had);
-  return by === undefined ? undefined : { old, cause: 'moved', by };
+  if (by !== undefined) return { old, cause: 'moved', by };
+  const directory = leftPgdata(transition, spec, old);
+  const holders = had.map(({ target }) => target).filter((one) => isAtOrBelow(directory, one));
+  return holders.toSorted().at(-1) === old.target ? { old, cause: 'pgdata', directory } : undefined;
 }
 
 /** A `VOLUME` of a new image that covers a part of the mounted data, or takes the place of its path. */
@@ -84,7 +91,8 @@ function movedVolume(
   old: DataMount,
   had: readonly DataMount[],
 ): string | undefined {
-  const [was, is = []] = [transition.images?.get(old.image), declaredPaths(transition, spec)];
+  const was = transition.images?.get(old.image)?.paths;
+  const is = declaredPaths(transition, spec) ?? [];
   const known = [
     ...[...had, ...mountsOf(spec)].map(({ target }) => containerPathOf(target)),
     ...disposablePaths(spec),
@@ -118,7 +126,7 @@ function asked(
     const text = `no service of the project mounts ${old.place} any more; its data stays`;
     return { effect: 'warn', service, text };
   }
-  if (before === undefined || cause === 'undeclared' || cause === 'moved') return question;
+  if (before === undefined || ['undeclared', 'moved', 'pgdata'].includes(cause)) return question;
   // These are the questions of 0.4.0, which keep their ids and which `--yes` answers.
   const written = mountsOf(before.current.spec).find(
     (one) => containerPathOf(one.target) === old.target,
@@ -142,23 +150,27 @@ function isStillMounted({ services }: Transition, old: DataMount): boolean {
 }
 
 function lossText(
-  { view }: Transition,
-  { name, before }: ServiceChange,
+  transition: Transition,
+  { name, before, spec }: ServiceChange,
   loss: Loss,
   database: string | undefined,
 ): string {
   const { target, place, volume, isOfImage } = loss.old;
   const without = `start without its ${database ? `${database} ` : ''}data in ${target}`;
-  const stays = `That data stays in ${whereIs(view, loss.old)}.`;
+  const stays = `That data stays in ${whereIs(transition.view, loss.old)}.`;
   switch (loss.cause) {
     case 'replaced': {
       const fate = volume === '' && !isHostPath(place) ? 'is not copied' : 'is kept but not copied';
-      const copy =
-        ' To copy it, first scale the service to 0 and use "shoal volume export" and "import".';
-      return `${name} gets ${loss.by} at ${target}, in place of ${place}, whose data ${fate}.${before ? '' : ' To keep using that data, undo the change to the mount.'}${isOfImage ? copy : ''}`;
+      return `${name} gets ${loss.by} at ${target}, in place of ${place}, whose data ${fate}.${before ? '' : ' To keep using that data, undo the change to the mount.'}${isOfImage ? copyAdvice(transition, spec, loss.by) : ''}`;
     }
-    case 'unmounted':
+    case 'pgdata':
+      return `${name} may start without its PostgreSQL data in ${loss.directory}, because its PGDATA changes. To keep using that data, set PGDATA to that path. ${stays}`;
+    case 'unmounted': {
+      const outer = writtenBy(spec).find((one) => isAtOrBelow(target, one.target));
+      if (outer && outer.target !== target && (database ?? 'SQLite') === 'SQLite')
+        return `${name} no longer mounts ${place}, and will ${without} unless you have copied it into the mount at ${outer.target}. ${stays}`;
       return `${name} will ${without}, because it no longer mounts ${place} there. That data is not deleted.`;
+    }
     case 'mode':
       return `In its new mode, ${name} starts without its data in ${target}, a VOLUME of its image. ${stays}`;
     case 'undeclared':
@@ -166,6 +178,15 @@ function lossText(
     case 'moved':
       return `${name} may ${without}: its new image has a separate VOLUME at ${loss.by}. ${stays}`;
   }
+}
+
+/** An import would overwrite what the volume of `place` already has. */
+function copyAdvice({ view }: Transition, spec: ServiceSpec, place: string): string {
+  const volume = dataOfSpec(view, spec).find((one) => one.place === place)?.volume ?? place;
+  if (copiesOf(view, volume).some(({ copy }) => copy.database !== ''))
+    return ` The service returns to the earlier data in ${volume}.`;
+  if (isObserved(view, volume)) return ` The service gets the files that ${volume} already has.`;
+  return ' To copy it, first scale the service to 0 and use "shoal volume export" and "import".';
 }
 
 /** Names what the failed version may have written. A volume that never had a task does not exist. */

@@ -9,6 +9,7 @@ import { volumeRow } from '../rules/users.ts';
 import { hasVanished, holdsData } from '../rules/vanished.ts';
 import { databaseIn } from '../rules/writers.ts';
 import { membersOf, type Finding, type ServiceChange, type Transition } from './transition.ts';
+import { isAtOrBelow } from '../rules/seen-databases.ts';
 
 /** The record of the services that the stack no longer has, or that the transition leaves out or creates again. */
 export function formerData(transition: Transition): readonly DataMount[] {
@@ -49,7 +50,8 @@ export function askToLeave(
   old: DataMount,
   text: string,
 ): Finding & { readonly effect: 'ask' } {
-  const unseen = databaseOf(view, spec, old) === undefined ? 'optional' : undefined;
+  const isDatabase = isAtOrBelow(old.pgdata, old.target) || databaseOf(view, spec, old);
+  const unseen = isDatabase ? undefined : 'optional';
   const consent = isObserved(view, old.volume) ? 'explicit' : unseen;
   const id = `leave/${service}/${old.place}`;
   return { effect: 'ask', service, id, text, consent, hidesData: true };

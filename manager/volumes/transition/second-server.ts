@@ -1,12 +1,22 @@
 // Two services that run a database server on the same files.
-import { describeVolume, homedPaths, isHostPath } from '../rules/policy.ts';
+import { cleanPath, describeVolume, homedPaths, isHostPath } from '../rules/policy.ts';
 import { withImageMounts } from '../rules/slots.ts';
 import { servicesWithMounts } from '../rules/users.ts';
-import { candidatesOf, rivalryOf, type Candidate, type Rivalry } from '../rules/servers.ts';
-import { isTranslated } from '../rules/writers.ts';
+import {
+  candidatesOf,
+  rivalryOf,
+  withServer,
+  type Candidate,
+  type Rivalry,
+} from '../rules/servers.ts';
+import { databaseByFiles, isTranslated } from '../rules/writers.ts';
 import { membersOf, type Finding, type ServiceChange, type Transition } from './transition.ts';
 import { isAllowed } from './replicas.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { Table } from '../../../proto/gen/objects.ts';
+import { dataRecord } from '../../releases/data-record.ts';
+import { servicesOfStack, stackOf } from '../../releases/stack.ts';
+import type { StoreView } from '../../store/view.ts';
 
 /** Refuses a second server in any stack, and asks if only a path suggests one. Two that run already are only warned about. */
 export function* secondServers(transition: Transition): Iterable<Finding> {
@@ -37,20 +47,24 @@ export function* secondServers(transition: Transition): Iterable<Finding> {
       const rivalry = rivalryOf(view, own, theirs);
       // A host path without a home may be on another node.
       if (!rivalry || (isHostPath(rivalry.volume) && homedPaths(other.spec).length === 0)) continue;
-      yield* findingsOf(change, other, rivalry, rivalryOf(view, former(change), former(other)));
+      const old = rivalryOf(view, former(change), former(other));
+      yield* findingsOf(transition, [change, other], rivalry, old);
     }
   }
 }
 
 function* findingsOf(
-  { name: service }: ServiceChange,
-  other: ServiceChange,
+  { view, stack }: Transition,
+  [{ name: service }, other]: readonly [ServiceChange, ServiceChange],
   { database, volume, isCertain }: Rivalry,
   old: Rivalry | undefined,
 ): Iterable<Finding> {
   const data = `the ${database} data in ${describeVolume(volume)}`;
+  const owner = stackOf(other.spec);
   const remedy =
-    'give each its own volume, or mount it with :ro or set x-shoal.volumes to shared in the one that runs no server';
+    owner !== stack && runsAsPreview(view, owner)
+      ? `remove the preview stack ${owner} with "shoal stack rm", and give previews their own volume`
+      : 'give each its own volume, or mount it with :ro or set x-shoal.volumes to shared in the one that runs no server';
   if (isCertain) {
     const text = `the service ${other.spec.name} also writes to ${data}, and two servers can destroy it: ${remedy}`;
     if (old?.isCertain !== true) yield { effect: 'refuse', service, text, isSecondWriter: true };
@@ -66,6 +80,37 @@ function* findingsOf(
       text,
     };
   }
+}
+
+/** Keeps a preview's server off the database of another stack's service that is stopped or removed. */
+export function* previewServers(transition: Transition): Iterable<Finding> {
+  const { view, stack, expires } = transition;
+  if (expires !== true && !runsAsPreview(view, stack)) return;
+  const idle = view.rows(Table.stacks).flatMap(({ id: owner }) => {
+    const specs = servicesOfStack(view, owner).map(({ current }) => current.spec);
+    const live = specs.filter((spec) => candidatesOf(view, spec).length > 0);
+    return dataRecord(view, owner)
+      .filter(({ service }) => owner !== stack && !live.some(({ name }) => name === service))
+      .map(({ place, target, pgdata, volume }) => {
+        const below = pgdata.startsWith(`${target}/`) ? pgdata.slice(target.length) : '';
+        return { owner, target, volume, directory: cleanPath(place + below) };
+      });
+  });
+  for (const { name, spec, before } of membersOf(transition).filter((one) => !isAllowed(one))) {
+    for (const { mount, directory, database, isCertain } of candidatesOf(view, spec, before?.id)) {
+      const files = withServer(databaseByFiles(view, spec, mount));
+      const same = idle.filter((one) => one.directory === directory);
+      const taken = same.find(({ target }) => database ?? target === cleanPath(mount.target));
+      if (taken === undefined || (!isCertain && files === undefined)) continue;
+      const text = `a preview may not run a server on the ${database ?? files} data of the stack ${taken.owner} in ${describeVolume(taken.volume)}: give the preview its own volume, without a fixed "name" or "external"`;
+      yield { effect: 'refuse', service: name, text };
+    }
+  }
+}
+
+function runsAsPreview(view: StoreView, stack: string): boolean {
+  const releases = view.row(Table.stacks, stack)?.releases;
+  return releases?.preview !== undefined && releases.history.length > 0;
 }
 
 /** The services of all stacks that may run beside the transition's new tasks. */

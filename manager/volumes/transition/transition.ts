@@ -3,6 +3,7 @@ import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { PlannedService, PlanQuestion } from '../../../proto/http/stacks.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
+import type { ImagePaths } from '../../../proto/gen/objects.ts';
 
 /** A change to the services that use data. */
 export interface Transition {
@@ -12,11 +13,13 @@ export interface Transition {
   readonly view: StoreView;
   /** Empty for a service outside every stack. */
   readonly stack: string;
+  /** True for a deploy with `--expires`, whose stack may not be stored as a preview yet. */
+  readonly expires?: boolean | undefined;
   readonly services: readonly ServiceChange[];
   /** The volumes that are moved or restored. */
   readonly volumes?: readonly string[];
   /** The paths that each image declares as a `VOLUME`. The default is what the stack's record knows. */
-  readonly images?: ReadonlyMap<string, readonly string[]>;
+  readonly images?: ReadonlyMap<string, ImagePaths>;
 }
 
 export interface ServiceChange {
@@ -66,5 +69,5 @@ export function declaredPaths(
   { images }: Transition,
   spec: ServiceSpec,
 ): readonly string[] | undefined {
-  return images?.get(spec.task?.container?.image ?? '');
+  return images?.get(spec.task?.container?.image ?? '')?.paths;
 }

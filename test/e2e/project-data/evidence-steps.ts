@@ -115,6 +115,8 @@ function sqliteSteps(cluster: Cluster): void {
     await cluster.must('shoal deploy --yes', 'bare');
     await add20('bare');
     await expectRisk('keeps SQLite data in /data/app.db, outside every volume');
+    await writeApp(cluster, 'bare', { ...app, environment: { VERSION: '2' } });
+    expect(await cluster.refusal('shoal deploy', 'bare')).toContain('confirm with --yes');
     await cluster.must('shoal compose stop; shoal compose cp app:/data data', 'bare');
     await writeApp(cluster, 'bare', { ...app, volumes: ['./data:/data'] });
     expect(await cluster.must('shoal compose up -d --yes 2>&1', 'bare')).toContain(

@@ -198,6 +198,8 @@ test.for([
   [undefined, '--accept=other', 1],
   ['explicit', '--yes', 1],
   ['explicit', '--accept=leave/web/rows', 0],
+  ['client', '--accept=other', 1],
+  ['client', '--yes', 0],
   ['optional', '--accept=other', 0],
 ])(
   'a question with the consent %s and the flag %s exits with %i',
@@ -207,6 +209,7 @@ test.for([
     const { code, err } = await deploy('', flag);
     expect([code, daemon.seen(releaseRoute).length]).toEqual([wanted, 1 - wanted]);
     expect(err).toContain('web starts empty. [--accept leave/web/rows]');
+    expect(err.includes('matches no question')).toBe(wanted === 1 && flag === '--accept=other');
   },
 );
 

@@ -105,8 +105,8 @@ export class FakeExecutor implements Executor {
   /** What every image declares. */
   declaredVolumes: readonly string[] = [];
 
-  async imageVolumes(): Promise<readonly string[]> {
-    return this.declaredVolumes;
+  async imagePaths() {
+    return { image: '', paths: this.declaredVolumes, pgdata: '' };
   }
 
   async prepare(

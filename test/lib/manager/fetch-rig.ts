@@ -8,6 +8,7 @@ import { ReleasesRig } from './releases-rig.ts';
 export class FetchRig extends ReleasesRig {
   /** The node and image of each call, as `n1 db:2`. */
   asked = [];
+  imagePgdata = {};
   /** What a node does with an image. */
   fetch = async (_image) => undefined;
   progress = () => '';
@@ -20,6 +21,7 @@ export class FetchRig extends ReleasesRig {
     const call = async (nodeId, { image, keepsCopy }) => {
       const response = {
         isInspected: true,
+        pgdata: this.imagePgdata[image.replace(/@.*/, '')] ?? '',
         volumePaths: this.imageVolumes[image.replace(/@.*/, '')] ?? [],
       };
       if (keepsCopy) return response;

@@ -21,6 +21,7 @@ import {
   newTaskAddress,
   type NodeDescription,
   type TaskAddress,
+  type ImagePaths,
 } from '../../../proto/gen/objects.ts';
 import type { ContainerView, Executor, ExecutorEvent } from '../contract.ts';
 import type { TaskNetworks } from '../networks.ts';
@@ -192,12 +193,13 @@ export class DockerExecutor implements Executor {
     await this.#ensureImage(assignment, true, progress, signal);
   }
 
-  async imageVolumes(assignment: Assignment, signal: AbortSignal): Promise<readonly string[]> {
+  async imagePaths(assignment: Assignment, signal: AbortSignal): Promise<ImagePaths> {
     const image = assignment.spec?.container?.image ?? '';
     // The image may have been removed since it was last seen.
     this.#images.forget(image);
     const pushedId = await this.#ensureImage(assignment, false, () => undefined, signal);
-    return (await this.#parts.engine.inspectImage(pushedId ?? image, signal)).Volumes ?? [];
+    const found = await this.#parts.engine.inspectImage(pushedId ?? image, signal);
+    return { image, paths: found.Volumes ?? [], pgdata: found.Pgdata ?? '' };
   }
 
   async prepare(

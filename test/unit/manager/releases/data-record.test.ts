@@ -20,7 +20,9 @@ class Rig extends FetchRig {
     'db:crash': ['/srv'],
     'db:inner': ['/data', '/data/db'],
     'db:more': ['/data', '/logs'],
+    'db:pgdata': ['/data', '/tmp'],
   };
+  imagePgdata = { 'db:1': '/data', 'db:2': '/data', 'db:pgdata': '/tmp/18' };
 
   static async running(services) {
     const rig = new Rig();
@@ -38,12 +40,12 @@ class Rig extends FetchRig {
   }
 
   /** Every home reports files. */
-  fill() {
+  fill(fields = {}) {
     for (const [node, rows] of Map.groupBy(
       this.view.rows(Table.volumes),
       ({ home }) => home.nodeId,
     )) {
-      const copies = rows.map(({ id }) => newVolumeCopy({ name: id }));
+      const copies = rows.map(({ id }) => newVolumeCopy({ name: id, ...fields }));
       this.nodeDescription(node, { volumes: newVolumeInventory({ copies }) });
     }
     this.run();
@@ -111,6 +113,38 @@ describe('after a removal', () => {
   );
 });
 
+describe('PostgreSQL', () => {
+  const path = '/var/lib/postgresql/data';
+  const pg = (PGDATA) => ({
+    db: { ...db('data', 'postgres:17', path), environment: PGDATA && { PGDATA } },
+  });
+
+  it.each([
+    [undefined, `${path}/pg`, true],
+    [`${path}/pg`, undefined, true],
+    [`${path}/pg`, '/tmp/pg', true],
+    [undefined, `${path}/`, false],
+    [path, undefined, false],
+  ])('with PGDATA %s and then %s needs a consent: %s', async (before, after, asks) => {
+    using rig = await Rig.running(pg(before));
+    const wanted = asks ? ['leave/db/shop_data explicit'] : [];
+    expect(await rig.questions(pg(after))).toEqual(wanted);
+    await rig.down();
+    expect(await rig.questions(pg(after))).toEqual(wanted);
+  });
+
+  it('gets no advice to copy over its earlier data', async () => {
+    using rig = await Rig.running({ db: db('data', 'db:1', '/wrong') });
+    rig.fill({ database: 'PostgreSQL', databaseFile: 'PG_VERSION' });
+    const asked = async (source) =>
+      (await rig.plan({ db: db(source) }, { volumes })).Questions.at(-1).Text;
+    expect(await asked('data')).toMatch(
+      /copied. The service returns to the earlier data in shop_data.$/,
+    );
+    expect(await asked('other')).toContain('To copy it');
+  });
+});
+
 describe('a new image', () => {
   it.each([
     ['', 'db:moved', false],
@@ -118,6 +152,7 @@ describe('a new image', () => {
     ['', 'db:moved', true],
     ['data', 'db:moved', false],
     ['data', 'db:inner', false],
+    ['data', 'db:pgdata', false],
     ['data', 'db:moved', true],
   ])(
     'that hides the volume "%s" needs a consent: %s, after a removal: %s',

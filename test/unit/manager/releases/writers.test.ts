@@ -3,9 +3,13 @@ import { describe, expect, it } from 'vitest';
 import { volumeProblems } from '../../../../manager/reports/problems/volume-problems.ts';
 import { withReplicas } from '../../../../manager/store/replicas.ts';
 import {
+  newAcceptedRisk,
+  newRiskAcceptance,
   newFileTree,
   newFileTreeSpec,
   newSeenDatabase,
+  newTaskStatus,
+  TaskState,
   newVolumeCopy,
   newVolumeInventory,
 } from '../../../../proto/gen/objects.ts';
@@ -16,6 +20,7 @@ import { ReleasesRig, requestOf } from '../../../lib/manager/releases-rig.ts';
 import { putValue } from '../../../lib/manager/store-fixture.ts';
 import { formatTreeReference } from '../../../../common/pure/tree-mounts.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
+import { treeFindings } from '../../../../manager/reports/problems/file-trees.ts';
 
 const pgdata = '/var/lib/postgresql/data';
 const nfs = { name: 'shop_nfs', driver_opts: { type: 'nfs', device: ':/export' } };
@@ -200,9 +205,39 @@ describe('evidence', () => {
   it('names a database in a container, and asks before that is replaced', async () => {
     const rig = await running({}, { database: 'SQLite', path: '/app/a.db' });
     expect(text((await rig.plan({ db: {} })).Warnings)).toContain('outside every volume');
-    expect(await verdict(rig, { db: { image: 'db:2' } })).toBe('container/db//app/a.db optional');
+    expect(await verdict(rig, { db: { image: 'db:2' } })).toBe('container/db//app/a.db client');
     const disposable = { image: 'db:2', 'x-shoal': { mounts: { '/app': 'disposable' } } };
     expect(await verdict(rig, { db: disposable })).toBe('');
+    const spec = newRiskAcceptance({ instance: rig.named('db').id });
+    const value = newAcceptedRisk({ id: 'database-no-volume:shop_db', spec });
+    rig.fixture.change({ ops: [createOp({ kind: 'acceptedRisk', value })] });
+    expect(await verdict(rig, { db: { image: 'db:2' } })).toBe('');
+  });
+
+  it('lets a SQLite file move into a mounted directory without a false alarm', async () => {
+    const rig = await running(at('/data/a.db'), { database: 'SQLite', path: '/data/a.db' });
+    const next = { db: at('/data', { source: 'dir' }) };
+    const plan = await rig.plan(next, { volumes: { dir: { name: 'shop_dir' } } });
+    expect(plan.Questions[0].Text).toContain('unless you have copied it into the mount at /data');
+    expect(text(plan.Warnings)).not.toContain('write-ahead log');
+  });
+
+  const expiring = { ...preview, options: { ExpiresSeconds: 3600 } };
+  it.each(['scaled to 0', 'down'])('keeps a preview off a database that is %s', async (how) => {
+    const rig = await running(store);
+    if (how === 'down') await rig.api.stacks.remove(rig.caller, 'shop', false);
+    else await rig.deploy({ db: { ...store, scale: 0 } }, project);
+    rig.run(1000);
+    expect(await verdict(rig, { db: store }, expiring)).toBe('');
+    report(rig, 'n1', { database: 'Redis', databaseFile: 'dump.rdb' });
+    expect(await verdict(rig, { db: store }, expiring)).toContain('Redis data of the stack shop');
+    expect(await verdict(rig, { db: store }, { ...project, name: 'heir' })).toBe('');
+  });
+
+  it('says to remove a preview that has the database', async () => {
+    const rig = new ReleasesRig();
+    await rig.deploy({ db }, expiring);
+    expect(await verdict(rig, { db })).toContain('remove the preview stack pr');
   });
 
   it('shows commits that a node has set aside', () => {
@@ -234,6 +269,18 @@ describe("replicas with a writable copy of the project's files", () => {
     rig.fixture.change({ ops: [createOp({ kind: 'fileTree', value })] });
     return rig;
   };
+
+  it('advises to stop first and to mount a directory if a SQLite file conflicts', async () => {
+    const rig = withTree();
+    await rig.deploy({ web: { ...web, scale: 1 } }, uploads);
+    const [{ id: taskId, nodeId }] = rig.view.tasks();
+    const value = newTaskStatus({ state: TaskState.running, notice: 'not updated: /uploads' });
+    rig.fixture.change({ ops: [putValue(taskId, { kind: 'taskStatus', value })] });
+    const databases = [newSeenDatabase({ taskId, database: 'SQLite', path: '/uploads' })];
+    rig.nodeDescription(nodeId, { volumes: newVolumeInventory({ databases }) });
+    const { remedy } = treeFindings({ view: rig.view, isReachable: () => true }).at(-1);
+    expect(remedy).toMatch(/^stop the service.*mount that directory.*--accept/);
+  });
 
   it('share one that may hold data', async () => {
     const rig = withTree();
