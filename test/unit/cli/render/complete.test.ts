@@ -55,6 +55,7 @@ test.each([
       'address',
       'secret',
       'config',
+      'env',
       'push',
       'image',
       'registry',

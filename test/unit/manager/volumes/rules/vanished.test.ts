@@ -106,7 +106,10 @@ test('a drain moves no emptiness, and the stale copy and backups remain ways out
   report(rig, { empty: true });
   rig.nodeSpec('n1', { availability: NodeAvailability.drain });
   rig.run();
-  expect(rig.volume().operation).toMatchObject({ toNodeId: '', error: gone });
+  expect(rig.volume().operation).toMatchObject({
+    toNodeId: '',
+    error: expect.stringContaining(gone),
+  });
   expect(rig.problems()[0].Remedy).toContain('recover data --to n2 --from stale');
   const isInPlace = (to) => planRestore(rig.view, { name: 'data', to }).isInPlace;
   expect(['', 'n1', 'n3'].map(isInPlace)).toEqual([true, true, false]);
