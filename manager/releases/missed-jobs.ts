@@ -1,12 +1,19 @@
 // Finds the jobs of a stack, such as migrations, whose work its data lacks.
-import { JobRunState, Table, type ReleasePartSpec } from '../../proto/gen/objects.ts';
+import { JobRunState, Table, type Release, type ReleasePartSpec } from '../../proto/gen/objects.ts';
 import { isScheduled } from '../specs/cron-labels.ts';
 import { latestRun } from '../specs/job.ts';
 import { hasFeature } from '../store/levels.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { slotUsesOf, volumeRow } from '../volumes/rules/users.ts';
-import { currentRelease, isMember, partsOf, serviceOfPart, stackOf } from './stack.ts';
+import {
+  currentRelease,
+  isMember,
+  keptReleases,
+  partsOf,
+  serviceOfPart,
+  stackOf,
+} from './stack.ts';
 
 /** A completed job that other services of its stack wait for. */
 export interface Migration {
@@ -19,7 +26,18 @@ export interface Migration {
 }
 
 export function migrationsOf(view: StoreView, stack: string): readonly Migration[] {
-  const release = currentRelease(view.row(Table.stacks, stack));
+  return migrationsIn(view, currentRelease(view.row(Table.stacks, stack)));
+}
+
+/** Also finds a job that has left the project for a few releases. */
+export function asMigration(view: StoreView, { id, current }: ServiceRow): Migration | undefined {
+  const stack = view.row(Table.stacks, stackOf(current.spec));
+  return (stack === undefined ? [] : keptReleases(stack.releases))
+    .flatMap((release) => migrationsIn(view, release))
+    .findLast(({ job }) => job.id === id);
+}
+
+function migrationsIn(view: StoreView, release: Release | undefined): readonly Migration[] {
   const parts = (release === undefined ? [] : partsOf(view, release)).filter(isMember);
   const awaited = new Set(parts.flatMap(({ spec }) => dependenciesOf(spec)));
   const volumesIn = (some: typeof parts): readonly string[] =>

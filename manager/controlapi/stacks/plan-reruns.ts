@@ -1,6 +1,6 @@
 // Decides whether a deploy repeats a migration that has not changed, because its work is gone or will be.
 import {
-  migrationsOf,
+  asMigration,
   volumesOf,
   volumeWithout,
   type Migration,
@@ -22,7 +22,7 @@ export function rerunCauses(
   job: ServiceRow,
   dependencies: readonly Dependency[],
 ): readonly string[] {
-  const migration = job.job && migrationsOf(view, stack).find((one) => one.job.id === job.id);
+  const migration = job.job && asMigration(view, job);
   if (migration === undefined) return [];
   const volume = volumeWithout(view, migration);
   if (volume !== undefined) return [`the data of ${volume} is older than its last run`];

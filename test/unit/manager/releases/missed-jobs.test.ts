@@ -67,3 +67,10 @@ test.for([
   await rig.deploy(project(1, from), more);
   expect(actionOf(await rig.plan(project(1, to), more))).toBe(action);
 });
+
+test('a job that returns to the project runs again on another volume', async () => {
+  const rig = new ReleasesRig();
+  await rig.deploy(project(1), more);
+  await rig.deploy({ db: project(1).db }, more);
+  expect(actionOf(await rig.plan(project(1, { volumes: ['other:/data'] }), more))).toBe('restart');
+});
