@@ -42,6 +42,7 @@ export async function endWalk(
   await user.schedule('none');
   if (isServing) await inspect();
   await remove(cluster, user, production);
+  for (const volume of user.revived) await user.run(['volume', 'rm', volume], agreeing);
   for (const clients of user.clients.values()) clients.end();
   await checkNothingLeft(cluster);
 }

@@ -23,6 +23,8 @@ export class User {
   project: Project;
   /** The clients of each stack that the user has tried to deploy. */
   readonly clients = new Map<string, StackClients>();
+  /** The deleted volumes that the user has restored. They may belong to no stack. */
+  readonly revived = new Set<string>();
   /** The node that the user has drained. */
   drained: string | undefined;
   /** What the user has done that would explain an outage. */
@@ -169,7 +171,7 @@ export class User {
         return volume && (await this.#backUp(volume, manner));
       case 'restore':
         if (volume && !this.#backedUp.has(volume)) await this.#backUp(volume, { saysYes: true });
-        return volume && (await this.run(['volume', 'restore', volume], manner));
+        return volume && (await this.#restore(volume, manner));
       case 'rest':
         return undefined;
     }
@@ -226,6 +228,11 @@ export class User {
     if (!this.#hasRepository) await this.#setRepository([]);
     if ((await this.run(['volume', 'backup', volume], manner)).code === 0)
       this.#backedUp.add(volume);
+  }
+
+  async #restore(volume: string, manner: Manner): Promise<void> {
+    const { text } = await this.run(['volume', 'restore', volume], manner);
+    if (manner.saysYes && text.includes('becomes the home')) this.revived.add(volume);
   }
 
   async #setRepository(flags: readonly string[]): Promise<void> {
