@@ -24,6 +24,7 @@ import {
   putOperation,
   readVolume,
   setHome,
+  leftOutOfMove,
   stopsTasks,
   withMissedRuns,
 } from './rules/changes.ts';
@@ -171,6 +172,11 @@ export class VolumeKeeper {
   }
 
   async #stopTasks(id: string, signal: AbortSignal): Promise<void> {
+    const [gained] = this.#volumesOf(id).flatMap(
+      (row) => leftOutOfMove(this.#parts.proposer.view, row) ?? [],
+    );
+    if (gained !== undefined)
+      throw new ShoalError('conflict', `its services now also use ${gained.id}: repeat the move`);
     const state = VolumeOperationState.operationStopping;
     const stop = (row: VolumeRow, stoppedAtMs: number): readonly Op[] =>
       stopsTasks(row) || row.operation === undefined

@@ -1,7 +1,13 @@
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { VolumeOperationKind, VolumeOperationState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
-import { activeOperation, beginOperation, readVolume, stopsTasks } from '../rules/changes.ts';
+import {
+  activeOperation,
+  beginOperation,
+  leftOutOfMove,
+  readVolume,
+  stopsTasks,
+} from '../rules/changes.ts';
 import { homeNode, isReporting, nodeName } from '../rules/copies.ts';
 import { isStranded, keepsVolumes } from '../rules/holds.ts';
 import { volumeGroup, slotsBoundTo } from '../rules/users.ts';
@@ -40,7 +46,8 @@ interface Group {
 /**
  * Moves a volume, with those tied to it, off a home that is drained or that the constraints of one
  * of its services exclude. If no move is possible, it stores a failed one with the reason, which
- * stops the tasks. It withdraws either when the home is acceptable again, and a move whose destination stalls.
+ * stops the tasks. It withdraws either when the home is acceptable again, and a move whose destination stalls
+ * or whose services gain a volume.
  */
 export function planEviction(view: StoreView, volume: VolumeRow, now: DecideTime): Decision {
   const node = homeNode(view, volume);
@@ -52,7 +59,8 @@ export function planEviction(view: StoreView, volume: VolumeRow, now: DecideTime
   const hasStalledTarget = group.volumes.some((row) =>
     isStalled(view.node(asId<'node'>(activeOperation(row)?.toNodeId ?? ''))),
   );
-  if (!mustLeave(group) || hasStalledTarget) return withdraw(group);
+  const hasGrown = own.volumes.some((row) => leftOutOfMove(view, row));
+  if (!mustLeave(group) || hasStalledTarget || hasGrown) return withdraw(group);
   if (group.volumes.some((row) => activeOperation(row) !== undefined)) return noDecision;
   const failed = group.volumes.find(isStranded)?.operation;
   const hasTried = failed !== undefined && failed.toNodeId !== '';

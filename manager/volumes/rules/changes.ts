@@ -17,7 +17,7 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { copiesOf, copyOn, nodeName } from './copies.ts';
-import { volumeRow } from './users.ts';
+import { volumeGroup, volumeRow } from './users.ts';
 import { operationErrorCode } from '../../../common/pure/older-texts.ts';
 
 /** Preconditions: the volume's home and operation are unchanged, or it still has no home. */
@@ -97,6 +97,14 @@ export function activeOperation(volume: VolumeRow | undefined): VolumeOperation 
   const isActive =
     operation !== undefined && operation.state <= VolumeOperationState.operationStopping;
   return isActive ? operation : undefined;
+}
+
+/** A volume that the services of a moving volume have gained since the move began. They could start on neither node after it. */
+export function leftOutOfMove(view: StoreView, row: VolumeRow): VolumeRow | undefined {
+  const move = activeOperation(row);
+  if (move?.kind !== VolumeOperationKind.operationMove || stopsTasks(row)) return undefined;
+  if (move.toNodeId === row.home.nodeId || row.home.standby !== undefined) return undefined;
+  return volumeGroup(view, row).find(({ operation }) => operation?.id !== move.id);
 }
 
 /** True while an operation needs the tasks at the volume's home to be stopped. */

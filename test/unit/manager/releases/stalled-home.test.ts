@@ -65,3 +65,14 @@ test('a hung engine is no reason to give up data', async () => {
   const [row] = rig.view.rows(Table.volumes);
   expect(lostHomeHold(rig.view, row).remedy).toBe('start or restart the engine on n1');
 });
+
+test('the move of a drain begins again when its service gains a volume', async () => {
+  const { rig } = await deployed();
+  rig.nodeSpec('n1', { availability: NodeAvailability.drain });
+  rig.run(1000);
+  const [task] = rig.view.tasks();
+  rig.identify(task, { imageVolumes: ['/data', '/more'] });
+  rig.run(1000);
+  const [first, second] = rig.view.rows(Table.volumes).map(activeOperation);
+  expect([first.toNodeId, second]).toEqual(['n2', first]);
+});
