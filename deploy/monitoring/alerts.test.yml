@@ -371,6 +371,8 @@ tests:
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="release-failed", stack="shop"}
         values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="job-undone", service="migrate"}
+        values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="preview-stuck", stack="pr-42"}
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="address-failing"}
@@ -471,7 +473,13 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, kind: release-failed, stack: shop }
             exp_annotations:
-              summary: The latest release of stack shop has failed or is stuck. Run shoal status.
+              summary: The latest release or command of stack shop has failed or is stuck. Run shoal status.
+      - alertname: ShoalJobUndone
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: job-undone, service: migrate }
+            exp_annotations:
+              summary: Restored data is older than the last run of job migrate. Run shoal status.
       - alertname: ShoalPreviewStuck
         eval_time: 10m
         exp_alerts:
