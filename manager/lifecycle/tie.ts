@@ -6,7 +6,7 @@ import { isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { stopsTasks } from '../volumes/rules/changes.ts';
 import { homedRows } from '../volumes/rules/gate.ts';
-import { isStranded, keepsVolumes } from '../volumes/rules/holds.ts';
+import { cannotLeave, keepsVolumes } from '../volumes/rules/holds.ts';
 import { isBound, needsHome, usesOfTask } from '../volumes/rules/mounts.ts';
 import { hasUnrecordedVolumes } from '../volumes/rules/slots.ts';
 import { isFenced } from '../volumes/rules/standby/fenced.ts';
@@ -59,7 +59,7 @@ function homeTie(view: StoreView, task: TaskRow): Tie['home'] {
   if (isHere.some(stopsTasks) || rows.some((row) => !isHere.includes(row))) return 'displaced';
   if (rows.length === 0) return uses.some(needsHome) ? 'stranded' : 'free';
   const node = view.node(task.nodeId);
-  return rows.some(isStranded) || (node !== undefined && keepsVolumes(node))
+  return rows.some(cannotLeave) || (node !== undefined && keepsVolumes(node))
     ? 'stranded'
     : 'anchored';
 }

@@ -6,7 +6,7 @@ import { isLive, isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { missedTarget, isOpen, memberOf, type Member } from './group-member.ts';
 import { isGrouped, isHub, isRequired, membersWith } from './groups.ts';
-import { isStranded, keepsVolumes } from './holds.ts';
+import { cannotLeave, keepsVolumes } from './holds.ts';
 import { unreachedNodes } from '../../specs/paths.ts';
 import { isDown } from '../../store/node-status.ts';
 
@@ -106,7 +106,7 @@ function allows(unit: Unit, node: NodeRow, facts: GroupFacts): boolean {
 
 function isLeaving({ volumes }: Member, node: NodeRow): boolean {
   const here = volumes.filter(({ home }) => home.nodeId === node.id);
-  return !isDown(node) && !keepsVolumes(node) && here.length > 0 && !here.some(isStranded);
+  return !isDown(node) && !keepsVolumes(node) && here.length > 0 && !here.some(cannotLeave);
 }
 
 function bestNode(

@@ -48,6 +48,8 @@ import type { VolumeHold } from './volume-hold.ts';
 import { isDisputed } from '../../store/node-machines.ts';
 import { isDown } from '../../store/node-status.ts';
 
+const moveRetries = 5;
+
 /** The hold as one text, for `service ps` and `explain`. */
 export function holdText({ reason, remedy }: VolumeHold): string {
   return remedy === '' ? reason : `${reason}: ${remedy}`;
@@ -250,9 +252,15 @@ export function blockedMoveHold(view: StoreView, row: VolumeRow): VolumeHold | u
   return hold && { ...hold, reason: `a move waits: ${hold.reason}` };
 }
 
-/** True when the automatic move off a drained or unsuitable home has failed, so its tasks stop and wait. */
+/** True when the automatic move off a drained or unsuitable home has failed. */
 export function isStranded({ operation }: VolumeRow): boolean {
   return operation?.automatic === true && operation.state === VolumeOperationState.operationFailed;
+}
+
+/** True when the tasks of a stranded volume stop and wait: no node fits, or its move keeps failing. */
+export function cannotLeave(row: VolumeRow): boolean {
+  const { toNodeId = '', failedNodeIds = [] } = row.operation ?? {};
+  return isStranded(row) && (toNodeId === '' || failedNodeIds.length >= moveRetries);
 }
 
 /** True when the node is drained with `--keep-volumes`, or for a reboot. */

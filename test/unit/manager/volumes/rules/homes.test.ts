@@ -561,13 +561,23 @@ describe('leaving a home', () => {
     expect(rig.volume('mail').operation.id).not.toBe(rig.volume().operation.id);
   });
 
-  test('a failed move stops the task, is tried on another node, and ends with the drain', () => {
+  test('a move that keeps failing stops the task', () => {
+    const rig = withDatabase();
+    rig.nodeSpec('n1', drain);
+    for (let failures = 0; failures < 6; failures += 1) {
+      rig.run(1000 + 30_000 * failures);
+      expect(rig.running('db')).toEqual(['1@n1']);
+      rig.failOperation('it is full');
+    }
+    expect(rig.running('db')).toEqual([]);
+    expect(rig.error('db')).toMatch(/^volume data cannot leave n1 \(it is full\)/);
+  });
+
+  test('a failed move is a problem, is tried on another node, and ends with the drain', () => {
     const rig = withDatabase();
     rig.nodeSpec('n1', drain);
     rig.run();
     rig.failOperation('n2 is full');
-    expect(rig.running('db')).toEqual([]);
-    expect(rig.error('db')).toMatch(/^volume data cannot leave n1 \(n2 is full\)/);
     expect(kinds(rig)).toEqual(['waiting']);
     rig.run(31_000);
     expect(rig.volume().operation.toNodeId).toBe('n3');
