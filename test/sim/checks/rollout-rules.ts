@@ -306,6 +306,9 @@ export class RolloutRules {
     const isStopped = wasServing && after.reportedState === TaskState.running;
     if (!isStopped || !this.#mayStay(service, before) || service.lifecycle === undefined) return;
     if (orderOf(service) !== UpdateOrder.startFirst || isOnlyWriter(before.revision.spec)) return;
+    // The version that a rollback leaves may be the first to allow only one instance.
+    const isBack = stateOf(service.lifecycle) === UpdateState.rollbackStarted;
+    if (isBack && service.previous?.spec.update?.order === UpdateOrder.stopFirst) return;
     const other = rows.find(
       (task) => task.id !== after.id && isWanted(task) && task.reportedState === TaskState.running,
     );
