@@ -72,6 +72,8 @@ export const deadlines = {
   movePullMs: 900_000,
   /** A move reaches its nodes again. It then fails, and the volume stays where it was. */
   moveStallMs: 60_000,
+  /** A move whose tasks have stopped gets past repeated interruptions, counted from the first. It then fails, and the tasks start again. */
+  moveStoppedMs: 40_000,
 
   // ---- Standbys ----
 

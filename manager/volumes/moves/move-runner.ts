@@ -17,6 +17,7 @@ import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { openMoveStream, runPass, type MovePair, type MoveStream } from './move-streams.ts';
 import type { OperationRun, OperationRunner } from '../operation.ts';
 import { deadlines } from '../../deadlines.ts';
+import { Conversion } from '../../../proto/gen/objects.ts';
 
 const maxMoveOutages = 10;
 
@@ -47,12 +48,13 @@ export function moveRunner(parts: MoveRunnerParts): OperationRunner {
 
 /** After an outage it starts another attempt, on top of what has arrived. */
 export function retryingRunner(
-  { clock, log }: MoveRunnerParts,
+  { clock, log, proposer }: MoveRunnerParts,
   begin: (run: OperationRun, group: TaskGroup) => Attempt,
 ): OperationRunner {
   return async (run, signal) => {
     let outages = 0;
     let giveUpMs = -Infinity;
+    let latestMs = Infinity;
     for (; ; await clock.sleep(retryMs, signal)) {
       await using group = new TaskGroup(signal);
       const attempt = begin(run, group);
@@ -63,8 +65,11 @@ export function retryingRunner(
         if (signal.aborted || !isTransient(error)) throw error;
         if (outages === 0 || attempt.hasConnected) {
           outages += 1;
-          giveUpMs = clock.nowMs() + deadlines.moveStallMs;
+          giveUpMs = Math.min(latestMs, clock.nowMs() + deadlines.moveStallMs);
         }
+        const isStopped = run.volumes.some(({ id }) => stopsTasks(volumeRow(proposer.view, id)));
+        if (isStopped && run.operation.conversion === Conversion.conversionNone)
+          latestMs = Math.min(latestMs, clock.nowMs() + deadlines.moveStoppedMs);
         if (outages > maxMoveOutages || clock.nowMs() >= giveUpMs) throw error;
         log.at('info', 'a volume move was interrupted; retrying', { error });
       }

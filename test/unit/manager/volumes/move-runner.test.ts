@@ -329,6 +329,15 @@ describe('after a failure', () => {
     },
   );
 
+  test('repeated outages do not keep the tasks stopped', async () => {
+    const world = new World();
+    world.at('last pass', () => {
+      world.at('last pass', () => world.restart('b', 30_000));
+      return world.restart('b', 30_000);
+    });
+    expect(await world.move()).toMatchObject({ home: 'a' });
+  });
+
   test('each outage has its own time limit', async () => {
     const world = new World();
     world.at('live pass', () => world.restart('a', 50_000));
