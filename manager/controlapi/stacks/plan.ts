@@ -49,6 +49,7 @@ import {
   withOwnStandbys,
 } from './plan-standbys.ts';
 import { admitVariables, checkVariableChanges } from '../variables/plan-variables.ts';
+import { nodeHold } from '../../lifecycle/update-hold.ts';
 
 /** The change set of a release's verdict also prunes. */
 const removalsMax = 200;
@@ -163,6 +164,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   const kind = context.runsJobs ? 'deploy' : 'rollback';
   planData(draft, { kind, view: stored, stack: draft.stack, services, expires: goal.expires });
   checkGuards(draft, services);
+  checkReplaced(context, services);
   if (others.filter(({ action }) => action === 'remove').length > removalsMax) {
     const Message = `a release may remove at most ${removalsMax} services: first remove some with "shoal service rm"`;
     draft.errors.push({ Message });
@@ -205,6 +207,18 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
     Warnings: draft.warnings,
   };
   return { plan, services: placed, creations: draft.creations };
+}
+
+/** An update waits for a stalled home, but a service that makes way for its successor would stop at once. */
+function checkReplaced({ draft, stored }: PlanContext, services: readonly ServicePlan[]): void {
+  for (const { name, action, before } of services.filter(isRestorable)) {
+    const hold = before && ['remove', 'replace'].includes(action) && nodeHold(stored, before);
+    if (hold)
+      draft.errors.push({
+        Service: name,
+        Message: `its successor would be ${hold.reason}; fix what "shoal status" names, and try again`,
+      });
+  }
 }
 
 /** A first trial finds the data. If there are placement groups, a second one tries them on their nodes. */

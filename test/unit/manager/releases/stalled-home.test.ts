@@ -76,3 +76,14 @@ test('the move of a drain begins again when its service gains a volume', async (
   const [first, second] = rig.view.rows(Table.volumes).map(activeOperation);
   expect([first.toNodeId, second]).toEqual(['n2', first]);
 });
+
+test('a database on a stalled home is not renamed', async () => {
+  const rig = new ReleasesRig();
+  const db = { image: 'db:1', volumes: [{ type: 'volume', source: 'data', target: '/data' }] };
+  const more = { volumes: { data: { name: 'shop_data' } }, options: { Prune: true } };
+  await rig.deploy({ db }, more);
+  expect((await rig.plan({ store: db }, more)).Errors).toEqual([]);
+  rig.nodeDescription('n1', stalled);
+  const { Errors } = await rig.plan({ store: db }, more);
+  expect(JSON.stringify(Errors)).toContain('waiting for node n1');
+});
