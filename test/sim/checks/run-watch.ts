@@ -72,7 +72,9 @@ export class RunWatch {
    */
   sent(message: Message): void {
     const { type, commit, committed } = message;
-    if (type === 'MsgVote' || type === 'MsgPreVote') this.#saysCommit(committed?.index);
+    // A vote request waits for the disk too, so it gives only a lower bound.
+    if (type === 'MsgVote') this.#commit = Math.max(this.#commit, committed?.index ?? 0);
+    if (type === 'MsgPreVote') this.#saysCommit(committed?.index);
     if (type !== 'MsgApp') return;
     this.#saysCommit(commit);
     this.#streamsTo(message);
