@@ -308,7 +308,10 @@ export class RolloutRules {
     if (orderOf(service) !== UpdateOrder.startFirst || isOnlyWriter(before.revision.spec)) return;
     // The version that a rollback leaves may be the first to allow only one instance.
     const isBack = stateOf(service.lifecycle) === UpdateState.rollbackStarted;
-    if (isBack && service.previous?.spec.update?.order === UpdateOrder.stopFirst) return;
+    const { route, endpoint } = service.current.spec;
+    const hasPort = route !== undefined || Boolean(endpoint?.ports.length);
+    if (isBack && !hasPort && service.previous?.spec.update?.order === UpdateOrder.stopFirst)
+      return;
     const other = rows.find(
       (task) => task.id !== after.id && isWanted(task) && task.reportedState === TaskState.running,
     );

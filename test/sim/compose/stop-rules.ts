@@ -71,9 +71,7 @@ export class StopRules {
     const byFault = isFaulty ? 'the successor is on a faulty machine' : 'no successor';
     const cause = this.#user.drained === process.node.name ? 'a drain' : byFault;
     const isSlow = this.#world.nodes.some(({ syncMs, wokeUp }) => syncMs > 0 || wokeUp);
-    // A move tries for a minute to reach engines that drop calls, and only then starts its tasks again.
-    const restartMs = this.#world.options.refusedCalls > 0 ? 10_000 : 0;
-    const limitMs = isSlow ? slowSuccessorMs : successorMs + restartMs;
+    const limitMs = isSlow ? slowSuccessorMs : successorMs;
     await this.#world.sleep(limitMs);
     if ((this.#startedAtMs.get(keyOf(process)) ?? -1) >= stoppedMs)
       return void this.#world.seen.add('a last replica was stopped for a successor');
