@@ -15,7 +15,7 @@ export interface LabelDescription {
 
 /** The labels of one feature. */
 interface LabelGroup<Feature> extends Pick<LabelDescription, 'replacesTasks' | 'capability'> {
-  /** The page in docs/guides that explains the labels. */
+  /** The page that explains the labels, relative to docs/guides. */
   readonly page: string;
   /** The key in `featureLevel` of the cluster level that the labels need. */
   readonly feature: Feature;
@@ -129,7 +129,7 @@ const groups = {
     },
   },
   guards: {
-    page: 'route-guards.md',
+    page: 'http-routes.md#passwords-and-rate-limits',
     feature: 'routeGuards',
     hasParser: true,
     labels: {
@@ -178,7 +178,7 @@ const groups = {
     },
   },
   backups: {
-    page: 'volume-backups.md',
+    page: 'backup.md',
     feature: 'volumes',
     hasParser: true,
     labels: {
@@ -198,7 +198,7 @@ const groups = {
     },
   },
   dumps: {
-    page: 'volume-backups.md#back-up-a-database-as-a-dump',
+    page: 'backup.md#back-up-a-database-as-a-dump',
     feature: 'dumpScopes',
     hasParser: true,
     labels: {
@@ -209,7 +209,7 @@ const groups = {
     },
   },
   hostOptions: {
-    page: 'containers.md',
+    page: 'services.md#devices-gpus-and-privileges',
     feature: 'containerOptions',
     on: 'service or container',
     capability: 'container-options',
@@ -231,7 +231,7 @@ const groups = {
     },
   },
   shares: {
-    page: 'sidecars.md',
+    page: 'services.md#sidecars',
     feature: 'sharedContainers',
     capability: 'sharing',
     replacesTasks: 'yes',
@@ -256,7 +256,7 @@ const groups = {
     },
   },
   hooks: {
-    page: 'containers.md#run-a-command-after-the-start-or-before-the-stop',
+    page: 'services.md#run-a-command-after-the-start-or-before-the-stop',
     feature: 'sharedContainers',
     capability: 'sharing',
     replacesTasks: 'yes',
@@ -275,7 +275,7 @@ const groups = {
     },
   },
   compose: {
-    page: 'services.md#behave-like-a-compose-container',
+    page: '../reference/services.md#behave-like-a-compose-container',
     feature: 'composeBehaviours',
     hasParser: true,
     labels: {
@@ -307,7 +307,7 @@ const groups = {
     },
   },
   placementGroups: {
-    page: 'one-host.md#opting-out',
+    page: '../reference/services.md#opting-out',
     feature: 'placementGroups',
     labels: { group: { name: 'shoal.placement.group', values: ['auto', 'none'], default: 'auto' } },
   },
@@ -321,7 +321,7 @@ const groups = {
     },
   },
   files: {
-    page: 'file-trees.md',
+    page: 'deploy.md#files-and-data',
     feature: 'fileTrees',
     on: 'service or container',
     capability: 'file-trees',
@@ -335,7 +335,7 @@ const groups = {
     },
   },
   owners: {
-    page: 'file-trees.md#the-label',
+    page: '../reference/project-data.md#the-label',
     feature: 'composeMounts',
     on: 'container',
     capability: 'mount-owners',
@@ -362,7 +362,7 @@ const groups = {
     },
   },
   successors: {
-    page: 'backup.md#the-lost-nodes',
+    page: 'recovery.md#the-lost-nodes',
     feature: 'clusterRestores',
     on: 'node',
     labels: {

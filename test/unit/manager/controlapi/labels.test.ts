@@ -1,4 +1,5 @@
 /** Shows that the label registry matches admission and docs/reference/labels.md; `vitest --update` rewrites the page. */
+import { posix } from 'node:path';
 import { expect, test } from 'vitest';
 import { knownLabels } from '../../../../common/pure/labels.ts';
 import { neededCapabilities } from '../../../../manager/scheduler/filters/capabilities.ts';
@@ -23,7 +24,7 @@ const code = (text) => `\`${text}\``;
 
 function renderRow({ name, page, on = 'service', values, feature, capability, ...label }) {
   const cells = [
-    `[${code(name)}](../guides/${page})`,
+    `[${code(name)}](${posix.relative('/reference', `/guides/${page}`)})`,
     on,
     typeof values === 'string' ? values : values.map(code).join(', '),
     label.default === undefined ? '' : code(label.default),
