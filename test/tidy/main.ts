@@ -1,6 +1,7 @@
-// Part of `npm run generate`: writes one TypeScript project per code class from the layout table, and the API reference.
+// Part of `npm run generate`: writes one TypeScript project per code class from the layout table, the API reference, and the schema of `x-shoal`.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { extensionSchema, schemaPath } from './extension-schema.ts';
 import { globsOf } from './layout.ts';
 import { apiReference } from './openapi.ts';
 import { root } from './repository.ts';
@@ -37,3 +38,4 @@ for (const { codeClass, options, ambient, references } of projects) {
 }
 
 for (const [path, text] of Object.entries(apiReference())) writeFileSync(join(root, path), text);
+writeFileSync(join(root, schemaPath), extensionSchema());

@@ -17,7 +17,7 @@ export interface Extension {
 }
 
 /** The label of each key: `shoal.http.strip-path` is `route.strip_path`. */
-const labelOfKey: ReadonlyMap<string, string> = new Map([
+export const labelOfKey: ReadonlyMap<string, string> = new Map([
   ...[...serviceLabels.keys()].map((label): [string, string] => [
     label
       .replace(/^shoal\./, '')

@@ -22,6 +22,7 @@ test('the tarball holds the built programs, which load without any other package
     .map((path) => path.replace('package/', ''))
     .filter((path) => !/^build\/node\/daemon\/.+-[\w-]{8}\.js$/.test(path));
   expect(files).toContain('docs/start/install.md');
+  expect(files).toContain('docs/reference/x-shoal.schema.json');
   expect(files.filter((path) => !/^docs\/.*\.(md|png|json)$/.test(path)).toSorted()).toEqual([
     'CHANGELOG.md',
     'LICENSE',

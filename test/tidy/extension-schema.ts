@@ -1,0 +1,84 @@
+// Generates the JSON Schema with which editors complete and check `x-shoal` in a Compose file.
+import { labelOfKey } from '../../cli/compose/translate/extension.ts';
+import { labelRule, serviceLabels } from '../../common/pure/labels.ts';
+
+export const schemaPath = 'docs/reference/x-shoal.schema.json';
+
+const scalar = { type: ['string', 'number', 'boolean'] };
+
+function reference(name: string): object {
+  return { $ref: `#/definitions/${name}` };
+}
+
+/** The alternatives for one of `words`. Compose fills a variable in before Shoal reads the value. */
+function choice(words: readonly string[]): object[] {
+  const booleans = words.includes('true') ? [true, false] : [];
+  return [{ enum: [...booleans, ...words] }, reference('variable')];
+}
+
+/** The keys below `prefix`. Editors offer the nested form with `_`, and the patterns also accept dots and `-`. */
+function mapping(prefix: string, keys: readonly string[]): object {
+  const below = keys.filter((key) => key.startsWith(prefix));
+  const entries = below.map((key) => [key.slice(prefix.length), reference(key)] as const);
+  const patterns = entries
+    .filter(([name]) => /[._]/.test(name))
+    .map(([name, value]) => [`^${name.replaceAll('.', '\\.').replaceAll('_', '[-_]')}$`, value]);
+  return {
+    type: 'object',
+    properties: Object.fromEntries(entries.filter(([name]) => !name.includes('.'))),
+    ...(patterns.length > 0 && { patternProperties: Object.fromEntries(patterns) }),
+    additionalProperties: false,
+  };
+}
+
+/** A key takes a label's value, further keys, or either, as `route` does. */
+function definition(key: string, keys: readonly string[]): object {
+  const hasKeys = keys.some((other) => other.startsWith(`${key}.`));
+  const forms = [...(hasKeys ? [mapping(`${key}.`, keys)] : []), { type: 'null' }];
+  const label = serviceLabels.get(labelOfKey.get(key) ?? '');
+  if (label === undefined) return { anyOf: forms };
+  const { name, values } = label;
+  const fallback = label.default === undefined ? '' : ` The default is ${label.default}.`;
+  return {
+    description: `Sets the label ${name}, which ${labelRule(name)}.${fallback}`,
+    anyOf: [...(typeof values === 'string' ? [reference('values')] : choice(values)), ...forms],
+  };
+}
+
+/** The keys that are no labels. */
+const otherKeys = {
+  templates: {
+    description: "Expands Go templates in the service's variables.",
+    anyOf: choice(['true', 'false']),
+  },
+  mounts: {
+    description:
+      'Declares a path of the project as config, data or empty, or a path in the container as disposable.',
+    type: ['object', 'null'],
+    additionalProperties: { anyOf: choice(['config', 'data', 'empty', 'disposable']) },
+  },
+};
+
+export function extensionSchema(): string {
+  const withParents = [...labelOfKey.keys()].flatMap((key) =>
+    key.split('.').map((_, index, parts) => parts.slice(0, index + 1).join('.')),
+  );
+  const keys = [...new Set(withParents)].toSorted();
+  const extension = {
+    ...mapping('', [...keys, ...Object.keys(otherKeys)]),
+    type: ['object', 'null'],
+  };
+  const schema = {
+    $schema: 'http://json-schema.org/draft-07/schema#',
+    $comment: 'Generated from common/pure/labels.ts by `npm run generate`. Do not edit.',
+    title: "Shoal's keys in a Compose file",
+    properties: { services: { additionalProperties: { properties: { 'x-shoal': extension } } } },
+    definitions: {
+      variable: { type: 'string', pattern: '\\$' },
+      values: { anyOf: [scalar, { type: 'array', items: scalar }] },
+      ...otherKeys,
+      ...Object.fromEntries(keys.map((key) => [key, definition(key, keys)])),
+    },
+  };
+  return `${JSON.stringify(schema, undefined, 2)}\n`;
+}
