@@ -68,6 +68,7 @@ import { ClusterClock } from './time/cluster-clock.ts';
 import { TimeKeeper } from './time/time-keeper.ts';
 import { Disturbances } from './orchestrator/update/disturbances.ts';
 import { probeCalls } from './releases/driver/probe-calls.ts';
+import { CheckpointKeeper } from './releases/driver/checkpoint-keeper.ts';
 
 /** What the components need of the running manager. */
 interface Lifecycle {
@@ -476,6 +477,7 @@ export class Components {
       membership: (signal) => this.membership.lead(term, signal),
       certificates: (signal) => this.#certificates?.lead(term, signal),
       'image fetches': (signal) => this.#images.run(signal),
+      checkpoints: (signal) => new CheckpointKeeper(parts, term).run(signal),
       restore: (signal) => restore.run(signal),
       volumes: (signal) => this.#volumes.lead(term, signal),
       images: (signal) =>

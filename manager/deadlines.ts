@@ -59,6 +59,8 @@ export const deadlines = {
   imageFetchMs: 3_600_000,
   /** A node inspects the image that a release replaces. The release then goes on without knowing its volumes. */
   formerImageMs: 10_000,
+  /** The nodes take an automatic checkpoint. The release then goes on without it. */
+  checkpointMs: 30_000,
 
   // ---- Volumes and moves ----
 

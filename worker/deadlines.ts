@@ -62,6 +62,10 @@ export const deadlines = {
   pauseBaseMs: 120_000,
   /** The most that `pauseLimitMs` allows. */
   pauseMaxMs: 3_600_000,
+  /** The pause of an automatic checkpoint ends. The containers then continue, and the release goes on without it. */
+  checkpointPauseMs: 2000,
+  /** The leader confirms that all nodes of a checkpoint have paused. The containers then continue, and the checkpoint fails. */
+  allPausedMs: 5000,
   /** An exclusive lock goes, while the volume's tasks may be stopped. The backup then fails. */
   markerLockMs: 60_000,
   /** An exclusive lock goes, while the volume's tasks run. The backup then fails. */

@@ -248,11 +248,9 @@ function withOptional(
   const paths = parts.peerSockets ? [Capability.paths] : [];
   const probes = parts.callHandlers && parts.taskSockets ? [Capability.routeProbes] : [];
   const listens = listeners ? [Capability.listeners] : [];
-  return {
-    ...description,
-    listeners: listeners?.report,
-    capabilities: [...description.capabilities, ...fetches, ...paths, ...probes, ...listens],
-  };
+  const copies = parts.volumeHost && parts.backupPorts ? [Capability.checkpoints] : [];
+  const capabilities = [description.capabilities, fetches, paths, probes, listens, copies].flat();
+  return { ...description, listeners: listeners?.report, capabilities };
 }
 
 /** The parts that serve streams from other nodes, and open their own. */

@@ -19,6 +19,7 @@ export interface ComposeModel {
   readonly volumes?: Named<ComposeVolume>;
   readonly secrets?: Named<ComposeFile>;
   readonly configs?: Named<ComposeFile>;
+  readonly 'x-shoal'?: Named<unknown> | null;
 }
 
 export interface ComposeService {

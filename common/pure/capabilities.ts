@@ -81,6 +81,8 @@ export const Capability = {
   standbys: 'standbys',
   /** The node flushes a resync before it counts, and computes the checksums of its copies. */
   standbyChecks: 'standby-checks',
+  /** The node copies its volumes for a checkpoint. No task needs it. */
+  checkpoints: 'checkpoints',
 } as const;
 
 export type Capability = (typeof Capability)[keyof typeof Capability];

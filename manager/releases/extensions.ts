@@ -24,13 +24,13 @@ interface Moment {
 }
 
 /** Cluster time from which the timeout counts. An updated service may be down, so it gains nothing from the later waits of others. */
-export function countsFromMs({ startedAtMs, extensions }: Release, part?: PartRow): number {
-  const times = extensions.map(({ service, atMs }) =>
+export function countsFromMs(release: Release, part?: PartRow): number {
+  const times = release.extensions.map(({ service, atMs }) =>
     part?.before && part.step && part.spec.name !== service
       ? Math.min(atMs, part.updatedAtMs)
       : atMs,
   );
-  return Math.max(startedAtMs, ...times);
+  return Math.max(release.startedAtMs, release.checkpoint?.createdAtMs ?? 0, ...times);
 }
 
 /** The change set that moves the deadline for a service that waits now, if one is due. */

@@ -3,10 +3,12 @@ import { asId } from '../../common/pure/ids.ts';
 import { reasonAs } from '../../common/pure/reason-formats.ts';
 import type { Op, Read } from '../../proto/gen/changeset.ts';
 import {
+  CheckpointState,
   newReleaseStep,
   PartAction,
   ReleaseState,
   Table,
+  type Checkpoint,
   type Release,
   type StackReleases,
   type StepState,
@@ -103,14 +105,29 @@ export function currentRelease(stack: StackRow | undefined): Release | undefined
   const last = stack?.releases.history.findLast(
     ({ state, endedAtMs }) => endedAtMs > 0 && state !== ReleaseState.releaseRolledBack,
   );
-  return last?.state === ReleaseState.releaseSucceeded ? last : undefined;
+  return last?.state === ReleaseState.releaseSucceeded && !last.isRemoved ? last : undefined;
 }
 
 /** The releases to which a rollback can return, oldest first. */
-export function keptReleases({ history }: StackReleases): readonly Release[] {
-  return history
-    .filter(({ state }) => state === ReleaseState.releaseSucceeded)
-    .slice(-releasesKept);
+export function keptReleases(releases: StackReleases): readonly Release[] {
+  const pinned = keptCheckpoints(releases).map(({ checkpoint }) => checkpoint.release);
+  return releases.history
+    .filter(({ state, isRemoved }) => state === ReleaseState.releaseSucceeded && !isRemoved)
+    .filter(({ number }, at, { length }) => at >= length - releasesKept || pinned.includes(number));
+}
+
+export type Checkpointed = Release & { readonly checkpoint: Checkpoint };
+
+/** The releases for which nodes keep copies, oldest first. */
+export function withCopies({ removed, history }: StackReleases): readonly Checkpointed[] {
+  return [...removed, ...history].filter(
+    (one): one is Checkpointed => one.checkpoint?.state === CheckpointState.checkpointKept,
+  );
+}
+
+/** The releases that keep a checkpoint of the stack's own data, oldest first. */
+export function keptCheckpoints(releases: StackReleases): readonly Checkpointed[] {
+  return withCopies(releases).filter(({ checkpoint }) => checkpoint.sourceStack === '');
 }
 
 /** Every spec that a release, or the rollback of one, may still write. What they refer to must not be pruned. */
@@ -127,19 +144,31 @@ export function readReleases({ id, lifecycleVersion }: StackRow): Read {
   return readOf({ ...homeOf.stackReleases, key: id }, lifecycleVersion);
 }
 
+/** An empty history removes the stack's releases, but not their checkpoints. */
 export function putReleases({ id, releases }: StackRow, change: Partial<StackReleases>): Op {
   const value = { ...releases, ...change };
-  const listed = new Set([...keptReleases(value), ...value.history.slice(-releasesListed)]);
+  if (value.history.length === 0 && releases.history.length > 0)
+    value.removed = keptCheckpoints(releases).map(asRemoved);
+  const kept = [...keptReleases(value), ...withCopies({ ...value, removed: [] })];
+  const listed = new Set([...kept, ...value.history.slice(-releasesListed)]);
   return putOp(
     { ...homeOf.stackReleases, key: id },
     { kind: 'stackReleases', value: { ...value, history: [...listed].toSorted(byNumber) } },
   );
 }
 
+/** A removal ends the release in progress, and deletes the specs of all. */
+function asRemoved({ checkpoint, ...release }: Checkpointed): Release {
+  const ended = { state: ReleaseState.releaseFailed, endedAtMs: checkpoint.createdAtMs };
+  const left = { isRemoved: true, checkpoint: { ...checkpoint, release: 0 } };
+  return { ...release, ...(release.endedAtMs === 0 && ended), ...left };
+}
+
 /** Replaces the release in the history that has the id of `release`. */
 export function putRelease(stack: StackRow, release: Release): Op {
-  const history = stack.releases.history.map((old) => (old.id === release.id ? release : old));
-  return putReleases(stack, { history });
+  const { history, removed } = stack.releases;
+  const replace = (old: Release): Release => (old.id === release.id ? release : old);
+  return putReleases(stack, { history: history.map(replace), removed: removed.map(replace) });
 }
 
 /** Precondition: the part's step is as the decider saw it. The control loop thus waits for a step in flight. */

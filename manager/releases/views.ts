@@ -37,6 +37,7 @@ import { seededByStack, volumesOfStack } from './stack-volumes.ts';
 import { pathWarning } from '../specs/path-warning.ts';
 import { isVisiblePreview, previewView } from './previews.ts';
 import { probedOf, probeWarning } from './route-probes.ts';
+import { checkpointView } from './checkpoints/views.ts';
 
 const stateNames: Readonly<Record<ReleaseState, http.ReleaseStateName>> = {
   [ReleaseState.releaseRunning]: 'running',
@@ -64,9 +65,10 @@ export function stackDetails(view: StoreView, name: string): http.Stack | undefi
   const [stack, services] = [view.row(Table.stacks, name), servicesOfStack(view, name)];
   const seeded = seededByStack(view, name);
   if (stack === undefined && services.length + seeded.length === 0) return undefined;
+  const releases = stack ? [...stack.releases.removed, ...stack.releases.history] : [];
   return {
     ...stackSummary(view, name, services),
-    Releases: stack?.releases.history.map((one) => releaseSummary(stack, one)).toReversed() ?? [],
+    Releases: stack ? releases.map((one) => releaseSummary(view, stack, one)).toReversed() : [],
     Origin: originOf(stack?.memory.origin),
     PathClasses: Object.fromEntries(stack?.memory.pathClasses ?? []),
     Volumes: [...new Set([...volumesOfStack(view, name), ...seeded])].toSorted(compareText),
@@ -99,12 +101,12 @@ function stackSummary(
   return {
     Name: name,
     Services: listed.toSorted((left, right) => compareText(left.Name, right.Name)),
-    Release: stack && latest && releaseSummary(stack, latest),
+    Release: stack && latest && releaseSummary(view, stack, latest),
     Preview: stack?.releases.preview && previewView(view, stack.releases.preview),
   };
 }
 
-function releaseSummary(stack: StackRow, release: Release): http.ReleaseSummary {
+function releaseSummary(view: StoreView, stack: StackRow, release: Release): http.ReleaseSummary {
   return {
     Number: release.number,
     State: stateNames[release.state],
@@ -116,6 +118,7 @@ function releaseSummary(stack: StackRow, release: Release): http.ReleaseSummary 
     RollbackTo: release.rollbackTo || undefined,
     Current: release === currentRelease(stack),
     Kept: keptReleases(stack.releases).includes(release),
+    Checkpoint: checkpointView(view, release.checkpoint, release.failure !== undefined),
     Traffic: tallyText(release.tally) || undefined,
     Failure: release.failure && failureOf(release.failure),
     RollbackFailure: release.rollbackFailure && failureOf(release.rollbackFailure),
@@ -136,16 +139,18 @@ export function releaseStatus(
   release: Release,
   nowMs: number,
 ): http.ReleaseStatus {
-  const summary = releaseSummary(stack, release);
+  const summary = releaseSummary(view, stack, release);
   if (release.state === ReleaseState.releaseRollingBack)
     return { ...summary, Services: restorationOf(view, release, nowMs).map(restoring) };
   if (release.state === ReleaseState.releaseRunning) {
     const fetching = needsOfRelease(view, release).filter(({ needs }) => needs.length > 0);
     const names = new Set(fetching.map(({ part }) => part.spec.name));
+    const isTaking = summary.Checkpoint?.State === 'taking';
+    const awaited = isTaking ? 'taking a checkpoint' : 'fetching its image';
     const Services = progressOf(view, release, nowMs)
       .map(advancing)
       .map((one) =>
-        names.has(one.Name) ? { ...one, Message: one.Message || 'fetching its image' } : one,
+        isTaking || names.has(one.Name) ? { ...one, Message: one.Message || awaited } : one,
       );
     return { ...summary, Services };
   }

@@ -189,6 +189,8 @@ export const featureLevel = {
   patientReleases: 5,
   /** The leader carries out `compose stop`, `start`, `restart` and `down`. */
   stackCommands: 5,
+  /** A release first copies its stack's data, and nodes report those copies. */
+  checkpoints: 5,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

@@ -1,8 +1,14 @@
 // Generated from proto/backups.proto by `npm run generate`: change that, not this.
 import {
+  type CheckpointCopy,
+  type CheckpointVolume,
   PauseMethod,
+  readCheckpointCopy,
+  readCheckpointVolume,
   readRepositoryDamage,
   type RepositoryDamage,
+  writeCheckpointCopy,
+  writeCheckpointVolume,
   writeRepositoryDamage,
 } from './objects.ts';
 import { type Draft, noEntries, noItems, Reader, Writer } from './wire.ts';
@@ -69,7 +75,10 @@ export type BackupJobJob =
   | { readonly kind: 'testRestore'; readonly value: TestRestoreJob }
   | { readonly kind: 'housekeeping'; readonly value: HousekeepingJob }
   | { readonly kind: 'loadImage'; readonly value: LoadImageJob }
-  | { readonly kind: 'loadDump'; readonly value: LoadDumpJob };
+  | { readonly kind: 'loadDump'; readonly value: LoadDumpJob }
+  /** These two use no repository, and need the capability `checkpoints`. */
+  | { readonly kind: 'checkpoint'; readonly value: CheckpointJob }
+  | { readonly kind: 'removeCheckpoint'; readonly value: CheckpointCopy };
 
 export interface BackupJob {
   /** The node uses it for this job and stores nothing of it. */
@@ -215,13 +224,25 @@ export function writeBackupJob(writer: Writer, value: BackupJob): void {
       writer.finish(mark);
       break;
     }
+    case 'checkpoint': {
+      const mark = writer.begin(6402);
+      writeCheckpointJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'removeCheckpoint': {
+      const mark = writer.begin(6410);
+      writeCheckpointCopy(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 160, 161, 170, 171, 172, 180, 220, 221];
+const backupJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 160, 161, 170, 171, 172, 180, 220, 221, 800, 801];
 
 export function readBackupJob(reader: Reader): BackupJob {
   const value: Draft<BackupJob> = {
@@ -343,6 +364,18 @@ export function readBackupJob(reader: Reader): BackupJob {
       case 1770: {
         const outerEnd = reader.enter('loadDump');
         value.job = { kind: 'loadDump', value: readLoadDumpJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 6402: {
+        const outerEnd = reader.enter('checkpoint');
+        value.job = { kind: 'checkpoint', value: readCheckpointJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 6410: {
+        const outerEnd = reader.enter('removeCheckpoint');
+        value.job = { kind: 'removeCheckpoint', value: readCheckpointCopy(reader) };
         reader.leave(outerEnd);
         break;
       }
@@ -1661,6 +1694,84 @@ export function readExportVolumeJob(reader: Reader): ExportVolumeJob {
   return value;
 }
 
+/**
+ * Copies volumes during one pause. Before its result, the node sends one byte and waits for one from the caller at three points: after the
+ * first pass, when it is ready to pause, and when it has paused. It fails if it resumes before the last answer.
+ */
+export interface CheckpointJob {
+  readonly id: string;
+  readonly volumes: readonly CheckpointVolume[];
+  /** Lifts the limits of an automatic checkpoint. */
+  readonly isDemanded: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A CheckpointJob of `fields`, with defaults for the rest. */
+export function newCheckpointJob(fields: Partial<CheckpointJob> = {}): CheckpointJob {
+  const value: CheckpointJob = {
+    id: fields.id ?? '',
+    volumes: fields.volumes ?? noItems,
+    isDemanded: fields.isDemanded ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeCheckpointJob(value: CheckpointJob): Uint8Array {
+  const writer = new Writer();
+  writeCheckpointJob(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeCheckpointJob(bytes: Uint8Array): CheckpointJob {
+  return readCheckpointJob(new Reader(bytes, 'CheckpointJob'));
+}
+
+export function writeCheckpointJob(writer: Writer, value: CheckpointJob): void {
+  if (value.id !== '') writer.string(10, value.id);
+  for (const item of value.volumes) {
+    const mark = writer.begin(18);
+    writeCheckpointVolume(writer, item);
+    writer.finish(mark);
+  }
+  if (value.isDemanded) writer.bool(24, value.isDemanded);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const checkpointJobFields: readonly number[] = [1, 2, 3];
+
+export function readCheckpointJob(reader: Reader): CheckpointJob {
+  const value: Draft<CheckpointJob> = {
+    id: '',
+    volumes: noItems,
+    isDemanded: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 18: {
+        const outerEnd = reader.enter('volumes');
+        value.volumes = reader.added('volumes', value.volumes, readCheckpointVolume(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 24:
+        value.isDemanded = reader.bool('isDemanded');
+        break;
+      default:
+        unknown = reader.skip(tag, checkpointJobFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
 export interface DumpSnapshotJob {
   /** As in `RestoreVolumeJob`. It must hold a single file. */
   readonly snapshot: string;
@@ -2033,6 +2144,8 @@ export interface BackupResult {
   readonly pauseReason: string;
   /** For `PASS_FLUSH`. */
   readonly repositoryId: string;
+  /** For `checkpoint`: the job's volumes with their sizes. */
+  readonly copied: readonly CheckpointVolume[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2053,6 +2166,7 @@ export function newBackupResult(fields: Partial<BackupResult> = {}): BackupResul
     pauseMethod: fields.pauseMethod ?? PauseMethod.pauseUpload,
     pauseReason: fields.pauseReason ?? '',
     repositoryId: fields.repositoryId ?? '',
+    copied: fields.copied ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2095,10 +2209,15 @@ export function writeBackupResult(writer: Writer, value: BackupResult): void {
   if (value.pauseMethod !== PauseMethod.pauseUpload) writer.int32(1920, value.pauseMethod, 'BackupResult.pauseMethod');
   if (value.pauseReason !== '') writer.string(1930, value.pauseReason);
   if (value.repositoryId !== '') writer.string(2642, value.repositoryId);
+  for (const item of value.copied) {
+    const mark = writer.begin(6402);
+    writeCheckpointVolume(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupResultFields: readonly number[] = [1, 2, 3, 4, 160, 170, 171, 172, 180, 200, 240, 241, 330];
+const backupResultFields: readonly number[] = [1, 2, 3, 4, 160, 170, 171, 172, 180, 200, 240, 241, 330, 800];
 
 export function readBackupResult(reader: Reader): BackupResult {
   const value: Draft<BackupResult> = {
@@ -2115,6 +2234,7 @@ export function readBackupResult(reader: Reader): BackupResult {
     pauseMethod: PauseMethod.pauseUpload,
     pauseReason: '',
     repositoryId: '',
+    copied: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2168,6 +2288,12 @@ export function readBackupResult(reader: Reader): BackupResult {
       case 2642:
         value.repositoryId = reader.string('repositoryId');
         break;
+      case 6402: {
+        const outerEnd = reader.enter('copied');
+        value.copied = reader.added('copied', value.copied, readCheckpointVolume(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, backupResultFields, unknown);
     }

@@ -456,6 +456,34 @@ export function releaseStateName(releaseState: number): string {
   }
 }
 
+export const CheckpointState = {
+  checkpointWanted: 0,
+  checkpointKept: 1,
+  checkpointSkipped: 2,
+  checkpointDeleted: 3,
+  /** The release waits for nothing else. */
+  checkpointTaking: 4,
+} as const;
+export type CheckpointState = (typeof CheckpointState)[keyof typeof CheckpointState];
+
+/** Key of `checkpointState` in `CheckpointState`; the number itself when this version does not know it. */
+export function checkpointStateName(checkpointState: number): string {
+  switch (checkpointState) {
+    case 0:
+      return 'checkpointWanted';
+    case 1:
+      return 'checkpointKept';
+    case 2:
+      return 'checkpointSkipped';
+    case 3:
+      return 'checkpointDeleted';
+    case 4:
+      return 'checkpointTaking';
+    default:
+      return String(checkpointState);
+  }
+}
+
 export const PartAction = {
   partUnchanged: 0,
   partCreate: 1,
@@ -2709,6 +2737,8 @@ export interface VolumeInventory {
   readonly databases: readonly SeenDatabase[];
   /** The host paths of copies of mounted SQLite files, with commits that the node could not write to the original. */
   readonly databasesSetAside: readonly string[];
+  /** One copy of each checkpoint. Needs the feature `checkpoints`. */
+  readonly checkpoints: readonly CheckpointCopy[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2722,6 +2752,7 @@ export function newVolumeInventory(fields: Partial<VolumeInventory> = {}): Volum
     hostPathVolumes: fields.hostPathVolumes ?? noItems,
     databases: fields.databases ?? noItems,
     databasesSetAside: fields.databasesSetAside ?? noItems,
+    checkpoints: fields.checkpoints ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2753,10 +2784,15 @@ export function writeVolumeInventory(writer: Writer, value: VolumeInventory): vo
     writer.finish(mark);
   }
   for (const item of value.databasesSetAside) writer.string(6090, item);
+  for (const item of value.checkpoints) {
+    const mark = writer.begin(6402);
+    writeCheckpointCopy(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeInventoryFields: readonly number[] = [1, 2, 3, 4, 760, 761];
+const volumeInventoryFields: readonly number[] = [1, 2, 3, 4, 760, 761, 800];
 
 export function readVolumeInventory(reader: Reader): VolumeInventory {
   const value: Draft<VolumeInventory> = {
@@ -2766,6 +2802,7 @@ export function readVolumeInventory(reader: Reader): VolumeInventory {
     hostPathVolumes: noItems,
     databases: noItems,
     databasesSetAside: noItems,
+    checkpoints: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2795,6 +2832,12 @@ export function readVolumeInventory(reader: Reader): VolumeInventory {
       case 6090:
         value.databasesSetAside = reader.added('databasesSetAside', value.databasesSetAside, reader.string('databasesSetAside'));
         break;
+      case 6402: {
+        const outerEnd = reader.enter('checkpoints');
+        value.checkpoints = reader.added('checkpoints', value.checkpoints, readCheckpointCopy(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, volumeInventoryFields, unknown);
     }
@@ -8423,6 +8466,10 @@ export interface StackReleases {
   readonly commands: readonly StackCommand[];
   /** The row exists only for the commands of a stack of `docker stack deploy`. */
   readonly isForCommands: boolean;
+  /** The stack was created with the feature `checkpoints`, so it gets automatic ones by default. */
+  readonly takesCheckpoints: boolean;
+  /** The releases of a removed stack that keep a checkpoint. The next release puts them back into the history. */
+  readonly removed: readonly Release[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -8436,6 +8483,8 @@ export function newStackReleases(fields: Partial<StackReleases> = {}): StackRele
     answers: fields.answers ?? noItems,
     commands: fields.commands ?? noItems,
     isForCommands: fields.isForCommands ?? false,
+    takesCheckpoints: fields.takesCheckpoints ?? false,
+    removed: fields.removed ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8475,10 +8524,16 @@ export function writeStackReleases(writer: Writer, value: StackReleases): void {
     writer.finish(mark);
   }
   if (value.isForCommands) writer.bool(6088, value.isForCommands);
+  if (value.takesCheckpoints) writer.bool(6400, value.takesCheckpoints);
+  for (const item of value.removed) {
+    const mark = writer.begin(6410);
+    writeRelease(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const stackReleasesFields: readonly number[] = [1, 2, 135, 740, 760, 761];
+const stackReleasesFields: readonly number[] = [1, 2, 135, 740, 760, 761, 800, 801];
 
 export function readStackReleases(reader: Reader): StackReleases {
   const value: Draft<StackReleases> = {
@@ -8488,6 +8543,8 @@ export function readStackReleases(reader: Reader): StackReleases {
     answers: noItems,
     commands: noItems,
     isForCommands: false,
+    takesCheckpoints: false,
+    removed: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8523,6 +8580,15 @@ export function readStackReleases(reader: Reader): StackReleases {
       case 6088:
         value.isForCommands = reader.bool('isForCommands');
         break;
+      case 6400:
+        value.takesCheckpoints = reader.bool('takesCheckpoints');
+        break;
+      case 6410: {
+        const outerEnd = reader.enter('removed');
+        value.removed = reader.added('removed', value.removed, readRelease(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, stackReleasesFields, unknown);
     }
@@ -8721,6 +8787,10 @@ export interface Release {
   readonly extensions: readonly ReleaseExtension[];
   /** It was rolled back, and the user has since deployed what the stack runs. */
   readonly isWithdrawn: boolean;
+  /** Absent if none was wanted. Needs the feature `checkpoints`. */
+  readonly checkpoint: Checkpoint | undefined;
+  /** The stack was removed since, so only the checkpoint is left. */
+  readonly isRemoved: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -8748,6 +8818,8 @@ export function newRelease(fields: Partial<Release> = {}): Release {
     isExtensible: fields.isExtensible ?? false,
     extensions: fields.extensions ?? noItems,
     isWithdrawn: fields.isWithdrawn ?? false,
+    checkpoint: fields.checkpoint,
+    isRemoved: fields.isRemoved ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8809,10 +8881,16 @@ export function writeRelease(writer: Writer, value: Release): void {
     writer.finish(mark);
   }
   if (value.isWithdrawn) writer.bool(6096, value.isWithdrawn);
+  if (value.checkpoint !== undefined) {
+    const mark = writer.begin(6402);
+    writeCheckpoint(writer, value.checkpoint);
+    writer.finish(mark);
+  }
+  if (value.isRemoved) writer.bool(6408, value.isRemoved);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150, 750, 760, 761, 762];
+const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150, 750, 760, 761, 762, 800, 801];
 
 export function readRelease(reader: Reader): Release {
   const value: Draft<Release> = {
@@ -8836,6 +8914,8 @@ export function readRelease(reader: Reader): Release {
     isExtensible: false,
     extensions: noItems,
     isWithdrawn: false,
+    checkpoint: undefined,
+    isRemoved: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8919,8 +8999,371 @@ export function readRelease(reader: Reader): Release {
       case 6096:
         value.isWithdrawn = reader.bool('isWithdrawn');
         break;
+      case 6402: {
+        const outerEnd = reader.enter('checkpoint');
+        value.checkpoint = readCheckpoint(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 6408:
+        value.isRemoved = reader.bool('isRemoved');
+        break;
       default:
         unknown = reader.skip(tag, releaseFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** A copy of a stack's data from one instant before a release's first step. Each volume's node keeps its part. */
+export interface Checkpoint {
+  readonly state: CheckpointState;
+  /** The release fails without it, and no limit of size applies. */
+  readonly isDemanded: boolean;
+  /** Names the copies on the nodes. Each attempt has its own. */
+  readonly id: string;
+  /** Cluster time at which it was taken or given up. */
+  readonly createdAtMs: number;
+  /** The number of the last successful release at that time, which keeps its parts. 0 if there was none. */
+  readonly release: number;
+  readonly volumes: readonly CheckpointVolume[];
+  readonly omitted: readonly OmittedData[];
+  /** The longest pause of any node. */
+  readonly pausedMs: number;
+  /** Why it was skipped or deleted. */
+  readonly reason: string;
+  /** If set, it holds the data of this other stack, and is deleted when the release ends. */
+  readonly sourceStack: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A Checkpoint of `fields`, with defaults for the rest. */
+export function newCheckpoint(fields: Partial<Checkpoint> = {}): Checkpoint {
+  const value: Checkpoint = {
+    state: fields.state ?? CheckpointState.checkpointWanted,
+    isDemanded: fields.isDemanded ?? false,
+    id: fields.id ?? '',
+    createdAtMs: fields.createdAtMs ?? 0,
+    release: fields.release ?? 0,
+    volumes: fields.volumes ?? noItems,
+    omitted: fields.omitted ?? noItems,
+    pausedMs: fields.pausedMs ?? 0,
+    reason: fields.reason ?? '',
+    sourceStack: fields.sourceStack ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeCheckpoint(value: Checkpoint): Uint8Array {
+  const writer = new Writer();
+  writeCheckpoint(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeCheckpoint(bytes: Uint8Array): Checkpoint {
+  return readCheckpoint(new Reader(bytes, 'Checkpoint'));
+}
+
+export function writeCheckpoint(writer: Writer, value: Checkpoint): void {
+  if (value.state !== CheckpointState.checkpointWanted) writer.int32(8, value.state, 'Checkpoint.state');
+  if (value.isDemanded) writer.bool(16, value.isDemanded);
+  if (value.id !== '') writer.string(26, value.id);
+  if (value.createdAtMs !== 0) writer.uint64(32, value.createdAtMs, 'Checkpoint.createdAtMs');
+  if (value.release !== 0) writer.uint64(40, value.release, 'Checkpoint.release');
+  for (const item of value.volumes) {
+    const mark = writer.begin(50);
+    writeCheckpointVolume(writer, item);
+    writer.finish(mark);
+  }
+  for (const item of value.omitted) {
+    const mark = writer.begin(58);
+    writeOmittedData(writer, item);
+    writer.finish(mark);
+  }
+  if (value.pausedMs !== 0) writer.uint64(64, value.pausedMs, 'Checkpoint.pausedMs');
+  if (value.reason !== '') writer.string(74, value.reason);
+  if (value.sourceStack !== '') writer.string(82, value.sourceStack);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const checkpointFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
+
+export function readCheckpoint(reader: Reader): Checkpoint {
+  const value: Draft<Checkpoint> = {
+    state: CheckpointState.checkpointWanted,
+    isDemanded: false,
+    id: '',
+    createdAtMs: 0,
+    release: 0,
+    volumes: noItems,
+    omitted: noItems,
+    pausedMs: 0,
+    reason: '',
+    sourceStack: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.state = reader.int32('state') as CheckpointState;
+        break;
+      case 16:
+        value.isDemanded = reader.bool('isDemanded');
+        break;
+      case 26:
+        value.id = reader.string('id');
+        break;
+      case 32:
+        value.createdAtMs = reader.uint64('createdAtMs');
+        break;
+      case 40:
+        value.release = reader.uint64('release');
+        break;
+      case 50: {
+        const outerEnd = reader.enter('volumes');
+        value.volumes = reader.added('volumes', value.volumes, readCheckpointVolume(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 58: {
+        const outerEnd = reader.enter('omitted');
+        value.omitted = reader.added('omitted', value.omitted, readOmittedData(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 64:
+        value.pausedMs = reader.uint64('pausedMs');
+        break;
+      case 74:
+        value.reason = reader.string('reason');
+        break;
+      case 82:
+        value.sourceStack = reader.string('sourceStack');
+        break;
+      default:
+        unknown = reader.skip(tag, checkpointFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface CheckpointVolume {
+  readonly name: string;
+  /** The home at that time. */
+  readonly nodeId: string;
+  readonly lineage: string;
+  readonly generation: number;
+  readonly sizeBytes: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A CheckpointVolume of `fields`, with defaults for the rest. */
+export function newCheckpointVolume(fields: Partial<CheckpointVolume> = {}): CheckpointVolume {
+  const value: CheckpointVolume = {
+    name: fields.name ?? '',
+    nodeId: fields.nodeId ?? '',
+    lineage: fields.lineage ?? '',
+    generation: fields.generation ?? 0,
+    sizeBytes: fields.sizeBytes ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeCheckpointVolume(value: CheckpointVolume): Uint8Array {
+  const writer = new Writer();
+  writeCheckpointVolume(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeCheckpointVolume(bytes: Uint8Array): CheckpointVolume {
+  return readCheckpointVolume(new Reader(bytes, 'CheckpointVolume'));
+}
+
+export function writeCheckpointVolume(writer: Writer, value: CheckpointVolume): void {
+  if (value.name !== '') writer.string(10, value.name);
+  if (value.nodeId !== '') writer.string(18, value.nodeId);
+  if (value.lineage !== '') writer.string(26, value.lineage);
+  if (value.generation !== 0) writer.uint64(32, value.generation, 'CheckpointVolume.generation');
+  if (value.sizeBytes !== 0) writer.uint64(40, value.sizeBytes, 'CheckpointVolume.sizeBytes');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const checkpointVolumeFields: readonly number[] = [1, 2, 3, 4, 5];
+
+export function readCheckpointVolume(reader: Reader): CheckpointVolume {
+  const value: Draft<CheckpointVolume> = {
+    name: '',
+    nodeId: '',
+    lineage: '',
+    generation: 0,
+    sizeBytes: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18:
+        value.nodeId = reader.string('nodeId');
+        break;
+      case 26:
+        value.lineage = reader.string('lineage');
+        break;
+      case 32:
+        value.generation = reader.uint64('generation');
+        break;
+      case 40:
+        value.sizeBytes = reader.uint64('sizeBytes');
+        break;
+      default:
+        unknown = reader.skip(tag, checkpointVolumeFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** A volume or host path to which the stack can write, and which a checkpoint leaves out. */
+export interface OmittedData {
+  readonly name: string;
+  /** See `OmissionKind` of the HTTP API. */
+  readonly kind: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A OmittedData of `fields`, with defaults for the rest. */
+export function newOmittedData(fields: Partial<OmittedData> = {}): OmittedData {
+  const value: OmittedData = {
+    name: fields.name ?? '',
+    kind: fields.kind ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeOmittedData(value: OmittedData): Uint8Array {
+  const writer = new Writer();
+  writeOmittedData(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeOmittedData(bytes: Uint8Array): OmittedData {
+  return readOmittedData(new Reader(bytes, 'OmittedData'));
+}
+
+export function writeOmittedData(writer: Writer, value: OmittedData): void {
+  if (value.name !== '') writer.string(10, value.name);
+  if (value.kind !== '') writer.string(18, value.kind);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const omittedDataFields: readonly number[] = [1, 2];
+
+export function readOmittedData(reader: Reader): OmittedData {
+  const value: Draft<OmittedData> = {
+    name: '',
+    kind: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18:
+        value.kind = reader.string('kind');
+        break;
+      default:
+        unknown = reader.skip(tag, omittedDataFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** A node's copy of one volume for a checkpoint. */
+export interface CheckpointCopy {
+  readonly id: string;
+  readonly name: string;
+  /** Its files are gone, as after the removal of the volume. */
+  readonly isLost: boolean;
+  readonly isDiskLow: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A CheckpointCopy of `fields`, with defaults for the rest. */
+export function newCheckpointCopy(fields: Partial<CheckpointCopy> = {}): CheckpointCopy {
+  const value: CheckpointCopy = {
+    id: fields.id ?? '',
+    name: fields.name ?? '',
+    isLost: fields.isLost ?? false,
+    isDiskLow: fields.isDiskLow ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeCheckpointCopy(value: CheckpointCopy): Uint8Array {
+  const writer = new Writer();
+  writeCheckpointCopy(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeCheckpointCopy(bytes: Uint8Array): CheckpointCopy {
+  return readCheckpointCopy(new Reader(bytes, 'CheckpointCopy'));
+}
+
+export function writeCheckpointCopy(writer: Writer, value: CheckpointCopy): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.name !== '') writer.string(18, value.name);
+  if (value.isLost) writer.bool(24, value.isLost);
+  if (value.isDiskLow) writer.bool(32, value.isDiskLow);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const checkpointCopyFields: readonly number[] = [1, 2, 3, 4];
+
+export function readCheckpointCopy(reader: Reader): CheckpointCopy {
+  const value: Draft<CheckpointCopy> = {
+    id: '',
+    name: '',
+    isLost: false,
+    isDiskLow: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 18:
+        value.name = reader.string('name');
+        break;
+      case 24:
+        value.isLost = reader.bool('isLost');
+        break;
+      case 32:
+        value.isDiskLow = reader.bool('isDiskLow');
+        break;
+      default:
+        unknown = reader.skip(tag, checkpointCopyFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

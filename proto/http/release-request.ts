@@ -1,5 +1,6 @@
 import type { JsonRecord } from '../../common/pure/json.ts';
 import type { ServiceVariables } from './variables.ts';
+import type { CheckpointMode } from './checkpoints.ts';
 
 /** The label with which Docker's clients find the objects of a stack. */
 export const stackNamespaceLabel = 'com.docker.stack.namespace';
@@ -12,6 +13,8 @@ export interface ReleaseRequest {
   readonly Configs: readonly ReleaseFile[];
   /** Volumes that the project expects to exist. */
   readonly ExternalVolumes: readonly string[];
+  /** The default is `auto`, or `off` for a stack from before 0.5.0. */
+  readonly Checkpoint?: CheckpointMode | undefined;
 }
 
 export interface ReleaseService {

@@ -3,6 +3,7 @@ import type { PlannedPreview, StackPreview } from './previews.ts';
 import type { ReleaseRequest } from './release-request.ts';
 import type { PlannedStandby } from './standbys.ts';
 import type { CommandStatus } from './stack-commands.ts';
+import type { CheckpointSummary } from './checkpoints.ts';
 
 /** The options of everything that starts a release. */
 export interface ReleaseOptions {
@@ -99,6 +100,8 @@ export interface StackPlan {
   readonly SupportsRegistryAuth?: boolean | undefined;
   /** The manager reads `Recreate`. */
   readonly SupportsRecreate?: boolean | undefined;
+  /** Absent if the release has no use for one. Always present for `required`, except from a daemon before 0.5.0. */
+  readonly Checkpoint?: CheckpointSummary | undefined;
   readonly Preview?: PlannedPreview | undefined;
   readonly Questions: readonly PlanQuestion[];
   /** A release is refused unless this is empty. */
@@ -208,6 +211,7 @@ export interface ReleaseSummary {
   readonly Current: boolean;
   /** True if a rollback can return to it. */
   readonly Kept: boolean;
+  readonly Checkpoint?: CheckpointSummary | undefined;
   /** The requests to its routes while a successful release updated them, such as `410 requests served, 2 failed`. */
   readonly Traffic?: string | undefined;
   /** Set from the moment of the failure. Read the logs at once: a rollback removes a new service after a few seconds. */

@@ -13,6 +13,7 @@ import {
   newCopyRecord,
   newVolumeCopy,
   newVolumeInventory,
+  type CheckpointCopy,
   type VolumeCopy,
   type VolumeInventory,
 } from '../../proto/gen/objects.ts';
@@ -44,6 +45,7 @@ export interface InventoryParts {
   readonly clock: Clock;
   readonly log: Log;
   readonly databases?: { readonly seen: VolumeInventory['databases'] } | undefined;
+  readonly shadows?: { kept(): Promise<readonly CheckpointCopy[]> } | undefined;
   /** Called when `current` has changed. */
   readonly changed: () => void;
 }
@@ -147,7 +149,9 @@ export class Inventory {
       await this.#readContents(volumes, signal);
       this.#volumes = volumes;
       const copies = described.map((copy) => ({ ...copy, ...this.#contents.get(copy.name) }));
-      const { kept, truncated } = bounded(copies, maxVolumeInventoryBytes);
+      const checkpoints = oneOfEach((await this.#parts.shadows?.kept()) ?? []);
+      const usedBytes = encodeVolumeInventory(newVolumeInventory({ checkpoints })).length;
+      const { kept, truncated } = bounded(copies, maxVolumeInventoryBytes - usedBytes);
       const devices = await this.#parts.host.deviceVolumes(signal);
       const namesOf = (volumes: typeof devices): string[] =>
         volumes
@@ -160,6 +164,7 @@ export class Inventory {
       this.#current = newVolumeInventory({
         copies: kept,
         truncated,
+        checkpoints,
         databases: this.#parts.databases?.seen ?? [],
         databasesSetAside: setAside.slice(0, setAsideMax),
         deviceVolumes: namesOf(devices),
@@ -217,6 +222,14 @@ export function bounded(
       return bytes <= maxBytes;
     });
   return { kept: kept.toSorted(byName), truncated: kept.length < copies.length };
+}
+
+/** One copy stands for its checkpoint, preferably one in trouble. Together they take about half of the inventory at most. */
+function oneOfEach(copies: readonly CheckpointCopy[]): readonly CheckpointCopy[] {
+  const troubled = copies.filter(({ isLost, isDiskLow }) => isLost || isDiskLow);
+  const byId = new Map([...copies, ...troubled].map((copy) => [copy.id, copy]));
+  let left = maxVolumeInventoryBytes / 2;
+  return [...byId.values()].filter(({ id, name }) => (left -= id.length + name.length) > 0);
 }
 
 function isSame(left: VolumeInventory | undefined, right: VolumeInventory | undefined): boolean {

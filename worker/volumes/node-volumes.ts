@@ -83,7 +83,8 @@ export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
   const refresh = (): void => inventory.refresh();
   const databases =
     host.databases && new TaskDatabases({ host: host.databases, clock, log, changed: refresh });
-  const inventory = new Inventory({ databases, nodeId, host, clock, log, changed });
+  const shadows = backupPorts?.shadows;
+  const inventory = new Inventory({ databases, shadows, nodeId, host, clock, log, changed });
   const copies = new LocalCopies({ nodeId, host, changed: refresh });
   const pairs =
     standbyHost && host.pairs && new NodePairs({ ...parts, host: host.pairs, standbyHost, copies });

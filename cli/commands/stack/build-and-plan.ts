@@ -1,5 +1,5 @@
 import type { DeployRequest, StackPlan } from '../../../proto/http/stacks.ts';
-import type { CommandContext } from '../context.ts';
+import { CliError, type CommandContext } from '../context.ts';
 import { callRoute } from '../shoal-api.ts';
 import { withImageHints } from './image-hints.ts';
 import type { ProjectImages } from './images.ts';
@@ -31,6 +31,8 @@ export async function buildAndPlan(
     checkStandbySupport(body, plan);
     checkPreviewSupport(body, plan);
     checkLoginSupport(body, plan);
+    if (body.Checkpoint === 'required' && !body.OneOff && !plan.Checkpoint && !plan.Denied)
+      throw new CliError('checkpoints need a newer version of Shoal on every manager');
     return await withImageHints(images, { plan, body }, signal);
   };
   await images.decide(prepared.recipes, signal);

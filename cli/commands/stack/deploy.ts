@@ -34,6 +34,7 @@ import { checkNotExpired, expiresSeconds } from './previews.ts';
 import { nameWaitingVariables, withStoredVariables } from '../env/stored.ts';
 
 export interface DeployFlags extends ComposeOptions, OfferFlags {
+  readonly checkpoint?: boolean;
   readonly prune?: boolean;
   readonly expires?: string;
   readonly pull?: boolean;
@@ -80,6 +81,7 @@ export async function runDeploy(
     ...request,
     Services: await servicesOf(args, prepared, signal),
     Prune: flags.prune,
+    ...(flags.checkpoint !== undefined && { Checkpoint: flags.checkpoint ? 'required' : 'off' }),
     ExpiresSeconds,
     Origin: disk.origin(project.directory),
     NamedByFolder: project.isNamedByFolder,

@@ -8,6 +8,7 @@ import { getObject } from '../resources.ts';
 import { runServiceLogs } from '../service/logs.ts';
 import { callRoute } from '../shoal-api.ts';
 import { type Observation, waitFor } from '../waiter.ts';
+import { checkpointText } from './render/checkpoints.ts';
 
 const pollMs = 100;
 /** A release whose services have been up for this long waits for its routes. */
@@ -46,9 +47,10 @@ export async function followRelease(
   signal: AbortSignal,
 ): Promise<void> {
   const { Stack } = plan;
+  let { Checkpoint } = plan;
   const conclude = (Outcome: string, Message: string, exitCode: number = exitCodes.ok): void => {
-    if (flags.json === true)
-      context.out(`${JSON.stringify({ Stack, Release: number, Outcome, Message, Plan: plan })}\n`);
+    const verdict = { Stack, Release: number, Outcome, Message, Checkpoint, Plan: plan };
+    if (flags.json === true) context.out(`${JSON.stringify(verdict)}\n`);
     if (exitCode !== exitCodes.ok) throw new CliError(printable(Message), exitCode);
     if (flags.json !== true) context.out(`${printable(Message)}\n`);
   };
@@ -58,6 +60,8 @@ export async function followRelease(
   const status = await awaitEnd(context, Stack, number, signal);
   for (const { Warning } of status.Services)
     if (Warning !== undefined) context.err(`Warning: ${printable(Warning)}\n`);
+  if (Checkpoint?.State !== 'skipped') ({ Checkpoint } = status);
+  if (Checkpoint) context.err(`${printable(checkpointText(Checkpoint))}\n`);
   const isSuccess = status.State === (isRollbackWanted ? 'rolled-back' : 'succeeded');
   const exitCode = isSuccess ? exitCodes.ok : (failureCodes[status.State] ?? exitCodes.failed);
   conclude(status.State, `${release} ${verdictText(status)}`, exitCode);

@@ -31,6 +31,8 @@ export function addStackVerbs(program: Command, { run, lazy }: VerbPorts): void 
         '--expires <duration>',
         'make a new stack a preview: remove it and its new volumes this long after its last deploy',
       )
+      .option('--checkpoint', "copy the stack's data first, and change nothing if that fails")
+      .option('--no-checkpoint', 'take no checkpoint')
       .option('--prune', "remove the stack's services that the project no longer has")
       .option('--pull', "look every image's tag up again")
       .option('--restore', 'first restore the volumes that would start empty from their snapshots')

@@ -22,6 +22,7 @@ export function onlyServices(
   return {
     ...project,
     request: {
+      ...request,
       Services,
       Networks: request.Networks.filter(({ Name }) => isUsed(Name)),
       Secrets: request.Secrets.filter(({ Name }) => isUsed(Name)),

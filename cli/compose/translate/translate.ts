@@ -3,7 +3,7 @@ import type { ReleaseFile, ReleaseRequest } from '../../../proto/http/release-re
 import type { ComposeBuild, ComposeModel, ComposeService } from '../model.ts';
 import { readExtension } from './extension.ts';
 import { translateFile, type FileKind } from './files.ts';
-import { Place, type Finding } from './findings.ts';
+import { isSet, Place, type Finding } from './findings.ts';
 import { translateNetwork } from './networks.ts';
 import type { ProjectFacts } from './scope.ts';
 import { imageOf, translateService } from './service.ts';
@@ -50,11 +50,9 @@ export function translateProject(model: ComposeModel, facts: ProjectFacts): Tran
     if (volume.driver_opts?.[standbyLabel] !== undefined)
       place.at('driver_opts').refused(`${standbyLabel} belongs in the volume's labels`);
   }
-  // Beside a service's own, it is probably the YAML anchor of that one.
-  if ('x-shoal' in model && !services.some(([, service]) => 'x-shoal' in service))
-    root.at('x-shoal').ignored('it belongs directly in a service');
   const groups = findGroups(model, facts);
   const request: ReleaseRequest = {
+    ...projectSettings(model, root.at('x-shoal')),
     Services: services.map(([name, service]) => ({
       ...translateService({
         model,
@@ -80,6 +78,18 @@ export function translateProject(model: ComposeModel, facts: ProjectFacts): Tran
     build ? { service, tag: imageOf(model.name, service, image), platform, build } : [],
   );
   return { request, builds, findings };
+}
+
+/** Reads the project's own `x-shoal`. */
+function projectSettings(model: ComposeModel, place: Place): Pick<ReleaseRequest, 'Checkpoint'> {
+  const { checkpoint, ...others } = model['x-shoal'] ?? {};
+  // Beside a service's own, it is probably the YAML anchor of that one.
+  if (isSet(others) && !Object.values(model.services).some((service) => 'x-shoal' in service))
+    place.ignored('it belongs directly in a service, except for the key checkpoint');
+  if (checkpoint === 'required' || checkpoint === 'auto' || checkpoint === 'off')
+    return { Checkpoint: checkpoint };
+  if (checkpoint !== undefined) place.at('checkpoint').refused('it must be required, auto or off');
+  return {};
 }
 
 function routeSecrets({ labels, deploy, 'x-shoal': extension }: ComposeService): string[] {

@@ -184,7 +184,7 @@ function storedPressure(
 
 function storedVolumes(view: StoreView, { volumes }: NodeDescription): NodeDescription['volumes'] {
   if (volumes === undefined || hasFeature(view, 'seenDatabases')) return volumes;
-  return { ...volumes, databases: [], databasesSetAside: [] };
+  return { ...volumes, databases: [], databasesSetAside: [], checkpoints: [] };
 }
 
 function openPortsOf({ readiness }: Pick<TaskRow, 'readiness'>): string | undefined {

@@ -56,8 +56,12 @@ export function timelineFor(
 function masked(release: ReleaseSummary, mask: (text: string) => string): ReleaseSummary {
   const hide = (failure?: ReleaseFailure): ReleaseFailure | undefined =>
     failure && { ...failure, Cause: mask(failure.Cause) };
+  const { Checkpoint } = release;
   return {
     ...release,
+    Checkpoint: Checkpoint?.Reason
+      ? { ...Checkpoint, Reason: mask(Checkpoint.Reason) }
+      : Checkpoint,
     Failure: hide(release.Failure),
     RollbackFailure: hide(release.RollbackFailure),
   };

@@ -4,7 +4,7 @@ import { isShoalError, type ShoalError } from '../../../common/pure/errors.ts';
 import type { FileKind } from '../../../common/pure/file-references.ts';
 import { RouteLabel } from '../../../common/pure/labels.ts';
 import { renameRouteSecrets } from '../../../common/pure/route-secret-name.ts';
-import { Table } from '../../../proto/gen/objects.ts';
+import { Table, type Checkpoint } from '../../../proto/gen/objects.ts';
 import type { FileReference, ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { PlannedService, StackPlan } from '../../../proto/http/stacks.ts';
 import { conditionOf } from '../../releases/condition.ts';
@@ -78,6 +78,7 @@ export interface Planned {
   readonly plan: StackPlan;
   readonly services: readonly ServicePlan[];
   readonly creations: PlanDraft['creations'];
+  readonly checkpoint?: Checkpoint | undefined;
   /** The value of `--expires`. */
   readonly lifetimeMs?: number | undefined;
 }

@@ -132,7 +132,8 @@ export async function removeStack(
       const kept = isGone ? newStackMemory({ nameKey: row.memory.nameKey }) : row.memory;
       const value = { ...kept, volumes: left };
       const memory = putOp({ ...homeOf.stackMemory, key: stack }, { kind: 'stackMemory', value });
-      const change = stagingChange([memory, putReleases(row, { lock: undefined, commands: [] })]);
+      const ended = { lock: undefined, commands: [], ...(withVolumes && { removed: [] }) };
+      const change = stagingChange([memory, putReleases(row, ended)]);
       return { ...change, reason: reasonAs('stackRemove', stack) };
     });
     const Services = services.map(({ current }) => shortName(stack, current.spec)).toSorted();

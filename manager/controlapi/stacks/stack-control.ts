@@ -76,6 +76,7 @@ import { commandStatus } from '../../releases/commands.ts';
 import type { CommandRequest } from '../../../proto/http/stack-commands.ts';
 import { recordOps } from '../variables/plan-variables.ts';
 import { isEnforced } from '../../../proto/http/stacks.ts';
+import { planCheckpoint } from './plan-checkpoint.ts';
 
 const keyBytes = 32;
 const nothingPending: Pick<Project, 'pendingImages' | 'pendingTrees'> = {
@@ -408,6 +409,7 @@ export class StackControl implements StackApi {
     if (project?.oneOff === undefined) {
       const deploy = { ...planned, lifetimeMs: project?.lifetimeMs };
       planned = { ...deploy, plan: planWithPreview(proposer.view, deploy, this.#nowMs()) };
+      if (project) planned = planCheckpoint(proposer.view, planned, project.checkpoint);
     }
     const nodes = this.#nodes(caller.context);
     const oversized = await oversizedVolumes(nodes, convertedSizes(planned.plan));

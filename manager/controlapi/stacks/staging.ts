@@ -189,7 +189,10 @@ export class StackLock {
       return { ...change, reads: [readReleases(stack)], needsFreshView: true };
     }
     const memory = newStackMemory({ nameKey: this.#parts.key });
-    const value = newStack({ id: this.#stack, memory, releases: newStackReleases({ lock }) });
+    const takesCheckpoints =
+      hasFeature(view, 'checkpoints') && servicesOfStack(view, this.#stack).length === 0;
+    const releases = newStackReleases({ lock, takesCheckpoints });
+    const value = newStack({ id: this.#stack, memory, releases });
     const reads = [readOf({ ...homeOf.stackReleases, key: this.#stack }, 0)];
     return { ...stagingChange([createOp({ kind: 'stack', value })]), reads, needsFreshView: true };
   }
@@ -317,12 +320,13 @@ function startChange(
     conditionOf(view, row, { sinceRevision: Infinity, nowMs: begun.startedAtMs }).isUp;
   const release = {
     ...begun,
-    number: (latest?.number ?? 0) + 1,
+    number: ((latest ?? stack.releases.removed.at(-1))?.number ?? 0) + 1,
     summary: shortList(changed.map(({ name }) => name)) || 'no changes',
     timeoutMs: timeoutMs || timeoutMsDefault,
     isExtensible: timeoutMs === 0 && hasFeature(view, 'patientReleases'),
     origin,
     rollbackTo,
+    checkpoint: staged.checkpoint,
     hasFallback:
       present.length > 0 && (latest?.state !== ReleaseState.releaseFailed || present.every(works)),
   };
@@ -331,7 +335,7 @@ function startChange(
     stack.id,
     services.map(({ spec }) => spec),
   );
-  const history = [...stack.releases.history, release];
+  const history = [...stack.releases.removed, ...stack.releases.history, release];
   const preview = nextPreview(view, staged, begun.startedAtMs, begun.id);
   const answers = hasFeature(view, 'dataRecords')
     ? staged.answers.filter(({ length }) => length <= answerLengthMax).slice(-answersMax)
@@ -346,6 +350,7 @@ function startChange(
       putMemory(stack, { nameKey: key, volumes, data, pathClasses, pathStates, origin }),
       putReleases(stack, {
         history,
+        removed: [],
         answers,
         preview,
         commands: commandsAfter(stack, services),

@@ -64,6 +64,8 @@ import { countsFromMs, extensionFor, extensionStepMs } from '../extensions.ts';
 import { nextCommandStep } from './command-steps.ts';
 import { earlier } from '../../orchestrator/slot/decision-time.ts';
 import { checkedStepBack, checkFetched, nextRecord } from './data-steps.ts';
+import { copiesOn, nextExpiry } from '../checkpoints/retention.ts';
+import { awaitCheckpoint } from '../checkpoints/steps.ts';
 
 /** A new service that has failed stays this long, so that the client can read its logs. */
 const logGraceMs = 3000;
@@ -104,6 +106,8 @@ export class ReleaseDecider implements Decider {
     // No task changes when an engine returns to containers that have outlived it.
     if (event.table === Table.nodes && [event.before, event.after].some(isStalled))
       return [...this.allKeys(view)].flat();
+    if (event.table === Table.nodes && copiesOn(event.after).some(({ isDiskLow }) => isDiskLow))
+      return [...this.allKeys(view)].flat();
     if (event.table === Table.releaseParts)
       return [stackKey((event.after ?? event.before)?.spec.stack ?? '')];
     const service = event.table === Table.services ? (event.before ?? event.after) : undefined;
@@ -140,7 +144,10 @@ export class ReleaseDecider implements Decider {
     const step = nextCommandStep(view, stack, nowMs);
     if (step !== undefined) return step;
     const release = activeRelease(stack);
-    if (release === undefined) return nextRecord(view, stack) ?? nextCleanup(view, stack, nowMs);
+    if (release === undefined)
+      return (
+        nextRecord(view, stack) ?? nextCleanup(view, stack, nowMs) ?? nextExpiry(view, stack, nowMs)
+      );
     const scope = { view, stack, release, nowMs, checks: this.#checks };
     const extension = nextExtension(scope, this.#images);
     if (extension !== undefined) return extension;
@@ -153,6 +160,7 @@ export class ReleaseDecider implements Decider {
       awaitImages(scope, this.#images) ??
       checkFetched(scope, this.#images) ??
       awaitProbes(scope, now, routes) ??
+      awaitCheckpoint(stack, release, nowMs) ??
       advance(scope, now, routes)
     );
   }

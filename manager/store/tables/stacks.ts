@@ -73,8 +73,11 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
       property: 'releases',
       versionProperty: 'lifecycleVersion',
       empty: newStackReleases,
-      levelOf: ({ history, answers, preview, commands, isForCommands }: StackReleases) =>
+      levelOf: ({ history, answers, preview, commands, isForCommands, ...rest }: StackReleases) =>
         levelNeeded({
+          checkpoints:
+            rest.takesCheckpoints ||
+            [...rest.removed, ...history].some(({ checkpoint }) => checkpoint),
           dataRecords: answers.length > 0,
           previews: preview !== undefined,
           stackCommands: commands.length > 0 || isForCommands,

@@ -15,6 +15,7 @@ import {
   type BackupResult,
   type BackupSnapshot,
   type BackUpVolumeJob,
+  type CheckpointJob,
   type HousekeepingJob,
   type ImportVolumeJob,
   type Inspection,
@@ -29,6 +30,7 @@ import {
   type TestRestoreJob,
   type TreeDifference,
 } from '../../../proto/gen/backups.ts';
+import type { CheckpointCopy } from '../../../proto/gen/objects.ts';
 
 /** Room for about 100,000 snapshots. */
 const resultBytesMax = 16_777_216;
@@ -151,6 +153,15 @@ export class NodeBackupClient {
     await this.#run({ kind: 'loadImage', value: image }, signal);
   }
 
+  /** Begins a checkpoint. The caller takes the node through its points, and ends with `readResult`. */
+  checkpoint(job: CheckpointJob, signal: AbortSignal): Promise<ByteStream> {
+    return this.#open({ kind: 'checkpoint', value: job }, signal);
+  }
+
+  async removeCheckpoint(copy: CheckpointCopy, signal: AbortSignal): Promise<void> {
+    await this.#run({ kind: 'removeCheckpoint', value: copy }, signal);
+  }
+
   async #run(job: BackupJob['job'], signal: AbortSignal): Promise<BackupResult> {
     using stream = await this.#open(job, signal);
     return await readResult(stream);
@@ -163,7 +174,7 @@ export class NodeBackupClient {
   }
 }
 
-async function readResult(stream: ByteStream): Promise<BackupResult> {
+export async function readResult(stream: ByteStream): Promise<BackupResult> {
   const parts: Uint8Array[] = [];
   let length = 0;
   for (let bytes = await stream.read(); bytes !== undefined; bytes = await stream.read()) {

@@ -17,6 +17,7 @@ import { previewSecondsMax } from '../../../common/pure/previews.ts';
 
 /** Services, networks, secrets or configs of one release. One change set starts it, and one prunes. */
 const objectsMax = 200;
+const checkpointModes = { required: 'required', auto: 'auto', off: 'off' } as const;
 /** Characters of a service's name in the Compose file, and of all path classes together. */
 const nameLengthMax = 255;
 const pathClassesLengthMax = 16_384;
@@ -69,6 +70,9 @@ export function readProject(body: JsonFields, describe: (error: ShoalError) => s
     files: [...each('Secrets', fileReader('secret')), ...each('Configs', fileReader('config'))],
     externalVolumes: body.texts('ExternalVolumes'),
     prune: body.flag('Prune'),
+    checkpoint: body.text('Checkpoint')
+      ? body.choice('Checkpoint', 'Checkpoint', checkpointModes, undefined)
+      : undefined,
     timeoutSeconds: body.number('TimeoutSeconds'),
     lifetimeMs: readLifetimeMs(body),
     oneOff: readOneOff(body.child('OneOff'), names.size),

@@ -15,6 +15,7 @@ import { PendingView } from '../../../manager/store/pending-view.ts';
 import { isPlaced, isTerminal } from '../../../manager/store/task-state.ts';
 import { readProject } from '../../../node/httpapi/shapes/release-reader.ts';
 import {
+  CheckpointState,
   newCluster,
   newClusterLifecycle,
   newNetwork,
@@ -32,6 +33,9 @@ import { context, ControlRig } from './control-rig.ts';
 import { putValue } from './store-fixture.ts';
 import { StoreProposer } from './store-proposer.ts';
 import { Disturbances } from '../../../manager/orchestrator/update/disturbances.ts';
+import { checkpointDraft, takingRelease } from '../../../manager/releases/checkpoints/steps.ts';
+import { checkpointScope } from '../../../manager/releases/checkpoints/scope.ts';
+import { keptReleases } from '../../../manager/releases/stack.ts';
 
 const sha256 = (bytes) => createHash('sha256').update(bytes).digest();
 
@@ -88,6 +92,8 @@ export class ReleasesRig extends DeciderRig {
   traffic = new TrafficTable();
   /** What the next leader knows about the fetches of images. Without it, nothing waits for them. */
   images;
+  /** Undefined if the test takes checkpoints itself. */
+  checkpointOutcome = { state: CheckpointState.checkpointKept };
   #term = 0;
   #deciders = [];
   #timers = [];
@@ -259,6 +265,7 @@ export class ReleasesRig extends DeciderRig {
     for (let round = 0; round < 1000; round += 1) {
       const due = this.#timers.filter(({ atMs }) => atMs <= this.nowMs);
       this.#timers = this.#timers.filter(({ atMs }) => atMs > this.nowMs);
+      this.#playCheckpoints();
       const events = this.#events();
       if (events.length + due.length === 0 && !this.#playNodes()) return;
       for (const decider of this.#deciders) {
@@ -293,6 +300,23 @@ export class ReleasesRig extends DeciderRig {
     const change = identityChange(this.view, task, found);
     if (change !== undefined) this.fixture.change({ actor: `node:${task.nodeId}`, ...change });
     return isSettled(assignment, found);
+  }
+
+  /** Stores the outcome of each checkpoint that is due, as the leader's job would. */
+  #playCheckpoints() {
+    for (const stack of this.view.rows(Table.stacks)) {
+      const release = takingRelease(stack);
+      if (release === undefined || this.checkpointOutcome === undefined) continue;
+      const { sourceStack } = release.checkpoint;
+      const outcome = {
+        ...(sourceStack && { volumes: checkpointScope(this.view, sourceStack).volumes }),
+        id: release.id,
+        createdAtMs: this.fixture.wallMs,
+        release: keptReleases(stack.releases).at(-1)?.number ?? 0,
+        ...this.checkpointOutcome,
+      };
+      this.fixture.change(checkpointDraft(stack, release, outcome));
+    }
   }
 
   /** Returns whether a node has reported something. */

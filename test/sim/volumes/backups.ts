@@ -7,11 +7,12 @@ import type {
   StagedRestore,
   StoredSnapshot,
 } from '../../../worker/volumes/backup/port.ts';
-import type { ShadowCopies } from '../../../worker/volumes/backup/shadow-port.ts';
+import type { KeptName, ShadowCopies } from '../../../worker/volumes/backup/shadow-port.ts';
 import type { FakeEngine } from '../../lib/fakes/engine/fake-engine.ts';
 import type { Incarnation } from '../machines/incarnation.ts';
 import type { NodeCopies, Staged } from './node-copies.ts';
 import type { RepositoryChecker } from '../../../worker/volumes/backup/check-port.ts';
+import { newCheckpointCopy } from '../../../proto/gen/objects.ts';
 
 /** The snapshots of each repository, by its location. All nodes reach it at all times. */
 export type BackupStorage = Map<string, Snapshot[]>;
@@ -43,7 +44,7 @@ export function simRepository(parts: RepositoryParts, location: string): Reposit
     snapshots: async () => storage.get(location)?.slice(),
     create: async () => void storage.set(location, all()),
     saveTree: async ({ directory, tag }, signal) => {
-      const writes = copies.writesOf(copies.nameOf(directory));
+      const writes = files.filled.get(directory) ?? copies.writesOf(copies.nameOf(directory));
       await work(signal);
       const snapshot = { ...stamp(), originalId: '', tags: tag.split(','), writes };
       all().push(snapshot);
@@ -108,16 +109,61 @@ export function simContainers(engine: FakeEngine, life: Incarnation): BackupCont
   };
 }
 
-/** Simulated volumes are too small to need a copy. */
-export const simShadows: ShadowCopies = {
-  survey: async () => ({ entries: 0, sizeBytes: 0, changedBytes: 0 }),
-  open: notSimulated,
-  removeLeftovers: async () => undefined,
-};
+/** A shadow copy ends with its daemon, unless a checkpoint keeps it. */
+export function simShadows(
+  { copies, files }: Pick<RepositoryParts, 'copies' | 'files'>,
+  delay: () => Promise<void>,
+): ShadowCopies {
+  const keyOf = ({ id, name }: KeptName): string => `${id}.${name}`;
+  return {
+    survey: async ({ name }) => ({
+      entries: 1,
+      sizeBytes: copies.writesOf(name).length,
+      changedBytes: 0,
+    }),
+    open: async ({ name }) => {
+      const path = `/shadows/${name}`;
+      return {
+        path,
+        isClone: false,
+        lost: new AbortController().signal,
+        reserve: async () => undefined,
+        update: delay,
+        finish: async () => {
+          await delay();
+          files.filled.set(path, copies.writesOf(name));
+        },
+        keep: async (id) => {
+          await delay();
+          copies.checkpoints.set(keyOf({ id, name }), { id, name, writes: files.filled.get(path) });
+        },
+        continues: async () => false,
+        remember: async () => undefined,
+        [Symbol.asyncDispose]: async () => void files.filled.delete(path),
+      };
+    },
+    removeLeftovers: async () => undefined,
+    kept: async () =>
+      [...copies.checkpoints.values()].map(({ id, name, writes }) =>
+        newCheckpointCopy({ id, name, isLost: !writes }),
+      ),
+    copyKept: async (copy, target) => {
+      await delay();
+      const writes = copies.checkpoints.get(keyOf(copy))?.writes;
+      if (!writes)
+        throw new ShoalError('notFound', `the checkpoint of volume ${copy.name} is gone`);
+      files.filled.set(target, writes);
+    },
+    removeKept: async (copy) => {
+      await delay();
+      copies.checkpoints.delete(keyOf(copy));
+    },
+  };
+}
 
 /** The file operations of restores. A swap has two steps, and the volume is empty between them. */
 export class RestoreFiles implements BackupFiles {
-  /** What the repository has restored, by target directory. */
+  /** The restored trees and the shadow copies, by directory. */
   readonly filled = new Map<string, readonly number[]>();
   /** Simulated users undo no restore, so nothing is kept. */
   readonly stageReplaced = notSimulated;

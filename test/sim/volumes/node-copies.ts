@@ -25,6 +25,11 @@ export class NodeCopies extends MemoryVolumeHost {
   /** Present in runs whose programs write the files of a known database. */
   contents: VolumeHost['contents'];
   readonly staged = new Map<string, Staged>();
+  /** A copy loses its `writes` with its volume. */
+  readonly checkpoints = new Map<
+    string,
+    { id: string; name: string; writes?: readonly number[] }
+  >();
   readonly #unflushed = new Map<string, ReadonlySet<number>>();
   readonly #leftByMove = new Set<string>();
 
@@ -69,6 +74,7 @@ export class NodeCopies extends MemoryVolumeHost {
       super.drop(name);
     }
     this.staged.clear();
+    this.checkpoints.clear();
   }
 
   override drop(name: string): void {
@@ -76,6 +82,7 @@ export class NodeCopies extends MemoryVolumeHost {
     super.drop(name);
     this.#unflushed.delete(name);
     this.staged.delete(name);
+    for (const copy of this.checkpoints.values()) if (copy.name === name) delete copy.writes;
     this.erased(name, lost);
   }
 

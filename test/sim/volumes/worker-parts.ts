@@ -62,7 +62,7 @@ export function volumeParts(
       clearScratch: async () => undefined,
       storageHostOf: async () => '',
       containers: simContainers(node.engine, life),
-      shadows: simShadows,
+      shadows: simShadows(restic, delay),
       files: held(files, life, delay),
     },
   };

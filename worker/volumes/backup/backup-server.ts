@@ -31,6 +31,8 @@ import { VolumeArchives } from './volume-archives.ts';
 import { VolumeBackup, type VolumeBackupParts } from './volume-backup.ts';
 import { VolumeRestore } from './volume-restore.ts';
 import { StandbyBackup } from './standby-backup.ts';
+import { runCheckpoint } from './checkpoint-job.ts';
+import { VolumeWriters } from './volume-writers.ts';
 
 const engineRetryMs = 2000;
 const sweepMs = 300_000;
@@ -47,6 +49,7 @@ export class BackupServer implements StreamHandler {
   readonly roles = ['manager'] as const;
   readonly #parts: BackupServerParts;
   readonly #housekeeper: Housekeeper;
+  readonly #writers: VolumeWriters;
   readonly #backup: VolumeBackup;
   readonly #standby: StandbyBackup;
   readonly #restore: VolumeRestore;
@@ -55,7 +58,8 @@ export class BackupServer implements StreamHandler {
   constructor(parts: BackupServerParts) {
     this.#parts = parts;
     this.#housekeeper = new Housekeeper(parts);
-    this.#backup = new VolumeBackup(parts);
+    this.#writers = new VolumeWriters(parts);
+    this.#backup = new VolumeBackup(parts, this.#writers);
     this.#standby = new StandbyBackup(parts);
     this.#restore = new VolumeRestore(parts);
     this.#archives = new VolumeArchives(parts);
@@ -175,6 +179,11 @@ export class BackupServer implements StreamHandler {
       }
       case 'storeImage':
         return resultOf(await storeImage(this.#parts, repository, job.value, signal));
+      case 'checkpoint':
+        return await runCheckpoint({ ...this.#parts, writers: this.#writers }, job.value, stream);
+      case 'removeCheckpoint':
+        await this.#parts.shadows.removeKept(job.value);
+        return void this.#parts.copies.refresh();
       case 'loadDump':
         return await loadDump(this.#parts, repository, job.value, signal);
       case 'loadImage':

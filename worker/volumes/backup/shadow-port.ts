@@ -1,4 +1,5 @@
 // A shadow copy is a local copy of a volume at one point in time. restic reads it while the service runs again.
+import type { CheckpointCopy } from '../../../proto/gen/objects.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 
 export interface TreeSurvey {
@@ -16,7 +17,15 @@ export interface ShadowCopies {
   open(volume: HostVolume, signal: AbortSignal): Promise<ShadowCopy>;
   /** Removes the copies that an earlier daemon has left. */
   removeLeftovers(): Promise<void>;
+  /** The copies that `ShadowCopy.keep` has left. */
+  kept(): Promise<readonly CheckpointCopy[]>;
+  /** Copies one into `target`, as its only entry. @throws ShoalError `notFound` */
+  copyKept(copy: KeptName, target: string, signal: AbortSignal): Promise<void>;
+  /** A copy that is already gone is no error. */
+  removeKept(copy: KeptName): Promise<void>;
 }
+
+export type KeptName = Pick<CheckpointCopy, 'id' | 'name'>;
 
 /** Disposing of the copy removes it. */
 export interface ShadowCopy extends AsyncDisposable {
@@ -26,12 +35,14 @@ export interface ShadowCopy extends AsyncDisposable {
   readonly isClone: boolean;
   /** Aborts with the cause when a step has failed, or when the disk runs low. */
   readonly lost: AbortSignal;
-  /** Claims the disk space. @throws if that would leave too little */
-  reserve(survey: TreeSurvey): Promise<void>;
+  /** Claims the disk space. @throws if that would leave too little, or less than `freeShare` of the disk */
+  reserve(survey: TreeSurvey, freeShare?: number): Promise<void>;
   /** Copies the files that last changed before `flushedMs`, while containers write. The volume must have been flushed since that time. */
   update(flushedMs: number, signal: AbortSignal): Promise<void>;
   /** Makes the copy equal to the volume, to which nothing may write meanwhile. */
   finish(signal: AbortSignal): Promise<void>;
+  /** Flushes the finished copy and makes it part of a checkpoint, so that it outlasts its disposal. */
+  keep(checkpointId: string): Promise<void>;
   /** True if each file with the same path, size and mtime as in that snapshot is known to have the same content. */
   continues(snapshotId: string, signal: AbortSignal): Promise<boolean>;
   /** Records that the snapshot holds this copy, for `continues` of the next one. Never throws. */

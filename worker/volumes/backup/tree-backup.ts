@@ -1,4 +1,3 @@
-import type { Clock } from '../../../common/ports/clock.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
@@ -23,20 +22,12 @@ import {
   pendingTag,
   validOnly,
 } from './snapshots.ts';
-import type { Pause, VolumeWriters } from './volume-writers.ts';
+import { fillShadows, timestampSlackMs, type FillParts } from './shadow-fill.ts';
 
-/** A file's timestamps come from a coarser clock than the daemon's. */
-const timestampSlackMs = 2000;
 /** A file that has changed within this time will probably change during the backup too. */
 const recentMs = 60_000;
-/** A step before the pause is repeated until it is this quick, because the pause has to make up for its duration. */
-const catchUp = { quickMs: 250, rounds: 3 };
 
-export interface TreeBackupParts extends Pick<BackupPorts, 'files' | 'shadows'> {
-  readonly copies: LocalCopies;
-  readonly writers: VolumeWriters;
-  readonly clock: Clock;
-}
+export interface TreeBackupParts extends FillParts, Pick<BackupPorts, 'files' | 'shadows'> {}
 
 export interface BackupRun {
   readonly repository: Repository;
@@ -63,6 +54,7 @@ export class TreeBackup {
     pauseMethod: PauseMethod.pauseUpload,
     pauseReason: '',
   };
+  readonly #ended = (pausedMs: number): void => void (this.#pause.pausedMs += pausedMs);
   /** The copy that this job may still use. */
   #shadow: ShadowCopy | undefined;
 
@@ -88,7 +80,7 @@ export class TreeBackup {
       const warmId = job.warmSnapshotId;
       const hasWarm = warmId !== '' && all.some(({ id }) => id.startsWith(warmId));
       const read = (): Promise<SavedSnapshot> => this.#finalPass(hasWarm ? warmId : lastId, signal);
-      return this.#parts.writers.undisturbed(volume, read, signal);
+      return this.#parts.writers.undisturbed([volume], read, signal);
     });
     return newBackupResult({ snapshots: [snapshot], ...this.#pause });
   }
@@ -105,7 +97,7 @@ export class TreeBackup {
   }
 
   async #saveWithPause(lastId: string): Promise<SavedSnapshot> {
-    const { shadows, clock } = this.#parts;
+    const { shadows, writers, clock } = this.#parts;
     const { volume } = this.#run;
     const signal = this.#signal;
     await this.#openShadow();
@@ -125,20 +117,15 @@ export class TreeBackup {
       await this.#dropShadow(
         `too little changes to justify a local copy of ${humanBytes(survey.sizeBytes)}`,
       );
-    return await this.#paused(
-      {
-        limitMs,
-        prepare: () => this.#flush(signal),
-        read: (timed) => this.#finalPass(parentId, timed),
-      },
-      signal,
-    );
+    const prepare = (): Promise<void> => this.#flush(signal);
+    const read = (timed: AbortSignal): Promise<SavedSnapshot> => this.#finalPass(parentId, timed);
+    return await writers.paused([volume], { limitMs, prepare, read, ended: this.#ended }, signal);
   }
 
   /** Without a running container there is no pause to shorten. */
   async #openShadow(): Promise<void> {
     const { shadows, writers } = this.#parts;
-    if ((await writers.running(this.#run.volume, this.#signal)).length === 0) return;
+    if ((await writers.running([this.#run.volume], this.#signal)).length === 0) return;
     try {
       this.#shadow = await shadows.open(this.#run.volume, this.#signal);
     } catch (error) {
@@ -159,12 +146,14 @@ export class TreeBackup {
     if (shadow === undefined || !(shadow.isClone || isWorthCopying(survey))) return undefined;
     const signal = AbortSignal.any([this.#signal, shadow.lost]);
     try {
-      await this.#fillShadow(shadow, survey, signal);
+      const { volume, hold } = this.#run;
+      hold.report({ text: 'backing up, copying', doneBytes: 0, totalBytes: 0 });
+      await fillShadows(this.#parts, [{ volume, shadow, survey }], { ended: this.#ended }, signal);
       const parentId = (await shadow.continues(lastId, signal)) ? lastId : '';
       const source = { directory: shadow.path, parentId, isCopy: true };
       const saved = await this.#saveTree(source, 'uploading', signal);
       // The engine removes the copy with its volume, and restic skips files that have vanished.
-      const { name } = this.#run.volume;
+      const { name } = volume;
       if ((await this.#parts.copies.host.find(name, signal)) === undefined)
         throw new ShoalError('notFound', `${name} was removed during the backup`);
       this.#pause.pauseMethod = shadow.isClone ? PauseMethod.pauseClone : PauseMethod.pauseCopy;
@@ -175,33 +164,6 @@ export class TreeBackup {
       if (!shadow.lost.aborted && error.code !== 'diskFull') throw error;
       await this.#dropShadow(error.message);
       return undefined;
-    }
-  }
-
-  async #fillShadow(shadow: ShadowCopy, survey: TreeSurvey, signal: AbortSignal): Promise<void> {
-    await shadow.reserve(survey);
-    this.#run.hold.report({ text: 'backing up, copying', doneBytes: 0, totalBytes: 0 });
-    const update = async (): Promise<void> => {
-      const flushedMs = this.#parts.clock.wallMs() - timestampSlackMs;
-      await this.#flush(signal);
-      await shadow.update(flushedMs, signal);
-    };
-    await update();
-    const prepare = async (): Promise<void> => {
-      await this.#catchUp(update);
-      await this.#catchUp(() => this.#flush(signal));
-    };
-    // Any file may have changed by the time of the pause.
-    const limitMs = pauseLimitMs({ ...survey, changedBytes: survey.sizeBytes });
-    await this.#paused({ limitMs, prepare, read: (timed) => shadow.finish(timed) }, signal);
-  }
-
-  async #catchUp(step: () => Promise<void>): Promise<void> {
-    const { clock } = this.#parts;
-    for (let round = 0; round < catchUp.rounds; round += 1) {
-      const startedMs = clock.nowMs();
-      await step();
-      if (clock.nowMs() - startedMs < catchUp.quickMs) return;
     }
   }
 
@@ -227,13 +189,6 @@ export class TreeBackup {
     await this.#flush(signal);
     const source = { directory: this.#run.volume.directory, parentId };
     return await this.#saveTree(source, 'pass 2', signal);
-  }
-
-  #paused<T>(pause: Omit<Pause<T>, 'ended'>, signal: AbortSignal): Promise<T> {
-    const ended = (pausedMs: number): void => {
-      this.#pause.pausedMs += pausedMs;
-    };
-    return this.#parts.writers.paused(this.#run.volume, { ...pause, ended }, signal);
   }
 
   #flush(signal: AbortSignal): Promise<void> {

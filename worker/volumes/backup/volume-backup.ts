@@ -7,14 +7,15 @@ import {
   type BackUpVolumeJob,
   type ResticRepository,
 } from '../../../proto/gen/backups.ts';
-import { isLiveAt } from '../local-copies.ts';
+import { isLiveAt, type Generation } from '../local-copies.ts';
 import { isHostPath } from '../users.ts';
 import type { BackupPorts } from './port.ts';
 import { manualTags } from './snapshot-tags.ts';
 import { factTags, openOrCreate, storeFile } from './snapshots.ts';
 import { TreeBackup, type BackupRun } from './tree-backup.ts';
-import { VolumeWriters, type VolumeWritersParts } from './volume-writers.ts';
+import type { VolumeWriters, VolumeWritersParts } from './volume-writers.ts';
 import { requireCommits } from '../task-databases.ts';
+import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 
 /** The file in which a snapshot holds a command's output. */
 const dumpFileName = 'dump';
@@ -26,21 +27,16 @@ export class VolumeBackup {
   readonly #parts: VolumeBackupParts;
   readonly #writers: VolumeWriters;
 
-  constructor(parts: VolumeBackupParts) {
+  constructor(parts: VolumeBackupParts, writers: VolumeWriters) {
     this.#parts = parts;
-    this.#writers = new VolumeWriters(parts);
+    this.#writers = writers;
   }
 
   run(access: ResticRepository, job: BackUpVolumeJob, signal: AbortSignal): Promise<BackupResult> {
-    const { copies, files } = this.#parts;
+    const { copies } = this.#parts;
     const options = { activity: 'backing up', preempt: false };
     return copies.hold(job.name, options, signal, async (hold) => {
-      const volume = await copies.host.find(job.name, hold.signal);
-      if (volume === undefined)
-        throw new ShoalError('notFound', `${job.name} does not exist on the node`);
-      // Throws for an outdated home. A copy that is not marked yet may be backed up.
-      isLiveAt(volume, job);
-      if (!isHostPath(job.name)) await files.settle(volume);
+      const volume = await settledHome(this.#parts, job, hold.signal);
       if (job.pass !== BackupPass.passCommand && job.pass !== BackupPass.passWarm)
         await requireCommits(copies.host, volume, hold.signal);
       const run = { repository: this.#parts.repository(access), volume, hold };
@@ -92,6 +88,19 @@ export class VolumeBackup {
     );
     return newBackupResult({ snapshots: [snapshot] });
   }
+}
+
+/** Finds a held copy for reading. It need not be marked yet. @throws ShoalError if it is missing or outdated */
+export async function settledHome(
+  { copies, files }: Pick<VolumeBackupParts, 'copies' | 'files'>,
+  home: Generation & { readonly name: string },
+  signal: AbortSignal,
+): Promise<HostVolume> {
+  const volume = await copies.host.find(home.name, signal);
+  if (!volume) throw new ShoalError('notFound', `${home.name} does not exist on the node`);
+  isLiveAt(volume, home);
+  if (!isHostPath(home.name)) await files.settle(volume);
+  return volume;
 }
 
 /** A command that prints nothing has most likely written its dump to a file. */

@@ -9,6 +9,8 @@ import { isHostPath, mounts } from '../users.ts';
 import { deadlines } from '../../deadlines.ts';
 import type { BackupContainers } from './port.ts';
 
+const backupAdvice = 'set shoal.backup.command, which needs no pause';
+
 export interface VolumeWritersParts {
   readonly copies: LocalCopies;
   readonly containers: BackupContainers;
@@ -20,6 +22,8 @@ export interface VolumeWritersParts {
 
 export interface Pause<T> {
   readonly limitMs: number;
+  /** What the user can do if the pause takes longer. */
+  readonly advice?: string;
   /** Runs right before the pause, once the pauses of other backups have ended. */
   readonly prepare: () => Promise<void>;
   readonly read: (signal: AbortSignal) => Promise<T>;
@@ -27,10 +31,13 @@ export interface Pause<T> {
   readonly ended: (pausedMs: number) => void;
 }
 
+type Volumes = readonly HostVolume[];
+
 /** A container that mounts the volume and has run at some time. */
 interface Writer {
   readonly id: string;
   readonly name: string;
+  readonly volume: string;
   readonly status: string;
   readonly startedAt: string;
 }
@@ -51,24 +58,24 @@ export class VolumeWriters {
   }
 
   /** The ids of the containers that a pause would freeze. */
-  async running(volume: HostVolume, signal: AbortSignal): Promise<readonly string[]> {
-    const writers = await this.#writers(volume, signal);
+  async running(volumes: Volumes, signal: AbortSignal): Promise<readonly string[]> {
+    const writers = await this.#writers(volumes, signal);
     return writers.filter(({ status }) => status === 'running').map(({ id }) => id);
   }
 
-  /** Like `undisturbed`, with the volume's containers paused. */
-  async paused<T>(volume: HostVolume, pause: Pause<T>, signal: AbortSignal): Promise<T> {
+  /** Like `undisturbed`, with the volumes' containers paused. */
+  async paused<T>(volumes: Volumes, pause: Pause<T>, signal: AbortSignal): Promise<T> {
     const { containers, clock, pauseLimitMs: durationMs = pause.limitMs } = this.#parts;
     const permit = await this.#pauses.take(signal);
     try {
       await pause.prepare();
-      const ids = await this.running(volume, signal);
-      if (ids.length === 0) return await this.undisturbed(volume, pause.read, signal);
+      const ids = await this.running(volumes, signal);
+      if (ids.length === 0) return await this.undisturbed(volumes, pause.read, signal);
       const startedMs = clock.nowMs();
-      const error = (): Error => pauseTooLong(durationMs);
+      const error = (): Error => pauseTooLong(durationMs, pause.advice);
       return await withDeadline({ clock, durationMs, signal, error }, async (timed) => {
         await using _pause = await containers.pause(ids, durationMs, timed);
-        return await this.undisturbed(volume, pause.read, timed);
+        return await this.undisturbed(volumes, pause.read, timed);
       }).finally(() => pause.ended(Math.ceil(clock.nowMs() - startedMs)));
     } finally {
       permit.end();
@@ -76,37 +83,35 @@ export class VolumeWriters {
   }
 
   /** Runs `read`, and throws if any container could write to the volume meanwhile. */
-  async undisturbed<T>(
-    volume: HostVolume,
-    read: Pause<T>['read'],
-    signal: AbortSignal,
-  ): Promise<T> {
+  async undisturbed<T>(volumes: Volumes, read: Pause<T>['read'], signal: AbortSignal): Promise<T> {
     const { containers, clock } = this.#parts;
     const sinceMs = clock.wallMs();
-    const before = await this.#writers(volume, signal);
+    const before = await this.#writers(volumes, signal);
     const active = before.find(isActive);
-    if (active !== undefined) throw usedBy(volume.name, active.name);
+    if (active !== undefined) throw usedBy(active.volume, active.name);
     const result = await read(signal);
-    const after = await this.#writers(volume, signal);
+    const after = await this.#writers(volumes, signal);
     const moved =
       after.find((now) => !before.some((then) => isSame(then, now))) ??
       before.find((then) => then.status === 'paused' && !after.some((now) => isSame(then, now)));
     if (moved !== undefined) throw disturbed(`container ${moved.name} started or stopped`);
-    if (!isHostPath(volume.name) && (await containers.wasMounted(volume.name, sinceMs, signal)))
-      throw disturbed('a container mounted the volume');
+    for (const { name } of volumes)
+      if (!isHostPath(name) && (await containers.wasMounted(name, sinceMs, signal)))
+        throw disturbed('a container mounted the volume');
     return result;
   }
 
-  async #writers({ name }: HostVolume, signal: AbortSignal): Promise<readonly Writer[]> {
+  async #writers(volumes: Volumes, signal: AbortSignal): Promise<readonly Writer[]> {
     const { copies, engine } = this.#parts;
     const writers: Writer[] = [];
     for (const user of await copies.host.users(signal)) {
-      if (!mounts(user, name)) continue;
+      const volume = volumes.find(({ name }) => mounts(user, name))?.name;
+      if (volume === undefined) continue;
       try {
         const { containerId: id, containerName } = user;
         const { Status: status, StartedAt } = (await engine.inspectContainer(id, signal)).State;
         if (status !== 'created' && status !== 'removing')
-          writers.push({ id, name: containerName, status, startedAt: StartedAt });
+          writers.push({ id, name: containerName, volume, status, startedAt: StartedAt });
       } catch (error) {
         if (!isShoalError(error, 'notFound')) throw error;
       }
@@ -124,12 +129,12 @@ function isSame(left: Writer, right: Writer): boolean {
 }
 
 function disturbed(what: string): ShoalError {
-  return new ShoalError('conflict', `${what} during the second pass, so the backup does not count`);
+  return new ShoalError('conflict', `${what} during the second pass, so the copy does not count`);
 }
 
-function pauseTooLong(durationMs: number): ShoalError {
+function pauseTooLong(durationMs: number, advice = backupAdvice): ShoalError {
   return new ShoalError(
     'timeout',
-    `the second pass took longer than a pause may last (${durationMs / 1000} s): set shoal.backup.command, which needs no pause`,
+    `the second pass took longer than a pause may last (${durationMs / 1000} s): ${advice}`,
   );
 }

@@ -14,6 +14,7 @@ import { renderList } from '../../../render/format.ts';
 import { compareNatural, printable } from '../../../render/text.ts';
 import { expiryText, previewLines } from './previews.ts';
 import { standbyLine } from '../../volume/render/standby-plans.ts';
+import { checkpointCell, checkpointText } from './checkpoints.ts';
 
 interface ListOptions {
   /** Wall time. */
@@ -42,6 +43,7 @@ const downtimes: Readonly<Record<PlannedService['Downtime'], string>> = {
 export function renderPlan({
   Stack,
   Preview,
+  Checkpoint,
   Services,
   Groups = [],
   Creates,
@@ -56,6 +58,7 @@ export function renderPlan({
     ...HostPaths.map(hostPathText),
     ...Standbys.map(standbyLine),
     ...Groups.flatMap(groupLines),
+    ...(Checkpoint ? [`  ${checkpointText(Checkpoint)}`] : []),
     ...folded(Warnings).map((warning) => `! ${noteText(warning)}`),
     ...previewLines(Stack, Preview),
   ];
@@ -137,6 +140,8 @@ export function renderReleases(
   releases: readonly ReleaseSummary[],
   { nowMs, format }: ListOptions,
 ): string {
+  const hasColumn = releases.some((one) => one.Checkpoint) || format?.includes('Checkpoint');
+  const column = (text: string): string[] => (hasColumn ? [text] : []);
   const rows = releases.map((release) => [
     String(release.Number),
     release.State,
@@ -145,10 +150,21 @@ export function renderReleases(
     release.Actor,
     release.Origin?.Commit?.slice(0, 8) ?? '',
     release.Summary,
+    ...column(checkpointCell(release.Checkpoint)),
     release.Failure?.Cause ?? '',
   ]);
   return renderList(
-    ['Release', 'State', 'Kept', 'Started', 'By', 'Commit', 'Changes', 'Error'],
+    [
+      'Release',
+      'State',
+      'Kept',
+      'Started',
+      'By',
+      'Commit',
+      'Changes',
+      ...column('Checkpoint'),
+      'Error',
+    ],
     rows,
     format,
   );

@@ -11,6 +11,7 @@ import { removeTree } from './backup-files.ts';
 import { HostShadowCopy } from './shadow-copy.ts';
 import { ShadowSpace } from './shadow-space.ts';
 import { surveyTree } from './survey-tree.ts';
+import { KeptShadows } from './kept-shadows.ts';
 
 const workName = 'shoal-backup';
 /** A listing of this age most likely belongs to a volume that has left the node. */
@@ -22,13 +23,14 @@ const listingAgeMaxMs = 40 * 86_400_000;
  * other volume it is a link to a directory beside `_data`, because reflinks work only within one
  * file system.
  */
-export class HostShadowCopies implements ShadowCopies {
+export class HostShadowCopies extends KeptShadows implements ShadowCopies {
   readonly #entries: string;
   readonly #listings: string;
   readonly #space = new ShadowSpace();
   #cleaned: Promise<void> | undefined;
 
   constructor(directory: string) {
+    super(directory);
     this.#entries = join(directory, 'shadows');
     this.#listings = join(directory, 'listings');
   }
@@ -66,7 +68,8 @@ export class HostShadowCopies implements ShadowCopies {
     };
     await remove();
     const listings = join(this.#listings, key);
-    const copy = new HostShadowCopy({ source, work, listings, space: this.#space, remove });
+    const keep = (id: string): Promise<void> => this.keep({ id, name }, work, work !== entry);
+    const copy = new HostShadowCopy({ source, work, listings, space: this.#space, remove, keep });
     try {
       if (work !== entry) await symlink(work, entry);
       await syncDirectory(this.#entries);

@@ -23,6 +23,7 @@ export interface ShadowCopyParts {
   readonly space: ShadowSpace;
   /** Removes `work`. */
   readonly remove: () => Promise<void>;
+  readonly keep: ShadowCopy['keep'];
 }
 
 export class HostShadowCopy implements ShadowCopy {
@@ -49,9 +50,9 @@ export class HostShadowCopy implements ShadowCopy {
     this.isClone = (await this.#run(probeScript, [], signal)) === 'clone\n';
   }
 
-  async reserve(survey: TreeSurvey): Promise<void> {
+  async reserve(survey: TreeSurvey, freeShare?: number): Promise<void> {
     const { space } = this.#parts;
-    await this.#step(space.claim(this, survey));
+    await this.#step(space.claim({ work: this.work, isClone: this.isClone, freeShare }, survey));
     this.#watch = setInterval(() => {
       void this.#step(space.check(this)).catch(() => undefined);
     }, spaceCheckMs);
@@ -64,6 +65,11 @@ export class HostShadowCopy implements ShadowCopy {
   async finish(signal: AbortSignal): Promise<void> {
     await this.#run(finishScript, [], signal);
     this.#parts.space.release(this);
+  }
+
+  async keep(checkpointId: string): Promise<void> {
+    clearInterval(this.#watch);
+    await this.#step(this.#parts.keep(checkpointId));
   }
 
   async continues(snapshotId: string, signal: AbortSignal): Promise<boolean> {

@@ -12,6 +12,8 @@ const bytesPerEntry = 2048;
 interface Place {
   readonly work: string;
   readonly isClone: boolean;
+  /** Replaces the share of the disk that stays free. */
+  readonly freeShare?: number | undefined;
 }
 
 /** Keeps the shadow copies of a node from taking the disk space that its services need. */
@@ -52,9 +54,10 @@ export class ShadowSpace {
 export async function spareAt({
   work,
   isClone,
+  freeShare,
 }: Place): Promise<Record<'bytes' | 'inodes', number>> {
   const { bsize, blocks, bfree, bavail, files, ffree } = await statfs(work);
-  const share = isClone ? reserveShare.clone : reserveShare.copy;
+  const share = freeShare ?? (isClone ? reserveShare.clone : reserveShare.copy);
   const reserve = Math.max(reserveBytesMin, (blocks - bfree + bavail) * bsize * share);
   // Btrfs reports no inodes.
   const inodes = files === 0 ? Infinity : ffree - files * reserveShare.inodes;

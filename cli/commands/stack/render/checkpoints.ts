@@ -1,0 +1,26 @@
+import { humanBytes } from '../../../../common/pure/byte-size.ts';
+import type { CheckpointSummary, OmissionKind } from '../../../../proto/http/checkpoints.ts';
+import { shortList } from '../../../../proto/http/doctor-report.ts';
+
+const omissions: Readonly<Partial<Record<OmissionKind, string>>> = {
+  shared: 'shared with another stack',
+  'host-path': 'host path',
+};
+
+/** The line of a plan or a verdict. */
+export function checkpointText(checkpoint: CheckpointSummary): string {
+  const { State, Required, Reason, Volumes, Omitted, Size = 0, PauseSeconds = 0 } = checkpoint;
+  const left = Omitted.map(({ Name, Kind }) => `${Name} (${omissions[Kind] ?? Kind})`);
+  const rest = left.length === 0 ? '' : `; left out: ${left.join(', ')}`;
+  if (Reason !== undefined) return `no checkpoint: ${Reason}${rest}`;
+  const title = `checkpoint of ${shortList(Volumes.map(({ Name }) => Name))}`;
+  if (State !== 'kept') return `${title} first${Required ? '' : ', if it is cheap'}${rest}`;
+  return `${title} taken: ${humanBytes(Size)}, paused for ${PauseSeconds.toFixed(1)} s${rest}`;
+}
+
+/** The cell of `stack history`. */
+export function checkpointCell(checkpoint: CheckpointSummary | undefined): string {
+  return checkpoint?.State === 'kept'
+    ? humanBytes(checkpoint.Size ?? 0)
+    : (checkpoint?.State ?? '');
+}

@@ -1,0 +1,54 @@
+// Decides whether a deploy begins with a checkpoint.
+import { CheckpointState, newCheckpoint, Table } from '../../../proto/gen/objects.ts';
+import type { CheckpointMode } from '../../../proto/http/checkpoints.ts';
+import { checkpointScope } from '../../releases/checkpoints/scope.ts';
+import { checkpointView } from '../../releases/checkpoints/views.ts';
+import { imageOf } from '../../releases/needed-fetches.ts';
+import { isScheduled } from '../../specs/cron-labels.ts';
+import { isJobSpec } from '../../store/job.ts';
+import { hasFeature } from '../../store/levels.ts';
+import type { StoreView } from '../../store/view.ts';
+import { withErrors } from './checked-plan.ts';
+import type { ServicePlan } from './plan-service.ts';
+import type { Planned } from './plan.ts';
+
+const needsUpgrade = 'checkpoints need a newer version of Shoal on every manager';
+const olderStack = 'the stack is from before Shoal 0.5.0: set x-shoal.checkpoint to auto';
+
+export function planCheckpoint(view: StoreView, planned: Planned, mode?: CheckpointMode): Planned {
+  const { plan, services } = planned;
+  const isDemanded = mode === 'required';
+  if (!isDemanded && !services.some(mayMigrate)) return planned;
+  const next = services.map(({ spec }) => spec);
+  const { obstacle, ...scope } = checkpointScope(view, plan.Stack, next);
+  const without = (reason: string, isError = isDemanded): Planned => {
+    const state = CheckpointState.checkpointSkipped;
+    const omitted = scope.volumes.length === 0 ? scope.omitted : [];
+    const skipped = newCheckpoint({ state, isDemanded, reason, omitted });
+    const errors = isError ? [{ Message: `cannot take a checkpoint: ${reason}` }] : [];
+    const Checkpoint = checkpointView(view, skipped);
+    return { ...planned, plan: withErrors({ ...plan, Checkpoint }, errors) };
+  };
+  if (plan.Unchanged) return without('nothing changes', false);
+  const hasOthers = scope.omitted.length > 0 && services.some(({ before }) => before);
+  if (scope.volumes.length === 0 && !hasOthers)
+    return isDemanded ? without('the stack has no data yet', false) : planned;
+  if (mode === 'off') return without('it is turned off');
+  if (scope.volumes.length === 0) return without('the stack has no volume of its own');
+  if (!hasFeature(view, 'checkpoints')) return mode ? without(needsUpgrade) : planned;
+  const isNew = view.row(Table.stacks, plan.Stack)?.releases.takesCheckpoints;
+  if (!mode && !(isNew ?? services.every(({ before }) => !before))) return without(olderStack);
+  if (obstacle !== undefined) return without(obstacle);
+  const checkpoint = newCheckpoint({ ...scope, isDemanded });
+  return {
+    ...planned,
+    checkpoint,
+    plan: { ...plan, Checkpoint: checkpointView(view, checkpoint) },
+  };
+}
+
+function mayMigrate({ action, spec, before }: ServicePlan): boolean {
+  if (['unchanged', 'remove', 'orphan'].includes(action)) return false;
+  if (isJobSpec(spec) && !isScheduled(spec)) return true;
+  return before === undefined || imageOf(before.current.spec) !== imageOf(spec);
+}

@@ -1,0 +1,97 @@
+// Which of a stack's data a checkpoint holds.
+import { Capability } from '../../../common/pure/capabilities.ts';
+import {
+  newCheckpointVolume,
+  newOmittedData,
+  type Checkpoint,
+} from '../../../proto/gen/objects.ts';
+import { MountType, type ServiceSpec } from '../../../proto/gen/specs.ts';
+import type { OmissionKind } from '../../../proto/http/checkpoints.ts';
+import { describeImpairment, isStalled } from '../../lifecycle/node-health.ts';
+import { isDown } from '../../store/node-status.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import type { StoreView } from '../../store/view.ts';
+import { activeOperation } from '../../volumes/rules/changes.ts';
+import { copiesOf, copyOn, homeName, homeNode } from '../../volumes/rules/copies.ts';
+import { isBound, mainSlotOf, usesOfNextTask } from '../../volumes/rules/mounts.ts';
+import { slotsUsing, slotUsesOf, tasksMounting, volumeRow } from '../../volumes/rules/users.ts';
+import { hasVanished, holdsData, vanishedText } from '../../volumes/rules/vanished.ts';
+import { mountsOf, writtenBy } from '../data-record.ts';
+import { otherOwnerOf, volumesOfStack } from '../stack-volumes.ts';
+import { servicesOfStack, stackOf } from '../stack.ts';
+
+const systemPath = /^\/(?:dev|proc|sys|run|var\/run|etc\/localtime|etc\/timezone)(?:\/|$)/;
+
+export interface CheckpointScope extends Pick<Checkpoint, 'volumes' | 'omitted'> {
+  /** Why no checkpoint can be taken now. */
+  readonly obstacle: string | undefined;
+}
+
+/** Sorts what the stack's services and the specs of its next release mount. */
+export function checkpointScope(
+  view: StoreView,
+  stack: string,
+  next: readonly ServiceSpec[] = [],
+): CheckpointScope {
+  const services = servicesOfStack(view, stack);
+  const specs = [...services.map(({ current }) => current.spec), ...next];
+  const uses = [
+    ...services.flatMap((one) => slotUsesOf(view, one)).flatMap((slot) => slot.uses),
+    ...next.flatMap((spec) =>
+      usesOfNextTask(view, { serviceId: '', spec, slot: mainSlotOf(view, spec) }),
+    ),
+  ].filter(({ name }) => !name.startsWith('/'));
+  const own = volumesOfStack(view, stack, next);
+  const ownsTemplates = specs
+    .flatMap(mountsOf)
+    .every(
+      ({ source, volumeLabels: labels }) => !source.includes('{{') || stackOf({ labels }) === stack,
+    );
+  const [rows, omitted] = [new Set<VolumeRow>(), new Map<string, OmissionKind>()];
+  const byName = Map.groupBy(uses, ({ name }) => name);
+  for (const [name, all] of byName) {
+    const row = all.some(isBound) ? volumeRow(view, name) : undefined;
+    const isOwn = own.includes(name) || (ownsTemplates && all.some(({ isOfSlot }) => isOfSlot));
+    const kind = isOwn ? omissionOf(view, stack, name, row) : 'external';
+    if (kind && all.some(({ isReadOnly }) => !isReadOnly)) omitted.set(name, kind);
+    if (!kind && row && isCreated(view, row)) rows.add(row);
+  }
+  for (const { type, source } of specs.flatMap(writtenBy))
+    if (source && !byName.has(source) && !source.includes('.Task.Slot') && !systemPath.test(source))
+      omitted.set(source, type === MountType.bind ? 'host-path' : 'external');
+  return {
+    volumes: [...rows].map(({ id: name, home: { nodeId, lineage, generation } }) =>
+      newCheckpointVolume({ name, nodeId, lineage, generation }),
+    ),
+    omitted: [...omitted].map(([name, kind]) => newOmittedData({ name, kind })),
+    obstacle: [...rows].map((row) => obstacleOf(view, row)).find(Boolean),
+  };
+}
+
+function omissionOf(
+  view: StoreView,
+  stack: string,
+  name: string,
+  row?: VolumeRow,
+): OmissionKind | undefined {
+  const users = slotsUsing(view, name).map(({ service }) => stackOf(service.current.spec));
+  if (otherOwnerOf(view, stack, name) || users.some((one) => one !== stack)) return 'shared';
+  return !row && copiesOf(view, name).some(({ copy }) => holdsData(copy)) ? 'per-node' : undefined;
+}
+
+/** A home is chosen before its first task creates the volume. */
+function isCreated(view: StoreView, row: VolumeRow): boolean {
+  if (row.home.hadData || copyOn(homeNode(view, row), row.id)) return true;
+  return tasksMounting(view, row.id, row.home.nodeId).length > 0;
+}
+
+function obstacleOf(view: StoreView, row: VolumeRow): string | undefined {
+  const [node, place] = [homeNode(view, row), `volume ${row.id} is on ${homeName(view, row)}`];
+  if (node === undefined) return `${place}, which was removed`;
+  if (isDown(node)) return `${place}, which is down`;
+  if (isStalled(node)) return `${place}, and ${describeImpairment(node)}`;
+  if (!node.status.description?.capabilities.includes(Capability.checkpoints))
+    return `${place}, which needs a newer version of Shoal`;
+  if (activeOperation(row)) return `volume ${row.id} is being moved, backed up or restored`;
+  return hasVanished(view, row) ? vanishedText(view, row) : undefined;
+}

@@ -1,0 +1,44 @@
+// The states of a release's checkpoint. The leader's `CheckpointKeeper` does the work between them.
+import {
+  CheckpointState,
+  ReleaseState,
+  type Checkpoint,
+  type Release,
+} from '../../../proto/gen/objects.ts';
+import type { Draft } from '../../store/decider.ts';
+import type { StackRow } from '../../store/tables/stacks.ts';
+import { afterFailure, faultWith } from '../progress.ts';
+import { activeRelease, putRelease, readReleases } from '../stack.ts';
+import { verdictDraft } from '../verdict.ts';
+
+export function checkpointDraft(
+  stack: StackRow,
+  release: Release,
+  change: Partial<Checkpoint>,
+): Draft {
+  const checkpoint = release.checkpoint && { ...release.checkpoint, ...change };
+  const ops = [putRelease(stack, { ...release, checkpoint })];
+  return { reason: 'release staging', reads: [readReleases(stack)], claims: [], ops };
+}
+
+/** The release that waits for its checkpoint now. */
+export function takingRelease(stack: StackRow | undefined): Release | undefined {
+  const release = activeRelease(stack);
+  const isTaking = release?.checkpoint?.state === CheckpointState.checkpointTaking;
+  return isTaking && release.state === ReleaseState.releaseRunning ? release : undefined;
+}
+
+/** Holds the first step until the checkpoint is taken or given up. Returns a change set, or the time to look again. */
+export function awaitCheckpoint(
+  stack: StackRow,
+  release: Release,
+  nowMs: number,
+): Draft | number | undefined {
+  const { state, isDemanded, reason } = release.checkpoint ?? {};
+  if (state === CheckpointState.checkpointWanted)
+    return checkpointDraft(stack, release, { state: CheckpointState.checkpointTaking });
+  if (state === CheckpointState.checkpointTaking) return nowMs + release.timeoutMs;
+  if (state !== CheckpointState.checkpointSkipped || !isDemanded) return undefined;
+  const fault = faultWith('', `nothing was changed, because the checkpoint failed: ${reason}`);
+  return verdictDraft(stack, afterFailure(release, fault, nowMs));
+}

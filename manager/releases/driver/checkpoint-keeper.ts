@@ -1,0 +1,151 @@
+import type { Log } from '../../../common/ports/log.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import { withDeadline } from '../../../common/run/deadline.ts';
+import { TaskGroup } from '../../../common/run/task-group.ts';
+import { Wakeup } from '../../../common/run/wakeup.ts';
+import {
+  CheckpointState,
+  Table,
+  type Checkpoint,
+  type CheckpointCopy,
+  type Release,
+} from '../../../proto/gen/objects.ts';
+import { deadlines } from '../../deadlines.ts';
+import { catchUp, watchTables, type Subscribe } from '../../leader/jobs.ts';
+import { LeaderWriter, type LeaderWriterParts } from '../../leader/leader-writer.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import { jobNodeOf, NodeJobs, type NodeJobParts } from '../../volumes/backup/node-jobs.ts';
+import { takeCheckpoint } from '../../volumes/backup/take-checkpoint.ts';
+import { isReporting } from '../../volumes/rules/copies.ts';
+import { copiesOn } from '../checkpoints/retention.ts';
+import { checkpointScope } from '../checkpoints/scope.ts';
+import { checkpointDraft, takingRelease } from '../checkpoints/steps.ts';
+import { withCopies, keptReleases, partsOf } from '../stack.ts';
+
+/** For a demanded checkpoint that a restarting container or a lost connection has spoilt. */
+const retry = { attempts: 3, afterMs: 2000, codes: ['conflict', 'unavailable', 'cancelled'] };
+const removalRetryMs = 10_000;
+
+type Parts = NodeJobParts &
+  LeaderWriterParts & { readonly subscribe: Subscribe; readonly log: Log };
+type Work = (signal: AbortSignal) => Promise<void>;
+
+/** The leader's job that takes the checkpoints for which releases wait, and has nodes delete the copies that no record names. */
+export class CheckpointKeeper {
+  readonly #parts: Parts;
+  readonly #term: number;
+  readonly #writer: LeaderWriter;
+
+  constructor(parts: Parts, term: number) {
+    this.#parts = parts;
+    this.#term = term;
+    this.#writer = new LeaderWriter(parts, term, 'release');
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    await catchUp(this.#parts, signal);
+    const [changed, running] = [new Wakeup(), new Map<string, AbortController>()];
+    await using group = new TaskGroup(signal);
+    const tables = [Table.stacks, Table.nodes];
+    using _watch = watchTables(this.#parts.subscribe, tables, () => changed.notify());
+    for (; !group.signal.aborted; await changed.wait(group.signal)) {
+      const due = this.#due();
+      for (const [key, cancel] of running) if (!due.has(key)) cancel.abort();
+      for (const [key, work] of due) {
+        if (running.has(key)) continue;
+        const cancel = new AbortController();
+        running.set(key, cancel);
+        group.spawn(key, async (outer) => {
+          await work(AbortSignal.any([outer, cancel.signal])).catch((error: unknown) => {
+            if (!cancel.signal.aborted) throw error;
+          });
+          running.delete(key);
+          changed.notify();
+        });
+      }
+    }
+  }
+
+  /** The ids of a release's attempts begin with its own, so their copies stay until the outcome is stored. */
+  #due(): ReadonlyMap<string, Work> {
+    const { view } = this.#parts.proposer;
+    const [due, kept] = [new Map<string, Work>(), new Set<string>()];
+    for (const stack of view.rows(Table.stacks)) {
+      const release = takingRelease(stack);
+      if (release) due.set(release.id, (signal) => this.#settle(stack.id, release, signal));
+      for (const { checkpoint } of withCopies(stack.releases)) kept.add(checkpoint.id);
+    }
+    for (const node of view.nodes().filter(isReporting)) {
+      const copy = copiesOn(node).find(
+        ({ id }) => !kept.has(id) && !due.has(id.replace(/_.*/, '')),
+      );
+      if (copy)
+        due.set(`${node.id}/${copy.id}/${copy.name}`, (signal) => this.#remove(node, copy, signal));
+    }
+    return due;
+  }
+
+  async #settle(name: string, release: Release, signal: AbortSignal): Promise<void> {
+    const durationMs = release.checkpoint?.isDemanded ? release.timeoutMs : deadlines.checkpointMs;
+    const text = `it took more than ${durationMs / 1000} s, or a backup held a volume that long`;
+    const limit = {
+      ...this.#parts,
+      durationMs,
+      signal,
+      error: () => new ShoalError('timeout', text),
+    };
+    let outcome: Partial<Checkpoint>;
+    try {
+      outcome = await withDeadline(limit, (timed) => this.#take(name, release, timed));
+    } catch (error) {
+      if (signal.aborted || !isShoalError(error)) throw error;
+      const reason = error.message.slice(0, limits.taskTextLength).toWellFormed();
+      outcome = { state: CheckpointState.checkpointSkipped, reason, volumes: [], omitted: [] };
+    }
+    await this.#writer.write((view) => {
+      const stack = view.row(Table.stacks, name);
+      const current = takingRelease(stack);
+      if (!stack || current?.id !== release.id) return undefined;
+      const ran = keptReleases(stack.releases).at(-1)?.number ?? 0;
+      const change = { ...outcome, release: ran, createdAtMs: this.#writer.nowMs };
+      return checkpointDraft(stack, current, change);
+    }, signal);
+  }
+
+  async #take(stack: string, release: Release, signal: AbortSignal): Promise<Partial<Checkpoint>> {
+    const { proposer, clock } = this.#parts;
+    const { sourceStack = '', isDemanded = false } = release.checkpoint ?? {};
+    const parts = sourceStack ? [] : partsOf(proposer.view, release);
+    const next = parts.flatMap(({ spec }) => spec.service ?? []);
+    for (let attempt = 1; ; attempt += 1) {
+      const { volumes, omitted, obstacle } = checkpointScope(
+        proposer.view,
+        sourceStack || stack,
+        next,
+      );
+      if (obstacle !== undefined) throw new ShoalError('failedPrecondition', obstacle);
+      const id = `${release.id}_${this.#term}_${attempt}`;
+      try {
+        const taken = await takeCheckpoint(this.#parts, { id, volumes, isDemanded }, signal);
+        return { ...taken, id, omitted, state: CheckpointState.checkpointKept };
+      } catch (error) {
+        const mayPass = isShoalError(error) && retry.codes.includes(error.code);
+        if (!isDemanded || !mayPass || attempt === retry.attempts) throw error;
+      }
+      await clock.sleep(retry.afterMs, signal);
+    }
+  }
+
+  /** The node's next report ends the wait. */
+  async #remove(node: NodeRow, copy: CheckpointCopy, signal: AbortSignal): Promise<void> {
+    try {
+      const jobs = new NodeJobs(this.#parts, jobNodeOf(node));
+      await jobs.run((client) => client.removeCheckpoint(copy, signal), signal);
+    } catch (error) {
+      if (signal.aborted || !isShoalError(error)) throw error;
+      this.#parts.log.at('warn', 'cannot delete a checkpoint; retrying', { error });
+    }
+    await this.#parts.clock.sleep(removalRetryMs, signal);
+  }
+}

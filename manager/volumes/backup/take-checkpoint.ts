@@ -1,0 +1,49 @@
+import type { ByteStream } from '../../../common/ports/streams.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { TaskGroup } from '../../../common/run/task-group.ts';
+import type { CheckpointJob } from '../../../proto/gen/backups.ts';
+import type { Checkpoint } from '../../../proto/gen/objects.ts';
+import { deadlines } from '../../deadlines.ts';
+import { readResult } from './node-client.ts';
+import { NodeJobs, type NodeJobParts } from './node-jobs.ts';
+
+/** Has the volumes' nodes copy them at one instant. @throws ShoalError, which names the node, unless all confirm their copies */
+export async function takeCheckpoint(
+  parts: NodeJobParts,
+  job: CheckpointJob,
+  outer: AbortSignal,
+): Promise<Pick<Checkpoint, 'volumes' | 'pausedMs'>> {
+  // Its end closes all streams, so one node's failure ends the pauses of the others.
+  await using group = new TaskGroup(outer);
+  const { signal } = group;
+  const nodeIds = [...new Set(job.volumes.map(({ nodeId }) => nodeId))].toSorted();
+  const opening = nodeIds.map(async (nodeId) => {
+    const jobs = new NodeJobs(parts, { nodeId, nodeName: nodeId });
+    const own = { ...job, volumes: job.volumes.filter((one) => one.nodeId === nodeId) };
+    const stream = await jobs.run(
+      (node) => node.checkpoint(own, signal),
+      signal,
+      deadlines.backupNodeMs,
+    );
+    await jobs.run(() => arrival(stream), signal);
+    return <Result>(read: (from: ByteStream) => Promise<Result>): Promise<Result> =>
+      jobs.run(() => stream.write(Uint8Array.of(0)).then(() => read(stream)), signal);
+  });
+  const advances = await Promise.all(opening);
+  // A node serves one pause at a time. In a fixed order, two checkpoints cannot wait for each other.
+  for (const advance of advances) await advance(arrival);
+  await Promise.all(advances.map((advance) => advance(arrival)));
+  const results = await Promise.all(advances.map((advance) => advance(readResult)));
+  const pausedMs = Math.max(0, ...results.map((one) => one.pausedMs));
+  const copied = results.flatMap((one) => one.copied);
+  const volumes = job.volumes.map((volume) => {
+    const copy = copied.find(({ name }) => name === volume.name);
+    if (!copy) throw new ShoalError('internal', `no node has confirmed volume ${volume.name}`);
+    return { ...volume, sizeBytes: copy.sizeBytes };
+  });
+  return { volumes, pausedMs };
+}
+
+async function arrival(stream: ByteStream): Promise<void> {
+  if ((await stream.read())?.length !== 1) throw new ShoalError('internal', 'the job ended early');
+}

@@ -1,0 +1,24 @@
+/** `required`: the release changes nothing without a checkpoint. `auto`: it takes a cheap one if an image changes or a job will run. */
+export type CheckpointMode = 'required' | 'auto' | 'off';
+
+/** `external` includes volumes of other drivers. A `shared` volume has a user outside the stack. */
+export type OmissionKind = 'external' | 'shared' | 'host-path' | 'per-node';
+
+/** A copy of a stack's data from just before a release. */
+export interface CheckpointSummary {
+  readonly State: 'planned' | 'taking' | 'kept' | 'incomplete' | 'skipped' | 'deleted';
+  readonly Required: boolean;
+  /** Why it is `incomplete`, `skipped` or `deleted`. */
+  readonly Reason?: string | undefined;
+  readonly Volumes: readonly { readonly Name: string; readonly Node: string }[];
+  /** The writable data that it leaves out. */
+  readonly Omitted: readonly { readonly Name: string; readonly Kind: OmissionKind }[];
+  /** This and the following fields are present while it is `kept` or `incomplete`. */
+  readonly TakenAt?: string | undefined;
+  readonly ExpiresAt?: string | undefined;
+  /** The last release that had succeeded by then, if there is one. */
+  readonly Release?: number | undefined;
+  /** In bytes. Reflinks take less space. */
+  readonly Size?: number | undefined;
+  readonly PauseSeconds?: number | undefined;
+}

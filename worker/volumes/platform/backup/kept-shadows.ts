@@ -1,0 +1,66 @@
+import { mkdir, readdir, readlink, rm, symlink } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { syncDirectory } from '../../../../common/platform/host-files.ts';
+import { runProgram } from '../../../../common/platform/programs.ts';
+import { ShoalError } from '../../../../common/pure/errors.ts';
+import { newCheckpointCopy, type CheckpointCopy } from '../../../../proto/gen/objects.ts';
+import type { KeptName } from '../../backup/shadow-port.ts';
+import { explained, unless } from '../file-errors.ts';
+import { exists, failedProgram, removeTree, renameDurably } from './backup-files.ts';
+import { spareAt } from './shadow-space.ts';
+
+/** A removal deletes this file of a shadow copy first, so a copy that has it is whole. */
+const marker = 'listing';
+
+/** The shadow copies of checkpoints. Each has an entry `ID.VOLUME`, which holds the copy or links to it. */
+export class KeptShadows {
+  readonly #entries: string;
+
+  constructor(directory: string) {
+    this.#entries = join(directory, 'checkpoints');
+  }
+
+  async kept(): Promise<readonly CheckpointCopy[]> {
+    const entries = await explained('list checkpoints', unless(['ENOENT'], readdir(this.#entries)));
+    const copies = (entries ?? []).toSorted().map(async (entry) => {
+      const [work, [id = '', ...name]] = [join(this.#entries, entry), entry.split('.')];
+      const isLost = !(await exists(join(work, marker)).catch(() => false));
+      const spare = await spareAt({ work, isClone: false }).catch(() => undefined);
+      const isDiskLow = spare !== undefined && Math.min(spare.bytes, spare.inodes) < 0;
+      return newCheckpointCopy({ id, name: name.join('.'), isLost, isDiskLow });
+    });
+    return await Promise.all(copies);
+  }
+
+  async copyKept(copy: KeptName, target: string, signal: AbortSignal): Promise<void> {
+    const [entry, what] = [this.#entryOf(copy), `the checkpoint of volume ${copy.name}`];
+    const args = ['-a', '--reflink=auto', `${entry}/tree/.`, target];
+    const isWhole = (): Promise<boolean> => exists(join(entry, marker));
+    if (await isWhole())
+      await runProgram('cp', args, { signal }).catch(failedProgram(`copy ${what}`));
+    if (!(await isWhole())) throw new ShoalError('notFound', `${what} is gone`);
+  }
+
+  async removeKept(copy: KeptName): Promise<void> {
+    const entry = this.#entryOf(copy);
+    await explained(`remove ${entry}`, rm(join(entry, marker), { force: true }));
+    await removeTree(await readlink(entry).catch(() => entry));
+    await removeTree(entry);
+  }
+
+  /** Moves a finished copy's directory out of the next copy's way. */
+  protected async keep(copy: KeptName, work: string, isBesideVolume: boolean): Promise<void> {
+    const entry = this.#entryOf(copy);
+    const place = isBesideVolume ? join(dirname(work), `shoal-checkpoint-${copy.id}`) : entry;
+    await runProgram('sync', ['-f', work]).catch(failedProgram('flush the checkpoint'));
+    await mkdir(this.#entries, { recursive: true, mode: 0o700 });
+    if (isBesideVolume) await symlink(place, entry);
+    for (const path of [dirname(this.#entries), this.#entries]) await syncDirectory(path);
+    await renameDurably(work, place);
+  }
+
+  #entryOf({ id, name }: KeptName): string {
+    if (/^\w+$/.test(id) && !name.includes('/')) return join(this.#entries, `${id}.${name}`);
+    throw new ShoalError('invalidArgument', `invalid checkpoint ${id} of volume ${name}`);
+  }
+}
