@@ -11,6 +11,7 @@ import type { StoreView } from '../../store/view.ts';
 import { withErrors } from './checked-plan.ts';
 import type { ServicePlan } from './plan-service.ts';
 import type { Planned } from './plan.ts';
+import { conditionOf } from '../../releases/condition.ts';
 
 const needsUpgrade = 'checkpoints need a newer version of Shoal on every manager';
 const olderStack = 'the stack is from before Shoal 0.5.0: set x-shoal.checkpoint to auto';
@@ -18,7 +19,7 @@ const olderStack = 'the stack is from before Shoal 0.5.0: set x-shoal.checkpoint
 export function planCheckpoint(view: StoreView, planned: Planned, mode?: CheckpointMode): Planned {
   const { plan, services } = planned;
   const isDemanded = mode === 'required';
-  if (!isDemanded && !services.some(mayMigrate)) return planned;
+  if (!isDemanded && !services.some((one) => mayMigrate(view, one))) return planned;
   const next = services.map(({ spec }) => spec);
   const { obstacle, ...scope } = checkpointScope(view, plan.Stack, next);
   const without = (reason: string, isError = isDemanded): Planned => {
@@ -47,8 +48,9 @@ export function planCheckpoint(view: StoreView, planned: Planned, mode?: Checkpo
   };
 }
 
-function mayMigrate({ action, spec, before }: ServicePlan): boolean {
+function mayMigrate(view: StoreView, { action, spec, before }: ServicePlan): boolean {
   if (['unchanged', 'remove', 'orphan'].includes(action)) return false;
-  if (isJobSpec(spec) && !isScheduled(spec)) return true;
-  return before === undefined || imageOf(before.current.spec) !== imageOf(spec);
+  if (before === undefined || imageOf(before.current.spec) !== imageOf(spec)) return true;
+  const { state } = conditionOf(view, before, { sinceRevision: Infinity, nowMs: view.clusterMs });
+  return !isScheduled(spec) && (isJobSpec(spec) || state === 'done');
 }

@@ -31,6 +31,7 @@ export async function startDatabase(
   host: Host,
   fileSystem: 'xfs' | 'ext4',
   megabytes: number,
+  deploy?: () => Promise<unknown>,
 ): Promise<string> {
   await loadPostgresImage(host.engine.socketPath, image);
   outputOf(await host.dockerOfEngine('volume', 'create', 'data'));
@@ -43,7 +44,7 @@ export async function startDatabase(
   if ((await sh(host, 'findmnt -no FSTYPE -T "$0"', directory)) !== fileSystem)
     await sh(host, mount, `${host.node.directory}/disk.img`, directory);
   const flags = `--detach --no-resolve-image --name db --network host --mount src=data,dst=${postgresData}`;
-  await host.mustDocker('service', 'create', ...flags.split(' '), image);
+  await (deploy?.() ?? host.mustDocker('service', 'create', ...flags.split(' '), image));
   await query(host, 'select 1');
   await sh(host, `pgbench ${login(host)} -iq -s ${Math.ceil(megabytes / megabytesPerScale)}`);
   await query(host, 'checkpoint');
@@ -51,16 +52,16 @@ export async function startDatabase(
 }
 
 /** Runs pgbench with four clients until the result is disposed of. */
-export async function startLoad(host: Host): Promise<AsyncDisposable> {
+export async function startLoad(host: Host, perSecond?: number): Promise<AsyncDisposable> {
   const [program = '', ...args] = [
     ...host.engine.inside,
-    ...`pgbench ${login(host)} -n -c 4 -T 3600`.split(' '),
+    ...`pgbench ${login(host)} -n -c 4 -T 3600${perSecond ? ` -R ${perSecond}` : ''}`.split(' '),
   ];
   const pgbench = spawn(program, args, { stdio: 'ignore' });
   const exited = once(pgbench, 'exit');
   await eventually(
     'pgbench commits',
-    async () => (await transactions(host)) > 1000 || undefined,
+    async () => (await transactions(host)) > (perSecond ?? 1000) || undefined,
     60_000,
   );
   return {

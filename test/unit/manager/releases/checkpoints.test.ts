@@ -1,0 +1,287 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect, onTestFinished, test } from 'vitest';
+
+import { renderPlan, renderReleases } from '../../../../cli/commands/stack/render/stacks.ts';
+import { translateProject } from '../../../../cli/compose/translate/translate.ts';
+import { ShoalError } from '../../../../common/pure/errors.ts';
+import { CheckpointKeeper } from '../../../../manager/releases/driver/checkpoint-keeper.ts';
+import { putReleases } from '../../../../manager/releases/stack.ts';
+import { putHome } from '../../../../manager/volumes/rules/changes.ts';
+import {
+  decodeBackupJob,
+  encodeBackupResult,
+  newBackupResult,
+} from '../../../../proto/gen/backups.ts';
+import {
+  newCheckpointCopy,
+  newVolumeInventory,
+  NodeState,
+  Table,
+} from '../../../../proto/gen/objects.ts';
+import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+
+const mount = (source, type = 'volume') => ({
+  type,
+  source,
+  target: `/${source.replaceAll('/', '')}`,
+});
+const volumes = {
+  data: { name: 'shop_data' },
+  common: { name: 'common' },
+  old: { name: 'old', external: true },
+};
+const app = (tag, web = {}) => ({
+  db: { volumes: [mount('data')] },
+  web: { image: `web:${tag}`, ...web },
+});
+const mode = (checkpoint?) => ({ volumes, 'x-shoal': { checkpoint } });
+
+class Rig extends ReleasesRig {
+  /** The jobs that nodes have received. */
+  jobs = [];
+  /** Runs before each answer of a node. */
+  answer = async (_signal) => undefined;
+  #term = new AbortController();
+  #terms = 0;
+
+  get home() {
+    return this.view.row(Table.volumes, 'shop_data').home;
+  }
+
+  async history() {
+    return (await this.api.stacks.get(this.caller.context, 'shop')).Releases;
+  }
+
+  async kept() {
+    return (await this.history()).flatMap((one) =>
+      one.Checkpoint?.State === 'kept' ? one.Number : [],
+    );
+  }
+
+  reportCopies(
+    more = {},
+    ids = this.view
+      .row(Table.stacks, 'shop')
+      .releases.history.flatMap((one) => one.checkpoint?.id ?? []),
+  ) {
+    const checkpoints = ids.map((id) => newCheckpointCopy({ id, name: 'shop_data', ...more }));
+    this.nodeDescription(this.home.nodeId, { volumes: newVolumeInventory({ checkpoints }) });
+    this.run();
+  }
+
+  /** Starts a new leader's real job. */
+  lead() {
+    this.#term.abort();
+    this.#term = new AbortController();
+    onTestFinished(() => this.#term.abort());
+    this.checkpointOutcome = undefined;
+    const openStream = async ({ request }, signal) => {
+      const { kind, value } = decodeBackupJob(request).job;
+      this.jobs.push({ kind, id: value.id, signal });
+      const result = encodeBackupResult(newBackupResult({ copied: value.volumes, pausedMs: 300 }));
+      const answers = kind === 'checkpoint' ? [[0], [0], [0], result] : [];
+      const read = () => this.answer(signal).then(() => answers.shift());
+      return { read, write: async () => undefined, [Symbol.dispose]: () => undefined };
+    };
+    const { view, subscribe, newSetId } = this.proposer;
+    const submit = (set, signal) => this.proposer.submit({ ...set, term: 0 }, signal);
+    const proposer = { view, submit, barrier: async () => undefined };
+    const clock = {
+      nowMs: () => this.nowMs,
+      wallMs: () => this.fixture.wallMs,
+      sleep: (ms, signal) => sleep(ms > 2000 ? ms : 1, undefined, { signal }),
+    };
+    const parts = { proposer, subscribe, newSetId, clock, streams: { openStream } };
+    void new CheckpointKeeper(parts, (this.#terms += 1)).run(this.#term.signal);
+  }
+
+  async verdict(started) {
+    this.run();
+    await expect
+      .poll(async () => (await this.status(started.Release)).Checkpoint.State)
+      .not.toBe('taking');
+    return await this.finish(started);
+  }
+}
+
+const hang = (signal) => sleep(60_000, undefined, { signal });
+
+async function deployed(services = app(1)) {
+  const rig = new Rig();
+  expect((await rig.deploy(services, mode('required'))).State).toBe('succeeded');
+  rig.started.length = 0;
+  return rig;
+}
+
+test.each([
+  ['a new image', app(2), undefined, 'planned'],
+  ['a new variable', app(1, { environment: { A: '1' } }), undefined, undefined],
+  ['a demand', app(1, { environment: { A: '1' } }), 'required', 'planned'],
+  ['no change', app(1), 'required', 'skipped'],
+  ['an opt-out', app(2), 'off', 'skipped'],
+])('the plan for %s', async (_, services, word, state) => {
+  const plan = await (await deployed()).plan(services, mode(word));
+  expect([plan.Checkpoint?.State, plan.Errors]).toEqual([state, []]);
+});
+
+test.each([{ deploy: { mode: 'replicated-job' } }, { restart: 'no' }])(
+  'a job that runs again gets one: %j',
+  async (job) => {
+    const rig = await deployed(app('exit', job));
+    const plan = await rig.plan(app('exit', { ...job, command: ['again'] }), mode());
+    expect(plan.Checkpoint.State).toBe('planned');
+  },
+);
+
+test('an older stack opts in', async () => {
+  const rig = await deployed();
+  rig.fixture.change({
+    ops: [putReleases(rig.view.row(Table.stacks, 'shop'), { takesCheckpoints: false })],
+  });
+  expect((await rig.plan(app(2), mode())).Checkpoint.Reason).toContain('x-shoal.checkpoint');
+  expect((await rig.plan(app(2), mode('auto'))).Checkpoint.State).toBe('planned');
+});
+
+test('an unknown mode is refused', () => {
+  expect(translateProject({ name: 'a', services: {}, ...mode('yes') }, {}).findings).toEqual([
+    {
+      kind: 'refused',
+      path: ['x-shoal', 'checkpoint'],
+      message: 'it must be required, auto or off',
+    },
+  ]);
+});
+
+test('the plan names what is left out', async () => {
+  const rig = await deployed(app(1, { volumes: [mount('common')] }));
+  await rig.deploy(
+    { reader: { volumes: [{ ...mount('common'), read_only: true }] } },
+    { name: 'other', volumes },
+  );
+  const mounts = [
+    mount('common'),
+    mount('old'),
+    mount('/srv/x', 'bind'),
+    mount('/run/x.sock', 'bind'),
+  ];
+  expect(renderPlan(await rig.plan(app(2, { volumes: mounts }), mode()))).toContain(
+    '  checkpoint of shop_data first, if it is cheap; left out: common (shared with another stack), old (external), /srv/x (host path)\n',
+  );
+});
+
+test.each([
+  ['is down', (rig) => rig.nodeState(rig.home.nodeId, NodeState.nodeDown)],
+  ['needs a newer version', (rig) => rig.nodeDescription(rig.home.nodeId, { capabilities: [] })],
+])('a node that %s is named before anything starts', async (text, spoil) => {
+  const rig = await deployed();
+  spoil(rig);
+  expect((await rig.plan(app(2), mode())).Checkpoint.Reason).toContain(`which ${text}`);
+  await expect(rig.start(app(2), mode('required'))).rejects.toThrow(
+    'cannot take a checkpoint: volume shop_data is on',
+  );
+});
+
+test.each([
+  ['required', 'rolled-back', []],
+  ['auto', 'succeeded', ['web web:2']],
+])('if a node fails, a release with %s has %s', async (word, State, started) => {
+  const rig = await deployed();
+  rig.answer = () => Promise.reject(new ShoalError('diskFull', 'no space'));
+  rig.lead();
+  const Checkpoint = { State: 'skipped', Reason: expect.stringMatching(/^node .+: no space$/) };
+  expect(await rig.verdict(await rig.start(app(2), mode(word)))).toMatchObject({
+    State,
+    Checkpoint,
+  });
+  expect(rig.started).toEqual(started);
+});
+
+test('a new leader starts again, and deletes the unconfirmed copy', async () => {
+  const rig = await deployed();
+  rig.answer = hang;
+  rig.lead();
+  const started = await rig.start(app(2), mode());
+  rig.run(5000);
+  await expect.poll(() => rig.jobs.length).toBe(1);
+  rig.reportCopies({}, [rig.jobs[0].id]);
+  expect(rig.started).toEqual([]);
+  rig.answer = async () => undefined;
+  rig.lead();
+  expect((await rig.verdict(started)).Checkpoint).toMatchObject({
+    State: 'kept',
+    Release: 1,
+    PauseSeconds: 0.3,
+  });
+  rig.reportCopies({}, [rig.jobs[1].id, rig.jobs[0].id]);
+  await expect
+    .poll(() => rig.jobs.slice(2))
+    .toMatchObject([{ kind: 'removeCheckpoint', id: rig.jobs[0].id }]);
+});
+
+test('stopping the release ends the jobs on the nodes', async () => {
+  const rig = await deployed();
+  rig.answer = hang;
+  rig.lead();
+  await rig.start(app(2), mode());
+  rig.run();
+  await expect.poll(() => rig.jobs.length).toBe(1);
+  expect(await rig.rollBack()).toMatchObject({ State: 'rolled-back', Checkpoint: undefined });
+  await expect.poll(() => rig.jobs[0].signal.aborted).toBe(true);
+});
+
+test('the last two stay for a week, and so does the one before the first failure', async () => {
+  const rig = await deployed();
+  for (const tag of [2, 'crash', 'crash', 'crash', 'crash']) await rig.deploy(app(tag), mode());
+  expect(await rig.kept()).toEqual([6, 5, 3]);
+  for (const tag of [3, 4]) await rig.deploy(app(tag), mode());
+  expect(await rig.kept()).toEqual([8, 7]);
+  expect(renderReleases(await rig.history(), { nowMs: 0, format: '{{.Checkpoint}}' })).toMatch(
+    /^0.*B\n0.*B\ndeleted\n/,
+  );
+  rig.advance(7 * 86_400_000);
+  rig.run();
+  expect(await rig.kept()).toEqual([]);
+});
+
+test('a checkpoint keeps its release', async () => {
+  const rig = await deployed();
+  for (let count = 0; count < 22; count += 1)
+    await rig.deploy(app(2, { environment: { A: String(count) } }), mode());
+  expect(await rig.kept()).toEqual([2]);
+  expect((await rig.rollBack({ To: 1 })).State).toBe('succeeded');
+  expect(rig.running()).toContain('web web:1');
+});
+
+test('a full disk takes the automatic ones, and a lost copy or a move shows', async () => {
+  const rig = await deployed();
+  await rig.deploy(app(2), mode('required'));
+  await rig.deploy(app(3), mode());
+  rig.reportCopies({ isDiskLow: true });
+  expect(await rig.kept()).toEqual([2]);
+  rig.reportCopies({ isLost: true });
+  expect((await rig.status(2)).Checkpoint).toMatchObject({
+    State: 'incomplete',
+    Reason: expect.stringContaining('is gone'),
+  });
+  const nodeId = rig.home.nodeId === 'n1' ? 'n2' : 'n1';
+  rig.fixture.change({ ops: [putHome('shop_data', { ...rig.home, nodeId })] });
+  expect((await rig.status(2)).Checkpoint.Reason).toContain('shop_data has moved to');
+});
+
+test('a removal keeps the checkpoints, unless it takes the volumes', async () => {
+  const rig = await deployed();
+  await rig.deploy(app(2), mode());
+  const remove = async (withVolumes) => {
+    await rig.api.stacks.remove(rig.caller, 'shop', withVolumes, { spared: ['shop_data'] });
+    rig.run();
+  };
+  await remove(false);
+  expect(await rig.kept()).toEqual([2]);
+  await rig.deploy(app(2), mode('off'));
+  expect(await rig.history()).toMatchObject([
+    { Number: 3, Current: true },
+    { Number: 2, Kept: false, Checkpoint: { State: 'kept', Release: undefined } },
+  ]);
+  await remove(true);
+  expect(await rig.history()).toEqual([]);
+});
