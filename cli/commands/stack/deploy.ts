@@ -110,11 +110,10 @@ export async function runDeploy(
   );
   if (consent === undefined) return plan;
   if (known.Preview) await checkNotExpired(context, name, signal);
-  const accepted = { name, body: { ...body, ...consent, Basis: plan.Basis } };
   const started = await callRoute(
     context,
     'POST /shoal/stacks/:name/releases',
-    accepted,
+    { name, body: { ...body, ...consent, Basis: plan.Basis } },
     signal,
   ).catch(adviseOnOutage(`The release may have started: see "shoal stack history ${name}".`));
   await followRelease(

@@ -46,6 +46,7 @@ const features: Readonly<Record<Capability, string>> = {
   floating: 'floating addresses',
   standbys: 'standbys of volumes',
   'standby-checks': 'comparing the copies of a standby',
+  checkpoints: 'checkpoints',
   traffic: 'traffic reports',
   'route-probes': 'probes of routes',
   'route-guards': 'route guards',

@@ -183,7 +183,8 @@ export class BackupServer implements StreamHandler {
         return await runCheckpoint({ ...this.#parts, writers: this.#writers }, job.value, stream);
       case 'removeCheckpoint':
         await this.#parts.shadows.removeKept(job.value);
-        return void this.#parts.copies.refresh();
+        this.#parts.copies.refresh();
+        return undefined;
       case 'loadDump':
         return await loadDump(this.#parts, repository, job.value, signal);
       case 'loadImage':

@@ -624,7 +624,7 @@ describe('history and removal', () => {
     ]).toEqual([[], [], [], ['ingress']]);
     expect(await rig.api.stacks.list(context)).toEqual([]);
     expect(await rig.api.stacks.get(context, 'shop')).toMatchObject({
-      Releases: [],
+      Releases: [{ Number: 2, State: 'failed', Kept: false, Checkpoint: { State: 'kept' } }],
       Volumes: ['shop_data'],
       PathClasses: { './data': 'data' },
     });
