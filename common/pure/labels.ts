@@ -39,7 +39,7 @@ const groups = {
     },
   },
   balancing: {
-    page: 'load-balancing.md',
+    page: 'networking.md#load-balancing',
     feature: 'balancing',
     labels: {
       mode: { name: 'shoal.lb.mode', values: ['kernel', 'proxy'], default: 'kernel' },

@@ -1,4 +1,4 @@
-/** Takes walks of a Compose user on real hosts, and checks that their nodes do not grow. docs/development/soak.md describes the run and its files. */
+/** Takes walks of a Compose user on real hosts, and checks that their nodes do not grow. docs/development/simulation.md describes the run and its files. */
 import { mkdir, mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';

@@ -18,9 +18,40 @@ function anchorOf(heading: string): string {
     .replaceAll(' ', '-');
 }
 
+function anchorsOf(page: string): readonly string[] {
+  return namesIn(readText(page), /^#+ (.+)$/gm).map(anchorOf);
+}
+
+/** The pages that messages of past releases name. */
+const releasedLinks = ['docs/dashboard.md', 'docs/guides/dashboard.md', 'docs/start/install.md'];
+
 describe('docs', () => {
-  test('daemon.md names every option of the daemon, with its variable', () => {
-    const page = readText('docs/reference/daemon.md');
+  test('every page and section that a release or the source names exists', () => {
+    const files = repositoryFiles();
+    const named = files
+      .filter((path) => !/^(docs|test)\//.test(path))
+      .flatMap((path) => namesIn(readText(path), /(?<![\w/])(docs\/[\w/-]+\.md(?:#[\w-]+)?)/g));
+    expect(named).toContain('docs/start/install.md');
+    const broken = [...releasedLinks, ...named].filter((link) => {
+      const [page = '', anchor] = link.split('#');
+      return !files.includes(page) || (anchor !== undefined && !anchorsOf(page).includes(anchor));
+    });
+    expect(broken).toEqual([]);
+  });
+
+  test('the index links to every page', () => {
+    const linked = namesIn(readText('docs/README.md'), /\]\(([\w/-]+\.md)/g);
+    const pages = repositoryFiles().filter((path) => /^docs\/\w+\/.*\.md$/.test(path));
+    expect(pages.filter((path) => !linked.includes(posix.relative('docs', path)))).toEqual([]);
+  });
+
+  test('no release has more than 800 words in the changelog', () => {
+    for (const section of readText('CHANGELOG.md').split(/^## /m))
+      expect(section.split(/\s+/).length, section.split('\n')[0]).toBeLessThanOrEqual(800);
+  });
+
+  test('operations.md names every option of the daemon, with its variable', () => {
+    const page = readText('docs/guides/operations.md');
     const table = page.slice(page.indexOf('## Options'), page.indexOf('The launcher reads'));
     const flag = /(--[a-z][a-z-]+)/g;
     const help = daemonHelp.replace('--help', '');
@@ -62,9 +93,7 @@ describe('docs', () => {
     const broken = links.filter(({ page, link }) => {
       const [file = '', anchor = ''] = link.split('#');
       const target = file === '' ? page : posix.join(posix.dirname(page), file);
-      return !namesIn(readText(target), /^#+ (.+)$/gm)
-        .map(anchorOf)
-        .includes(anchor);
+      return !anchorsOf(target).includes(anchor);
     });
     expect(broken).toEqual([]);
   });

@@ -1,6 +1,7 @@
 // Describes the table of `/shoal` routes in OpenAPI 3.1 and as a page. The schemas come from TypeScript's own view of the types.
 import { join } from 'node:path';
 import { API, type Checker, SymbolFlags, type Type, TypeFlags } from 'typescript/unstable/sync';
+import { stackRules } from '../../node/httpapi/access/stack-routes.ts';
 import { type ShoalRoute, shoalRoutes } from '../../proto/http/shoal-routes.ts';
 import { readText, root } from './repository.ts';
 
@@ -91,11 +92,11 @@ const pageHead = `# The Shoal API
 
 <!-- Generated from proto/http/shoal-routes.ts by \`npm run generate\`. Do not edit. -->
 
-Besides the Docker Engine API, the daemon serves these routes on its socket and on the [remote API](../guides/remote-api.md), where a caller needs at least the given role.
+Besides the Docker Engine API, the daemon serves these routes on its socket and on the [remote API](../guides/remote-api.md), where a caller needs at least the given [role](roles.md). A stack token may call only the routes that name a role in its column.
 [openapi.json](openapi.json) describes every request and response. \`{id}\` is an id or a name. An error is a JSON object with a \`message\`. Later releases may add fields and values.
 
-| route | query | role | what it does |
-|---|---|---|---|
+| route | query | role | stack token | what it does |
+|---|---|---|---|---|
 `;
 
 const pageTail = `
@@ -112,6 +113,14 @@ Binary messages are the terminal's bytes, and text messages are JSON:
 | both | \`{"Ack": 512}\` | That many more bytes were processed. Output pauses at 128 KiB without an \`Ack\`, and more than 64 KiB of input without one ends the terminal. |
 | server | \`{"Ended": "the command exited with code 3", "ExitCode": 3}\` | The last message. A refusal, such as for the role, has no \`ExitCode\`. |
 `;
+
+/** The role that a stack token needs for a route, or an empty text if the route is closed to it. */
+export function stackRoleOf(key: string, role: string): string {
+  const rule = stackRules[key];
+  if (rule === undefined) return '';
+  // A stack token has at least the role `read-only`.
+  return rule.role ?? (role === 'monitor' ? 'read-only' : role);
+}
 
 /** The texts of the generated files, by path. */
 export function apiReference(): Record<string, string> {
@@ -135,7 +144,7 @@ export function apiReference(): Record<string, string> {
     const query = details.parameters.flatMap((one) =>
       one.in === 'query' ? `\`${one.name}\`` : [],
     );
-    page += `| \`${method} ${path}\` | ${query.join(', ')} | ${route.role} | ${summary} |\n`;
+    page += `| \`${method} ${path}\` | ${query.join(', ')} | ${route.role} | ${stackRoleOf(key, route.role)} | ${summary} |\n`;
   }
   const info = { title: 'Shoal API', version: JSON.parse(readText('package.json')).version };
   const security = Object.keys(securitySchemes).map((name) => ({ [name]: [] }));

@@ -1,6 +1,14 @@
 import { exitCodeHelp } from '../../../cli/program.ts';
 import type { ArgumentInfo, CommandInfo, OptionInfo } from '../../../cli/render/command-info.ts';
 
+interface Leaf {
+  readonly path: string;
+  readonly command: CommandInfo;
+}
+
+/** An option that so many commands have, and so many options that two commands share, are described only once. */
+const repeatsMin = 4;
+
 const envFileSection = [
   '## Input and output',
   '',
@@ -31,11 +39,12 @@ const envFileSection = [
 /** Generates the Markdown reference of the CLI from its command tree. */
 export function renderReference(tree: CommandInfo): string {
   const commands = leaves(tree, 'shoal');
+  const common = commonOptions(commands.map(({ command }) => command));
   return [
     '# The command line',
     '',
     '`shoal` talks to the daemon of this machine over a unix socket. `shoal daemon` runs that daemon; its options are in',
-    '[daemon.md](daemon.md). This page is generated from the command definitions.',
+    '[Running the daemon](../guides/operations.md#options). This page is generated from the command definitions.',
     '',
     'Results go to standard output; progress, warnings and errors go to standard error. On a terminal progress is drawn in',
     'place, elsewhere a line is written for each change.',
@@ -50,7 +59,16 @@ export function renderReference(tree: CommandInfo): string {
     '',
     ...optionTable(tree.options),
     '',
-    ...commands.flatMap(({ path, command }) => [...section(path, command), '']),
+    '## Common options',
+    '',
+    'These options mean the same in every command whose usage line names them.',
+    '',
+    ...optionTable(common),
+    '',
+    ...commands.flatMap(({ path, command }, at) => [
+      ...section(path, command, common, commands.slice(0, at)),
+      '',
+    ]),
     ...envFileSection,
     '## Completion',
     '',
@@ -68,10 +86,7 @@ export function renderReference(tree: CommandInfo): string {
  * The commands that get a section in the CLI reference: those without subcommands. `shoal daemon`
  * has its own page.
  */
-function leaves(
-  command: CommandInfo,
-  path: string,
-): readonly { readonly path: string; readonly command: CommandInfo }[] {
+function leaves(command: CommandInfo, path: string): readonly Leaf[] {
   return command.commands
     .filter((each) => each.name !== 'daemon')
     .flatMap((each) => {
@@ -87,17 +102,61 @@ function exitCodeTable(): readonly string[] {
   return ['| exit code | meaning |', '|---|---|', ...rows];
 }
 
-function section(path: string, command: CommandInfo): readonly string[] {
-  const words = command.arguments.map(argumentText).join(' ');
-  const options = command.options.filter(({ long }) => long !== '--help');
-  const usage = [path, options.length > 0 ? '[options]' : '', words].filter((text) => text !== '');
+/** The options that many commands have. Of several with one name, only the most frequent counts. */
+function commonOptions(commands: readonly CommandInfo[]): readonly OptionInfo[] {
+  const all = commands.flatMap(({ options }) => options);
+  return [...Map.groupBy(all, optionRow).values()]
+    .filter((same) => same.length >= repeatsMin)
+    .toSorted((a, b) => b.length - a.length)
+    .map(([option]) => option)
+    .filter((option, _, options) => options.find(({ long }) => long === option.long) === option);
+}
+
+function alsoIn(options: readonly OptionInfo[], others: readonly OptionInfo[]): OptionInfo[] {
+  const rows = new Set(others.map(optionRow));
+  return options.filter((option) => rows.has(optionRow(option)));
+}
+
+/** Describes the options, and refers to an earlier command for those that it has too. */
+function optionLines(options: readonly OptionInfo[], earlier: readonly Leaf[]): readonly string[] {
+  if (options.length === 0) return [];
+  const sharedWith = ({ command }: Leaf) => alsoIn(options, command.options);
+  const model = earlier.find((leaf) => sharedWith(leaf).length >= repeatsMin);
+  if (model === undefined) return ['', ...optionTable(options)];
+  const shared = sharedWith(model);
+  const names = shared.map(({ long }) => `\`${long}\``).join(', ');
+  const own = options.filter((option) => !shared.includes(option));
+  return [
+    ...optionLines(own, earlier),
+    '',
+    `These options work as in [\`${model.path}\`](#${model.path.replaceAll(' ', '-')}): ${names}.`,
+  ];
+}
+
+function section(
+  path: string,
+  command: CommandInfo,
+  common: readonly OptionInfo[],
+  earlier: readonly Leaf[],
+): readonly string[] {
+  const all = command.options.filter(({ long }) => long !== '--help');
+  const named = alsoIn(all, common);
+  const options = all.filter((option) => !named.includes(option));
+  const usage = [
+    path,
+    ...named.map(({ flags }) => `[${flags.replace(/^-\w, /, '')}]`),
+    ...(options.length > 0 ? ['[options]'] : []),
+    ...command.arguments.map(argumentText),
+  ];
   const aliases = command.aliases.map((alias) => `\`${alias}\``).join(', ');
   const also = aliases === '' ? '' : ` Also called ${aliases}.`;
   const about = `${command.description.charAt(0).toUpperCase()}${command.description.slice(1)}.`;
-  const explained = command.arguments.map(
-    ({ name, description, choices }) =>
-      `- \`${name}\`: ${description}${choices.length > 0 ? ` (${choices.join(', ')})` : ''}`,
-  );
+  const explained = command.arguments
+    .filter(({ description, choices }) => description !== '' || choices.length > 0)
+    .map(
+      ({ name, description, choices }) =>
+        `- \`${name}\`: ${description}${choices.length > 0 ? ` (${choices.join(', ')})` : ''}`,
+    );
   return [
     `## ${path}`,
     '',
@@ -105,7 +164,7 @@ function section(path: string, command: CommandInfo): readonly string[] {
     '',
     about + also,
     ...(explained.length === 0 ? [] : ['', ...explained]),
-    ...(options.length === 0 ? [] : ['', ...optionTable(options)]),
+    ...optionLines(options, earlier),
   ];
 }
 
@@ -115,10 +174,12 @@ function argumentText({ name, isRequired, isVariadic }: ArgumentInfo): string {
 }
 
 function optionTable(options: readonly OptionInfo[]): readonly string[] {
-  const rows = options
-    .filter(({ long }) => long !== '--help')
-    .map((option) => `| \`${escape(option.flags)}\` | ${escape(meaning(option))} |`);
+  const rows = options.filter(({ long }) => long !== '--help').map(optionRow);
   return ['| option | meaning |', '|---|---|', ...rows];
+}
+
+function optionRow(option: OptionInfo): string {
+  return `| \`${escape(option.flags)}\` | ${escape(meaning(option))} |`;
 }
 
 function meaning({ description, choices, defaultText, variable }: OptionInfo): string {

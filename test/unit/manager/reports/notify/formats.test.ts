@@ -14,10 +14,10 @@ async function sent(Type, problems, more = {}) {
   return { ...rig.requests[0], secret: SigningSecret, wallMs: rig.clock.wallMs() };
 }
 
-test('the example of the guide verifies a JSON message, and refuses a changed or an old one', async () => {
+test('the example of the manual verifies a JSON message, and refuses a changed or an old one', async () => {
   const { secret, headers, body, wallMs } = await sent('json', [problem('node-down', 'né')]);
   const guide = readFileSync(
-    new URL('../../../../../docs/guides/notifications.md', import.meta.url),
+    new URL('../../../../../docs/reference/events.md', import.meta.url),
     'utf8',
   );
   const [code] = /^function isAuthentic.*?^}/ms.exec(guide);

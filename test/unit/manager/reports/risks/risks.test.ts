@@ -47,7 +47,7 @@ test('docs/reference/risks.md describes every kind', async () => {
 
 <!-- Generated from proto/http/risks.ts by \`vitest run test/unit/manager/reports/risks --update\`. -->
 
-The id of a [risk](../guides/risks.md) is \`KIND:NAME\` for a volume, a service or a node, and the kind alone for the cluster. Kinds and ids do not change, and later releases add kinds.
+The id of a [risk](../guides/monitoring.md#risks) is \`KIND:NAME\` for a volume, a service or a node, and the kind alone for the cluster. Kinds and ids do not change, and later releases add kinds.
 
 | kind | when | an acceptance lasts until |
 |---|---|---|
