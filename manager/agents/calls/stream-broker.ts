@@ -184,8 +184,11 @@ export class StreamBroker implements StreamOpener {
       const asked = node.connectStream(newConnectStreamRequest({ ...request, streamId }), {
         signal,
       });
-      // The connection usually arrives before the response.
-      return await awaitSignal(Promise.race([promise, asked.then(() => promise)]), signal);
+      await awaitSignal(Promise.race([promise, asked]), signal);
+      // The node has connected before it responds, so a connection that does not follow is lost.
+      const error = (): Error => new ShoalError('timeout', "the node's connection was lost");
+      const limit = { clock: this.#parts.clock, durationMs: limits.streamOpenMs, signal, error };
+      return await withStallLimit(limit, (inner) => awaitSignal(promise, inner));
     } catch (error) {
       void promise.then((connection) => {
         connection.close();

@@ -67,6 +67,8 @@ export function retryingRunner(
           outages += 1;
           giveUpMs = Math.min(latestMs, clock.nowMs() + deadlines.moveStallMs);
         }
+        // Stopped tasks wait longer for a node that is away than for one that keeps failing.
+        if (error.fields['wasReached'] === true) giveUpMs = Math.min(giveUpMs, latestMs);
         const isStopped = run.volumes.some(({ id }) => stopsTasks(volumeRow(proposer.view, id)));
         if (isStopped && run.operation.conversion === Conversion.conversionNone)
           latestMs = Math.min(latestMs, clock.nowMs() + deadlines.moveStoppedMs);
@@ -99,7 +101,7 @@ export function currentVolume(parts: MoveRunnerParts, run: OperationRun, name: s
   throw new ShoalError('failedPrecondition', 'the move was cancelled');
 }
 
-function isTransient(error: unknown): boolean {
+function isTransient(error: unknown): error is ShoalError {
   if (!isShoalError(error) || error.code === 'diskFull') return false;
   return error.facts.retry === 'later' || error.facts.retry === 'safe';
 }

@@ -30,18 +30,21 @@ export interface MovePair {
   readonly destination: MoveStream;
 }
 
-/** Opens a stream, which lasts until `signal` aborts, and waits until the node is ready. Its errors name the node. */
+/** Opens a stream, which lasts until `signal` aborts, and waits until the node is ready. Its errors name the node, and say whether it `wasReached`. */
 export async function openMoveStream(
   streams: StreamOpener,
   { nodeId, nodeName, handler, request }: EndTarget,
   signal: AbortSignal,
 ): Promise<MoveStream> {
+  let wasReached = false;
   const named = (error: unknown): never => {
     if (signal.aborted || !isShoalError(error)) throw error;
-    throw new ShoalError(error.code, `node ${nodeName}: ${error.message}`, { cause: error });
+    const options = { cause: error, fields: { wasReached } };
+    throw new ShoalError(error.code, `node ${nodeName}: ${error.message}`, options);
   };
   const target = { nodeId, handler, request: encodeMoveEndRequest(request) };
   const stream: ByteStream = await streams.openStream(target, signal).catch(named);
+  wasReached = true;
   const channel = new MoveChannel({
     read: () => stream.read().catch(named),
     write: (bytes) => stream.write(bytes).catch(named),

@@ -338,6 +338,17 @@ describe('after a failure', () => {
     expect(await world.move()).toMatchObject({ home: 'a' });
   });
 
+  test('a node that answers with errors keeps the tasks stopped for 40 s', async () => {
+    const world = new World();
+    const fail = () => {
+      world.at('checks', fail);
+      throw new ShoalError('unavailable', 'the connection to the engine broke');
+    };
+    world.at('last pass', fail);
+    expect(await world.move()).toMatchObject({ home: 'a' });
+    expect(world.clock.nowMs()).toBeLessThan(45_000);
+  });
+
   test('each outage has its own time limit', async () => {
     const world = new World();
     world.at('live pass', () => world.restart('a', 50_000));

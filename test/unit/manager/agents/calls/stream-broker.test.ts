@@ -17,7 +17,7 @@ function stalledNode() {
   const node = { status: { state: NodeState.nodeReady }, manager: { connect: async () => near } };
   const calls = {
     otherManagerOf: () => node.manager,
-    channelTo: () => ({ unary: async () => ({}) }),
+    channelTo: () => ({ unary: () => node.response ?? new Promise(() => undefined) }),
   };
   const broker = new StreamBroker({
     nodeId: 'm',
@@ -78,6 +78,15 @@ test.for([
   const failure = restore().catch(() => clock.nowMs() - startMs);
   await clock.advance(60_000);
   expect(await failure).toBe(afterMs);
+});
+
+test('a connection that is lost after the node has responded costs 5 s', async () => {
+  const { clock, node, restore } = stalledNode();
+  Object.assign(node, { manager: undefined, response: Promise.resolve({}) });
+  const startMs = clock.nowMs();
+  const failure = restore().catch(() => clock.nowMs() - startMs);
+  await clock.advance(60_000);
+  expect(await failure).toBe(5000);
 });
 
 test('a job waits for a suspect node', async () => {
