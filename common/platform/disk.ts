@@ -211,7 +211,10 @@ function diskError(path: string, cause: unknown): ShoalError {
     case 'EDQUOT':
       return new ShoalError('limitExceeded', 'disk is full', { fields, cause });
     default:
-      return new ShoalError('storageFailed', `disk error ${fields.errno}`, { fields, cause });
+      return new ShoalError('storageFailed', `disk error ${fields.errno} at ${path}`, {
+        fields,
+        cause,
+      });
   }
 }
 

@@ -18,7 +18,7 @@ import type { ContextPlan, HostPlan, Plan } from './up-plan.ts';
 import { deadlines } from '../../deadlines.ts';
 
 const joinHint =
-  "The nodes must reach each other at the addresses in the plan. Check your provider's firewall, or choose others with --advertise-addr.";
+  "If the nodes cannot reach each other at the addresses in the plan, check your provider's firewall, or choose others with --advertise-addr.";
 
 const hostWait = { timeoutMs: deadlines.hostStallMs, isStallLimit: true, expectsRestart: true };
 

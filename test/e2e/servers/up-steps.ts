@@ -61,8 +61,25 @@ export function upSteps(servers: SharedServers): void {
       expect([code, stderr]).toEqual([1, expect.stringContaining('Docker comes from a snap')]);
     });
 
-    test('makes a cluster of fresh servers', async () => {
+    test('makes a cluster of fresh servers, with no extra node after two failed joins', async () => {
+      const [first, ...others] = servers.bed.all;
+      const nodes = 'shoal node ls --format {{.Hostname}}:{{.Status}}';
+      // The managers admit such a host, which then cannot store its identity.
+      const obstacle = '/var/lib/shoal/node/identity.json.new';
+      const dropIn = '/etc/systemd/system/shoal.service.d/obstacle.conf';
+      for (const server of others)
+        await server.must(`mkdir -p $(dirname ${dropIn})
+          printf '[Service]\\nExecStartPost=mkdir -p ${obstacle}/full\\n' >${dropIn}`);
+      const failed = await up('--yes', ...destinations());
+      expect(failed).toMatchObject({ code: 1, stderr: expect.stringContaining('identity.json') });
+      expect((await first.must(nodes)).match(/^:/gm)).toHaveLength(2);
+
+      for (const server of others) await server.must(`rm ${dropIn}; systemctl daemon-reload`);
+      // A restart loses the key with which the next join would take over the entry.
+      await others[0].must('systemctl restart shoal');
       expect(outputOf(await up('--yes', ...destinations()))).toContain('Checks of 3 nodes');
+      expect(await first.must(nodes)).toBe('s1:Ready\ns2:Ready\ns3:Ready');
+      await first.must('shoal status --check');
     });
 
     test('opens the ports to the other nodes only', async () => {
