@@ -47,7 +47,7 @@ describe('docs', () => {
 
   test('no release has more than 800 words in the changelog', () => {
     for (const section of readText('CHANGELOG.md').split(/^## /m))
-      expect(section.split(/\s+/).length, section.split('\n')[0]).toBeLessThanOrEqual(800);
+      expect(section.split(/\s+/).length).toBeLessThanOrEqual(800);
   });
 
   test('operations.md names every option of the daemon, with its variable', () => {
