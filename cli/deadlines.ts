@@ -21,8 +21,6 @@ export const deadlines = {
 
   /** In `cluster up`, a host takes its next step towards being ready. The command then fails, and the next run continues. */
   hostStallMs: 90_000,
-  /** A command renews its lock on the cluster. Another command may then take the lock. */
-  clusterLockMs: 120_000,
   /** A volume stays blocked, for longer than an election explains. `cluster rm` then fails. */
   blockedVolumeMs: 10_000,
   /** A replacement reports an error, which the end of the old task may still resolve. The drain then fails. */

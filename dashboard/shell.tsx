@@ -25,6 +25,7 @@ import { StacksPage } from './pages/stacks.tsx';
 import { TimelinePage } from './pages/timeline.tsx';
 import { VolumePage } from './pages/volume/volume.tsx';
 import { VolumesPage } from './pages/volumes.tsx';
+import { countCauses } from '../proto/http/problem-groups.ts';
 
 /** Some problems begin without an event, such as a certificate that is about to expire. */
 const problemsPollMs = 30_000;
@@ -59,7 +60,7 @@ export function Shell({ onLogOut }: { readonly onLogOut: () => void }): VNode {
     <div class="shell">
       <Sidebar
         section={route.section}
-        problems={problems?.length ?? 0}
+        problems={countCauses(problems ?? [])}
         onSkip={() => main.current?.focus()}
         onLogOut={onLogOut}
       />

@@ -55,13 +55,15 @@ export function rolloutHealth({ Update }: ServiceSummary): Health | undefined {
   return updates[Update?.State ?? ''];
 }
 
-export function problemHealth({ Severity }: Problem): Health {
+export function problemHealth({ Severity, Maintenance }: Problem): Health {
+  if (Maintenance) return { tone: 'idle', label: 'Maintenance' };
   return { tone: Severity === 'critical' ? 'bad' : 'warn', label: capitalize(Severity) };
 }
 
 /** The kind of the service's problem, or else what the service is doing. */
 export function serviceHealth(service: ShownService): Health {
   const { Running, IsStopped, problem } = service;
+  if (problem?.Maintenance) return problemHealth(problem);
   if (problem !== undefined) {
     const words = problem.Kind.replace(/^(?:service|job)-/, '').replaceAll('-', ' ');
     return { ...problemHealth(problem), label: capitalize(words) };

@@ -21,6 +21,7 @@ import { capitalize, count, number, sum } from '../model/format.ts';
 import { isDone, isJob, problemHealth, runningText, serviceHealth } from '../model/health.ts';
 import { problemHref } from '../model/problems.ts';
 import { hrefOf } from '../model/route.ts';
+import { countCauses, effectLines, groupProblems } from '../../proto/http/problem-groups.ts';
 
 /** A backup ends a risk without an event. */
 const risksPollMs = 15_000;
@@ -87,7 +88,8 @@ function Problems({
   cluster: { problems },
   openRisks,
 }: Props & { readonly openRisks: number | undefined }): VNode {
-  const [shown, more] = useFirst(problems, 6);
+  const [shown, more] = useFirst(groupProblems(problems), 6);
+  const open = countCauses(problems);
   if (problems.length === 0)
     return (
       <p class={openRisks ? 'notice warn' : 'notice good'}>
@@ -99,11 +101,18 @@ function Problems({
       </p>
     );
   return (
-    <Card title="Problems" aside={<span class="muted">{number(problems.length)} open</span>}>
+    <Card
+      title={open > 0 ? 'Problems' : 'Maintenance'}
+      aside={open > 0 && <span class="muted">{number(open)} open</span>}
+    >
       <ul class="rows">
-        {shown.map((problem) => (
+        {shown.map(({ cause: problem, effects, level }) => (
           <li key={problem.ID} class="problem">
-            <Badge health={problemHealth(problem)} />
+            <Badge
+              health={problemHealth(
+                level === 'critical' ? { ...problem, Severity: level } : problem,
+              )}
+            />
             <div>
               <a href={problemHref(problem)}>{problem.Subject.Name || 'Cluster'}</a>{' '}
               <span class="muted">
@@ -111,6 +120,9 @@ function Problems({
               </span>
               <div>{problem.Cause}</div>
               <div class="detail">{capitalize(problem.Remedy)}</div>
+              {effectLines(effects).map((line) => (
+                <div key={line}>{line}</div>
+              ))}
             </div>
           </li>
         ))}

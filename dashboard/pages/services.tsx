@@ -51,7 +51,7 @@ function Stack({
   readonly name: string;
   readonly services: readonly ShownService[];
 }): VNode {
-  const problems = services.filter(({ problem }) => problem !== undefined).length;
+  const problems = services.filter(({ problem }) => problem && !problem.Maintenance).length;
   const aside = (
     <>
       {problems > 0 && <Badge health={{ tone: 'warn', label: count(problems, 'problem') }} />}

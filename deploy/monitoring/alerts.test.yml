@@ -3,6 +3,41 @@ rule_files:
   - alerts.yml
 
 tests:
+  - name: a dead node is one alert, and maintenance is none until it overruns
+    interval: 15s
+    input_series:
+      - series: shoal_cluster_node_info{host="m1", node="n2", state="down"}
+        values: 1x80
+      - series: up{job="shoal", host="n2"}
+        values: 0x80
+      - series: shoal_service_replicas_running{host="m1", service="db"}
+        values: 0x80
+      - series: shoal_service_replicas_desired{host="m1", service="db"}
+        values: 1x80
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="volume-home-unavailable", volume="pg"}
+        values: 1x80
+      - series: shoal_problem_cause_info{host="m1", kind="node-down", node="n2", cause="n2", cause_kind="maintenance", level="maintenance"}
+        values: 1x40 stale
+      - series: shoal_problem_cause_info{host="m1", kind="service-down", service="db", cause="n2", cause_kind="maintenance", level="maintenance"}
+        values: 1x40 stale
+      - series: shoal_problem_cause_info{host="m1", kind="volume-home-unavailable", volume="pg", cause="n2", cause_kind="maintenance", level="maintenance"}
+        values: 1x40 stale
+      - series: shoal_problem_cause_info{host="m1", kind="node-down", node="n2", cause="n2", cause_kind="node-down", level="critical"}
+        values: _x41 1x39
+      - series: shoal_problem_cause_info{host="m1", kind="service-down", service="db", cause="n2", cause_kind="node-down", level="critical"}
+        values: _x41 1x39
+      - series: shoal_problem_cause_info{host="m1", kind="volume-home-unavailable", volume="pg", cause="n2", cause_kind="node-down", level="critical"}
+        values: _x41 1x39
+    promql_expr_test:
+      - {
+          expr: 'ALERTS{alertname!="ShoalNoLeader", alertstate="firing"}',
+          eval_time: 9m,
+          exp_samples: [],
+        }
+      - expr: count by (alertname, cause) (ALERTS{alertname!="ShoalNoLeader", alertstate="firing"})
+        eval_time: 19m
+        exp_samples: [{ labels: '{alertname="ShoalOutage", cause="n2"}', value: 1 }]
+
   - name: a service without replicas alerts once, also while the leader changes
     interval: 1m
     input_series:

@@ -5,6 +5,17 @@
 groups:
   - name: shoal
     rules:
+      # The problems that raise no alert of their own: maintenance, and those that ShoalOutage covers.
+      - record: shoal:explained
+        expr: max without (instance, host) (last_over_time(shoal_problem_cause_info{level!="warning"}[45s]))
+
+      - alert: ShoalOutage
+        expr: count without (kind, service, stack, node, network, volume, domain, level) (shoal:explained{level="critical"})
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.cause }} ({{ $labels.cause_kind }}) causes an outage. Run shoal status.'
+
       - alert: ShoalNoTargets
         expr: absent(up{job=~"shoal.*"})
         for: 5m
@@ -13,14 +24,18 @@ groups:
           summary: Prometheus finds no Shoal node. Check the quorum, the token and shoal-ca.pem.
 
       - alert: ShoalDaemonUnreachable
-        expr: up{job=~"shoal.*"} == 0
+        expr: >-
+          up{job=~"shoal.*"} == 0
+          unless on (host) label_replace(shoal:explained{node!=""}, "host", "$1", "node", "(.*)")
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: Prometheus cannot scrape {{ $labels.host }}. Check its daemon and --metrics-addr.
 
       - alert: ShoalNodeDown
-        expr: max without (instance, host) (last_over_time(shoal_cluster_node_info{state!="ready", availability!="drain"}[45s]))
+        expr: >-
+          max without (instance, host) (last_over_time(shoal_cluster_node_info{state!="ready", availability!="drain"}[45s]))
+          unless on (node) shoal:explained
         for: 3m
         labels: { severity: warning }
         annotations:
@@ -41,7 +56,9 @@ groups:
           summary: Two machines have the identity of node {{ $labels.node }}. Run shoal status.
 
       - alert: ShoalNodeWarning
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"node-warning|node-impaired"}[45s]))
+        expr: >-
+          max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"node-warning|node-impaired"}[45s]))
+          unless on (kind, node) shoal:explained
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -55,7 +72,9 @@ groups:
           summary: Node {{ $labels.node }} is short of memory. Run shoal status, which names the service.
 
       - alert: ShoalPathBroken
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"node-unreachable|path-mtu"}[45s]))
+        expr: >-
+          max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"node-unreachable|path-mtu"}[45s]))
+          unless on (kind, node) shoal:explained
         for: 2m
         labels: { severity: warning }
         annotations:
@@ -69,7 +88,9 @@ groups:
           summary: A clock differs from the cluster's time, or has jumped. Run shoal status.
 
       - alert: ShoalRebootUnfinished
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="reboot-unfinished"}[45s]))
+        expr: >-
+          max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="reboot-unfinished"}[45s]))
+          unless on (kind, node) shoal:explained
         for: 30m
         labels: { severity: warning }
         annotations:
@@ -86,6 +107,7 @@ groups:
         expr: >-
           max without (instance, host) (last_over_time(shoal_service_replicas_running[45s])) == 0
           and max without (instance, host) (last_over_time(shoal_service_replicas_desired[45s])) > 0
+          unless on (service) shoal:explained{kind=~"service-down|service-degraded|global-service-empty"}
         for: 2m
         labels: { severity: critical }
         annotations:
@@ -97,6 +119,7 @@ groups:
           min without (instance, host) (min_over_time(shoal_service_replicas_running[2m]))
           < min without (instance, host) (min_over_time(shoal_service_replicas_desired[2m]))
           and max without (instance, host) (max_over_time(shoal_service_replicas_running[2m])) > 0
+          unless on (service) shoal:explained{kind=~"service-down|service-degraded|global-service-empty"}
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -104,7 +127,9 @@ groups:
 
       - alert: ShoalGlobalServiceEmpty
         # A global service wants no task on a node that is down, or after its last restart attempt.
-        expr: max without (instance, host) (last_over_time(shoal_service_replicas_desired{mode="global"}[45s])) == 0
+        expr: >-
+          max without (instance, host) (last_over_time(shoal_service_replicas_desired{mode="global"}[45s])) == 0
+          unless on (service) shoal:explained{kind=~"service-down|service-degraded|global-service-empty"}
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -164,6 +189,7 @@ groups:
         expr: >-
           shoal_raft_reachable_voters < shoal_raft_voters
           and shoal_raft_leader == 1
+          unless on () shoal:explained{kind="quorum-at-risk"}
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -249,21 +275,27 @@ groups:
           summary: A floating address has no holder or two, or its program fails. Run shoal status.
 
       - alert: ShoalAddressAtRisk
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="address-at-risk"}[45s]))
+        expr: >-
+          max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="address-at-risk"}[45s]))
+          unless on (kind) shoal:explained
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: A floating address may not survive the loss of its holder. Run shoal status.
 
       - alert: ShoalRouteFailing
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="route-failing"}[45s]))
+        expr: >-
+          max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="route-failing"}[45s]))
+          unless on (kind, service) shoal:explained
         for: 2m
         labels: { severity: critical }
         annotations:
           summary: The route of {{ $labels.service }} fails many requests. Run shoal status.
 
       - alert: ShoalServiceCrashing
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="service-crashing"}[45s]))
+        expr: >-
+          max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="service-crashing"}[45s]))
+          unless on (kind, service) shoal:explained
         for: 2m
         labels: { severity: warning }
         annotations:
@@ -298,7 +330,9 @@ groups:
           summary: A drain cannot replace the last replica of {{ $labels.service }}. Run shoal status.
 
       - alert: ShoalRolloutHeld
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="update-held"}[45s]))
+        expr: >-
+          max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="update-held"}[45s]))
+          unless on (kind, service) shoal:explained
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -311,7 +345,9 @@ groups:
           summary: The update of {{ $labels.service }} was rolled back. Run shoal status.
 
       - alert: ShoalJobBlocked
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="job-stuck"}[45s]))
+        expr: >-
+          max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="job-stuck"}[45s]))
+          unless on (kind, service) shoal:explained
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -325,7 +361,9 @@ groups:
           summary: The restore of the cluster has not finished. Run shoal status.
 
       - alert: ShoalVolumeUnavailable
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"volume-home-unavailable|volume-needs-adoption|volume-vanished|volume-waiting"}[45s]))
+        expr: >-
+          max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"volume-home-unavailable|volume-needs-adoption|volume-vanished|volume-waiting"}[45s]))
+          unless on (kind, volume) shoal:explained
         for: 2m
         labels: { severity: critical }
         annotations:
@@ -339,7 +377,9 @@ groups:
           summary: Volume {{ $labels.volume }} needs attention ({{ $labels.kind }}). Run shoal status.
 
       - alert: ShoalVolumeNotWritable
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"volume-writes-held|volume-read-only"}[45s]))
+        expr: >-
+          max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"volume-writes-held|volume-read-only"}[45s]))
+          unless on (kind, volume) shoal:explained
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -360,7 +400,9 @@ groups:
           summary: Node {{ $labels.node }} could not use its volumes with a standby after a reboot. Run shoal status.
 
       - alert: ShoalStandbyNotReady
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"standby-behind|standby-failing|standby-unfit|standby-missing"}[45s]))
+        expr: >-
+          max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"standby-behind|standby-failing|standby-unfit|standby-missing"}[45s]))
+          unless on (kind, volume) shoal:explained
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -388,7 +430,9 @@ groups:
           summary: Backups{{ with $labels.volume }} of {{ . }}{{ end }} are damaged. Run shoal status.
 
       - alert: ShoalBackupProblem
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"backup-failed|backup-overdue|backup-unverified"}[45s]))
+        expr: >-
+          max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"backup-failed|backup-overdue|backup-unverified"}[45s]))
+          unless on (kind, service, volume) shoal:explained
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -416,21 +460,27 @@ groups:
           summary: '{{ or $labels.network $labels.service }} is short of addresses or ports ({{ $labels.kind }}). Run shoal status.'
 
       - alert: ShoalImageMissing
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="image-missing"}[45s]))
+        expr: >-
+          max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="image-missing"}[45s]))
+          unless on (kind, service) shoal:explained
         for: 2m
         labels: { severity: critical }
         annotations:
           summary: No node has the pushed image of {{ $labels.service }}. Run shoal status.
 
       - alert: ShoalRollbackImageMissing
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="rollback-image-missing"}[45s]))
+        expr: >-
+          max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="rollback-image-missing"}[45s]))
+          unless on (kind, service) shoal:explained
         for: 15m
         labels: { severity: warning }
         annotations:
           summary: No node has the image that {{ $labels.service }} would roll back to. Run shoal status.
 
       - alert: ShoalShippedFiles
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"files-missing|files-conflict"}[45s]))
+        expr: >-
+          max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"files-missing|files-conflict"}[45s]))
+          unless on (kind, service, volume) shoal:explained
         for: 5m
         labels: { severity: warning }
         annotations:

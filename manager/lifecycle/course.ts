@@ -1,7 +1,7 @@
 // The life cycle table: what becomes of a task, given its node and what ties it there.
 import { TaskState } from '../../proto/gen/objects.ts';
 import { NodeAvailability, UpdateOrder } from '../../proto/gen/specs.ts';
-import { isRebooting } from '../specs/reboot.ts';
+import { asksToPrepare, isRebooting } from '../specs/reboot.ts';
 import { isDown } from '../store/node-status.ts';
 import type { NodeRow, TaskRow } from '../store/rows.ts';
 import { isPlaced, isTerminal } from '../store/task-state.ts';
@@ -31,7 +31,7 @@ export type NodeLoss = 'gone' | 'down' | 'drained' | 'unfit' | 'volume' | 'reboo
  * - `replace`: the task ends, and the restart policy decides on a successor.
  */
 export type Course =
-  | { readonly action: 'stay'; readonly cause: 'none' | 'home' }
+  | { readonly action: 'stay'; readonly cause: 'none' | 'home' | 'stopsLast' }
   | { readonly action: 'restartHere'; readonly cause: 'reboot' | 'onlyNode' }
   | {
       readonly action: 'wait';
@@ -50,6 +50,7 @@ type Row = readonly [Course, applies: (one: Case) => boolean];
 
 /** The first row that applies decides. */
 const table: readonly Row[] = [
+  [{ action: 'stay', cause: 'stopsLast' }, (one) => !isDown(one.node) && stopsLast(one)],
   [{ action: 'restartHere', cause: 'reboot' }, (one) => hasStarted(one) && sleepsForReboot(one)],
   [
     { action: 'replace', cause: 'reboot' },
@@ -100,19 +101,29 @@ export function nodeLoss(view: StoreView, task: TaskRow): NodeLoss | undefined {
 export function isParked(view: StoreView, task: TaskRow): boolean {
   if (task.slot !== 0) return false;
   const { action, cause } = courseOf(view, task);
-  return (
-    cause === 'suspect' || (action === 'restartHere' && task.reportedState === TaskState.running)
-  );
+  if (cause === 'suspect' || cause === 'stopsLast') return true;
+  return action === 'restartHere' && task.reportedState === TaskState.running;
 }
 
 /** True for a task whose container stops and stays while its node is drained for a reboot. The node may be ahead of the task's last report. */
 export function isSuspended(view: StoreView, task: TaskRow): boolean {
   const node = view.node(task.nodeId);
-  return node !== undefined && sleepsForReboot({ view, task, node, tie: tieOf(view, task) });
+  const one = node && { view, task, node, tie: tieOf(view, task) };
+  return one !== undefined && sleepsForReboot(one) && !stopsLast(one);
 }
 
-function sleepsForReboot({ view, task, node, tie }: Case): boolean {
-  if (!isRebooting(view, node) || !restartsInPlace(view, task)) return false;
+function stopsLast(one: Case): boolean {
+  const { view, task, node, tie } = one;
+  if (!asksToPrepare(node.spec) || !hasFeature(view, 'preparedReboots')) return false;
+  return isPlaced(task) && tie.home !== 'displaced' && waitsForReboot(one);
+}
+
+function sleepsForReboot(one: Case): boolean {
+  const { view, task, node } = one;
+  return isRebooting(view, node) && restartsInPlace(view, task) && waitsForReboot(one);
+}
+
+function waitsForReboot({ view, task, tie }: Case): boolean {
   return tie.writes || tie.home !== 'free' || !hasOtherNode(view, task);
 }
 

@@ -1,5 +1,5 @@
 // The drain of `shoal cluster reboot`: a task that writes to its node's disk stops there, and its successor waits for the node.
-import { keepVolumesLabel } from '../../common/pure/labels.ts';
+import { rebootLabel, keepVolumesLabel } from '../../common/pure/labels.ts';
 import { NodeAvailability, type NodeSpec } from '../../proto/gen/specs.ts';
 import { hasFeature } from '../store/levels.ts';
 import type { NodeRow } from '../store/rows.ts';
@@ -13,4 +13,9 @@ export function asksForReboot({ availability, labels }: NodeSpec): boolean {
 /** True while the node is drained for a reboot. */
 export function isRebooting(view: StoreView, node: NodeRow | undefined): boolean {
   return node !== undefined && asksForReboot(node.spec) && hasFeature(view, 'reboots');
+}
+
+/** True in the first stage of that drain, in which the tasks that will wait for the node still run. */
+export function asksToPrepare(spec: NodeSpec): boolean {
+  return asksForReboot(spec) && spec.labels.get(rebootLabel)?.endsWith(',preparing') === true;
 }

@@ -153,6 +153,10 @@ export const featureLevel = {
   hostListeners: 5,
   /** A release tries its quiet routes, and stores the results. */
   routeProbes: 5,
+  /** A drain for a reboot stops the tasks with local data last. */
+  preparedReboots: 5,
+  /** An announced problem records its cause. */
+  problemCauses: 5,
   /** Nodes report the databases in their containers. */
   seenDatabases: 5,
   /** A stack records its data, the volumes of its images, and the answers of its latest release. */

@@ -13188,6 +13188,8 @@ export interface AnnouncedProblem {
   readonly endedAtMs: number;
   /** How often it has returned soon after its end. */
   readonly returns: number;
+  /** The id of the problem that caused it. Level 5. */
+  readonly causedBy: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -13201,6 +13203,7 @@ export function newAnnouncedProblem(fields: Partial<AnnouncedProblem> = {}): Ann
     sinceMs: fields.sinceMs ?? 0,
     endedAtMs: fields.endedAtMs ?? 0,
     returns: fields.returns ?? 0,
+    causedBy: fields.causedBy ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -13224,10 +13227,11 @@ export function writeAnnouncedProblem(writer: Writer, value: AnnouncedProblem): 
   if (value.sinceMs !== 0) writer.uint64(32, value.sinceMs, 'AnnouncedProblem.sinceMs');
   if (value.endedAtMs !== 0) writer.uint64(40, value.endedAtMs, 'AnnouncedProblem.endedAtMs');
   if (value.returns !== 0) writer.uint32(48, value.returns, 'AnnouncedProblem.returns');
+  if (value.causedBy !== '') writer.string(6882, value.causedBy);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const announcedProblemFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const announcedProblemFields: readonly number[] = [1, 2, 3, 4, 5, 6, 860];
 
 export function readAnnouncedProblem(reader: Reader): AnnouncedProblem {
   const value: Draft<AnnouncedProblem> = {
@@ -13237,6 +13241,7 @@ export function readAnnouncedProblem(reader: Reader): AnnouncedProblem {
     sinceMs: 0,
     endedAtMs: 0,
     returns: 0,
+    causedBy: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -13259,6 +13264,9 @@ export function readAnnouncedProblem(reader: Reader): AnnouncedProblem {
         break;
       case 48:
         value.returns = reader.uint32('returns');
+        break;
+      case 6882:
+        value.causedBy = reader.string('causedBy');
         break;
       default:
         unknown = reader.skip(tag, announcedProblemFields, unknown);

@@ -28,6 +28,8 @@ export interface DrainedTask {
   readonly Name: string;
   /** Why the task stops without waiting for a replacement; empty if it waits. */
   readonly StopsFirst: string;
+  /** True while a drain for a reboot keeps the task running, until the other tasks have moved. */
+  readonly StopsLast?: boolean | undefined;
   /** `unknown` while the node is down and cannot report that the task has stopped. */
   readonly State: 'active' | 'stopping' | 'stopped' | 'unknown';
   /** Present while the drain keeps this last serving replica because its replacement cannot start. Says why. */

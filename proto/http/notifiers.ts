@@ -55,6 +55,8 @@ export interface NotificationData {
   readonly Omitted: number;
   /** Announced problems that have not ended. */
   readonly Open: number;
+  /** The same without those that another of them has caused. */
+  readonly OpenCauses?: number | undefined;
   /** Earlier messages that were given up. If there are any, `Began` lists all open problems. */
   readonly Lost: number;
 }

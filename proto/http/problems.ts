@@ -1,6 +1,6 @@
 /**
  * The kinds of problems, with their severity. `critical` means that a service or the cluster does not
- * work now. Lists are sorted by severity and then in this order, so causes come before their effects.
+ * work now. Lists are sorted by severity and then in this order.
  */
 export const problemKinds = {
   'no-leader': 'critical',
@@ -74,6 +74,7 @@ export const problemKinds = {
   'backup-unverified': 'warning',
   'notify-failed': 'warning',
   'drained-node-down': 'warning',
+  maintenance: 'warning',
 } as const;
 
 export type ProblemKind = keyof typeof problemKinds;
@@ -103,6 +104,10 @@ export interface Problem {
   readonly Since: string;
   /** What to do, with its commands. May be empty. */
   readonly Remedy: string;
+  /** The ID of the problem that causes this one. That problem may have a cause too. */
+  readonly CausedBy?: string | undefined;
+  /** True for a reboot or an upgrade that goes to plan, and for its effects. They need no action, whatever their severity. */
+  readonly Maintenance?: boolean | undefined;
 }
 
 export function problemId(kind: ProblemKind, { Type, ID }: ProblemSubject): string {

@@ -8,6 +8,7 @@ import { describe, expect, test } from 'vitest';
 import { sharedServers } from './servers/cluster.ts';
 import { firewallLeaveSteps, firewallSteps } from './servers/firewall-steps.ts';
 import { kernelSteps } from './servers/kernel-steps.ts';
+import { outageSteps } from './servers/outage-steps.ts';
 import { rebootSteps } from './servers/reboot-steps.ts';
 import { sshSteps } from './servers/ssh-steps.ts';
 import { systemdSteps } from './servers/systemd-steps.ts';
@@ -33,6 +34,8 @@ firewallSteps(servers);
 systemdSteps(servers);
 
 rebootSteps(servers);
+
+outageSteps(servers);
 
 kernelSteps(servers);
 

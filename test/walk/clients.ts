@@ -1,6 +1,6 @@
-import type { Problem } from '../../proto/http/problems.ts';
 import type { WalkCluster } from './cluster.ts';
 import { Ledger, type Loss } from './ledger.ts';
+import { checkedProblems } from './advice.ts';
 
 export type Role = 'web' | 'db';
 
@@ -105,7 +105,7 @@ export class StackClients {
     if (hasServed) watch.servedAtMs = nowMs;
     watch.downSinceMs = hasServed || !watch.isExpected ? undefined : (watch.downSinceMs ?? nowMs);
     if (watch.downSinceMs === undefined || nowMs - watch.downSinceMs < outageMs) return;
-    const problems: readonly Problem[] | undefined = await cluster.get('/shoal/problems');
+    const problems = await checkedProblems(cluster);
     const isDown = role === 'web' ? (await this.page()) === undefined : true;
     if (!isDown || watch.downSinceMs === undefined) return;
     watch.downSinceMs = undefined;

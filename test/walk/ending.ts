@@ -4,6 +4,7 @@ import { splitWords } from '../../cli/commands/service/spec/shell-words.ts';
 import { releaseMs, type WalkCluster } from './cluster.ts';
 import { stacks } from './project.ts';
 import type { User } from './user.ts';
+import { checkedProblems } from './advice.ts';
 
 const { production, preview } = stacks;
 const agreeing = { saysYes: true };
@@ -96,7 +97,7 @@ async function followRemedies(cluster: WalkCluster, user: User): Promise<void> {
 function commandOf({ Remedy, Cause }: Problem): string | undefined {
   const volume = /\bvolume ([^\s,]+)/.exec(Cause)?.[1];
   if (Remedy === 'repeat the restore') return `volume restore ${volume}`;
-  if (Remedy === 'repeat the move') return `volume move ${volume} NODE`;
+  if (Remedy.startsWith('repeat the move')) return `volume move ${volume} NODE`;
   if (Remedy.includes('remove the volume')) return `volume rm ${volume}`;
   const commands = [...Remedy.matchAll(/"shoal ([^"]+)"/g)].map(([, command]) => command);
   return commands.find((one) => repairs.test(one));
@@ -127,7 +128,7 @@ async function checkNothingLeft(cluster: WalkCluster): Promise<void> {
 
 /** Leaves out the true reports of lasting slowness, and of a clock's jump in the last hour. */
 async function problemsOf(cluster: WalkCluster): Promise<readonly Problem[] | undefined> {
-  const problems = await cluster.get('/shoal/problems');
+  const problems = await checkedProblems(cluster);
   const isTrue = {
     'node-impaired': slownessOf(cluster) !== undefined,
     'clock-wrong': cluster.faultsSince(cluster.nowMs() - 3_600_000).includes('clockJump'),

@@ -15,9 +15,8 @@ import {
 } from '../resources.ts';
 import { orFailure } from './node-hosts.ts';
 import type { OwnRun } from './ports.ts';
-import { deadlines } from '../../deadlines.ts';
+import { clusterLockMs, clusterLockName } from '../../../common/pure/cluster-lock.ts';
 
-const clusterLockName = 'shoal-cluster-lock';
 const renewMs = 30_000;
 const releaseMs = 10_000;
 
@@ -35,11 +34,13 @@ export class ClusterLock implements AsyncDisposable {
   readonly signal: AbortSignal;
   /** Says how the lease was lost. */
   loss: CliError | undefined;
+  /** The node that the run works on. Renewals name it until the current step is overdue. */
+  readonly turn: { nodeId: string; dueAtMs: number } = { nodeId: '', dueAtMs: 0 };
   readonly #context: CommandContext;
   readonly #run: OwnRun;
   readonly #lost = new AbortController();
   readonly #renewals: TaskGroup;
-  #holder = '';
+  #verb = '';
   #writes = 0;
 
   constructor(context: CommandContext, run: OwnRun, signal: AbortSignal) {
@@ -52,7 +53,7 @@ export class ClusterLock implements AsyncDisposable {
   /** Takes the lease, and keeps renewing it. @throws CliError that names the holder */
   async acquire(verb: string): Promise<void> {
     const { clock } = this.#context;
-    this.#holder = `"shoal cluster ${verb}" of ${this.#run.user}`;
+    this.#verb = verb;
     await this.#write((lease) => this.#checkFree(lease), this.signal);
     this.#renewals.spawn('lock renewal', async (signal) => {
       while (!signal.aborted) {
@@ -89,7 +90,7 @@ export class ClusterLock implements AsyncDisposable {
     const info = await getDocker(this.#context.api, '/info', this.signal);
     const leftMs =
       lease.renewedAtMs +
-      deadlines.clusterLockMs -
+      clusterLockMs -
       (parseRfc3339(textAt(info, 'SystemTime')) ?? this.#context.clock.wallMs());
     if (leftMs <= 0) return;
     throw new CliError(
@@ -116,7 +117,13 @@ export class ClusterLock implements AsyncDisposable {
     for (let tries = 1; ; tries += 1) {
       const lease = await this.#read(signal);
       await check(lease);
-      const Labels = { run: this.#run.id, holder: this.#holder, renewal: String(this.#writes++) };
+      const Labels = {
+        run: this.#run.id,
+        holder: `"shoal cluster ${this.#verb}" of ${this.#run.user}`,
+        renewal: String(this.#writes++),
+        verb: this.#verb,
+        node: this.#context.clock.nowMs() < this.turn.dueAtMs ? this.turn.nodeId : '',
+      };
       const body = { Name: clusterLockName, Labels };
       const request =
         lease === undefined

@@ -1,3 +1,4 @@
+import type { DrainedTask } from '../../../proto/http/moves.ts';
 import { drainProgress, moveProgress } from '../node/render/moves.ts';
 import { isJob } from '../../render/views.ts';
 import { CliError } from '../context.ts';
@@ -53,7 +54,7 @@ export class NodeReboot {
     const state = { bootId: stateOf(node)?.bootId ?? bootId, availability: this.#availability() };
     this.#state = state;
     if (state.bootId === bootId) {
-      await this.#drain();
+      await this.#drain(state);
       await this.#reboot(destination, bootId);
     } else roll.say(node, 'has rebooted already');
     await roll.untilHealthy(node);
@@ -100,33 +101,48 @@ export class NodeReboot {
     await roll.persist(() => writeState(roll.context, this.#node, { state, to }, roll.signal));
   }
 
-  async #drain(): Promise<void> {
+  /** The tasks that wait for the node stop last, so that they are down for little more than the reboot. */
+  async #drain(state: RebootState): Promise<void> {
     const [roll, node] = [this.#roll, this.#node];
     await this.#untilIdle();
-    const wasDrained = this.#state?.availability === 'drain';
+    const wasDrained = state.availability === 'drain';
     if (this.#phase === 'untouched' && !wasDrained) this.#phase = 'draining';
     roll.say(node, 'draining');
-    await this.#write(this.#state, wasDrained ? undefined : 'drain');
-    const noticedAtMs = roll.context.clock.nowMs() + (wasDrained ? 0 : this.#drainDelayMs);
+    const stage = isDrainedForReboot(node) ? stateOf(node)?.stage : 'preparing';
+    await this.#write({ ...state, stage }, wasDrained ? undefined : 'drain');
+    await this.#untilDrained(wasDrained ? 0 : this.#drainDelayMs);
+    await this.#untilIdle();
+    await this.#write(state);
+    await this.#untilDrained();
+    await this.#untilIdle();
+  }
+
+  /** @param delayMs is given in the first stage, which also waits for load balancers and for replacements that start */
+  async #untilDrained(delayMs?: number): Promise<void> {
+    const [roll, node] = [this.#roll, this.#node];
+    const { context, signal } = roll;
+    const startMs = context.clock.nowMs();
     let isCancelled = false as boolean;
     await roll.until(async () => {
-      const { context, signal } = roll;
       const tasks = await callRoute(context, 'GET /shoal/nodes/:id/drain', node, signal);
       const now = readRollNode(await getNode(context, node.id, signal));
       isCancelled = now.availability !== 'drain';
-      const left = tasks.find(({ State }) => State !== 'stopped');
       if (isCancelled) return undefined;
+      const waitedMs = context.clock.nowMs() - startMs;
+      // A replacement that never gets healthy must not prevent the reboot.
+      const isPatient = delayMs !== undefined && waitedMs < roll.timeoutMs / 2;
+      const left = tasks.find(
+        (one) => !one.StopsLast && (one.State !== 'stopped' || (isPatient && isBeingReplaced(one))),
+      );
       if (left !== undefined) return drainProgress(left);
-      return context.clock.nowMs() < noticedAtMs
+      return waitedMs < (delayMs ?? 0)
         ? 'load balancers may not have noticed the drain yet (--drain-delay)'
         : undefined;
-    }, this.#drainDelayMs);
-    if (isCancelled) {
-      this.#phase = 'untouched';
-      await this.#write(this.#state && { bootId: this.#state.bootId });
-      throw new CliError("the drain was cancelled: the node's availability was changed");
-    }
-    await this.#untilIdle();
+    }, delayMs);
+    if (!isCancelled) return;
+    this.#phase = 'untouched';
+    await this.#write(this.#state && { bootId: this.#state.bootId });
+    throw new CliError("the drain was cancelled: the node's availability was changed");
   }
 
   /** Waits until a reboot would interrupt no work, and the managers and the volumes with a standby can spare the node. */
@@ -229,6 +245,10 @@ export class NodeReboot {
       });
     }
   }
+}
+
+function isBeingReplaced({ Replacement: next }: DrainedTask): boolean {
+  return next?.Error === '' && !['running', 'complete', 'shutdown'].includes(next.State);
 }
 
 const again = 'No further node was rebooted. Run the command again to continue.';

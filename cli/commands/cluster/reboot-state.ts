@@ -4,19 +4,21 @@ import type { CommandContext } from '../context.ts';
 import { changeNode } from '../node/update.ts';
 import type { RollNode } from './roll-nodes.ts';
 
-/** The label `shoal.reboot=BOOT-ID[,AVAILABILITY]` of a node whose reboot is due. */
+/** The label `shoal.reboot=BOOT-ID[,AVAILABILITY[,preparing]]` of a node whose reboot is due. */
 export interface RebootState {
   /** The boot that has to end. */
   readonly bootId: string;
   /** What the node was before its turn began. Undefined until then. */
   readonly availability?: string | undefined;
+  /** `preparing` while the drain moves only the tasks that can run elsewhere. */
+  readonly stage?: string | undefined;
 }
 
 export function stateOf({ labels }: RollNode): RebootState | undefined {
-  const [bootId = '', availability] = labels[rebootLabel]?.trim().split(',') ?? [];
+  const [bootId = '', availability, stage] = labels[rebootLabel]?.trim().split(',') ?? [];
   if (bootId === '') return undefined;
   const isKnown = ['active', 'pause', 'drain'].includes(availability ?? '');
-  return { bootId, availability: isKnown ? availability : undefined };
+  return { bootId, availability: isKnown ? availability : undefined, stage };
 }
 
 export function isDrainedForReboot({ availability, labels }: RollNode): boolean {
@@ -37,7 +39,7 @@ export async function writeState(
 ): Promise<void> {
   const edit: Parameters<typeof changeNode>[1]['edit'] = (spec) => {
     const { [rebootLabel]: _, ...labels } = { ...spec?.Labels };
-    const value = [state?.bootId, state?.availability].filter(Boolean).join(',');
+    const value = [state?.bootId, state?.availability, state?.stage].filter(Boolean).join(',');
     return {
       Availability: to ?? spec?.Availability,
       Labels: {

@@ -59,8 +59,8 @@ export class Roll {
   readonly ports: ClusterPorts;
   readonly hosts: NodeHosts;
   readonly signal: AbortSignal;
+  readonly timeoutMs: number;
   readonly #flags: RollFlags;
-  readonly #timeoutMs: number;
   readonly #lock: ClusterLock;
   #unlockKey = '';
 
@@ -71,7 +71,7 @@ export class Roll {
     this.signal = lock.signal;
     this.#lock = lock;
     this.#flags = flags;
-    this.#timeoutMs = timeoutMs;
+    this.timeoutMs = timeoutMs;
   }
 
   /** Runs `work` under the cluster's lock, unless only the plan is asked for. */
@@ -187,6 +187,7 @@ export class Roll {
     advice: () => Promise<string>,
   ): Promise<void> {
     this.hosts.link.avoidedId = node.id;
+    this.#lock.turn.nodeId = node.id;
     try {
       await work();
     } catch (error) {
@@ -207,9 +208,10 @@ export class Roll {
   /** Polls until `whyNot` returns undefined. An outage counts as a reason. @throws CliError with the last reason, after `--timeout` plus `extraMs` */
   until(whyNot: () => Promise<string | undefined>, extraMs = 0): Promise<void> {
     const limit = {
-      timeoutMs: this.#timeoutMs + extraMs,
+      timeoutMs: this.timeoutMs + extraMs,
       prefix: `after ${this.#flags.timeout}, `,
     };
+    this.#lock.turn.dueAtMs = this.context.clock.nowMs() + limit.timeoutMs;
     return waitUntil(this.context, { whyNot, ...limit, pollMs, expectsRestart: true }, this.signal);
   }
 
@@ -261,7 +263,7 @@ export class Roll {
 
   /** Waits for the standbys of these volumes, except those on the node `leftId`. */
   untilInSync(names: readonly string[], leftId?: string): Promise<void> {
-    return untilInSync(this.context, { names, leftId, timeoutMs: this.#timeoutMs }, this.signal);
+    return untilInSync(this.context, { names, leftId, timeoutMs: this.timeoutMs }, this.signal);
   }
 
   async baseline(): Promise<Baseline> {

@@ -29,9 +29,10 @@ export function addSwarmVerbs(program: Command, run: RunBody): void {
   program
     .command('status')
     .description('show this node, its swarm, the services and what is wrong')
+    .option('--all', 'show the effects of each problem in full')
     .option('--check', 'exit with 1 if there is a problem')
     .addOption(jsonOption())
-    .action(async (flags: { check?: boolean; json?: boolean }) => {
+    .action(async (flags: { all?: boolean; check?: boolean; json?: boolean }) => {
       const { runStatus } = await import('./status.ts');
       await run((context, signal) => runStatus(context, flags, signal));
     });

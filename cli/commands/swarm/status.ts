@@ -22,10 +22,12 @@ import { askConditions } from '../conditions.ts';
 import { CliError, type CommandContext, DaemonError } from '../context.ts';
 import { askList, isNotFound, printJson, getDocker } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
+import { countCauses } from '../../../proto/http/problem-groups.ts';
 
 interface StatusFlags {
   readonly json?: boolean;
   readonly check?: boolean;
+  readonly all?: boolean;
 }
 
 interface Lists {
@@ -98,6 +100,7 @@ export async function runStatus(
       isRehearsal,
       encryption,
       addresses,
+      all: flags.all,
     };
     const isKnown = known !== undefined && refusal === undefined;
     context.out(renderStatus({ info, ...views, problems, risks, volumeProblems, nowMs, isKnown }));
@@ -124,7 +127,7 @@ function noteClock(context: CommandContext, systemTime: string): void {
 /** A node that cannot tell whether its swarm works fails the check too. A worker checks only itself. */
 function check(info: InfoView, problems: readonly Problem[], isOld: boolean): void {
   if (isOld) throw new CliError(tooOld);
-  const { length } = problems;
+  const length = countCauses(problems);
   if (length > 0) throw new CliError(`${String(length)} ${length === 1 ? 'problem' : 'problems'}`);
   if (info.swarmState !== 'active') throw new CliError(`the swarm state is ${info.swarmState}`);
 }

@@ -7,7 +7,7 @@ import {
 } from '../../../proto/gen/dispatcher.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { hasOtherNode, keepsContainer, whyStopped } from '../../lifecycle/in-place.ts';
-import { asksForReboot } from '../../specs/reboot.ts';
+import { asksToPrepare, asksForReboot } from '../../specs/reboot.ts';
 import { earlierAttempts } from '../../orchestrator/restart/policy.ts';
 import { slotIdOf, slotIn } from '../../orchestrator/slot/slot.ts';
 import type { StoreEvent } from '../../store/events.ts';
@@ -83,7 +83,7 @@ export function changesInPlace({ table, key, before, after }: StoreEvent, nodeId
     return before.releases.history.length === 0 && after.releases.history.length > 0;
   if (table !== Table.nodes || key !== nodeId) return false;
   return (
-    asksForReboot(before.spec) !== asksForReboot(after.spec) ||
+    [asksForReboot, asksToPrepare].some((asks) => asks(before.spec) !== asks(after.spec)) ||
     before.status.description?.levelMax !== after.status.description?.levelMax
   );
 }

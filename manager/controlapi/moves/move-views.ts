@@ -17,6 +17,7 @@ import { taskName } from '../../reports/timeline/names.ts';
 import { isStoppedForReboot } from '../../specs/exits.ts';
 import { isDown } from '../../store/node-status.ts';
 import { drainObstacle } from '../../reports/explain/drain-wait.ts';
+import { courseOf } from '../../lifecycle/course.ts';
 
 const stateNames: Readonly<Record<MoveState, RebalanceMove['State']>> = {
   [MoveState.moveWaiting]: 'waiting',
@@ -76,6 +77,7 @@ export function drainedTasks(view: StoreView, node: NodeRow): readonly DrainedTa
         ID: task.id,
         Name: task.slot === 0 ? name : taskName(view, task),
         StopsFirst: task.move === undefined ? (whyStopsFirst(view, task) ?? '') : '',
+        ...(courseOf(view, task).cause === 'stopsLast' && { StopsLast: true }),
         State: stateOf(task, node),
         Obstacle: drainObstacle(view, task, view.clusterMs),
         ...(replacement && { Replacement: replacement }),

@@ -27,14 +27,17 @@ export function problemsFor(
       own.servicesWithRoutes().some(({ current }) => current.spec.route?.hosts.includes(host)),
   };
   const mask = foreignNameMask({ view, scope });
-  return problems
-    .filter(({ Kind, Subject: { Type, ID } }) => Kind === 'no-leader' || tests[Type]?.(ID))
-    .map((one) => ({
-      ...one,
-      Cause: mask(one.Cause),
-      Output: one.Output && mask(one.Output),
-      Remedy: mask(one.Remedy),
-    }));
+  const shown = problems.filter(
+    ({ Kind, Subject: { Type, ID } }) => Kind === 'no-leader' || tests[Type]?.(ID),
+  );
+  const ids = new Set(shown.map(({ ID }) => ID));
+  return shown.map((one) => ({
+    ...one,
+    CausedBy: ids.has(one.CausedBy ?? '') ? one.CausedBy : undefined,
+    Cause: mask(one.Cause),
+    Output: one.Output && mask(one.Output),
+    Remedy: mask(one.Remedy),
+  }));
 }
 
 export function volumeProblemsFor(

@@ -6,6 +6,7 @@ import type { Notification, NotificationData } from '../../../proto/http/notifie
 import { counted } from '../timeline/names.ts';
 import type { WebhookRequest } from './port.ts';
 import { clipped } from './text.ts';
+import { effectLines, groupProblems } from '../../../proto/http/problem-groups.ts';
 
 // The sizes of the entries, which leave room for the title and the last lines. Discord takes 2,000
 // characters, and ntfy turns more than 4,096 bytes into an attachment.
@@ -50,32 +51,34 @@ export function webhookRequest(
 }
 
 function linesOf(
-  { Began, Ended, Releases, Failovers = [], Omitted, Open, Lost }: NotificationData,
+  data: NotificationData,
   bytesMax: number,
   escape: (line: string) => string,
 ): readonly string[] {
+  const { Ended, Releases, Failovers = [], Omitted, OpenCauses = data.Open, Lost } = data;
+  const began = groupProblems(data.Began);
   const entries = [
     ...Failovers.map(({ Text }) => [`Failover: ${Text}`]),
     ...Releases.map(({ Text }) => [`Release: ${Text}`]),
-    ...Began.map(({ Severity, Cause, Remedy, Flapping }) => [
-      `${Severity === 'critical' ? 'Critical' : 'Warning'}${Flapping ? ', again' : ''}: ${Cause}`,
+    ...began.map(({ level, cause: { Cause, Remedy, Flapping }, effects }) => [
+      `${level === 'critical' ? 'Critical' : 'Warning'}${Flapping ? ', again' : ''}: ${Cause}`,
       ...(Remedy === '' ? [] : [`  To fix: ${Remedy}`]),
+      ...effectLines(effects).map((line) => `  ${line}`),
     ]),
-    ...Ended.map(({ Cause }) => [`Ended: ${Cause}`]),
+    ...groupProblems(Ended).map(({ cause }) => [`Ended: ${cause.Cause}`]),
   ].map((lines) => lines.map((line) => clipped(escape(line), lineBytesMax)));
-  // Remedies are left out before causes are.
-  const hasRemedies = utf8Length(entries.flat().join('\n')) <= bytesMax;
+  // Effects are left out first, and remedies before causes.
+  const cut = (count: number): string[] => entries.map((lines) => lines.slice(0, count).join('\n'));
+  const texts = [Infinity, 4, 2].map(cut).find((all) => utf8Length(all.join('\n')) <= bytesMax);
   let room = bytesMax + 1;
-  const shown = entries
-    .map((lines) => lines.slice(0, hasRemedies ? 2 : 1).join('\n'))
-    .filter((entry) => (room -= utf8Length(entry) + 1) >= 0);
+  const shown = (texts ?? cut(1)).filter((entry) => (room -= utf8Length(entry) + 1) >= 0);
   const more = Omitted + entries.length - shown.length;
   return [
     ...shown,
     ...(more > 0 ? [`And ${more} more: run "shoal status".`] : []),
     ...(Lost > 0 ? [`${counted(Lost, 'earlier message')} could not be delivered.`] : []),
-    ...(Open > Began.length || Began.length + Releases.length === 0
-      ? [`Open problems: ${Open}.`]
+    ...(OpenCauses > began.length || began.length + Releases.length === 0
+      ? [`Open problems: ${OpenCauses}.`]
       : []),
   ];
 }

@@ -15,6 +15,7 @@ import {
 import { counted } from '../timeline/names.ts';
 import { openProblems, type ProblemChanges } from './problem-tracker.ts';
 import { clipped } from './text.ts';
+import { countCauses } from '../../../proto/http/problem-groups.ts';
 
 /** Bounds the JSON of a message's entries. */
 const entriesBytesMax = 15_000;
@@ -43,7 +44,9 @@ export function changesMessage(envelope: Envelope, changes: Changes): Notificati
   };
   const Failovers = changes.failovers.length === 0 ? undefined : changes.failovers.filter(fits);
   const Releases = verdicts.map((one) => ({ ...one, Text: sentence(one.Text) })).filter(fits);
+  // Causes come first, so that a full message leaves out effects.
   const Began = began
+    .toSorted((left, right) => Number(!!left.CausedBy) - Number(!!right.CausedBy))
     .map((one) => ({
       ...one,
       Output: undefined,
@@ -51,8 +54,9 @@ export function changesMessage(envelope: Envelope, changes: Changes): Notificati
       Remedy: sentence(one.Remedy),
     }))
     .filter(fits);
-  const Ended = ended.map(endedProblem).filter(fits);
-  const counts = { Omitted, Open: openProblems(stored).length, Lost: lost };
+  const Ended = ended.map(storedProblem).filter(fits);
+  const open = openProblems(stored).map(storedProblem);
+  const counts = { Omitted, Open: open.length, OpenCauses: countCauses(open), Lost: lost };
   const data = { Title: titleOf(changes), Began, Ended, Releases, Failovers, ...counts };
   return message('shoal.changes', envelope, data);
 }
@@ -77,8 +81,8 @@ function titleOf({ began, ended, verdicts, failovers, lost }: Changes): string {
   const counts = [
     [lost, 'message', 'lost'],
     [failovers.length, 'volume', 'failed over'],
-    [began.length, 'problem', lost === 0 ? 'began' : 'open'],
-    [ended.length, 'problem', 'ended'],
+    [countCauses(began), 'problem', lost === 0 ? 'began' : 'open'],
+    [countCauses(ended.map(storedProblem)), 'problem', 'ended'],
     [failed, 'release', 'failed'],
     [verdicts.length - failed, 'release', 'succeeded'],
   ] as const;
@@ -89,8 +93,8 @@ function titleOf({ began, ended, verdicts, failovers, lost }: Changes): string {
 }
 
 /** Reads the kind and the subject from the id, which `problemId` has made of them. */
-function endedProblem(problem: AnnouncedProblem): NotificationData['Ended'][number] {
-  const { id, name, cause, sinceMs } = problem;
+function storedProblem(problem: AnnouncedProblem): NotificationData['Ended'][number] {
+  const { id, name, cause, causedBy, sinceMs } = problem;
   const [Kind, Type, ...rest] = id.split('/') as [ProblemKind, ProblemSubject['Type'], ...string[]];
   return {
     ID: id,
@@ -99,6 +103,7 @@ function endedProblem(problem: AnnouncedProblem): NotificationData['Ended'][numb
     Subject: { Type, ID: rest.join('/'), Name: name },
     Cause: cause || `${Kind} of ${Type} ${name}`.trim(),
     Since: formatRfc3339(sinceMs),
+    CausedBy: causedBy || undefined,
   };
 }
 

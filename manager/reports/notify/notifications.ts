@@ -16,6 +16,8 @@ import { problemChanges, ProblemTracker, stillOpen } from './problem-tracker.ts'
 import { Sender, type SenderParts } from './sender.ts';
 import { currentRow, stateWrite } from './state.ts';
 import { newVerdicts } from './verdicts.ts';
+import { groupProblems } from '../../../proto/http/problem-groups.ts';
+import { hasFeature } from '../../store/levels.ts';
 
 const pollMs = 5000;
 /** While a queue is this large, changes wait and become one later message. */
@@ -119,6 +121,10 @@ export class Notifications {
     const due = tracker.observe(before, problems, time);
     const further = warnings.observe(before, problems, time.nowMs);
     if (utf8Length(before.state.queue.map(({ json }) => json).join('')) >= queueBytesMax) return;
+    // A chat gets late effects beneath their cause.
+    const causes = groupProblems(before.spec.type === 'json' ? [] : problems)
+      .filter(({ effects }) => effects.some(({ ID }) => due.has(ID)))
+      .flatMap(({ cause, effects }) => [cause, ...effects].filter(({ ID }) => !due.has(ID)));
     const compute = (view: StoreView): Write | undefined => {
       const row = currentRow(view, notifier);
       if (row === undefined) return undefined;
@@ -130,7 +136,7 @@ export class Notifications {
       const lost = state.error === '' ? state.lost : 0;
       const began =
         lost === 0
-          ? [...changes.began, ...stillOpen(changes.stored, further)]
+          ? [...changes.began, ...stillOpen(changes.stored, [...further, ...causes])]
           : stillOpen(changes.stored, problems);
       if ([began, changes.ended, verdicts, failovers].flat().length + lost === 0) return undefined;
       const envelope = { clusterId: view.clusterId() ?? '', notifier: row.id, wallMs };
@@ -139,7 +145,9 @@ export class Notifications {
       const queued = newQueuedNotification({ id: `msg_${newSetId()}`, queuedAtMs: wallMs, json });
       const next = {
         ...stored,
-        problems: changes.stored,
+        problems: hasFeature(view, 'problemCauses')
+          ? changes.stored
+          : changes.stored.map((one) => ({ ...one, causedBy: '' })),
         queue: [...state.queue, queued],
         lost: state.lost - lost,
       };

@@ -5,6 +5,7 @@ import { newAnnouncedProblem, type AnnouncedProblem } from '../../../proto/gen/o
 import { problemId, type Problem } from '../../../proto/http/problems.ts';
 import type { NotifierRow } from '../../store/tables/notifiers.ts';
 import { clipped } from './text.ts';
+import { groupProblems, type ProblemGroup } from '../../../proto/http/problem-groups.ts';
 
 /** A new leader announces no problem for this long, so that nodes can reconnect and report. */
 export const settleMs: number = limits.nodeGraceMs + 5000;
@@ -57,9 +58,10 @@ export class ProblemTracker {
       return known ?? inherited ?? (lastedMs > 0 ? nowMs + holdMs - lastedMs : after(holdMs));
     };
     let room = storedBytesMax - bytesOf([...open.values()]);
-    for (const problem of problems) {
-      if (open.has(problem.ID) || !isNews(row, problem)) continue;
-      room -= bytesOf([{ id: problem.ID, name: nameOf(problem) }]);
+    for (const problem of groupProblems(problems).flatMap((one) => newsOf(row, one, open))) {
+      room -= bytesOf([
+        { id: problem.ID, name: nameOf(problem), causedBy: problem.CausedBy ?? '' },
+      ]);
       if (room >= 0) dueAtMs.set(problem.ID, beginsAtMs(problem));
     }
     for (const { id, returns } of open.values()) {
@@ -95,14 +97,15 @@ export function problemChanges(
   const began: ProblemChanges['began'][number][] = [];
   let causes = [...next.values()].filter(({ cause }) => cause !== '').length;
   for (const problem of problems) {
-    const { ID: id, Cause, Since } = problem;
+    const { ID: id, Cause, Since, CausedBy: causedBy = '' } = problem;
     const earlier = next.get(id);
     if (!due.has(id) || earlier?.endedAtMs === 0) continue;
     const returns = earlier === undefined ? 0 : earlier.returns + 1;
     causes += 1;
     const cause = causes <= causesMax ? clipped(Cause, 160) : '';
     const sinceMs = Math.max(0, parseRfc3339(Since) ?? 0);
-    next.set(id, newAnnouncedProblem({ id, name: nameOf(problem), cause, sinceMs, returns }));
+    const name = nameOf(problem);
+    next.set(id, newAnnouncedProblem({ id, name, cause, causedBy, sinceMs, returns }));
     began.push({ ...problem, Flapping: returns > 0 });
   }
   const all = [...next.values()];
@@ -120,8 +123,22 @@ export function stillOpen(
 ): ProblemChanges['began'] {
   const returns = new Map(openProblems(announced).map((one) => [one.id, one.returns]));
   return problems
-    .filter(({ ID }) => returns.has(ID))
+    .filter(({ ID, Maintenance }) => returns.has(ID) && !Maintenance)
     .map((problem) => ({ ...problem, Flapping: returns.get(problem.ID) !== 0 }));
+}
+
+/** Maintenance is no news. A chat learns of a cause once, and again only if it becomes critical. */
+function newsOf(
+  row: NotifierRow,
+  group: ProblemGroup,
+  open: ReadonlyMap<string, unknown>,
+): Problem[] {
+  const { cause, effects, level } = group;
+  const all = [cause, ...effects];
+  const isTold =
+    open.has(cause.ID) && all.some((one) => one.Severity === level && open.has(one.ID));
+  if (level === 'maintenance' || (isTold && row.spec.type !== 'json')) return [];
+  return all.filter((one) => !open.has(one.ID) && isNews(row, one));
 }
 
 /** A failed release has its verdict, and a failing notifier cannot be told that it fails. */
@@ -149,6 +166,6 @@ function nameOf({ Subject }: Problem): string {
 }
 
 /** An upper bound of the encoded size, without the causes. */
-function bytesOf(problems: readonly Pick<AnnouncedProblem, 'id' | 'name'>[]): number {
-  return problems.reduce((sum, { id, name }) => sum + utf8Length(id) + utf8Length(name) + 32, 0);
+function bytesOf(problems: readonly Pick<AnnouncedProblem, 'id' | 'name' | 'causedBy'>[]): number {
+  return problems.reduce((sum, one) => sum + utf8Length(one.id + one.name + one.causedBy) + 32, 0);
 }

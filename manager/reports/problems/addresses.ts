@@ -22,8 +22,7 @@ interface Candidate extends AddressNode {
 }
 
 /** Without a remedy of its own, a trouble gets the general one. */
-interface Trouble {
-  readonly cause: string;
+interface Trouble extends Pick<Finding, 'cause' | 'nodeIds'> {
   readonly remedy?: string;
 }
 
@@ -121,7 +120,7 @@ function troublesOf(
       ...closedPorts(nodes, 'holder', `holds ${subject}`),
     ],
     warnings: [
-      ...warningsOf(nodes, subject).map((cause) => ({ cause })),
+      ...warningsOf(nodes, subject),
       ...closedPorts(nodes, 'standby', `stands by for ${subject}`),
       ...missingPackages(nodes, subject),
     ],
@@ -179,19 +178,19 @@ function errorsOf(nodes: readonly Candidate[], subject: string): string[] {
   ].filter(Boolean);
 }
 
-function warningsOf(nodes: readonly Candidate[], subject: string): string[] {
+function warningsOf(nodes: readonly Candidate[], subject: string): Trouble[] {
   const [holder, second] = inState(nodes, 'holder');
   if (holder === undefined || second !== undefined) return [];
   const others = nodes.filter((one) => one !== holder);
   const trouble = holder.report.error || holder.report.fault;
-  if (trouble !== '') return [`${holder.Name} holds ${subject}, but ${trouble}`];
-  if (others.every(({ State }) => State === 'failed' || State === 'excluded'))
-    return [
-      `only ${holder.Name} can hold ${subject}, so it fails with that node${reasonsOf(others)}`,
-    ];
-  return others.flatMap(({ Name, State, report }) => {
+  if (trouble !== '') return [{ cause: `${holder.Name} holds ${subject}, but ${trouble}` }];
+  if (others.every(({ State }) => State === 'failed' || State === 'excluded')) {
+    const cause = `only ${holder.Name} can hold ${subject}, so it fails with that node${reasonsOf(others)}`;
+    return [{ cause, nodeIds: others.map(({ ID }) => ID) }];
+  }
+  return others.flatMap(({ ID, Name, State, report }) => {
     const error = State === 'excluded' ? '' : report.error || report.programError || report.fault;
-    return error === '' ? [] : `${Name} cannot take over ${subject}: ${error}`;
+    return error ? { cause: `${Name} cannot take over ${subject}: ${error}`, nodeIds: [ID] } : [];
   });
 }
 

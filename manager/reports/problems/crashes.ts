@@ -46,6 +46,7 @@ export function repeatedCrashes(scope: WaitScope): Omit<Finding, 'subject'> | un
     cause: `service ${name} crashes about every ${seconds} s: ${taskName(view, last.task)} last ${endOf(view, last.task)}`,
     remedy: `see "shoal service logs ${name}"`,
     sinceMs,
+    lastMs: last.atMs,
   };
 }
 

@@ -29,7 +29,9 @@ export function treeFindings(sources: ProblemSources): readonly Finding[] {
     .rows(Table.services)
     .filter(({ current }) => hashesOf(current.spec).length > 0)
     .flatMap((service) => [...missingOf(service, hashes), ...conflictsOf(sources, service)]);
-  return [...ofSeeds, ...ofServices];
+  const holders = lost.map((row) => holdersOfTree(view, row).map(({ id }) => id));
+  const nodeIds = holders.every((ids) => ids.length > 0) ? holders.flat() : [];
+  return [...ofSeeds, ...ofServices].map((one) => ({ ...one, nodeIds }));
 }
 
 function missingOf(service: ServiceRow, lost: ReadonlySet<string>): readonly Finding[] {

@@ -1,4 +1,4 @@
-import type { ProblemKind, ProblemSubject } from '../../../proto/http/problems.ts';
+import { problemId, type ProblemKind, type ProblemSubject } from '../../../proto/http/problems.ts';
 import type { RouteCertificate } from '../../../proto/http/routes.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
@@ -54,6 +54,16 @@ export interface Finding {
   readonly suggest?: (() => string | undefined) | undefined;
   /** When the problem began, if the store records that. */
   readonly sinceMs?: number | undefined;
+  /** For a problem that is inferred from past failures: the time of the latest that is certain. */
+  readonly lastMs?: number | undefined;
+  /** The nodes whose absence would explain it, apart from those that its subject implies. */
+  readonly nodeIds?: readonly string[] | undefined;
+  /** The id of the problem that it waits for, if the check knows that. */
+  readonly awaits?: string | undefined;
+}
+
+export function idOf({ kind, subject }: Finding): string {
+  return problemId(kind, subject);
 }
 
 export const clusterSubject: ProblemSubject = { Type: 'cluster', ID: '', Name: '' };

@@ -29,6 +29,7 @@ function findingOf(view: StoreView, service: ServiceRow): Finding | undefined {
     const { tag, cause, otherwise } = current;
     return {
       kind: 'image-missing',
+      nodeIds: current.nodeIds,
       subject,
       cause: `${name} cannot start, because ${cause}`,
       remedy: `${otherwise}run "shoal deploy" in its project, or "shoal push ${tag}" and "shoal service update --image ${tag} ${name}"`,
@@ -39,15 +40,15 @@ function findingOf(view: StoreView, service: ServiceRow): Finding | undefined {
   if (previous === undefined) return undefined;
   return {
     kind: 'rollback-image-missing',
+    nodeIds: previous.nodeIds,
     subject,
     cause: `${name} cannot be rolled back, because ${previous.cause}`,
     remedy: `${previous.otherwise}give up that version with "shoal service update --force ${name}", which replaces its tasks`,
   };
 }
 
-interface Loss {
+interface Loss extends Pick<Finding, 'cause' | 'nodeIds'> {
   readonly tag: string;
-  readonly cause: string;
   /** The start of a remedy, if a node that is down has the image. */
   readonly otherwise: string;
 }
@@ -61,5 +62,10 @@ function lossOf(view: StoreView, { task }: ServiceSpec): Loss | undefined {
   if (holders.length === 0) return { tag, cause: `no node has ${image}`, otherwise: '' };
   const names = holders.map((node) => nodeName(node)).join(', ');
   const cause = `only nodes that are down have ${image}: ${names}`;
-  return { tag, cause, otherwise: 'bring one of them back, or ' };
+  return {
+    tag,
+    cause,
+    otherwise: 'bring one of them back, or ',
+    nodeIds: holders.map((node) => node.id),
+  };
 }

@@ -1,6 +1,6 @@
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { mapInSteps, type Steps } from '../../../common/pure/steps.ts';
-import { problemId, problemKinds, type Problem } from '../../../proto/http/problems.ts';
+import { problemKinds, type Problem } from '../../../proto/http/problems.ts';
 import { compareText } from '../../store/order.ts';
 import { addressFindings } from './addresses.ts';
 import { anonymousVolumeFindings } from './anonymous-volumes.ts';
@@ -9,7 +9,7 @@ import { clockFindings } from './clocks.ts';
 import { isLeftToRestore, restoreFindings } from './cluster-restore.ts';
 import { encryptionFindings } from './encryption.ts';
 import { treeFindings } from './file-trees.ts';
-import type { Finding, ProblemSources } from './finding.ts';
+import { idOf, type Finding, type ProblemSources } from './finding.ts';
 import { missingImageFindings } from './images.ts';
 import { memoryFindings } from './memory.ts';
 import { networkFindings } from './networks.ts';
@@ -34,6 +34,8 @@ import { groupFindings } from './groups.ts';
 import { previewFindings } from './previews.ts';
 import { machineFindings } from './machines.ts';
 import { impairmentFindings } from './impairments.ts';
+import { hasEndedWithCause, linkCauses } from './causes.ts';
+import { maintenanceFindings, withMaintenance } from './maintenance.ts';
 
 /** The checks that take one step each. */
 const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
@@ -61,6 +63,7 @@ const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
   nextKernelFindings,
   missingStandbyFindings,
   notifierFindings,
+  maintenanceFindings,
 ];
 
 /** How many problems of one list get a suggested change. Each tries a placement on every node. */
@@ -93,20 +96,23 @@ export class ProblemList {
       .flat()
       .filter((one, _, all) => !isLeftToRestore(sources, one) && !repeatsServiceDown(one, all))
       .filter((one, _, all) => !repeatsMissingStandby(sources, one, all))
+      .filter((one) => !hasEndedWithCause(sources.view, one))
+      .map((one) => ({ ...one, sinceMs: this.#startOf(one, sources.nowMs) }))
       .toSorted(compareFindings);
     yield;
-    const suggested = new Set(
+    const suggested = new Set<Finding>(
       suggests ? findings.filter(({ suggest }) => suggest).slice(0, suggestionsMax) : [],
     );
     const remedyOf = (one: Finding): string =>
       (suggested.has(one) ? one.suggest?.() : undefined) ?? one.remedy;
     const starts = new Map<string, number>();
     const problems: Problem[] = [];
-    for (const [ID, same] of Map.groupBy(findings, (one) => problemId(one.kind, one.subject))) {
+    const byId = Map.groupBy(findings, idOf);
+    const links = yield* linkCauses(sources.view, byId);
+    for (const [ID, same] of byId) {
       const [first] = same;
       if (first === undefined) continue;
-      const sinceMs = this.#startOf(ID, first, sources.nowMs);
-      starts.set(ID, sinceMs);
+      starts.set(ID, first.sinceMs);
       const Output = joined(same.map(({ cause }) => outputIn(cause) ?? ''));
       problems.push({
         ID,
@@ -115,19 +121,21 @@ export class ProblemList {
         Subject: first.subject,
         Cause: joined(same.map(({ cause }) => cause)),
         ...(Output === '' ? {} : { Output }),
-        Since: formatRfc3339(sinceMs),
+        Since: formatRfc3339(first.sinceMs),
         Remedy: joined(same.map(remedyOf)),
+        ...(links.has(ID) && { CausedBy: links.get(ID) }),
       });
       yield;
     }
     [this.#starts, this.#computedAtMs] = [starts, sources.nowMs];
-    return problems;
+    return withMaintenance(problems);
   }
 
-  #startOf(id: string, { sinceMs }: Finding, nowMs: number): number {
-    const known = this.#starts.get(id);
+  /** After a longer gap between two lists, a remembered start may be that of an earlier outage. */
+  #startOf(one: Finding, nowMs: number): number {
+    const known = this.#starts.get(idOf(one));
     if (known !== undefined && Math.abs(nowMs - this.#computedAtMs) <= continuousMs) return known;
-    return Math.min(nowMs, sinceMs || known || nowMs);
+    return Math.min(nowMs, one.sinceMs || nowMs);
   }
 }
 

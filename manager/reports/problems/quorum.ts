@@ -2,7 +2,7 @@ import { NodeState } from '../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { NodeRow } from '../../store/rows.ts';
-import { awaitReturn, bringBack, nodeName } from '../../volumes/rules/copies.ts';
+import { awaitReturn, bringBack, nodeName, nodeRefOf } from '../../volumes/rules/copies.ts';
 import { clusterSubject, type Finding, type ProblemSources } from './finding.ts';
 import { isConnecting } from './nodes.ts';
 import { healthOf } from '../../lifecycle/node-health.ts';
@@ -23,7 +23,7 @@ export function quorumFindings(sources: ProblemSources): readonly Finding[] {
     ({ lifecycle }) => (consensus?.heard.includes(lifecycle.raftId) === true ? 'slow' : 'lost'),
   );
   const managers = { all, slow, lost };
-  return hasLeader ? atRisk(managers) : [noLeader(managers, sources)];
+  return hasLeader ? atRisk(managers, sources) : [noLeader(managers, sources)];
 }
 
 function noLeader({ all, lost }: Managers, { consensus }: ProblemSources): Finding {
@@ -53,8 +53,9 @@ function noLeader({ all, lost }: Managers, { consensus }: ProblemSources): Findi
   };
 }
 
-function atRisk({ all, slow, lost }: Managers): readonly Finding[] {
-  const about = { kind: 'quorum-at-risk', subject: clusterSubject } as const;
+function atRisk({ all, slow, lost }: Managers, { view }: ProblemSources): readonly Finding[] {
+  const nodeIds = [...lost, ...slow].map(({ id }) => id);
+  const about = { kind: 'quorum-at-risk', subject: clusterSubject, nodeIds } as const;
   if (lost.length === 0) {
     if (slow.length === 0) return [];
     const cause = `${slow.length} of ${all.length} managers are running, but do not answer calls in time (${namesOf(slow)})`;
@@ -71,7 +72,7 @@ function atRisk({ all, slow, lost }: Managers): readonly Finding[] {
       cause: `${lost.length} of ${all.length} managers cannot be reached (${names}), and the cluster ${risk}${also}`,
       remedy: lost.every((node) => healthOf(node) === 'suspect')
         ? awaitReturn(names)
-        : `${bringBack(names)}, or replace a lost machine with "shoal cluster rm NODE" and "shoal cluster up NEW-HOST"`,
+        : `${bringBack(names)}, or replace a lost machine with "shoal cluster rm ${nodeRefOf(view, lost[0]?.id)}" and "shoal cluster up NEW-HOST"`,
       sinceMs: lost.find(({ status }) => status.state === NodeState.nodeDown)?.updatedAtMs,
     },
   ];

@@ -23,7 +23,11 @@ export function routeFindings({ view, nowMs, failingRoutes = [] }: ProblemSource
     const plain = withRelease(view, service, sinceMs, textOf(service.current.spec.name, route));
     const text = withStopped(view, service, withNewcomer(view, service, plain));
     const subject = serviceSubject(service);
-    return [{ ...text, kind: 'route-failing', subject, sinceMs }];
+    const lastMs =
+      'streak' in route
+        ? sinceMs + route.streak.lastMs - route.streak.firstMs
+        : nowMs - route.windowMs;
+    return [{ ...text, kind: 'route-failing', subject, sinceMs, lastMs }];
   });
 }
 

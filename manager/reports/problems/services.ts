@@ -21,7 +21,7 @@ import { isStopped, replicasOf } from '../../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { counted, taskName } from '../timeline/names.ts';
 import { repeatedCrashes } from './crashes.ts';
-import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
+import { idOf, serviceSubject, type Finding, type ProblemSources } from './finding.ts';
 import { seeExplain, stuckTasks, suggestedChange, type StuckScope } from './stuck-tasks.ts';
 import { lastExitOf } from '../../specs/exits.ts';
 import { hasCrashed, isKnownToWork, lacksEngine } from '../../specs/serving.ts';
@@ -107,7 +107,8 @@ class ServiceChecker {
           ? latestRun(other)?.state === JobRunState.runFailed
           : ['job-stuck', 'service-down', 'update-paused', 'update-held'].includes(kind),
       );
-      if (blocker !== undefined) return { ...blocker, remedy: `fix ${name}: ${blocker.remedy}` };
+      if (blocker !== undefined)
+        return { ...blocker, awaits: idOf(blocker), remedy: `fix ${name}: ${blocker.remedy}` };
     }
     return undefined;
   }
@@ -141,6 +142,8 @@ function missingReplicas(scope: StuckScope): ServiceFinding | undefined {
   const runs = stuck.some(({ task }) => lacksEngine(view, task)) ? 'is known to run' : 'runs';
   return {
     ...first,
+    // An outage begins with the loss of the last replica.
+    sinceMs: (served.size === 0 ? stuck.at(-1) : first)?.sinceMs,
     kind: served.size === 0 ? 'service-down' : 'service-degraded',
     cause: `service ${name} ${runs} ${served.size} of ${counted(wanted, 'task')}: ${first.cause}`,
   };
@@ -152,6 +155,7 @@ function emptyGlobal(scope: StuckScope): ServiceFinding | undefined {
     return undefined;
   return {
     kind: 'global-service-empty',
+    nodeIds: scope.view.tasksOfService(scope.service.id).map(({ nodeId }) => nodeId),
     cause: `global service ${spec.name} has no task, because no node is eligible`,
     remedy: seeExplain(scope),
     suggest: () => suggestedChange(scope),
@@ -263,6 +267,7 @@ function heldUpdate(scope: StuckScope, what: string): ServiceFinding | undefined
       kind: 'update-held',
       cause: `${what} is ${hold.reason}`,
       remedy: blocker.remedy,
+      awaits: blocker.awaits,
       sinceMs,
     };
   }

@@ -9,11 +9,13 @@ import { isStillStopping } from '../../orchestrator/restart/plan-restart.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isPlaced, taskError, isTerminal } from '../../store/task-state.ts';
 import { nodeNameOf, taskName } from '../timeline/names.ts';
-import type { Finding } from './finding.ts';
-import { isStoppedForReboot, lastExitOf } from '../../specs/exits.ts';
+import { volumeSubject, type Finding } from './finding.ts';
+import { awaitsRestart, isStoppedForReboot, lastExitOf } from '../../specs/exits.ts';
 import { taskCode } from '../../specs/task-code.ts';
 import { hasCrashed, keepsExiting, lacksEngine } from '../../specs/serving.ts';
 import { isDown } from '../../store/node-status.ts';
+import { problemId } from '../../../proto/http/problems.ts';
+import { lastPlaced } from '../../specs/succession.ts';
 
 /** How long a task may take to run, when nothing has failed. */
 const patienceMs = 300_000;
@@ -27,7 +29,10 @@ const operationPatienceMs = 15_000;
 const reschedulingMs = 5000;
 
 /** A task that should run and does not, for a reason other than a normal start or rollout. */
-export interface StuckTask extends Pick<Finding, 'cause' | 'remedy' | 'suggest'> {
+export interface StuckTask extends Pick<
+  Finding,
+  'cause' | 'remedy' | 'suggest' | 'nodeIds' | 'awaits'
+> {
   readonly task: TaskRow;
   readonly sinceMs: number;
   /** True when the task only lacks a node. */
@@ -36,7 +41,7 @@ export interface StuckTask extends Pick<Finding, 'cause' | 'remedy' | 'suggest'>
 
 export interface StuckScope extends WaitScope {
   /** The problem of a dependency that keeps the holds from ending. */
-  readonly blocker: Pick<Finding, 'remedy' | 'sinceMs'> | undefined;
+  readonly blocker: Pick<Finding, 'remedy' | 'sinceMs' | 'awaits'> | undefined;
   /** True for a service, other than a job, of which no task runs. */
   readonly isOut?: boolean;
 }
@@ -77,17 +82,13 @@ function judge(scope: StuckScope, waiting: Waiting, isMakingRoom: boolean): Stuc
   const { view, service, clusterMs, blocker } = scope;
   const { task, wait } = waiting;
   const failures = latestFailures(scope, waiting);
-  const node = view.node(task.nodeId);
   const waitsSinceMs = isStoppedForReboot(task)
     ? task.appliedAtMs
     : (lastExitOf(task)?.appliedAtMs ?? task.createdAtMs);
-  const sinceMs =
-    node !== undefined && (isDown(node) || lacksEngine(view, task))
-      ? node.updatedAtMs
-      : Math.min(waitsSinceMs, failures[0]?.updatedAtMs ?? Infinity);
   const stuck = (text: string, remedy = seeExplain(scope)): StuckTask => ({
     task,
-    sinceMs,
+    sinceMs: startOf(scope, task, failures[0]),
+    nodeIds: awaitedNodes(waiting, failures),
     cause: `${taskName(view, task)} ${text}`,
     remedy,
     lacksNode: false,
@@ -102,17 +103,23 @@ function judge(scope: StuckScope, waiting: Waiting, isMakingRoom: boolean): Stuc
     return { ...unplaced, lacksNode: true, suggest: () => suggestedChange(scope) };
   }
   if (wait.Cause === 'ended') return { ...stuck(wait.Message, seeLogs), sinceMs: task.updatedAtMs };
+  const hold = wait.Cause === 'volume' ? volumeHoldOf(view, task) : undefined;
+  if (hold !== undefined && hold.kind !== 'transient') {
+    // The volume's own problem has the remedy.
+    const awaits = problemId(`volume-${hold.kind}`, volumeSubject(hold.volume));
+    return { ...stuck(`waits: ${hold.reason}`), awaits };
+  }
   if (wait.Blocked) return stuck(wait.Message);
   if (clusterMs - waitsSinceMs > operationPatienceMs && awaitsOperation(scope, task))
     return stuck(wait.Message, 'wait: the task starts by itself afterwards');
   if (wait.Cause === 'dependency') {
-    if (blocker !== undefined) return stuck(`is ${wait.Message}`, blocker.remedy);
+    if (blocker !== undefined)
+      return { ...stuck(`is ${wait.Message}`, blocker.remedy), awaits: blocker.awaits };
     return isLate ? stuck(`is ${wait.Message}`) : undefined;
   }
   if (keepsExiting(task)) {
     const remedy = `${seeLogs}; its program must stay in the foreground`;
-    // The node keeps only the latest exits, so the loop's start is unknown.
-    return { ...stuck('keeps exiting with 0', remedy), sinceMs: task.createdAtMs };
+    return stuck('keeps exiting with 0', remedy);
   }
   const last = failures.at(-1);
   if (last !== undefined && hasCrashed(last)) {
@@ -126,6 +133,22 @@ function judge(scope: StuckScope, waiting: Waiting, isMakingRoom: boolean): Stuc
   if (last !== undefined)
     return stuck(`was lost with ${nodeNameOf(view, last.nodeId)}, and ${wait.Message}`);
   return isLate ? stuck(wait.Message) : undefined;
+}
+
+/** The start of this outage. A container that restarts in place is older, and so may be its last exit. */
+function startOf({ view }: WaitScope, task: TaskRow, failure: TaskRow | undefined): number {
+  const node = view.node(task.nodeId);
+  if (isStoppedForReboot(task)) return task.appliedAtMs;
+  if (node !== undefined && (isDown(node) || lacksEngine(view, task))) return node.updatedAtMs;
+  const ownMs = task.runningSinceMs === 0 ? task.createdAtMs : task.appliedAtMs;
+  return Math.min(ownMs, failure?.updatedAtMs ?? Infinity);
+}
+
+/** The task's node, and the node that its slot has left, unless a crash was the reason. */
+function awaitedNodes({ task, slot }: Waiting, failures: readonly TaskRow[]): readonly string[] {
+  const isSuccessor = task.runningSinceMs === 0 && !failures.some(hasCrashed);
+  const left = isSuccessor ? lastPlaced(slot.filter((one) => one !== task)) : undefined;
+  return [task.nodeId, left?.nodeId ?? ''];
 }
 
 function patienceOf(
@@ -153,7 +176,9 @@ function latestFailures({ view }: WaitScope, { task, slot }: Waiting): readonly 
   const exit = isTerminal(task) ? undefined : lastExitOf(task);
   if (exit !== undefined) {
     const updatedAtMs = exit.updatedAtMs - (task.restart?.loopMs ?? 0);
-    return hasCrashed(exit) ? [{ ...exit, updatedAtMs }] : [];
+    // The task has run since an older exit, and then stopped for another reason, such as a reboot.
+    const isCurrent = awaitsRestart(task) || task.appliedAtMs - exit.appliedAtMs < patienceMs;
+    return hasCrashed(exit) && isCurrent ? [{ ...exit, updatedAtMs }] : [];
   }
   const isLost = (one: TaskRow): boolean =>
     isPlaced(one) && one.reportedState <= TaskState.running && isDown(view.node(one.nodeId));

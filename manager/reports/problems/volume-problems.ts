@@ -15,6 +15,7 @@ import {
   isReporting,
   nodeName,
   nodeRef,
+  nodeRefOf,
   standingOf,
 } from '../../volumes/rules/copies.ts';
 import { gateOf, volumeHoldOf } from '../../volumes/rules/gate.ts';
@@ -24,7 +25,6 @@ import {
   evictionHold,
   isStranded,
   lostHomeHold,
-  orMove,
   vanishedHold,
 } from '../../volumes/rules/holds.ts';
 import type { VolumeHold } from '../../volumes/rules/volume-hold.ts';
@@ -54,6 +54,7 @@ import { backupProblems } from './backup-problems.ts';
 import { writerFindings } from './writers.ts';
 import { isOfStopped } from '../../specs/stopped.ts';
 import { isDown } from '../../store/node-status.ts';
+import { orMove } from '../../volumes/rules/remedies.ts';
 
 /** How long a failed move or restore that a person asked for stays a problem. */
 const failureShownMs = 3_600_000;
@@ -82,7 +83,7 @@ function findingsOfVolume(view: StoreView, row: VolumeRow, nowMs: number): reado
   return [
     ...ofHold(lostHomeHold(view, row) ?? blockedMoveHold(view, row)),
     ...(vanished && slotsBoundTo(view, row.id).length > 0 ? ofHold(vanished) : []),
-    ...(isStranded(row) ? ofHold(evictionHold(view, row)) : failedOperation(row, nowMs)),
+    ...(isStranded(row) ? ofHold(evictionHold(view, row)) : failedOperation(view, row, nowMs)),
     ...diverged(view, row),
     ...leftBehind(view, row),
   ];
@@ -109,15 +110,19 @@ function ofHold(hold: VolumeHold | undefined): readonly Finding[] {
 
 /** A task that the scheduler's filters keep off its home, for example for lack of memory. */
 function refusedAtHome(view: StoreView, task: TaskRow): VolumeHold | undefined {
-  const volume = isUnplaced(task) ? gateOf(view, task).anchor?.id : undefined;
+  const row = isUnplaced(task) ? gateOf(view, task).anchor : undefined;
   const reason = taskError(task, view);
-  if (volume === undefined || taskCode(task, view) !== 'no-node') return undefined;
-  const remedy = `see "shoal explain ${task.revision.spec.name}"${orMove(volume)}`;
-  return { volume, kind: 'waiting', reason, remedy };
+  if (row === undefined || taskCode(task, view) !== 'no-node') return undefined;
+  const remedy = `see "shoal explain ${task.revision.spec.name}"${orMove(view, row)}`;
+  return { volume: row.id, kind: 'waiting', reason, remedy };
 }
 
 /** Failed backups are reported with the other backup problems. */
-function failedOperation({ id, operation }: VolumeRow, nowMs: number): readonly Finding[] {
+function failedOperation(
+  view: StoreView,
+  { id, operation }: VolumeRow,
+  nowMs: number,
+): readonly Finding[] {
   if (operation?.state !== VolumeOperationState.operationFailed) return [];
   const { kind, error, endedAtMs } = operation;
   if (kind === VolumeOperationKind.operationBackup || nowMs - endedAtMs > failureShownMs) return [];
@@ -135,7 +140,7 @@ function failedOperation({ id, operation }: VolumeRow, nowMs: number): readonly 
   const Remedy =
     failureCode(operation) === 'damaged'
       ? `run "shoal volume verify ${shellQuote(id)}" to find the damage, and restore a snapshot that "shoal volume snapshots ${shellQuote(id)}" does not mark as damaged; if there is none, "shoal volume repair ${shellQuote(id)}" backs up the present data. The failed restore changed no data, and this problem ends an hour after it, or with the next restore`
-      : `repeat the ${verb}`;
+      : `repeat the ${verb}${verb === 'move' ? ` with "shoal volume move ${shellQuote(id)} ${nodeRefOf(view, operation.toNodeId)}"` : ''}`;
   return [{ Kind: 'operation-failed', Volume: id, Message, Remedy }];
 }
 

@@ -47,6 +47,7 @@ import { isDifferent } from './standby/trust.ts';
 import type { VolumeHold } from './volume-hold.ts';
 import { isDisputed } from '../../store/node-machines.ts';
 import { isDown } from '../../store/node-status.ts';
+import { orMove, recoverCommands, spareNode } from './remedies.ts';
 
 const moveRetries = 5;
 
@@ -97,7 +98,7 @@ export function lostHomeHold(view: StoreView, row: VolumeRow): VolumeHold | unde
   });
   const ofRestore = clusterRestoreHold(view, row);
   if (ofRestore !== undefined) return ofRestore;
-  if (row.home.nodeId === '') return unrestoredHold(row);
+  if (row.home.nodeId === '') return unrestoredHold(view, row);
   if (isOnlyInImages(view, row)) return operationHold(view, row) ?? strayHold(view, row);
   if (isPaired(row)) return pairHold(view, row);
   if (node === undefined) return hold('which was removed', `join ${name} again`);
@@ -179,14 +180,14 @@ function clusterRestoreHold(view: StoreView, row: VolumeRow): VolumeHold | undef
 }
 
 /** A volume that this cluster knows only from a backup has no node until its restore has succeeded. */
-function unrestoredHold(row: VolumeRow): VolumeHold {
+function unrestoredHold(view: StoreView, row: VolumeRow): VolumeHold {
   const { id: volume } = row;
   if (activeOperation(row) !== undefined) return transientHold(volume, 'is being restored');
   return {
     volume,
     kind: 'home-unavailable',
     reason: `${describeVolume(volume)} has no data yet, because its restore failed`,
-    remedy: `run "shoal volume recover ${shellQuote(volume)} --to NODE --from backup" again, or start without data with --from empty`,
+    remedy: `run "shoal volume recover ${shellQuote(volume)} --to ${spareNode(view, row)} --from backup" again, or start without data with --from empty`,
   };
 }
 
@@ -213,7 +214,7 @@ export function closedHomeHold(view: StoreView, row: VolumeRow): VolumeHold | un
     volume: row.id,
     kind: 'waiting',
     reason: `${describeVolume(row.id)} is on ${name}, which is ${isPaused ? 'paused' : 'drained'}`,
-    remedy: `run "shoal node update --availability active ${nodeRef(view, node)}"${orMove(row.id)}`,
+    remedy: `run "shoal node update --availability active ${nodeRef(view, node)}"${orMove(view, row)}`,
   };
 }
 
@@ -230,7 +231,7 @@ export function evictionHold(view: StoreView, row: VolumeRow): VolumeHold | unde
     volume,
     kind: 'waiting',
     reason: `${describeVolume(volume)} cannot leave ${name} (${operation.error})`,
-    remedy: `${back}${isDifferent(row) ? '' : orMove(volume)}`,
+    remedy: `${back}${isDifferent(row) ? '' : orMove(view, row)}`,
   };
 }
 
@@ -269,13 +270,6 @@ export function keepsVolumes({ spec }: NodeRow): boolean {
   return (isAsked && spec.availability === NodeAvailability.drain) || asksForReboot(spec);
 }
 
-/** The way out that takes the volume to another node. */
-export function orMove(volume: string): string {
-  return isHostPath(volume)
-    ? `, or copy the directory yourself and run "shoal volume adopt ${shellQuote(volume)} NODE"`
-    : `, or "shoal volume move ${shellQuote(volume)} NODE"`;
-}
-
 function busyHold(volume: string, node: NodeRow, container: string): VolumeHold {
   return {
     volume,
@@ -288,19 +282,11 @@ function busyHold(volume: string, node: NodeRow, container: string): VolumeHold 
 /** The way out that does not need the lost home. */
 function withoutHome(view: StoreView, row: VolumeRow): string {
   if (!holdsOnlyShipped(view, row))
-    return `give up its data with "${recoverCommand(row)}"${lostBackupNote(view, row)}`;
-  const recover = `replace that copy by the shipped files with "shoal volume recover ${shellQuote(row.id)} --to NODE --from empty"`;
+    return `give up its data with ${recoverCommands(view, row)}${lostBackupNote(view, row)}`;
+  const recover = `replace that copy by the shipped files with "shoal volume recover ${shellQuote(row.id)} --to ${spareNode(view, row)} --from empty"`;
   return slotsBoundTo(view, row.id).every((slot) => isTiedOnlyByShipped(view, slot))
     ? `${recover}; if the service only reads them, mounting them with :ro lets it run on any node`
     : recover;
-}
-
-function recoverCommand({ id: volume, backups }: VolumeRow): string {
-  if (isHostPath(volume) && backups?.success !== undefined)
-    return `shoal volume recover ${shellQuote(volume)} --to NODE --from backup`;
-  return isHostPath(volume)
-    ? `shoal volume adopt ${shellQuote(volume)} NODE`
-    : `shoal volume recover ${shellQuote(volume)} --to NODE --from backup|stale|empty`;
 }
 
 function participleOf(view: StoreView, { kind, toNodeId, conversion }: VolumeOperation): string {

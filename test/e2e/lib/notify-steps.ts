@@ -12,7 +12,7 @@ import type { Testbed } from '../../integration/testbed/testbed.ts';
 
 const patiently = { timeout: 75_000, interval: 250 };
 
-async function startWebhook(bed: Testbed) {
+export async function startWebhook(bed: Pick<Testbed, 'outside'>) {
   const main = join(import.meta.dirname, 'webhook/main.ts');
   const [program, ...args] = [...bed.outside, process.execPath, main, outsideAddress];
   const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'inherit'] });
@@ -74,8 +74,8 @@ export function notifySteps(cluster: () => { bed: Testbed; swarm: Swarm }): void
         messages().map(({ Title, Began, Ended }) => [Title, names(Began), names(Ended)]),
       ).toEqual([
         ['this is a test', [], []],
-        ['2 problems began', both, []],
-        ['2 problems ended', [], both],
+        ['1 problem began', both.toReversed(), []],
+        ['1 problem ended', [], both],
       ]);
       const list = await shoal('notify ls');
       expect(list).toContain(origin);

@@ -25,12 +25,12 @@ test('every alert has a case', () => {
 });
 
 test('every kind of problem has an alert', () => {
-  const selected = [...wordsIn('alerts.yml', /(?<=kind=~?")[^"]+/g)].flatMap((one) =>
+  const selected = [...wordsIn('alerts.yml', /(?<=seconds\{kind=~?")[^"]+/g)].flatMap((one) =>
     one.split('|'),
   );
-  // Other series alert for these, except for a drained node, which may be down for maintenance.
+  // Other series alert for these, except for maintenance and a drained node.
   const others = `no-leader quorum-at-risk node-error node-down drained-node-down
     service-down service-degraded global-service-empty update-paused update-slow job-failed
-    route-certificate node-certificate root-expiring`.split(/\s+/);
+    route-certificate node-certificate root-expiring maintenance`.split(/\s+/);
   expect([...selected, ...others].toSorted()).toEqual(Object.keys(problemKinds).toSorted());
 });

@@ -216,6 +216,9 @@ test('every metric that an alert reads exists', async () => {
   await expectValues('shoal_http_certificate_start_timestamp_seconds > bool 0', 'source', {
     secret: 1,
   });
+  await shoal('service create -d --name client --label shoal.depends-on=stuck web:1');
+  await expectValues('ALERTS{alertname="ShoalOutage"}', 'cause', { stuck: 2 });
+  await shoal('service rm client');
   const rules = await readFile(join(shipped, 'alerts.yml'), 'utf8');
   const names = [...new Set(rules.match(/shoal_\w+/g))];
   expect(await remote.get('label/__name__/values')).toEqual(expect.arrayContaining(names));

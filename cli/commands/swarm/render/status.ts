@@ -14,6 +14,11 @@ import { renderTable } from '../../../render/table.ts';
 import { familiarImage, printable } from '../../../render/text.ts';
 import type { InfoView, NodeView, ServiceView, TaskView } from '../../../render/views.ts';
 import { copyFacts } from '../../volume/render/volume-changes.ts';
+import {
+  effectLines,
+  groupProblems,
+  type ProblemGroup,
+} from '../../../../proto/http/problem-groups.ts';
 
 /** Maximum number of problems that `status` lists; the rest are only counted. */
 const problemsMax = 20;
@@ -35,6 +40,8 @@ export interface StatusView {
   readonly encryption: EncryptionStatus | undefined;
   readonly addresses?: readonly FloatingAddressInfo[] | undefined;
   readonly problems: readonly Problem[];
+  /** Lists each effect like a cause, with its own remedy. */
+  readonly all?: boolean | undefined;
   readonly risks: readonly Risk[] | undefined;
   /** They have the sizes of the copies that a user has to choose from. */
   readonly volumeProblems: readonly VolumeProblem[];
@@ -125,14 +132,28 @@ function imageText(service: ServiceView, running: readonly TaskView[]): string {
 }
 
 function renderProblems(status: StatusView): string {
-  const { problems, isKnown } = status;
-  if (problems.length === 0) return isKnown ? 'No problems.\n' : '';
-  const shown = problems
-    .slice(0, problemsMax)
-    .map((problem) => `  ${problemLines(problem, status).map(printable).join('\n    ')}\n`);
-  const hidden = problems.length - shown.length;
+  const { problems, isKnown, all } = status;
+  const groups = groupProblems(problems).flatMap<Omit<ProblemGroup, 'level'>>((group) =>
+    all ? [group.cause, ...group.effects].map((cause) => ({ cause, effects: [] })) : [group],
+  );
+  const { open, planned } = Object.groupBy(groups, ({ cause }) =>
+    cause.Maintenance ? 'planned' : 'open',
+  );
+  const none = isKnown ? 'No problems.\n' : '';
+  const maintenance = planned ? `Maintenance:\n${renderGroups(planned, status)}\n` : '';
+  return maintenance + (open ? `Problems:\n${renderGroups(open, status)}` : none);
+}
+
+function renderGroups(groups: readonly Omit<ProblemGroup, 'level'>[], status: StatusView): string {
+  const shown = groups.slice(0, status.all ? Infinity : problemsMax).map(({ cause, effects }) => {
+    const lines = [...problemLines(cause, status), ...effectLines(effects)];
+    if (effects.some(({ Remedy }) => Remedy !== ''))
+      lines.push('"shoal status --all" shows each effect with its own remedy');
+    return `  ${lines.map(printable).join('\n    ')}\n`;
+  });
+  const hidden = groups.length - shown.length;
   const rest = hidden === 0 ? '' : `  … and ${String(hidden)} more: see "shoal status --json"\n`;
-  return `Problems:\n${shown.join('')}${rest}`;
+  return shown.join('') + rest;
 }
 
 function problemLines(

@@ -1,10 +1,10 @@
-import { shellQuote } from '../../../../common/pure/shell-quote.ts';
 import type { VolumeRow } from '../../../store/tables/volumes.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { homeName, homeNode, isReporting } from '../copies.ts';
 import type { VolumeHold } from '../volume-hold.ts';
 import { isInSync, standbyName, standbyNode } from './pairs.ts';
 import { standbyState } from './state.ts';
+import { recoverCommands } from '../remedies.ts';
 
 /** Returns why no task can run on a volume whose data is in a pair. */
 export function pairHold(view: StoreView, row: VolumeRow): VolumeHold | undefined {
@@ -20,10 +20,9 @@ export function pairHold(view: StoreView, row: VolumeRow): VolumeHold | undefine
     return hold(`is becoming a plain volume${reason && `, but ${reason}`}`, remedy);
   const home = homeNode(view, row);
   if (home === undefined && standbyNode(view, row) === undefined) {
-    const recover = `shoal volume recover ${shellQuote(volume)} --to NODE --from backup|empty`;
     return hold(
       `is unavailable, because ${reason}`,
-      `${remedy}, or give up its data with "${recover}"`,
+      `${remedy}, or give up its data with ${recoverCommands(view, row)}`,
     );
   }
   if (state === 'waiting') return hold(`is unavailable, because ${reason}`, remedy);

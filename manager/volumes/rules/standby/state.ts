@@ -122,8 +122,8 @@ function isSettingUp({ disk, error, isConnected, isServing, holdsWrites }: PairR
   return disk === 'Diskless' && error === '' && !isConnected && !isServing && !holdsWrites;
 }
 
-function override(view: StoreView, row: VolumeRow, side?: Side): string {
-  return `accept that writes may be lost and run "shoal volume standby promote ${shellQuote(row.id)} ${nodeRefOf(view, side?.node?.id)}"`;
+function override(view: StoreView, row: VolumeRow, side: Side): string {
+  return `accept that writes may be lost and run "shoal volume standby promote ${shellQuote(row.id)} ${nodeRefOf(view, side.node?.id)}"`;
 }
 
 function withoutHome(view: StoreView, { row, home, standby }: Sides): Fault {
@@ -179,7 +179,8 @@ function whyUnserved(view: StoreView, { row, home, standby }: Sides): Fault | un
   }
   if (report?.wait === 'split-brain') {
     const reason = `the copies on ${name} and ${standby.name} both have writes of their own`;
-    return { reason, remedy: override(view, row) };
+    const remedy = `decide which copy has the writes that matter. To keep that of ${name}, ${override(view, row, home)}; to keep the other, name ${standby.name}`;
+    return { reason, remedy };
   }
   if (report?.wait === 'peer' || report?.wait === 'not-current') {
     const reason = `the copy on ${name} may lack the latest writes until it has met the one on ${standby.name}`;

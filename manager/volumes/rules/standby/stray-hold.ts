@@ -11,6 +11,7 @@ import type { VolumeHold } from '../volume-hold.ts';
 import { survivorOf } from './lost.ts';
 import { nodesOfLaterPair, strayImages } from './stray.ts';
 import { isDown } from '../../../store/node-status.ts';
+import { recoverCommands } from '../remedies.ts';
 
 type AdoptionHold = Record<'volume' | 'reason' | 'remedy', string> & {
   readonly kind: 'needs-adoption';
@@ -64,7 +65,8 @@ export function unreportedPairHold(view: StoreView, volume: string): VolumeHold 
 }
 
 /** The hold of a volume that has stray images, and no other data. */
-export function strayHold(view: StoreView, { id: volume }: VolumeRow): AdoptionHold {
+export function strayHold(view: StoreView, row: VolumeRow): AdoptionHold {
+  const { id: volume } = row;
   const nodes = [
     ...new Set(strayImages(view, volume).map(({ node }) => nodeRef(view, node))),
   ].toSorted();
@@ -72,6 +74,6 @@ export function strayHold(view: StoreView, { id: volume }: VolumeRow): AdoptionH
     volume,
     kind: 'needs-adoption',
     reason: `volume ${volume} has its data on ${nodes.join(', ')}, in a standby that the cluster's state does not know`,
-    remedy: `use it with "shoal volume adopt ${shellQuote(volume)} ${nodes[0] ?? 'NODE'}", or give it up with "shoal volume recover ${shellQuote(volume)} --to NODE --from backup|empty"`,
+    remedy: `use it with "shoal volume adopt ${shellQuote(volume)} ${nodes[0] ?? 'NODE'}", or give it up with ${recoverCommands(view, row)}`,
   };
 }

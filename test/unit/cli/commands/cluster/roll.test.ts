@@ -129,6 +129,28 @@ describe('cluster reboot', () => {
     expect(labelsOf(rig)).toEqual([]);
   });
 
+  test('stops the database only once the replacement of web runs, and names its node in the lock', async () => {
+    const rig = new RollRig();
+    const stops = [];
+    rig.onRequest = ({ path }) => {
+      const { Availability, Labels } = rig.node('w1').spec;
+      if (!path.endsWith('/drain') || Availability !== 'drain') return undefined;
+      const StopsLast = Labels['shoal.reboot'].endsWith(',preparing');
+      const Replacement = {
+        Node: 'm1',
+        Error: '',
+        State: rig.nowMs < 120_000 ? 'preparing' : 'running',
+      };
+      if (!StopsLast) stops.push([Replacement.State, rig.lock.Spec.Labels.node]);
+      return [
+        { Name: 'db.1', StopsLast, State: StopsLast ? 'active' : 'stopped' },
+        { Name: 'web.1', State: 'stopped', Replacement },
+      ];
+    };
+    expect(await rig.run(reboot, { node: ['w1'] })).toBe('');
+    expect(stops).toEqual([['running', 'w1']]);
+  });
+
   test('works with one manager, after a warning', async () => {
     const rig = new RollRig({ managers: 1 });
     expect(await rig.run(reboot)).toBe('');

@@ -346,3 +346,48 @@ describe('the API', () => {
     await expect(rig.add()).rejects.toMatchObject({ code: 'limitExceeded' });
   });
 });
+
+describe('causes', () => {
+  const node = problem('node-down', 'n1');
+  const [db, web, late] = ['db', 'web', 'late'].map((name) => ({
+    ...problem('service-down', name),
+    CausedBy: node.ID,
+  }));
+
+  async function told(Type, ...lists) {
+    const own = new NotifyRig();
+    await own.add('ops', { Type });
+    for (const list of lists) {
+      own.problems = list;
+      await own.pass(200);
+    }
+    return own.requests.map(({ body }) => body);
+  }
+
+  test('a chat is told of a cause, of its becoming critical, and of an effect that outlasts it', async () => {
+    expect(
+      await told(
+        'ntfy',
+        [node],
+        [db, web, node],
+        [db, web, late, node],
+        [{ ...late, CausedBy: undefined }],
+      ),
+    ).toEqual([
+      'Warning: n1 is in trouble\n  To fix: fix it',
+      'Critical: n1 is in trouble\n  To fix: fix it\n  - service down: db, web',
+      'Critical: late is in trouble\n  To fix: fix it\nEnded: n1 is in trouble',
+    ]);
+  });
+
+  test('a JSON webhook gets every entry with its link', async () => {
+    const bodies = await told('json', [db, node], [db, late, node]);
+    expect(bodies.map((body) => JSON.parse(body).data.Began)).toMatchObject([[node, db], [late]]);
+  });
+
+  test('maintenance is sent only once it has become a problem', async () => {
+    const planned = [db, node].map((one) => ({ ...one, Maintenance: true }));
+    expect(await told('json', planned, [])).toEqual([]);
+    expect(await told('json', planned, [db, node])).toHaveLength(1);
+  });
+});

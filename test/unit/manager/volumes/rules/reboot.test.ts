@@ -62,6 +62,25 @@ describe('a drain for a reboot', () => {
     expect(rebooting(options).running('db')).toEqual(['1@n2']);
   });
 
+  test('moves the other tasks first', () => {
+    const rig = new HomesRig();
+    rig.create('db');
+    rig.create('web', { mounts: [], replicas: 3 });
+    rig.create('agent', { mounts: [], spec: { mode: { mode: { kind: 'global', value: {} } } } });
+    const onNode = () =>
+      ['db', 'web', 'agent'].filter((name) => rig.running(name).join().includes('n1'));
+    expect(onNode()).toHaveLength(3);
+    rig.nodeSpec('n1', {
+      ...reboot,
+      labels: new Map([...reboot.labels, ['shoal.reboot', 'b,active,preparing']]),
+    });
+    rig.run(600_000);
+    expect(onNode()).toEqual(['db', 'agent']);
+    rig.nodeSpec('n1', reboot);
+    rig.run(1000);
+    expect(onNode()).toEqual([]);
+  });
+
   test('lets a per-node task go once the node is drained in the ordinary way', () => {
     const rig = rebooting(perNode);
     rig.nodeSpec('n1', drain);

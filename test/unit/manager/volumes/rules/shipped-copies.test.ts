@@ -48,7 +48,7 @@ function deployed({ isOnlyShipped = true, isReplaceable = false, group, ...optio
 test.for([
   ['only shipped files', {}, /shipped files with "[^"]* --from empty"; .*:ro.* any node$/],
   ['a second volume beside it', { mounts: ['conf', 'data'] }, /--from empty"$/],
-  ['files of its own', { isOnlyShipped: false }, /give up its data .*backup\|stale\|empty"$/],
+  ['files of its own', { isOnlyShipped: false }, /give up its data .*--to n\d --from empty"$/],
 ])('a lost copy with %s gets the remedy that works', ([, options, expected]) => {
   const rig = deployed(options);
   const remedy = () => rig.problems().find(({ Volume }) => Volume === 'conf').Remedy;

@@ -1,0 +1,30 @@
+import { clusterLockMs, clusterLockName } from '../../../common/pure/cluster-lock.ts';
+import { asId } from '../../../common/pure/ids.ts';
+import { Table } from '../../../proto/gen/objects.ts';
+import { groupProblems } from '../../../proto/http/problem-groups.ts';
+import type { Problem } from '../../../proto/http/problems.ts';
+import { stackOf } from '../../releases/stack.ts';
+import { nodeSubject, type Finding, type ProblemSources } from './finding.ts';
+
+/** The node that a live `cluster reboot` or `upgrade` works on. Without a leader, nothing goes to plan. */
+export function maintenanceFindings({ view, nowMs, hasLeader }: ProblemSources): Finding[] {
+  const [lock] = view.named(Table.configs, clusterLockName);
+  // A stack token can deploy a config, and must not silence a node with it.
+  if (!hasLeader || lock === undefined || stackOf(lock.spec) !== '') return [];
+  const { verb, holder, node: id = '' } = Object.fromEntries(lock.spec.labels);
+  const node = view.node(asId<'node'>(id));
+  if (node === undefined || verb === 'rm' || nowMs - lock.updatedAtMs > clusterLockMs) return [];
+  const subject = nodeSubject(node);
+  const cause = `${holder} is working on node ${subject.Name}`;
+  return [{ kind: 'maintenance', subject, cause, remedy: '', sinceMs: lock.createdAtMs }];
+}
+
+/** Marks the maintenance and its effects, which need no remedy. Maintenance without effects is not listed. */
+export function withMaintenance(problems: readonly Problem[]): Problem[] {
+  const group = groupProblems(problems).find(({ cause }) => cause.Kind === 'maintenance');
+  if (!group?.effects.length) return problems.filter((one) => one !== group?.cause);
+  const planned = new Set([group.cause, ...group.effects]);
+  return problems.map((one) =>
+    planned.has(one) ? { ...one, Maintenance: true, Remedy: '' } : one,
+  );
+}

@@ -1,0 +1,43 @@
+// The commands that the remedies of volumes name, with their arguments filled in.
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { NodeAvailability } from '../../../proto/gen/specs.ts';
+import { nodeMatcher } from '../../specs/constraint.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import type { StoreView } from '../../store/view.ts';
+import { copiesOf, isReporting, nodeRefOf, standingOf } from './copies.ts';
+import { isHostPath } from './policy.ts';
+import { slotsBoundTo } from './users.ts';
+
+/** Names a node that could become the volume's home, if possible one that the constraints of its services allow. */
+export function spareNode(view: StoreView, { id, home }: VolumeRow): string {
+  const constraints = slotsBoundTo(view, id).flatMap(
+    ({ service }) => service.current.spec.task?.placement?.constraints ?? [],
+  );
+  const open = view
+    .nodes()
+    .filter((node) => node.id !== home.nodeId && isReporting(node))
+    .filter(({ spec }) => spec.availability === NodeAvailability.active);
+  return nodeRefOf(view, (open.find(nodeMatcher(constraints)) ?? open[0])?.id);
+}
+
+/** The way out that takes the volume to another node. */
+export function orMove(view: StoreView, row: VolumeRow): string {
+  const words = `${shellQuote(row.id)} ${spareNode(view, row)}`;
+  return isHostPath(row.id)
+    ? `, or copy the directory yourself and run "shoal volume adopt ${words}"`
+    : `, or "shoal volume move ${words}"`;
+}
+
+/** The quoted commands that replace a lost home. An empty volume is offered only if no backup or older copy is known. */
+export function recoverCommands(view: StoreView, row: VolumeRow): string {
+  const [name, spare] = [shellQuote(row.id), spareNode(view, row)];
+  const recover = (node: string, from: string): string =>
+    `"shoal volume recover ${name} --to ${node} --from ${from}"`;
+  const backup = row.backups?.success && recover(spare, 'backup');
+  if (isHostPath(row.id)) return backup ?? `"shoal volume adopt ${name} ${spare}"`;
+  const older = copiesOf(view, row.id).find(
+    ({ node, copy }) => isReporting(node) && !copy.empty && standingOf(row, copy) === 'stale',
+  );
+  const stale = older && recover(nodeRefOf(view, older.node.id), 'stale');
+  return [backup, stale].filter(Boolean).join(' or ') || recover(spare, 'empty');
+}
