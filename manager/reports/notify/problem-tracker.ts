@@ -2,7 +2,7 @@ import { limits } from '../../../common/pure/limits.ts';
 import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { utf8Length } from '../../../common/pure/utf8.ts';
 import { newAnnouncedProblem, type AnnouncedProblem } from '../../../proto/gen/objects.ts';
-import { problemId, type Problem } from '../../../proto/http/problems.ts';
+import { problemKinds, type ProblemKind, problemId, type Problem } from '../../../proto/http/problems.ts';
 import type { NotifierRow } from '../../store/tables/notifiers.ts';
 import { clipped } from './text.ts';
 import { groupProblems, type ProblemGroup } from '../../../proto/http/problem-groups.ts';
@@ -64,8 +64,10 @@ export class ProblemTracker {
       ]);
       if (room >= 0) dueAtMs.set(problem.ID, beginsAtMs(problem));
     }
-    for (const { id, returns } of open.values()) {
-      if (listed.has(id)) continue;
+    for (const { id, returns, causedBy } of open.values()) {
+      // The end of a mere warning is told together with that of its cause.
+      const isMinor = problemKinds[id.split('/')[0] as ProblemKind] === 'warning';
+      if (listed.has(id) || (isMinor && listed.has(causedBy))) continue;
       dueAtMs.set(id, this.#dueAtMs.get(id) ?? after(Math.max(holdMs, dampingMs(returns))));
     }
     [this.#dueAtMs, this.#isFirstList] = [dueAtMs, false];

@@ -66,7 +66,7 @@ export function outageSteps(servers: SharedServers): void {
         .poll(async () => (shown = await section('Maintenance:')), patiently)
         .toContain('shop_db');
       const run = await running;
-      console.log(shown, run.lines);
+      console.log(shown);
       expect(run).toMatchObject({ code: 0 });
       const started = await bed
         .server(2)
@@ -101,7 +101,7 @@ export function outageSteps(servers: SharedServers): void {
       // Meanwhile the node is given up, and its replicas are replaced.
       await sleep(45_000);
       const text = await section('Problems:');
-      console.log(text, await shoal('status --all'));
+      console.log(text);
       expect(text.match(/^ {2}\S.*/gm)).toEqual([expect.stringContaining('node s2 is down')]);
       expect(text.split('\n').length).toBeLessThanOrEqual(12);
       expect(text).toMatch(/^ {4}bring back s2[^]*blog_db, shop_db, wiki_db/m);

@@ -1,9 +1,11 @@
 import { describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../../common/pure/errors.ts';
-import { newReleaseFault, ReleaseState } from '../../../../../proto/gen/objects.ts';
+import { newCluster, newClusterLifecycle, newReleaseFault, ReleaseState } from '../../../../../proto/gen/objects.ts';
 import { context } from '../../../../lib/manager/control-rig.ts';
 import { NotifyRig, problem } from '../../../../lib/manager/notify-rig.ts';
+import { createOp } from '../../../../../manager/store/ops.ts';
+import { newestLevel } from '../../../../../manager/store/levels.ts';
 
 const node = problem('node-down', 'n4');
 const web = problem('service-degraded', 'web');
@@ -356,6 +358,8 @@ describe('causes', () => {
 
   async function told(Type, ...lists) {
     const own = new NotifyRig();
+    const value = newCluster({ id: 'c1', lifecycle: newClusterLifecycle({ level: newestLevel }) });
+    own.fixture.change({ ops: [createOp({ kind: 'cluster', value })] });
     await own.add('ops', { Type });
     for (const list of lists) {
       own.problems = list;
@@ -383,6 +387,12 @@ describe('causes', () => {
   test('a JSON webhook gets every entry with its link', async () => {
     const bodies = await told('json', [db, node], [db, late, node]);
     expect(bodies.map((body) => JSON.parse(body).data.Began)).toMatchObject([[node, db], [late]]);
+  });
+
+  test('a replica that is replaced meanwhile gets no message of its own', async () => {
+    const degraded = { ...problem('service-degraded', 'web'), CausedBy: node.ID };
+    const bodies = await told('json', [node, degraded], [node], []);
+    expect(bodies.map((body) => JSON.parse(body).data.Ended.length)).toEqual([0, 2]);
   });
 
   test('maintenance is sent only once it has become a problem', async () => {

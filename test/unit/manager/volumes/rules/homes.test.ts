@@ -605,6 +605,6 @@ describe('leaving a home', () => {
     expect([...rig.running('db'), ...rig.running('files')]).toEqual([]);
     expect(rig.volume().operation).toBeUndefined();
     expect(rig.error('db')).toMatch(/is on n1, which is drained/);
-    expect(rig.error('files')).toMatch(/never moves the host path \/srv\/pg\).*adopt \/srv\/pg n2/);
+    expect(rig.error('files')).toMatch(/never moves the host path \/srv\/pg\).*adopt \/srv\/pg n3/);
   });
 });
