@@ -2,7 +2,12 @@ import { limits } from '../../../common/pure/limits.ts';
 import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { utf8Length } from '../../../common/pure/utf8.ts';
 import { newAnnouncedProblem, type AnnouncedProblem } from '../../../proto/gen/objects.ts';
-import { problemKinds, type ProblemKind, problemId, type Problem } from '../../../proto/http/problems.ts';
+import {
+  problemKinds,
+  type ProblemKind,
+  problemId,
+  type Problem,
+} from '../../../proto/http/problems.ts';
 import type { NotifierRow } from '../../store/tables/notifiers.ts';
 import { clipped } from './text.ts';
 import { groupProblems, type ProblemGroup } from '../../../proto/http/problem-groups.ts';

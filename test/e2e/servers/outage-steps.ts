@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 
 import { busyboxImage, loadBusyboxImage } from '../../integration/lib/busybox-image.ts';
+import type { Server } from '../../integration/testbed/server.ts';
 import { startWebhook } from '../lib/notify-steps.ts';
 import type { SharedServers } from './cluster.ts';
 import { runTimed, shoalOn } from './rolling.ts';
@@ -29,6 +30,13 @@ services:
     deploy: { replicas: 3 }
 volumes: { data: }
 `;
+
+/** The longest time in which a stack's `db` wrote nothing, in seconds. */
+async function longestGap(server: Server, stack: string): Promise<number> {
+  const log = await server.must(`cat /var/lib/docker/volumes/${stack}_data/_data/log`);
+  const times = log.split('\n').map(Number);
+  return Math.max(...times.slice(1).map((time, index) => time - times[index]));
+}
 
 /** Three stacks have their data on s2, which is rebooted and then loses power. */
 export function outageSteps(servers: SharedServers): void {
@@ -75,12 +83,7 @@ export function outageSteps(servers: SharedServers): void {
         Number(started.slice(1)) -
         run.lines.find(({ text }) => text === 's2: rebooting').atMs / 1000;
       for (const name of stacks) {
-        const times = (
-          await bed.server(2).must(`cat /var/lib/docker/volumes/${name}_data/_data/log`)
-        )
-          .split('\n')
-          .map(Number);
-        const downSeconds = Math.max(...times.slice(1).map((time, index) => time - times[index]));
+        const downSeconds = await longestGap(bed.server(2), name);
         console.log({ name, rebootSeconds, downSeconds });
         expect.soft(downSeconds).toBeGreaterThan(rebootSeconds);
         expect.soft(downSeconds).toBeLessThanOrEqual(rebootSeconds + 20);

@@ -1,7 +1,12 @@
 import { describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../../common/pure/errors.ts';
-import { newCluster, newClusterLifecycle, newReleaseFault, ReleaseState } from '../../../../../proto/gen/objects.ts';
+import {
+  newCluster,
+  newClusterLifecycle,
+  newReleaseFault,
+  ReleaseState,
+} from '../../../../../proto/gen/objects.ts';
 import { context } from '../../../../lib/manager/control-rig.ts';
 import { NotifyRig, problem } from '../../../../lib/manager/notify-rig.ts';
 import { createOp } from '../../../../../manager/store/ops.ts';

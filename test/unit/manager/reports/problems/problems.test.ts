@@ -2,13 +2,11 @@
 import { describe, expect, test } from 'vitest';
 
 import { runSteps } from '../../../../../common/pure/steps.ts';
-import { ProblemList } from '../../../../../manager/reports/problems/problem-list.ts';
 import { machinesChange } from '../../../../../manager/store/node-machines.ts';
 import { createOp, homeOf, putOp } from '../../../../../manager/store/ops.ts';
 import { beginOperation } from '../../../../../manager/volumes/rules/changes.ts';
 import {
   Impairment,
-  newSecret,
   newMachine,
   newMemoryPressure,
   newNetwork,
@@ -22,8 +20,7 @@ import {
 } from '../../../../../proto/gen/objects.ts';
 import * as specs from '../../../../../proto/gen/specs.ts';
 import { HomesRig, volumeSpec } from '../../../../lib/manager/homes-rig.ts';
-import { groupProblems } from '../../../../../proto/http/problem-groups.ts';
-import { problemsFor } from '../../../../../manager/controlapi/scope/scoped-reports.ts';
+import { ProblemsRig as Rig } from '../../../../lib/manager/problems-rig.ts';
 
 const [minuteMs, hourMs, dayMs] = [60_000, 3_600_000, 86_400_000];
 const never = {
@@ -38,54 +35,6 @@ const job = {
   },
 };
 const afterMigration = { labels: { 'shoal.depends-on': 'migrate:completed' } };
-
-class Rig extends HomesRig {
-  list = new ProblemList();
-
-  create(name, options) {
-    super.create(name, { mounts: [], ...options });
-  }
-
-  change(name, options) {
-    return super.change(name, { mounts: [], ...options });
-  }
-
-  all(sources = {}) {
-    return runSteps(this.steps(sources));
-  }
-
-  steps(sources = {}) {
-    const { view, wallMs: nowMs } = this.fixture;
-    const usual = {
-      hasLeader: true,
-      isReachable: () => true,
-      nodeId: 'n1',
-      warnings: [],
-      certificates: [],
-    };
-    return this.list.compute({ view, nowMs, ...usual, ...sources }, { suggests: true });
-  }
-
-  kinds(sources = {}) {
-    return this.all(sources).map(({ Kind, Subject }) => `${Kind} ${Subject.Name}`.trim());
-  }
-
-  /** Ends the service's newest task. */
-  end(name, state = TaskState.failed) {
-    this.report(this.live(name), state, state === TaskState.failed ? 'exit 1' : '');
-    this.run();
-  }
-
-  /** Collects the problems that appear after any change of the store. */
-  record() {
-    const seen = new Set();
-    const watcher = this.fixture.store.watch(undefined, () => {
-      while (watcher.take().kind === 'events');
-      for (const { Cause } of this.all()) seen.add(Cause);
-    });
-    return seen;
-  }
-}
 
 describe('services', () => {
   test('no step of a start, a scaling, a rollout or a requested rollback is a problem', () => {
@@ -608,102 +557,4 @@ test('the copy of a per-node update that was rolled back is named', () => {
   rig.run(minuteMs);
   expect(rig.running('db')).toEqual(['1@n1']);
   expect(rig.kinds()).toContain('volume-diverged data');
-});
-
-describe('causes', () => {
-  const labels = { 'com.docker.stack.namespace': 'shop' };
-  const groups = (rig, sources = {}) =>
-    groupProblems(rig.all(sources)).map(({ level, cause, effects }) => [
-      level,
-      ...[cause, ...effects].map(({ Kind, Subject }) => `${Kind} ${Subject.Name}`),
-    ]);
-  const failing = (rig, forMs, lastMs = forMs) => {
-    const streak = { firstMs: 0, lastMs, errors: 9, abandoned: 0, taskless: 0, missing: 0 };
-    return { failingRoutes: [{ serviceId: rig.serviceNamed('web').id, forMs, streak }] };
-  };
-
-  /** `db` has its data on n1, which goes down. */
-  function outage(lock?: object) {
-    const rig = new Rig();
-    rig.create('db', { mounts: ['data'], labels });
-    rig.create('web', { labels, constraints: ['node.hostname==n2'] });
-    rig.run(20 * minuteMs);
-    if (lock) {
-      const spec = specs.newSecretSpec({
-        name: 'shoal-cluster-lock',
-        labels: new Map(Object.entries(lock)),
-      });
-      rig.fixture.change({
-        ops: [createOp({ kind: 'config', value: newSecret({ id: 'lock', spec }) })],
-      });
-    }
-    expect(rig.all()).toEqual([]);
-    rig.nodeState('n1', NodeState.nodeDown);
-    rig.run(minuteMs);
-    return rig;
-  }
-
-  test('a dead node explains its volume, its service and the site, but no older failure', () => {
-    const rig = outage();
-    expect(groups(rig, failing(rig, minuteMs))).toEqual([
-      [
-        'critical',
-        'node-down n1',
-        'volume-home-unavailable data',
-        'service-down db',
-        'route-failing web',
-      ],
-    ]);
-    expect(
-      rig
-        .all()
-        .map(({ Cause }) => Cause)
-        .join(),
-    ).not.toContain('give up');
-    expect(groups(rig, failing(rig, 10 * minuteMs))).toHaveLength(2);
-  });
-
-  test('a stack token gets no link to a node', () => {
-    const rig = outage();
-    const own = problemsFor(rig.fixture.view, { scope: { stacks: ['shop'], grants: [] } }, rig.all());
-    expect(own).not.toEqual([]);
-    expect(JSON.stringify(own)).not.toContain('node-down');
-  });
-
-  test('the failures of a quiet site end when its database returns, unless they go on', () => {
-    const rig = outage();
-    rig.report(rig.live('db'), TaskState.failed, 'exit 255');
-    rig.nodeState('n1', NodeState.nodeReady);
-    for (let step = 0; step < 6; step += 1) rig.run(10_000);
-    expect(rig.kinds(failing(rig, 2 * minuteMs, minuteMs))).toEqual([]);
-    expect(rig.kinds(failing(rig, 2 * minuteMs))).toEqual(['route-failing web']);
-  });
-
-  test('maintenance lasts while there is a leader and the command renews its lock', () => {
-    const rig = outage({ verb: 'reboot', node: 'n1' });
-    expect(rig.all().map(({ Maintenance, Remedy }) => [Maintenance, Remedy])).toEqual(
-      [1, 2, 3, 4].map(() => [true, '']),
-    );
-    expect(rig.all({ hasLeader: false }).filter((one) => one.Maintenance)).toEqual([]);
-    rig.nodeState('n3', NodeState.nodeDown);
-    expect(groups(rig).map(([level]) => level)).toEqual(['maintenance', 'warning']);
-    rig.run(2 * minuteMs);
-    expect(groups(rig).map(([level]) => level)).toEqual(['critical', 'warning']);
-  });
-
-  test.each([{ verb: 'rm' }, { node: '' }, { node: 'n3' }, labels])(
-    'a lock with %o excuses nothing',
-    (fields) => {
-      const rig = outage({ verb: 'upgrade', node: 'n1', ...fields });
-      expect(groups(rig).map(([level]) => level)).toEqual(['critical']);
-    },
-  );
-
-  test('a problem that returns unseen does not keep the start of the earlier one', () => {
-    const rig = new Rig();
-    const since = () => Date.parse(rig.all({ warnings: ['full'] })[0].Since);
-    const first = since();
-    rig.advance(20 * minuteMs);
-    expect(since() - first).toBe(20 * minuteMs);
-  });
 });
