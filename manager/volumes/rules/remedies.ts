@@ -22,19 +22,19 @@ export function spareNode(view: StoreView, { id, home }: VolumeRow): string {
 
 /** The way out that takes the volume to another node. */
 export function orMove(view: StoreView, row: VolumeRow): string {
-  const words = `${shellQuote(row.id)} ${spareNode(view, row)}`;
+  const spare = spareNode(view, row);
   return isHostPath(row.id)
-    ? `, or copy the directory yourself and run "shoal volume adopt ${words}"`
-    : `, or "shoal volume move ${words}"`;
+    ? `, or copy the directory yourself and run "shoal volume adopt ${shellQuote(row.id)} ${spare}"`
+    : `, or "shoal volume move ${shellQuote(row.id)} ${spare}"`;
 }
 
 /** The quoted commands that replace a lost home. An empty volume is offered only if no backup or older copy is known. */
 export function recoverCommands(view: StoreView, row: VolumeRow): string {
-  const [name, spare] = [shellQuote(row.id), spareNode(view, row)];
+  const spare = spareNode(view, row);
   const recover = (node: string, from: string): string =>
-    `"shoal volume recover ${name} --to ${node} --from ${from}"`;
+    `"shoal volume recover ${shellQuote(row.id)} --to ${node} --from ${from}"`;
   const backup = row.backups?.success && recover(spare, 'backup');
-  if (isHostPath(row.id)) return backup ?? `"shoal volume adopt ${name} ${spare}"`;
+  if (isHostPath(row.id)) return backup ?? `"shoal volume adopt ${shellQuote(row.id)} ${spare}"`;
   const older = copiesOf(view, row.id).find(
     ({ node, copy }) => isReporting(node) && !copy.empty && standingOf(row, copy) === 'stale',
   );
