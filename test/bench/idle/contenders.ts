@@ -12,6 +12,8 @@ export interface Contender {
   readonly kind: SwarmKind;
   /** The process that does the orchestrator's work. */
   readonly part: Part;
+  /** Starts what it needs beside the engine. */
+  start(host: Host): Promise<void>;
   nodesMarkedDown(hosts: readonly Host[], names: NodeNames): Promise<number>;
   sessionsLost(hosts: readonly Host[]): Promise<number>;
 }
@@ -19,6 +21,7 @@ export interface Contender {
 export const shoal: Contender = {
   kind: shoalSwarm,
   part: 'daemon',
+  start: ({ node }) => node.start({ '--log-level': 'info' }, 'socket'),
   nodesMarkedDown: async (hosts, names) =>
     (await entriesOf(hosts, logged.nodeDown)).filter(({ nodeId }) => names.has(nodeId)).length,
   sessionsLost: async (hosts) => (await entriesOf(hosts, logged.sessionLost)).length,
@@ -27,6 +30,7 @@ export const shoal: Contender = {
 export const dockerSwarm: Contender = {
   kind: swarmMode,
   part: 'dockerd',
+  start: () => Promise.resolve(),
   // The engine logs this only at debug level, but keeps its last 256 events.
   async nodesMarkedDown([manager], names) {
     const { status, text } = await callSocket({

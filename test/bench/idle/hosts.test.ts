@@ -1,7 +1,8 @@
 /**
  * Runs one global service on many hosts, first with Shoal's bundled build and then with swarm mode on
  * the same engines, and prints what each costs when idle. `SHOAL_BENCH=full` runs 4 and 30 hosts (or
- * `SHOAL_BENCH_HOSTS`) and watches longer. docs/development/benchmarks.md has the method.
+ * `SHOAL_BENCH_HOSTS`) and watches longer. Three are managers, or `SHOAL_BENCH_MANAGERS`.
+ * docs/development/benchmarks.md has the method.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
@@ -29,7 +30,7 @@ const isFull = process.env['SHOAL_BENCH'] === 'full';
 const sizes = (process.env['SHOAL_BENCH_HOSTS'] ?? (isFull ? '4,30' : '4')).split(',').map(Number);
 const settleMs = isFull ? 30_000 : 2_000;
 const watchMs = isFull ? 30_000 : 5_000;
-const managers = 3;
+const managers = Number(process.env['SHOAL_BENCH_MANAGERS'] ?? 3);
 const turns = 6;
 
 /** One column of the table, by the names of the rows. */
@@ -39,20 +40,26 @@ test.each(sizes)(
   'on %i hosts, Shoal marks no node down and replaces no task',
   async (count) => {
     if (!(count > managers))
-      throw new Error('SHOAL_BENCH_HOSTS: give numbers from 4, such as 4,30');
+      throw new Error('SHOAL_BENCH_HOSTS: give more hosts than managers, such as 4,30');
     await using stack = new AsyncDisposableStack();
     stack.use(await raiseSharedLimits(count));
     progress(`starting ${String(count)} engines`);
+    const startMs = performance.now();
     const bed = stack.use(await Testbed.start({ hosts: count, withDaemons: false }));
-    progress('pulling the image and starting the daemons');
+    const enginesMs = performance.now() - startMs;
+    progress('pulling the image');
     const program = await installClient(bed.host(1).node.directory);
     await inTurns(bed.hosts, turns, async (host) => {
       outputOf(await host.dockerOfEngine('pull', bed.image));
       host.node.program = program;
-      await host.startDaemon({ '--log-level': 'info' });
     });
-    const ours = await measure(shoal, bed);
+    const ours = await measure(shoal, bed, enginesMs);
     expect.soft(ours).toMatchObject({ 'healthy nodes marked down': 0, 'tasks replaced': 0 });
+    progress('running shoal doctor');
+    const doctor = await bed.host(1).shoal('doctor');
+    progress(doctor.stdout);
+    expect.soft(doctor.code).toBe(0);
+    expect.soft(doctor.stdout).not.toMatch(/incomplete/i);
 
     progress('removing Shoal');
     await inTurns(bed.hosts.slice(managers), turns, removeShoal);
@@ -60,7 +67,7 @@ test.each(sizes)(
     await inTurns(bed.hosts, turns, async ({ engine }) => {
       await engine.exec('conntrack', ['-F']);
     });
-    const theirs = await measure(dockerSwarm, bed);
+    const theirs = await measure(dockerSwarm, bed, enginesMs);
     const rows = Object.keys(ours).map((row) => [row, theirs[row] ?? '', ours[row]]);
     const table = [
       [`${String(count)} hosts`, 'swarm mode', 'Shoal'],
@@ -72,12 +79,18 @@ test.each(sizes)(
   1_800_000,
 );
 
-async function measure(contender: Contender, bed: Testbed): Promise<Column> {
+async function measure(contender: Contender, bed: Testbed, enginesMs: number): Promise<Column> {
   const { kind } = contender;
   const { hosts } = bed;
+  progress(`${kind.name}: starting`);
+  const launchMs = performance.now();
+  await inTurns(hosts, turns, (host) => contender.start(host));
+  const startedMs = performance.now();
   progress(`${kind.name}: forming the cluster`);
   const nodes = hosts.map((host) => ({ socketPath: kind.socketPath(host), address: host.address }));
   const names = await formCluster(nodes, managers);
+  const joinedMs = performance.now();
+  progress(`${kind.name}: creating the service`);
   const [{ socketPath }] = nodes;
   const lostInJoins = await contender.sessionsLost(hosts);
   await callApi(socketPath, 'POST', '/networks/create', { Name: 'back', Driver: 'overlay' });
@@ -89,13 +102,15 @@ async function measure(contender: Contender, bed: Testbed): Promise<Column> {
     EndpointSpec: { Ports: [{ Protocol: 'tcp', TargetPort: 80, PublishedPort: 8080 }] },
   });
   await untilCount('tasks running', hosts.length, () => runningTasks(socketPath));
-  const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
-  progress(`${kind.name}: the service runs everywhere after ${seconds} s; watching the idle hosts`);
+  const seconds = secondsText(performance.now() - startMs);
+  progress(`${kind.name}: the service runs everywhere after ${seconds}; watching the idle hosts`);
 
   await sleep(settleMs);
   const costs = await costsOf(hosts, watchMs);
   const column = {
-    'the service runs everywhere after': `${seconds} s`,
+    'all hosts started and joined': secondsText(enginesMs + joinedMs - launchMs),
+    'of that: engines, daemons, joins': [enginesMs, startedMs - launchMs, joinedMs - startedMs].map(secondsText).join(', '),
+    'the service runs everywhere after': seconds,
     'healthy nodes marked down': await contender.nodesMarkedDown(hosts, names),
     'lost sessions': (await contender.sessionsLost(hosts)) - lostInJoins,
     'tasks replaced': (await listOf(socketPath, '/tasks')).length - hosts.length,
@@ -104,6 +119,10 @@ async function measure(contender: Contender, bed: Testbed): Promise<Column> {
   for (const [row, value] of Object.entries(column))
     progress(`${kind.name}: ${row}: ${String(value)}`);
   return column;
+}
+
+function secondsText(ms: number): string {
+  return `${(ms / 1000).toFixed(1)} s`;
 }
 
 function costRows(

@@ -71,12 +71,13 @@ export class ShoalNode implements AsyncDisposable {
   /**
    * Restarts the daemon on the same data root and waits until it responds.
    * @param options extra daemon flags
+   * @param until `socket` starts no client process, whose CPU would count in a benchmark
    */
-  async start(options: Readonly<Record<string, string>> = {}): Promise<void> {
+  async start(options: Readonly<Record<string, string>> = {}, until: 'status' | 'socket' = 'status'): Promise<void> {
     const daemon = this.spawnDaemon(options);
     this.#daemon = daemon;
     const deadlineMs = performance.now() + answerLimitMs;
-    while (!(await this.#answers())) {
+    while (!(await this.#answers(until))) {
       if (daemon.exitCode !== null || performance.now() > deadlineMs)
         throw new Error(this.#complaint());
       await sleep(50);
@@ -174,7 +175,7 @@ export class ShoalNode implements AsyncDisposable {
    * True if the daemon responds. It tries the socket first, because a `shoal status` process would
    * compete with the starting daemon for CPU.
    */
-  async #answers(): Promise<boolean> {
+  async #answers(until: 'status' | 'socket'): Promise<boolean> {
     const socket = connect(this.socketPath);
     try {
       await once(socket, 'connect');
@@ -183,7 +184,7 @@ export class ShoalNode implements AsyncDisposable {
     } finally {
       socket.destroy();
     }
-    return (await this.shoal('status')).code === 0;
+    return until === 'socket' || (await this.shoal('status')).code === 0;
   }
 
   /**
