@@ -9,7 +9,7 @@ interface TimeLimit {
   readonly error?: () => Error;
 }
 
-interface Deadline extends TimeLimit {
+export interface Deadline extends TimeLimit {
   readonly signal: AbortSignal;
 }
 
@@ -25,7 +25,7 @@ export function withDeadline<T>(
   return abortAfter(deadline, (signal) => deadline.clock.sleep(deadline.durationMs, signal), work);
 }
 
-interface StallLimit extends Deadline {
+export interface StallLimit extends Deadline {
   /** Returns a value that changes whenever the work advances. Each change starts `durationMs` again. */
   readonly progress?: () => unknown;
   /** Called whenever the limit moves because this process runs late. */

@@ -1,12 +1,11 @@
-import type { Clock } from '../../common/ports/clock.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
-import { withStallLimit } from '../../common/run/deadline.ts';
+import { withStallLimit, type StallLimit } from '../../common/run/deadline.ts';
 import type { Attempt } from './judge/observation.ts';
 
 /** Runs `work` within a deadline, even if it ignores its signal, and turns an expected failure into text. @throws the signal's reason */
 export async function attempt<Value>(
-  deadline: { readonly clock: Clock; readonly durationMs: number; readonly signal: AbortSignal },
+  deadline: StallLimit,
   work: (signal: AbortSignal) => Promise<Value>,
 ): Promise<Attempt<Value>> {
   try {

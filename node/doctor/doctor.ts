@@ -21,12 +21,10 @@ import { trafficObstacle } from './judge/traffic-checks.ts';
 import { planCluster, planLocal, type Plan, type PlannedNode } from './plan.ts';
 import { trafficPartMs } from './traffic-prober.ts';
 
-// Deadlines in milliseconds. A run reads the cluster, then inspects the nodes while it probes the paths in three steps: 10.5 s at most.
-// It then tests containers' traffic in three more steps, on the nodes that have answered.
 const clusterReadMs = 3000;
-const inspectMs = inspectionPartMs + 1500;
-const probeStepMs = 2500;
-const trafficStepMs = trafficPartMs + 1000;
+/** A node must give its first answer in this time. It is then known to be alive, and gets `stepMs` for each step. */
+const firstAnswerMs = inspectionPartMs + 1500;
+const stepMs = trafficPartMs + 3000;
 
 export interface DoctorParts {
   readonly control: Pick<NodeControl, 'facts' | 'cluster'>;
@@ -40,7 +38,6 @@ export interface DoctorParts {
 /** Makes one call to a node, within a deadline. */
 type Ask = <Value>(
   node: PlannedNode,
-  deadlineMs: number,
   call: (client: DiagnosisClient, options: CallOptions) => Promise<Value>,
 ) => Promise<Attempt<Value>>;
 
@@ -59,15 +56,9 @@ export class Doctor {
    * of the context's signal
    */
   async run(context: RequestContext): Promise<DoctorReport> {
-    const { control, local, clock } = this.#parts;
-    const selfId = control.facts().nodeId;
+    const { clock } = this.#parts;
     const plan = await this.#plan(context);
-    const ask: Ask = ({ id }, deadlineMs, call) =>
-      attempt({ clock, durationMs: deadlineMs, signal: context.signal }, async (signal) => {
-        const isSelf = id === selfId || plan.scope.kind !== 'cluster';
-        const client = isSelf ? local : diagnosisClient(control.cluster().channelTo(id));
-        return await call(client, { signal, deadlineMs });
-      });
+    const ask = this.#asker(plan.scope, context.signal);
     const [inspected, probed] = await Promise.all([
       Promise.all(
         plan.nodes.map(async (node) => ({
@@ -85,6 +76,31 @@ export class Doctor {
       traffic: traffic.get(node.id),
     }));
     return reportOf({ ...plan, nodes, nowMs: clock.wallMs() });
+  }
+
+  /** A node that has missed a deadline is not asked again, so it delays a run only once. */
+  #asker(scope: Scope, signal: AbortSignal): Ask {
+    const { control, local, clock } = this.#parts;
+    const selfId = control.facts().nodeId;
+    const alive = new Set<string>();
+    const late = new Map<string, string>();
+    return async ({ id }, call) => {
+      const error = late.get(id);
+      if (error !== undefined) return { error };
+      const startMs = clock.nowMs();
+      const durationMs = alive.has(id) ? stepMs : firstAnswerMs;
+      // The answer to a concurrent call extends this one to `stepMs`.
+      const progress = (): number =>
+        alive.has(id) ? Math.min(clock.nowMs() - startMs, stepMs - durationMs) : 0;
+      const result = await attempt({ clock, durationMs, signal, progress }, async (inner) => {
+        const isSelf = id === selfId || scope.kind !== 'cluster';
+        const client = isSelf ? local : diagnosisClient(control.cluster().channelTo(id));
+        return await call(client, { signal: inner, deadlineMs: stepMs });
+      });
+      if (result.error === undefined) alive.add(id);
+      else if (clock.nowMs() - startMs >= durationMs) late.set(id, result.error);
+      return result;
+    };
   }
 
   async #plan(context: RequestContext): Promise<Plan> {
@@ -111,7 +127,7 @@ export class Doctor {
     const { clock } = this.#parts;
     const vxlanPort = scope.kind === 'cluster' ? scope.vxlanPort : 0;
     const request = newInspectRequest({ dial: node.dial, vxlanPort });
-    return ask(node, inspectMs, async (client, options) => {
+    return ask(node, async (client, options) => {
       const askedAtMs = clock.wallMs();
       const facts = await client.inspect(request, options);
       return { facts, askedAtMs, returnedAtMs: clock.wallMs() };
@@ -129,9 +145,7 @@ export class Doctor {
     const run = newProbeRun({ token });
     const peers = nodes.filter(({ dataPathAddress }) => dataPathAddress !== '');
     const started = await Promise.all(
-      peers.map((node) =>
-        ask(node, probeStepMs, (client, options) => client.recordProbes(run, options)),
-      ),
+      peers.map((node) => ask(node, (client, options) => client.recordProbes(run, options))),
     );
     const sent = await Promise.all(
       peers.map((node, index) => {
@@ -143,7 +157,7 @@ export class Doctor {
         });
         const source = node.dataPathAddress;
         const request = newSendProbesRequest({ token, source, targets, mtuBytesMax });
-        return ask(node, probeStepMs, async (client, options) => {
+        return ask(node, async (client, options) => {
           return (await client.sendProbes(request, options)).mtuBytes;
         });
       }),
@@ -151,9 +165,7 @@ export class Doctor {
     const results = peers.map(async (node, index): Promise<[string, Probed]> => {
       const error = started[index]?.error;
       if (error !== undefined) return [node.id, { sent: sent[index], received: { error } }];
-      const collected = await ask(node, probeStepMs, (client, options) =>
-        client.collectProbes(run, options),
-      );
+      const collected = await ask(node, (client, options) => client.collectProbes(run, options));
       const received =
         collected.error === undefined ? { value: collected.value.arrivals } : collected;
       return [node.id, { sent: sent[index], received, sources: collected.value?.sources }];
@@ -171,9 +183,7 @@ export class Doctor {
     const started = await Promise.all(
       nodes.map(async (node) => ({
         node,
-        start: await ask(node, trafficStepMs, (client, options) =>
-          client.traceTraffic(request, options),
-        ),
+        start: await ask(node, (client, options) => client.traceTraffic(request, options)),
       })),
     );
     const sending = started.map(async ({ node, start }) => ({
@@ -181,14 +191,14 @@ export class Doctor {
       start,
       sent:
         start.error === undefined
-          ? await ask(node, trafficStepMs, (client, options) => client.sendTraffic(run, options))
+          ? await ask(node, (client, options) => client.sendTraffic(run, options))
           : start,
     }));
     const results = (await Promise.all(sending)).map(
       async ({ node, start, sent }): Promise<[string, Attempt<Traffic>]> => {
         if (start.error !== undefined) return [node.id, start];
         const { probes, omissions } = sent.value ?? { probes: [], omissions: [sent.error] };
-        const traffic = await ask(node, trafficStepMs, async (client, options) => {
+        const traffic = await ask(node, async (client, options) => {
           const { traces } = await client.collectTraffic(run, options);
           const { trialError } = start.value;
           const counted = probes.filter(({ network }) => network !== '' || trialError === '');

@@ -6,8 +6,8 @@ import { TaskGroup } from '../../common/run/task-group.ts';
 import { KernelTools } from '../../worker/network/kernel-tools.ts';
 import { untilStalled } from '../../common/run/deadline.ts';
 
-/** How long a node records the probes of one `shoal doctor` run. */
-export const doctorRecordingMs = 15_000;
+/** How long a node records the probes of one `shoal doctor` run. It outlasts two steps of the slowest node. */
+export const doctorRecordingMs = 45_000;
 /** Concurrent `shoal doctor` recordings on one node. */
 const maxDoctorRecordings = 8;
 

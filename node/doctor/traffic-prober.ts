@@ -20,7 +20,7 @@ import { readTraces, traceLines, tracePayload } from './trace-format.ts';
 import { planTraffic, testedNetworksMax, type Sender } from './traffic-plan.ts';
 
 /** How long a node may take to set up the trial network, and to send its probes. Milliseconds. */
-export const trafficPartMs = 5000;
+export const trafficPartMs = 17_000;
 /** How long `collect` waits for the removal of the trial network, which continues afterwards. */
 const removalMs = 1500;
 

@@ -33,8 +33,8 @@ async function run(
   facts: Partial<NodeFacts>,
   api: object = {},
   engine: InspectorParts['engine'] = { info: hang, imageStore: { disk: hang } },
+  clock = new VirtualClock(),
 ) {
-  const clock = new VirtualClock();
   const commands = new FakeKernel({ address: '10.0.0.1' });
   commands.missing.add('nft');
   const udp = { send: hang, isBound: () => Promise.resolve(false) };
@@ -145,6 +145,24 @@ test('a run ends in time when nodes hang, and names an old one', async () => {
   expect(of('data-ports')).toMatchObject([
     { Nodes: ['n1'], Message: 'not checked: the nft command is not installed' },
     { Nodes: ['n2', 'n3'], Status: 'skipped' },
+  ]);
+});
+
+test('a slow node that has answered once gets time for every step', async () => {
+  const clock = new VirtualClock();
+  const answers = {
+    inspect: newHostFacts(),
+    sendProbes: { mtuBytes: 1500 },
+    collectProbes: { arrivals: [], sources: [] },
+  };
+  const unary = async ({ name }: { name: string }) => {
+    await clock.sleep(name.endsWith('recordProbes') ? 5000 : 15_000, signal);
+    return answers[name.split('/')[1]] ?? {};
+  };
+  const { of } = await run({ controlAvailable: true }, clusterOf([{}], unary), undefined, clock);
+  expect(of('nodes')).toEqual([]);
+  expect(of('data-ports')?.filter(({ Status }) => Status === 'skipped')).toMatchObject([
+    { Nodes: ['n1'] },
   ]);
 });
 
