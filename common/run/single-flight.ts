@@ -13,6 +13,10 @@ interface Flight<T> {
 export class SingleFlight<T> {
   readonly #flights = new Map<string, Flight<T>>();
 
+  has(key: string): boolean {
+    return this.#flights.has(key);
+  }
+
   /**
    * Joins the running work for `key`, or starts `work`. The work is aborted when its last caller
    * aborts.

@@ -1,4 +1,7 @@
 import { invariant } from '../pure/invariant.ts';
+import type { Deadline } from './deadline.ts';
+
+const woken = new Error('woken before the time was up');
 
 /**
  * A condition variable: `notify` tells the waiters that the state they watch may have changed.
@@ -10,6 +13,8 @@ export class Wakeup {
   #isNotified = false;
   #isConsumerWaiting = false;
   #waiters: (() => void)[] = [];
+  /** Cancels the timer of `waitUpTo`. It is reused, because a new signal costs more than most polls. */
+  #timer: AbortController | undefined;
 
   notify(): void {
     this.#isNotified = true;
@@ -31,6 +36,27 @@ export class Wakeup {
       this.#isConsumerWaiting = false;
     }
     this.#isNotified = false;
+  }
+
+  /**
+   * Like `wait`, but for at most `durationMs`. @returns false if that time has passed
+   * @throws the reason of `signal` if it has aborted before the call
+   */
+  async waitUpTo({ clock, durationMs, signal }: Omit<Deadline, 'error'>): Promise<boolean> {
+    signal.throwIfAborted();
+    const timer = (this.#timer ??= new AbortController());
+    const time = { isUp: false };
+    const expire = (): void => {
+      if (this.#isNotified || timer.signal.aborted) return;
+      time.isUp = true;
+      this.notify();
+    };
+    clock.sleep(durationMs, timer.signal).then(expire, expire);
+    await this.wait(signal);
+    if (time.isUp) return false;
+    timer.abort(woken);
+    this.#timer = undefined;
+    return true;
   }
 
   /**

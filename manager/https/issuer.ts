@@ -1,5 +1,4 @@
 import { isShoalError } from '../../common/pure/errors.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { isRehearsal } from '../store/cluster-restore.ts';
@@ -65,8 +64,7 @@ export class CertificateIssuer {
     });
     try {
       while (!group.signal.aborted) {
-        const deadline = { clock, durationMs: this.#pass(group), signal: group.signal };
-        await withDeadline(deadline, (inner) => this.#wakeup.wait(inner));
+        await this.#wakeup.waitUpTo({ clock, durationMs: this.#pass(group), signal: group.signal });
       }
     } finally {
       stopWatching();

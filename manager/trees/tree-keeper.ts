@@ -7,7 +7,6 @@ import type { ByteStream } from '../../common/ports/streams.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { treeStream } from '../../common/pure/tree-mounts.ts';
 import { encodeUtf8, readUtf8 } from '../../common/pure/utf8.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
 import { SingleFlight } from '../../common/run/single-flight.ts';
 import { acceptedStream, connectWithHello } from '../../proto/streams/connect.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
@@ -60,7 +59,7 @@ export class TreeKeeper implements TreeCopies {
         log.at('warn', 'cannot keep a copy of every file tree; retrying', { error });
       trouble = error?.message ?? '';
       const durationMs = error === undefined ? passIntervalMs : retryMs;
-      await withDeadline({ clock, durationMs, signal }, (inner) => this.changed.wait(inner));
+      await this.changed.waitUpTo({ clock, durationMs, signal });
     }
   }
 

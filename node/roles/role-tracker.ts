@@ -6,7 +6,6 @@ import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { asId } from '../../common/pure/ids.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { Random } from '../../common/pure/random.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { SessionMessage } from '../../proto/gen/dispatcher.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
@@ -248,7 +247,7 @@ export class RoleTracker {
     const { clock, random } = this.#parts;
     const durationMs = jitterAround(backoffMs(retryBackoff, this.#verifyRetries), random);
     this.#verifyRetries += 1;
-    await withDeadline({ clock, durationMs, signal }, (inner) => this.#changed.wait(inner));
+    await this.#changed.waitUpTo({ clock, durationMs, signal });
   }
 
   async #expel(reason: string): Promise<void> {

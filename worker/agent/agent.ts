@@ -147,6 +147,8 @@ export class Agent implements AsyncDisposable {
   readonly #applier: EndpointApplier;
   readonly #incarnation: string;
   readonly #engineChanged = new Wakeup();
+  /** The engine's part of the description, while no event has outdated it. The engine starts programs to compile it. */
+  #engineFacts: Promise<NodeDescription> | undefined;
   /**
    * The newest endpoints version that the proxy, the kernel data plane and DNS have all applied.
    */
@@ -365,7 +367,7 @@ export class Agent implements AsyncDisposable {
   async #followEngine(signal: AbortSignal): Promise<void> {
     for await (const event of this.#parts.executor.events(signal)) {
       this.#tasks.handle(event);
-      if (event.kind !== 'container') this.#engineChanged.notify();
+      if (event.kind !== 'container') this.#askEngineAgain();
     }
   }
 
@@ -379,7 +381,7 @@ export class Agent implements AsyncDisposable {
       if (!isComplete(this.#description)) this.#askAgainLater();
       await this.#engineChanged.wait(signal);
       if (signal.aborted) return;
-      this.#description = await this.#describe(signal);
+      this.#description = await this.#describe(signal, this.#engineFacts);
       this.#session?.describe(this.#description);
     }
   }
@@ -410,19 +412,25 @@ export class Agent implements AsyncDisposable {
     this.#group.spawn('asking the engine again', async (signal) => {
       await this.#pause(describeRetryMs, signal);
       this.#isAskingAgain = false;
-      this.#engineChanged.notify();
+      this.#askEngineAgain();
     });
+  }
+
+  #askEngineAgain(): void {
+    this.#engineFacts = undefined;
+    this.#engineChanged.notify();
   }
 
   async #pause(durationMs: number, signal: AbortSignal): Promise<void> {
     await this.#parts.clock.sleep(durationMs, signal).catch(() => undefined);
   }
 
-  async #describe(signal: AbortSignal): Promise<NodeDescription> {
+  async #describe(signal: AbortSignal, known?: Promise<NodeDescription>): Promise<NodeDescription> {
     const { clock, executor, volumes, describe } = this.#parts;
     const deadline = { clock, durationMs: describeDeadlineMs, signal };
     const description = await withDeadline(deadline, async (inner) => {
-      const described = await executor.describe(inner);
+      this.#engineFacts = known ?? executor.describe(inner);
+      const described = await this.#engineFacts;
       // The managers must know the node's volumes before they place a task on it.
       if (volumes !== undefined) await volumes.inventory.whenTried(inner);
       return described;

@@ -1,8 +1,8 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
+import { pollDelayMs } from '../../common/run/poll-delay.ts';
 import type { Endpoint, EndpointSet } from '../../proto/gen/dispatcher.ts';
 import { NodeHealth, type PortFailure, type ProxyHttp } from '../../proto/gen/node.ts';
 import type { RouteSettings } from '../../proto/gen/specs.ts';
@@ -139,10 +139,11 @@ export class IngressPorts implements EndpointServer {
    * until `signal` aborts.
    */
   async run(signal: AbortSignal): Promise<void> {
-    const deadline = { clock: this.#parts.clock, durationMs: boundPortsPollMs, signal };
+    const { clock } = this.#parts;
     while (!signal.aborted) {
+      const durationMs = pollDelayMs(clock, boundPortsPollMs);
       if (this.#sets.length === 0) await this.#changed.wait(signal);
-      else await withDeadline(deadline, (inner) => this.#changed.wait(inner));
+      else await this.#changed.waitUpTo({ clock, durationMs, signal });
       try {
         await this.#serial.run(async () => {
           if (this.#isOutdated()) await this.#send(signal);

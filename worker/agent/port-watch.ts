@@ -3,6 +3,7 @@ import type { TaskSockets } from '../../common/ports/task-sockets.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import type { Listener } from '../../common/pure/listeners.ts';
 import { taskWarning } from '../../common/pure/node-warnings.ts';
+import { pollDelayMs } from '../../common/run/poll-delay.ts';
 import type { Assignment, EndpointSet } from '../../proto/gen/dispatcher.ts';
 import { PortProtocol } from '../../proto/gen/specs.ts';
 import type { ContainerView } from '../executor/contract.ts';
@@ -66,17 +67,17 @@ export class PortWatch {
   async run(signal: AbortSignal): Promise<void> {
     const { clock, state } = this.#parts;
     for (;;) {
-      const endMs = clock.nowMs() + roundMs;
+      const endMs = clock.nowMs() + pollDelayMs(clock, roundMs);
       const ids = new Set(
         [...state().assignments.keys()].filter((id) => this.#portsOf(id).length > 0),
       );
       for (const id of this.#checks.keys()) if (!ids.has(id)) this.#checks.delete(id);
-      for (const id of ids) {
+      for (const [index, id] of [...ids].entries()) {
+        if (index > 0) await clock.sleep(checkPauseMs, signal);
         await this.#check(id, signal).catch((error: unknown) => {
           if (!isShoalError(error)) throw error;
           this.#checks.delete(id);
         });
-        await clock.sleep(checkPauseMs, signal);
       }
       await clock.sleep(Math.max(0, endMs - clock.nowMs()), signal);
     }

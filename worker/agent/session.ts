@@ -3,7 +3,6 @@ import { limits } from '../../common/pure/limits.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { RpcChannel } from '../../common/ports/rpc.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import {
@@ -266,10 +265,7 @@ export class Session {
     const isPingFirst = this.#hasChoice && leftMs > pingMs;
     const deadline = { clock, durationMs: isPingFirst ? pingMs : Math.max(0, leftMs), signal };
     const dueAtMs = clock.nowMs() + deadline.durationMs;
-    const isAsked = await withDeadline(deadline, async (inner) => {
-      await this.#beatDue.wait(inner);
-      return !inner.aborted;
-    });
+    const isAsked = await this.#beatDue.waitUpTo(deadline);
     signal.throwIfAborted();
     return { ping: isPingFirst && !isAsked, lateMs: clock.nowMs() - dueAtMs };
   }

@@ -1,5 +1,4 @@
 import type { Clock } from '../../common/ports/clock.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
 import type { Wakeup } from '../../common/run/wakeup.ts';
 import { backoffMs } from '../../common/pure/backoff.ts';
 import { deadlines } from '../deadlines.ts';
@@ -41,8 +40,7 @@ export class StopRetry {
   async wait(kicked: Wakeup, signal: AbortSignal): Promise<boolean> {
     const durationMs = this.#nextAtMs - this.#clock.nowMs();
     if (durationMs <= 0) return true;
-    const deadline = { clock: this.#clock, durationMs, signal };
-    await withDeadline(deadline, (inner) => kicked.wait(inner));
+    await kicked.waitUpTo({ clock: this.#clock, durationMs, signal });
     return false;
   }
 }

@@ -3,7 +3,7 @@ import { limits } from '../../common/pure/limits.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { TaskSockets } from '../../common/ports/task-sockets.ts';
-import { withDeadline, withStallLimit } from '../../common/run/deadline.ts';
+import { withStallLimit } from '../../common/run/deadline.ts';
 import type { Permit, Semaphore } from '../../common/run/semaphore.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { Assignment, FoundIdentity } from '../../proto/gen/dispatcher.ts';
@@ -559,8 +559,7 @@ export class TaskRunner {
     while (!isSettled(this.#assignment, foundIdentity(this.#assignment, source))) {
       this.#identify(source);
       this.#progress("waiting for the managers to place the image's volumes");
-      const deadline = { clock: this.#parts.clock, durationMs: checkPollMs, signal };
-      await withDeadline(deadline, (inner) => this.#kicked.wait(inner));
+      await this.#kicked.waitUpTo({ clock: this.#parts.clock, durationMs: checkPollMs, signal });
       signal.throwIfAborted();
     }
     this.#identified = this.#assignment;
@@ -687,8 +686,7 @@ export class TaskRunner {
 
   async #lookAgainSoon(signal: AbortSignal, pauseMs = engineRetryMs): Promise<void> {
     const durationMs = this.#sharing ? Math.min(pauseMs, sharePollMs) : pauseMs;
-    const deadline = { clock: this.#parts.clock, durationMs, signal };
-    await withDeadline(deadline, (inner) => this.#kicked.wait(inner));
+    await this.#kicked.waitUpTo({ clock: this.#parts.clock, durationMs, signal });
     this.kick();
   }
 

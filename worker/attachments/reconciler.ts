@@ -4,7 +4,6 @@ import type { Log } from '../../common/ports/log.ts';
 import { equalBytes } from '../../common/pure/bytes.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { NodeAttachment } from '../../proto/gen/attachments.ts';
@@ -136,7 +135,7 @@ export class AttachmentReconciler {
     let waitMs: number | undefined;
     while (!signal.aborted) {
       if (waitMs === undefined) await this.#wakeup.wait(signal);
-      else await withDeadline({ clock, durationMs: waitMs, signal }, (s) => this.#wakeup.wait(s));
+      else await this.#wakeup.waitUpTo({ clock, durationMs: waitMs, signal });
       if (signal.aborted) return;
       const pass = this.#nextPass;
       this.#nextPass = Promise.withResolvers();

@@ -13,6 +13,8 @@ export interface BridgeReconcilerParts {
   readonly clock: Clock;
   readonly topology: () => Topology | undefined;
   readonly sets: () => Iterable<EndpointSet>;
+  /** True while the network is being set up for a container, which on a slow host outlasts `touch`. */
+  readonly isAwaited: (networkId: string) => boolean;
   readonly isRouted: () => boolean;
   /** True when the network's subnet overlaps no address that the host uses. */
   readonly isHarmless: (network: NodeNetwork) => boolean;
@@ -226,6 +228,7 @@ export class BridgeReconciler {
   }
 
   #isRecent(networkId: string): boolean {
+    if (this.#parts.isAwaited(networkId)) return true;
     const usedAtMs = this.#usedAtMs.get(networkId) ?? Number.NEGATIVE_INFINITY;
     return this.#parts.clock.nowMs() - usedAtMs < bridgeSpareMs;
   }

@@ -28,6 +28,7 @@ import { emptyTableLines, nftLines } from '../dataplane/kernel/nft-script.ts';
 import {
   needsKernelState,
   planKernelState,
+  planPeers,
   sendsEncrypted,
   type NodePlan,
 } from '../dataplane/kernel/node-plan.ts';
@@ -183,12 +184,20 @@ export class KernelState {
     await copy.sync(signal);
   }
 
-  /** Writes what has changed for some services, without reading the kernel. */
-  async update(serviceIds: readonly string[], signal: AbortSignal): Promise<void> {
-    await this.#exclusive(async (plan) => {
-      if (plan === undefined) return await this.#sync(plan, signal);
-      const { sets } = this.#parts.desired();
-      const owners = serviceIds.map((id) => {
+  /** Writes what has changed for some services, and for new peers if there are any, without reading the kernel. */
+  async update(
+    serviceIds: readonly string[],
+    signal: AbortSignal,
+    hasNewPeers = false,
+  ): Promise<void> {
+    await this.#exclusive(async (before) => {
+      if (before === undefined || (hasNewPeers && !needsKernelState(before)))
+        return await this.#sync(before, signal);
+      const { sets, topology } = this.#parts.desired();
+      const plan = hasNewPeers ? { ...before, peers: planPeers(before.tunnel, topology) } : before;
+      const ids = hasNewPeers ? [nodeOwner, ...sets.keys(), ...serviceIds] : serviceIds;
+      const owners = ids.map((id) => {
+        if (id === nodeOwner) return [id, nodeEntries(plan)] as const;
         const set = sets.get(id);
         return [id, set === undefined ? [] : serviceEntries(set, plan, this.#facts())] as const;
       });

@@ -10,7 +10,6 @@ import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { isEncrypted } from '../../common/pure/network-kinds.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
 import { SingleFlight } from '../../common/run/single-flight.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
@@ -25,6 +24,7 @@ import type { OpenPort } from '../dataplane/firewall/openings.ts';
 import { vrrpPeers } from '../dataplane/floating/election.ts';
 import {
   hasMesh,
+  onlyAddsPeers,
   overlayMtu,
   routedBridgeName,
   type NodePlan,
@@ -130,6 +130,7 @@ export class NodeNetworks implements NetworkSink {
       bridges: this.#bridges,
       topology: () => this.#topology,
       sets: () => this.#sets.values(),
+      isAwaited: (networkId) => this.#making.has(networkId),
       isRouted: () => this.#isCapable,
       isHarmless: (network) => parts.guard.refusal({ ...network, guarded: true }) === undefined,
       mtuBytes: async (signal) =>
@@ -289,9 +290,10 @@ export class NodeNetworks implements NetworkSink {
   }
 
   async apply(update: NetworkUpdate, signal: AbortSignal): Promise<void> {
-    const isWhole = update.complete || update.topology !== undefined;
+    const isJoin = onlyAddsPeers(this.#parts.nodeId, this.#topology, update.topology);
+    const isWhole = update.complete || (update.topology !== undefined && !isJoin);
     if (update.complete) this.#sets.clear();
-    if (isWhole) this.#topology = update.topology;
+    if (isWhole || isJoin) this.#topology = update.topology;
     if (update.topology?.floating.length) this.#firewall.openingsChanged();
     for (const serviceId of update.remove) this.#sets.delete(serviceId);
     const mayFreeBridge = update.put.some((set) =>
@@ -304,7 +306,8 @@ export class NodeNetworks implements NetworkSink {
     const changed = [...update.remove, ...update.put.map(({ serviceId }) => serviceId)];
     try {
       if (this.#isCapable)
-        await (isWhole ? this.#syncTopology(signal) : this.#kernel.update(changed, signal));
+        await (isWhole ? this.#syncTopology(signal) : this.#kernel.update(changed, signal, isJoin));
+      if (isJoin) this.#encryption.requestPass();
     } catch (error) {
       if (this.#dependsOnKernel) throw error;
       this.#repairLater(error, signal);
@@ -534,6 +537,7 @@ export class NodeNetworks implements NetworkSink {
         await this.#kernel.sync(signal);
       }
       if (isOverlay) await this.#firewall.whenOpened(signal);
+      this.#bridgeReconciler.touch(network.id);
       this.#ready.add(network.id);
     } catch (cause) {
       if (!isShoalError(cause) || cause.code.startsWith('engine') || signal.aborted) throw cause;
@@ -605,7 +609,7 @@ export class NodeNetworks implements NetworkSink {
       const gapMs = Math.min(2 * (clock.nowMs() - startedAtMs), bridgeSpareMs);
       await clock.sleep(Math.max(gapMs, networkPassGapMs), signal);
       const durationMs = isSettled ? Math.max(0, periodEndsAtMs - clock.nowMs()) : bridgeSpareMs;
-      await withDeadline({ clock, durationMs, signal }, (inner) => this.#kicked.wait(inner));
+      await this.#kicked.waitUpTo({ clock, durationMs, signal });
     }
   }
 

@@ -2,7 +2,6 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Commands } from '../../common/ports/commands.ts';
 import { encryptedTunnelDevice, tunnelDevice } from '../../common/pure/data-plane.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
 import { pollDelayMs } from '../../common/run/poll-delay.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { needsKernelState, type NodePlan } from '../dataplane/kernel/node-plan.ts';
@@ -62,8 +61,11 @@ export class ReversePathWatch {
         nextRepairMs = Math.max(nextRepairMs, nowMs - repairBurst * repairGapMs) + repairGapMs;
         if (nextRepairMs > nowMs) await clock.sleep(nextRepairMs - nowMs, signal);
       }
-      const deadline = { clock, durationMs: pollDelayMs(clock, networkRulesCheckMs), signal };
-      await withDeadline(deadline, (inner) => this.#changed.wait(inner));
+      await this.#changed.waitUpTo({
+        clock,
+        durationMs: pollDelayMs(clock, networkRulesCheckMs),
+        signal,
+      });
     }
   }
 }

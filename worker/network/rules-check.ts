@@ -1,4 +1,5 @@
 import { TaskGroup } from '../../common/run/task-group.ts';
+import { pollDelayMs } from '../../common/run/poll-delay.ts';
 import { needsKernelState } from '../dataplane/kernel/node-plan.ts';
 import type { KernelState } from './kernel-state.ts';
 import { networkRulesCheckMs } from './limits.ts';
@@ -19,7 +20,7 @@ export async function keepRules(parts: RulesCheckParts, signal: AbortSignal): Pr
   let isMonitoring = false;
   await using group = new TaskGroup(signal);
   while (!group.signal.aborted) {
-    await clock.sleep(networkRulesCheckMs, group.signal);
+    await clock.sleep(pollDelayMs(clock, networkRulesCheckMs), group.signal);
     if (kernel.plan === undefined || !needsKernelState(kernel.plan)) continue;
     if (!isMonitoring) group.spawn('rule monitors', (inner) => monitors.run(inner));
     isMonitoring = true;

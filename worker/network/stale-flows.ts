@@ -33,14 +33,17 @@ export class StaleFlows {
 
   note(changes: readonly Change[], plan: NodePlan): void {
     this.#hostAddresses = plan.addresses;
+    const headOf = (key: string): string => key.slice(0, key.lastIndexOf(' . '));
+    // A new backend moves others to the next index, and their flows stay valid.
+    const kept = new Set(changes.map((one) => `${one.collection} ${headOf(one.key)} ${one.after}`));
     for (const { collection, key, before, after } of changes) {
-      const head = key.slice(0, key.lastIndexOf(' . '));
+      const head = headOf(key);
+      const hasLeft = before !== undefined && !kept.has(`${collection} ${head} ${before}`);
       if (collection === 'self' && after === undefined) this.#released.add(head);
-      if (collection === 'backends' && before !== undefined) this.#frontends.add(head);
+      if (collection === 'backends' && hasLeft) this.#frontends.add(head);
       if (collection === 'closed_ports' && after !== undefined) this.#frontends.add(key);
       // A UDP flow that began before the port had a rule is not translated.
-      if (collection === 'port_backends' && (before !== undefined || isUdp(head)))
-        this.#frontends.add(head);
+      if (collection === 'port_backends' && (hasLeft || isUdp(head))) this.#frontends.add(head);
     }
   }
 

@@ -2,7 +2,6 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Commands } from '../../common/ports/commands.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { Change } from '../dataplane/kernel/entries.ts';
 import { addressWithin, type NodePlan } from '../dataplane/kernel/node-plan.ts';
@@ -60,7 +59,7 @@ export class StaleState {
   async run(signal: AbortSignal): Promise<void> {
     const retry = { clock: this.#parts.clock, durationMs: networkRulesCheckMs, signal };
     while (!signal.aborted) {
-      if (this.#flows.isDue) await withDeadline(retry, (inner) => this.#pending.wait(inner));
+      if (this.#flows.isDue) await this.#pending.waitUpTo(retry);
       else await this.#pending.wait(signal);
       await this.#attempt(this.#flows.delete(signal));
       for (const [networkId, addresses] of this.#moved) {

@@ -1,7 +1,6 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { Presence, type EndpointSet, type NetworkMember } from '../../proto/gen/dispatcher.ts';
 import { deadlines } from '../deadlines.ts';
@@ -71,7 +70,7 @@ export class LostMembers {
       const durationMs = Math.ceil(nextMs - clock.nowMs());
       if (durationMs <= 0) await this.#resetDue(signal);
       else if (durationMs === Infinity) await this.#changed.wait(signal);
-      else await withDeadline({ clock, durationMs, signal }, (inner) => this.#changed.wait(inner));
+      else await this.#changed.waitUpTo({ clock, durationMs, signal });
     }
   }
 

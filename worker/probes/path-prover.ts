@@ -1,5 +1,4 @@
 import type { Clock } from '../../common/ports/clock.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
 import { pollDelayMs } from '../../common/run/poll-delay.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { PathEcho } from '../../proto/gen/node.ts';
@@ -100,7 +99,7 @@ export class PathProver {
         if (this.#paths.size === 0) await this.#woken.wait(signal);
         else {
           const durationMs = Math.max(burstPauseMs, Math.ceil(this.#step() - clock.nowMs()));
-          await withDeadline({ clock, durationMs, signal }, (inner) => this.#woken.wait(inner));
+          await this.#woken.waitUpTo({ clock, durationMs, signal });
         }
       }
     } finally {

@@ -34,6 +34,7 @@ export class Prober {
   /** The cancel functions of the probes sent in recent ticks, oldest tick first. */
   readonly #pending: (readonly (() => void)[])[] = [];
   #targets: TunnelPeers = { address: '', peers: new Map() };
+  #tickedAtMs = -Infinity;
 
   constructor(parts: ProberParts) {
     this.#parts = parts;
@@ -59,33 +60,26 @@ export class Prober {
           await this.#woken.wait(signal);
           continue;
         }
-        this.#tick(await this.#skipIdleTicks(signal));
-        // Missed ticks are not caught up, so each probe gets a full tick even after an event-loop
-        // stall.
-        await this.#parts.clock.sleep(probeTickMs, signal);
+        this.#tick(await this.#untilNextTick(signal));
       }
     } finally {
       this.#endProbes(0);
     }
   }
 
-  /** Sleeps until the detector has work. @returns the number of ticks that have passed */
-  async #skipIdleTicks(signal: AbortSignal): Promise<number> {
+  /**
+   * Sleeps until the detector has work. Missed ticks are not caught up, so each probe gets a full tick even after an event-loop stall.
+   * @returns the number of idle ticks that were left out
+   */
+  async #untilNextTick(signal: AbortSignal): Promise<number> {
     const { clock, detector } = this.#parts;
-    const { idleTicks } = detector;
-    if (idleTicks === 0) return 0;
-    const startMs = clock.nowMs();
-    const timer = { isOver: false };
-    const wake = (): void => {
-      timer.isOver = true;
-      this.#woken.notify();
-    };
-    // The timer is left to run out after an early wake-up, which is cheaper than an abort signal for each round.
-    clock.sleep(idleTicks * probeTickMs, signal).then(wake, wake);
-    while (!timer.isOver && !signal.aborted && detector.idleTicks > 0)
-      await this.#woken.wait(signal);
-    signal.throwIfAborted();
-    return timer.isOver ? idleTicks : Math.ceil((clock.nowMs() - startMs) / probeTickMs);
+    for (;;) {
+      const { idleTicks } = detector;
+      const passedMs = clock.nowMs() - this.#tickedAtMs;
+      const durationMs = (idleTicks + 1) * probeTickMs - passedMs;
+      if (durationMs <= 0) return Math.ceil(passedMs / probeTickMs) - 1;
+      if (!(await this.#woken.waitUpTo({ clock, durationMs, signal }))) return idleTicks;
+    }
   }
 
   #tick(skippedTicks: number): void {
@@ -98,11 +92,13 @@ export class Prober {
       probe.map((nodeId) =>
         sockets.probe({ from, to: peers.get(nodeId) ?? '' }, (outcome) => {
           detector.note(nodeId, outcome);
+          if (detector.idleTicks > 0) this.#woken.notify();
         }),
       ),
     );
     this.#endProbes(probeLifeTicks);
     if (changes.length > 0) changed(changes);
+    this.#tickedAtMs = this.#parts.clock.nowMs();
   }
 
   #endProbes(keptTicks: number): void {

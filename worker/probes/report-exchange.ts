@@ -2,7 +2,6 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { decodePeerReport, encodePeerReport, newPeerReport } from '../../proto/gen/node.ts';
 import type { PathEcho, PeerReport } from '../../proto/gen/node.ts';
@@ -131,7 +130,7 @@ export class ReportExchange {
         for (const address of this.#recipients(round)) socket.send(address, bytes);
         const durationMs = repeatsMs[this.#repeats] ?? limits.peerReportMs;
         this.#repeats += 1;
-        await withDeadline({ clock, durationMs, signal }, (inner) => this.#due.wait(inner));
+        await this.#due.waitUpTo({ clock, durationMs, signal });
       }
     } finally {
       this.#socket = undefined;

@@ -3,7 +3,6 @@ import type { Log } from '../../common/ports/log.ts';
 import type { HostVolume, VolumeContents, VolumeHost } from '../../proto/ports/volume-host.ts';
 import { equalBytes } from '../../common/pure/bytes.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import {
@@ -94,7 +93,7 @@ export class Inventory {
         await clock.sleep(Math.max(pauseMs, Math.min(clock.nowMs() - startedMs, 1000)), inner);
         const durationMs = this.#pollMs;
         this.#pollMs = Math.min(2 * durationMs, this.#current ? poll.maxMs : poll.failingMs);
-        await withDeadline({ clock, durationMs, signal: inner }, (timed) => this.#due.wait(timed));
+        await this.#due.waitUpTo({ clock, durationMs, signal: inner });
       }
     });
     group.spawn('unchanged copies', (inner) => this.#watchUnchanged(inner));

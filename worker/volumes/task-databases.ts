@@ -2,7 +2,6 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { isShoalError, lastingRefusal, ShoalError } from '../../common/pure/errors.ts';
 import { holdsNoData } from '../../common/pure/system-paths.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { Assignment } from '../../proto/gen/dispatcher.ts';
 import {
@@ -103,7 +102,7 @@ export class TaskDatabases {
           nextMs = Math.min(nextMs, run.dueMs);
         }
         const durationMs = Math.max(search.pauseMs, nextMs - clock.nowMs());
-        await withDeadline({ clock, durationMs, signal }, (timed) => this.#started.wait(timed));
+        await this.#started.waitUpTo({ clock, durationMs, signal });
         signal.throwIfAborted();
       }
     } catch (error) {

@@ -2,7 +2,6 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import type { LogMessage, LogOptions } from '../../../proto/ports/cluster-api.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { asId, type NodeId, type ServiceId, type TaskId } from '../../../common/pure/ids.ts';
-import { withDeadline } from '../../../common/run/deadline.ts';
 import { passesFilter } from '../../../proto/streams/log-filter.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
@@ -202,8 +201,7 @@ export class LogReader implements LogSink {
 
   async #awaitChange(durationMs: number, signal: AbortSignal): Promise<void> {
     if (durationMs === Infinity) return await this.#changed.wait(signal);
-    const deadline = { clock: this.#parts.clock, durationMs, signal };
-    await withDeadline(deadline, (inner) => this.#changed.wait(inner));
+    await this.#changed.waitUpTo({ clock: this.#parts.clock, durationMs, signal });
   }
 
   #begin(): void {

@@ -5,7 +5,6 @@ import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import type { NodeId } from '../../../common/pure/ids.ts';
 import { digestOf } from '../../../common/pure/image-reference.ts';
-import { withDeadline } from '../../../common/run/deadline.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { newDropImageRequest, newListImagesRequest } from '../../../proto/gen/images.ts';
 import { Table } from '../../../proto/gen/objects.ts';
@@ -50,6 +49,8 @@ export async function keepImagesArchived(
   });
   const missed = new MissedDrops();
   let [planned, dueMs] = ['', 0];
+  /** The nodes of the last pass, if it knew no pushed image. A join then concerns only the new node. */
+  let asked = new Set<NodeId>();
   while (!signal.aborted) {
     if (keepersOf(proposer.view).length === 0) {
       await wakeup.wait(signal);
@@ -57,13 +58,18 @@ export async function keepImagesArchived(
     }
     const inputs = inputsOf(proposer.view);
     if (inputs !== planned || clock.nowMs() >= dueMs) {
-      const isBusy = await runPass(parts, missed, signal);
+      const keepers = keepersOf(proposer.view);
+      const isUnused = proposer.view.rows(Table.pushedImages).length === 0;
+      if (!isUnused || clock.nowMs() >= dueMs) asked.clear();
+      const nodes = keepers.filter(({ id }) => !asked.has(id));
+      const isBusy = await runPass(parts, nodes, missed, signal);
+      asked = new Set(isUnused && !isBusy ? keepers.map(({ id }) => id) : []);
       const idleMs = proposer.view.rows(Table.pushedImages).length > 0 ? settledMs : unusedMs;
       [planned, dueMs] = [inputs, clock.nowMs() + (isBusy ? busyMs : idleMs)];
     }
     await clock.sleep(pauseMs, signal);
     const durationMs = Math.max(0, dueMs - clock.nowMs());
-    await withDeadline({ clock, durationMs, signal }, (inner) => wakeup.wait(inner));
+    await wakeup.waitUpTo({ clock, durationMs, signal });
   }
 }
 
@@ -83,13 +89,14 @@ function inputsOf(view: StoreView): string {
 /** Returns true if a node has an archive still to write, or is still connecting. */
 async function runPass(
   parts: ArchiveJobParts,
+  nodes: readonly NodeRow[],
   missed: MissedDrops,
   signal: AbortSignal,
 ): Promise<boolean> {
   const { proposer, channelTo } = parts;
   const options = { signal, deadlineMs: callMs };
   const inventories: NodeInventory[] = [];
-  const isComplete = await callEach(parts, keepersOf(proposer.view), signal, async (node) => {
+  const isComplete = await callEach(parts, nodes, signal, async (node) => {
     const client = nodeImagesClient(channelTo(node.id));
     inventories.push({ ...(await client.listImages(newListImagesRequest(), options)), node });
   });

@@ -1,6 +1,5 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { withDeadline } from '../../../common/run/deadline.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { catchUp, watchTables, type Subscribe } from '../../leader/jobs.ts';
@@ -46,7 +45,7 @@ export class PreviewExpiry {
       await clock.sleep(pauseMs.min, signal);
       const left = this.#previews().map(({ preview }) => expiryMsOf(preview) - this.#writer.nowMs);
       const durationMs = Math.max(0, Math.min(pauseMs.max, ...left));
-      await withDeadline({ clock, durationMs, signal }, (inner) => wakeup.wait(inner));
+      await wakeup.waitUpTo({ clock, durationMs, signal });
     }
   }
 

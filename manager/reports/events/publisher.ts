@@ -3,7 +3,6 @@ import type { Log } from '../../../common/ports/log.ts';
 import { noMetrics, type Metrics } from '../../../common/ports/metrics.ts';
 import { backoffMs } from '../../../common/pure/backoff.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { withDeadline } from '../../../common/run/deadline.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
@@ -231,8 +230,7 @@ export class EventPublisher implements Disposable {
 
   /** Waits for a leadership change or the leader's next event, at most one polling interval. */
   async #awaitWork(signal: AbortSignal): Promise<void> {
-    const deadline = { clock: this.#parts.clock, durationMs: natsPollMs, signal };
-    await withDeadline(deadline, (inner) => this.#wakeup.wait(inner));
+    await this.#wakeup.waitUpTo({ clock: this.#parts.clock, durationMs: natsPollMs, signal });
     signal.throwIfAborted();
   }
 

@@ -74,8 +74,7 @@ export class Sender {
       if (state.test?.isDone === false) await this.#test(state.test, signal);
       else if (spec.type !== 'heartbeat' && state.queue.length === 0)
         await this.changed.wait(signal);
-      else if (durationMs > 0)
-        await withDeadline({ clock, durationMs, signal }, (inner) => this.changed.wait(inner));
+      else if (durationMs > 0) await this.changed.waitUpTo({ clock, durationMs, signal });
       else if (state.queue[0] === undefined) await this.#beat(signal);
       else await this.#deliver(state.queue[0], signal);
     }

@@ -1,4 +1,3 @@
-import { withDeadline } from '../../../common/run/deadline.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { watchTables, type Subscribe } from '../../leader/jobs.ts';
@@ -49,7 +48,7 @@ export async function whilePairsExist(
   while (!signal.aborted) {
     await pass();
     if (proposer.view.rows(Table.volumes).some(({ home }) => home.standby !== undefined))
-      await withDeadline({ clock, durationMs: passMs, signal }, (inner) => changed.wait(inner));
+      await changed.waitUpTo({ clock, durationMs: passMs, signal });
     else await changed.wait(signal);
   }
 }

@@ -3,7 +3,6 @@ import type { ServerCall } from '../../../common/ports/rpc.ts';
 import { equalBytes } from '../../../common/pure/bytes.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import type { NodeId, SetId } from '../../../common/pure/ids.ts';
-import { withDeadline } from '../../../common/run/deadline.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import {
@@ -84,8 +83,7 @@ export class PairServer implements StandbysServer {
       sent = content;
       const durationMs = pollAtMs - clock.nowMs();
       if (pairs.length === 0) await changed.wait(signal);
-      else if (durationMs > 0)
-        await withDeadline({ clock, durationMs, signal }, (inner) => changed.wait(inner));
+      else if (durationMs > 0) await changed.waitUpTo({ clock, durationMs, signal });
       else {
         await this.#noteAbsences(peer.nodeId, signal);
         pollAtMs = clock.nowMs() + pollMs;

@@ -5,7 +5,6 @@ import { backoffMs, jitterAround } from '../../../common/pure/backoff.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { Random } from '../../../common/pure/random.ts';
-import { withDeadline } from '../../../common/run/deadline.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import type { SessionMessage } from '../../../proto/gen/dispatcher.ts';
 import { certificateFacts } from '../../identity/certificate.ts';
@@ -91,7 +90,7 @@ export class Renewer implements CertificateRenewer {
         step.kind === 'wait'
           ? step.durationMs
           : jitterAround(backoffMs(retryBackoff, failures), random);
-      await withDeadline({ clock, durationMs, signal }, (inner) => this.#changed.wait(inner));
+      await this.#changed.waitUpTo({ clock, durationMs, signal });
     }
   }
 

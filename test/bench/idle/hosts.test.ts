@@ -109,7 +109,9 @@ async function measure(contender: Contender, bed: Testbed, enginesMs: number): P
   const costs = await costsOf(hosts, watchMs);
   const column = {
     'all hosts started and joined': secondsText(enginesMs + joinedMs - launchMs),
-    'of that: engines, daemons, joins': [enginesMs, startedMs - launchMs, joinedMs - startedMs].map(secondsText).join(', '),
+    'of that: engines, daemons, joins': [enginesMs, startedMs - launchMs, joinedMs - startedMs]
+      .map(secondsText)
+      .join(', '),
     'the service runs everywhere after': seconds,
     'healthy nodes marked down': await contender.nodesMarkedDown(hosts, names),
     'lost sessions': (await contender.sessionsLost(hosts)) - lostInJoins,

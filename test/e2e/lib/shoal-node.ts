@@ -73,7 +73,10 @@ export class ShoalNode implements AsyncDisposable {
    * @param options extra daemon flags
    * @param until `socket` starts no client process, whose CPU would count in a benchmark
    */
-  async start(options: Readonly<Record<string, string>> = {}, until: 'status' | 'socket' = 'status'): Promise<void> {
+  async start(
+    options: Readonly<Record<string, string>> = {},
+    until: 'status' | 'socket' = 'status',
+  ): Promise<void> {
     const daemon = this.spawnDaemon(options);
     this.#daemon = daemon;
     const deadlineMs = performance.now() + answerLimitMs;

@@ -14,6 +14,8 @@ import {
   type Ipv4Cidr,
 } from '../../../common/pure/ipv4.ts';
 import { isEncrypted } from '../../../common/pure/network-kinds.ts';
+import { equalBytes } from '../../../common/pure/bytes.ts';
+import { encodeTopology } from '../../../proto/gen/dispatcher.ts';
 import type { NodeNetwork, Peer, Topology } from '../../../proto/gen/dispatcher.ts';
 import { MeshStage } from '../../../proto/gen/objects.ts';
 import type { RouteSettings } from '../../../proto/gen/specs.ts';
@@ -93,10 +95,7 @@ export function planKernelState(input: NodePlanInput): NodePlan {
       networks.set(network.id, local);
   }
   const tunnel = planTunnel(nodeId, topology, links);
-  const others = (tunnel === undefined ? [] : (topology?.peers ?? [])).filter(
-    (peer) => isValidPeer(peer) && peer.tunnelAddress !== tunnel?.address,
-  );
-  const peers = new Map(others.map((peer) => [peer.nodeId, peer]));
+  const peers = planPeers(tunnel, topology);
   const unrouted = new Map<string, LocalNetwork>();
   for (const network of tunnel === undefined ? [] : (topology?.networks ?? [])) {
     const bridge = localBridgeName(network.id);
@@ -110,6 +109,22 @@ export function planKernelState(input: NodePlanInput): NodePlan {
   const { meshStage = MeshStage.meshClear, meshRound = 0 } = topology ?? {};
   const encryption = { canEncrypt, meshStage, meshRound, standbyLinks };
   return { nodeId: plainId(nodeId), tunnel, peers, networks, unrouted, ...own, ...encryption };
+}
+
+export function planPeers(tunnel: Tunnel | undefined, topology?: Topology): NodePlan['peers'] {
+  const others = (tunnel === undefined ? [] : (topology?.peers ?? [])).filter(
+    (peer) => isValidPeer(peer) && peer.tunnelAddress !== tunnel?.address,
+  );
+  return new Map(others.map((peer) => [peer.nodeId, peer]));
+}
+
+/** True if the topologies differ only by new peers of the node, and no mesh has to follow. */
+export function onlyAddsPeers(nodeId: string, before?: Topology, after?: Topology): boolean {
+  if (before === undefined || after?.meshStage !== MeshStage.meshClear) return false;
+  const known = new Set(before.peers.map((peer) => peer.nodeId));
+  const peers = after.peers.filter((peer) => known.has(peer.nodeId));
+  if (!known.has(nodeId) || peers.length === after.peers.length) return false;
+  return equalBytes(encodeTopology({ ...after, peers }), encodeTopology(before));
 }
 
 /** True when the node has a bridge of a cluster network. */

@@ -4,8 +4,8 @@ import type { ContainerDetails, EngineApi } from '../../../common/ports/engine-a
 import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { parseIpv4 } from '../../../common/pure/ipv4.ts';
-import { withDeadline } from '../../../common/run/deadline.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
+import { pollDelayMs } from '../../../common/run/poll-delay.ts';
 import type { Topology } from '../../../proto/gen/dispatcher.ts';
 import { redirectScript, type Redirect } from '../../dataplane/kernel/resolver-redirect.ts';
 import type { TaskNetworks } from '../networks.ts';
@@ -58,7 +58,7 @@ export class ResolverRedirects {
     const { clock } = this.#parts;
     let wasEnabled = this.#isEnabled;
     while (!signal.aborted) {
-      await withDeadline({ clock, durationMs: retryMs, signal }, (s) => this.#wakeup.wait(s));
+      await this.#wakeup.waitUpTo({ clock, durationMs: pollDelayMs(clock, retryMs), signal });
       this.#isListDue ||= wasEnabled !== this.#isEnabled;
       wasEnabled = this.#isEnabled;
       if (this.#isListDue) await this.#attempt(this.#list(signal), signal);

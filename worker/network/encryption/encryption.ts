@@ -1,7 +1,6 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { withDeadline } from '../../../common/run/deadline.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { hasMesh, type NodePlan } from '../../dataplane/kernel/node-plan.ts';
 import { planWireGuard } from '../../dataplane/kernel/wireguard-plan.ts';
@@ -145,8 +144,11 @@ export class Encryption {
       if (this.#running === undefined && this.#failure === '') await this.#requested.wait(signal);
       else {
         const isUrgent = this.plan === undefined || encryptsNetworks(this.plan);
-        const deadline = { clock, durationMs: isUrgent ? wireGuardPollMs : standbyPollMs, signal };
-        await withDeadline(deadline, (inner) => this.#requested.wait(inner));
+        await this.#requested.waitUpTo({
+          clock,
+          durationMs: isUrgent ? wireGuardPollMs : standbyPollMs,
+          signal,
+        });
       }
       signal.throwIfAborted();
       await this.sync(signal).catch((error: unknown) => {

@@ -2,7 +2,6 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import type { Commands } from '../../../common/ports/commands.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { withDeadline } from '../../../common/run/deadline.ts';
 import { pollDelayMs } from '../../../common/run/poll-delay.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import type { Openings } from '../../dataplane/firewall/openings.ts';
@@ -87,8 +86,11 @@ export class HostFirewall {
   async run(signal: AbortSignal): Promise<void> {
     const { clock, files } = this.#parts;
     while (!signal.aborted) {
-      const deadline = { clock, durationMs: pollDelayMs(clock, networkRulesCheckMs), signal };
-      await withDeadline(deadline, (inner) => this.#changed.wait(inner));
+      await this.#changed.waitUpTo({
+        clock,
+        durationMs: pollDelayMs(clock, networkRulesCheckMs),
+        signal,
+      });
       const openings = this.#parts.openings();
       if (openings === undefined) continue;
       const wanted = JSON.stringify(openings);

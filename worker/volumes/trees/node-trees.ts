@@ -8,6 +8,7 @@ import { ownersLabel } from '../../../common/pure/labels.ts';
 import { parseMountOwners, rootTarget } from '../../../common/pure/mount-owners.ts';
 import { cleanTarget, conflictNotice, waitingForFiles } from '../../../common/pure/tree-mounts.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
+import { pollDelayMs } from '../../../common/run/poll-delay.ts';
 import type { Assignment } from '../../../proto/gen/dispatcher.ts';
 import type { TreeMount } from '../../../proto/gen/specs.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
@@ -92,7 +93,7 @@ export class NodeTrees {
     };
     try {
       for (let round = 1; ; round += 1) {
-        await clock.sleep(restoreMs, signal);
+        await clock.sleep(pollDelayMs(clock, restoreMs), signal);
         for (const name of settledCopies(this.#parts.tasks()).keys())
           await this.restoreCopy(name, signal).catch(note);
         if (round % (idleMs / restoreMs) === 0)

@@ -56,6 +56,19 @@ describe('the audit for shoal doctor', () => {
 });
 
 describe('kernel state', () => {
+  it('keeps a new bridge while a slow host sets it up', async () => {
+    const { kernel, networks, clock, bridges } = await serving();
+    const run = kernel.run.bind(kernel);
+    vi.spyOn(kernel, 'run').mockImplementation((command, inner) =>
+      clock.sleep(1000, inner).then(() => run(command, inner)),
+    );
+    const ready = networks.ensure(overlay('trial', 60), signal).then(bridges);
+    await clock.advance(settleMs);
+    networks.forget();
+    await clock.advance(30_000);
+    expect(await ready).toContain('shoal_net_trial');
+  });
+
   it('covers only the networks that have a bridge here', async () => {
     const { kernel, apply, writes } = await serving();
     await apply({ put: [serviceOf(201, [back], [memberOf(2, 21, [back])])] });
