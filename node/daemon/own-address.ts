@@ -1,4 +1,3 @@
-import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { RpcChannel, RpcDialer } from '../../common/ports/rpc.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
@@ -6,9 +5,11 @@ import { limits } from '../../common/pure/limits.ts';
 import { nodeAddress } from '../../common/pure/node-address.ts';
 import { pollDelayMs } from '../../common/run/poll-delay.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
+import { Wakeup } from '../../common/run/wakeup.ts';
 import type { SessionMessage } from '../../proto/gen/dispatcher.ts';
 import { newMoveRequest } from '../../proto/gen/managers.ts';
 import { nodesClient } from '../../proto/rpc/managers.ts';
+import { KernelMonitor, type KernelMonitorParts } from '../../worker/network/kernel-monitor.ts';
 import type { PersistedIdentity } from '../identity/persisted-identity.ts';
 import { possibleManagers } from '../roles/manager-picks.ts';
 import type { AddressTracker } from '../roles/port.ts';
@@ -17,6 +18,9 @@ import type { Interfaces } from './addresses.ts';
 
 /** Interval at which a node checks its own address. It must reconnect within `limits.suspectGraceMs` of a change. */
 const addressPollMs = 500;
+/** The longest time without that check while the kernel reports no change. */
+const monitoredPollMs = 30_000;
+const addressEvents = { program: 'ip', args: ['monitor', 'address', 'link'] } as const;
 /** Interval at which a node reports an address that the cluster has not recorded. */
 export const addressLookMs = 2000;
 /**
@@ -25,7 +29,7 @@ export const addressLookMs = 2000;
  */
 export const addressHearMs = 5000;
 
-export interface OwnAddressParts {
+export interface OwnAddressParts extends KernelMonitorParts {
   readonly identity: PersistedIdentity;
   /** The daemon's `--advertise-addr`; empty if not given. */
   readonly advertise: string;
@@ -37,7 +41,6 @@ export interface OwnAddressParts {
   readonly ownManager: () => RpcChannel | undefined;
   /** Called when the identity has a new advertise address. */
   readonly moved: () => void;
-  readonly clock: Clock;
   readonly log: Log;
 }
 
@@ -53,6 +56,8 @@ export class OwnAddress implements AddressTracker {
   /** This node's addresses in the cluster's record, from the last session message. */
   #recorded: { readonly address: string; readonly managerAddress: string } | undefined;
   #isReported = true;
+  readonly #changed = new Wakeup();
+  readonly #monitor = new KernelMonitor(addressEvents, () => this.#changed.notify());
 
   constructor(parts: OwnAddressParts) {
     this.#parts = parts;
@@ -98,6 +103,7 @@ export class OwnAddress implements AddressTracker {
    */
   async run(signal: AbortSignal): Promise<void> {
     await using group = new TaskGroup(signal);
+    group.spawn('monitor', (inner) => this.#monitor.run(this.#parts, inner));
     group.spawn('poll', (inner) => this.#keepPolling(inner));
     group.spawn('report', (inner) => this.#keepReporting(inner));
     await group.settle();
@@ -105,8 +111,11 @@ export class OwnAddress implements AddressTracker {
   }
 
   async #keepPolling(signal: AbortSignal): Promise<void> {
+    const { clock } = this.#parts;
     for (;;) {
-      await this.#parts.clock.sleep(pollDelayMs(this.#parts.clock, addressPollMs), signal);
+      if (this.#monitor.isRunning)
+        await this.#changed.waitUpTo({ clock, durationMs: monitoredPollMs, signal });
+      await clock.sleep(pollDelayMs(clock, addressPollMs), signal);
       await this.poll();
     }
   }

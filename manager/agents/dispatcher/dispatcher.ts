@@ -273,6 +273,7 @@ export class Dispatcher implements DispatcherServer {
       view,
       feed,
       told,
+      clock: this.#parts.clock,
       nodeId: session.nodeId,
       readsNetworks: session.readsNetworks,
     };

@@ -8,7 +8,7 @@ import type { StoreView } from '../../store/view.ts';
 import { Feed } from './feed.ts';
 import { isMember, isReachableEarly, namesNetworks } from './overlay-set.ts';
 import { presenceOn } from './presence.ts';
-import { isSamePeer, isSameRouteSettings } from './topology.ts';
+import { isSamePeer, isSameRouteSettings, peerOf } from './topology.ts';
 import { servesTraffic } from '../../specs/serving.ts';
 import { isSameMember } from '../../specs/floating.ts';
 
@@ -17,6 +17,8 @@ import { isSameMember } from '../../specs/floating.ts';
  * id.
  */
 export const topologyKey = 'topology';
+/** Stands for `topologyKey` when the topology only gains a peer. */
+export const joinKey = 'join';
 
 /** Creates a feed of changes to the endpoint sets and the topology. */
 export function endpointFeed(view: () => StoreView): Feed<string> {
@@ -36,8 +38,11 @@ function* setsOn(view: StoreView, nodeId: NodeId): Iterable<string> {
 function keyOf({ table, key, before, after }: StoreEvent): string | undefined {
   if (table === Table.tasks) return changedService(before, after);
   if (table === Table.services) return isSameService(before, after) ? undefined : key;
-  if (table === Table.nodes)
-    return isSamePeer(before, after) && isSameMember(before, after) ? undefined : topologyKey;
+  if (table === Table.nodes) {
+    if (!isSameMember(before, after)) return topologyKey;
+    if (isSamePeer(before, after)) return undefined;
+    return before && peerOf(before) ? topologyKey : joinKey;
+  }
   if (table === Table.networks) return topologyKey;
   if (table === Table.apiTokens) return before && after ? undefined : topologyKey;
   if (table === Table.clusters) return isSameCluster(before, after) ? undefined : topologyKey;

@@ -1,4 +1,5 @@
 import { asId, type NodeId } from '../../../common/pure/ids.ts';
+import type { Clock } from '../../../common/ports/clock.ts';
 import { newNetworkUpdate } from '../../../proto/gen/dispatcher.ts';
 import type {
   EndpointSet,
@@ -6,14 +7,18 @@ import type {
   NetworkUpdate,
 } from '../../../proto/gen/dispatcher.ts';
 import type { StoreView } from '../../store/view.ts';
-import { topologyKey } from './endpoint-feed.ts';
+import { joinKey, topologyKey } from './endpoint-feed.ts';
 import { endpointMessages } from './endpoint-messages.ts';
 import { endpointSetOf } from './endpoint-set.ts';
 import type { Feed } from './feed.ts';
 import { overlaySetIds, overlaySetOf } from './overlay-set.ts';
 import { topologyFor } from './topology.ts';
 
+/** Every node works for each join, so joins in quick succession are sent together. A new node's path tests last 5 s. */
+const joinBatch = { fromPeers: 5, msPerPeer: 150, maxMs: 1500 };
+
 export interface EndpointStream {
+  readonly clock: Clock;
   readonly nodeId: NodeId;
   /** Returns the current state of the store. */
   readonly view: () => StoreView;
@@ -46,7 +51,7 @@ export async function* streamEndpoints(
   stream: EndpointStream,
   signal: AbortSignal,
 ): AsyncIterable<EndpointsMessage> {
-  const { view, feed, told } = stream;
+  const { view, feed, told, clock } = stream;
   const known = new Set<string>();
   feed.take();
   let version = view().revision;
@@ -58,10 +63,17 @@ export async function* streamEndpoints(
   const all = { ...updateOf(stream, [topologyKey, ...ids], known), complete: true };
   told({ version, revision: version });
   yield* endpointMessages(all, { appliesTo: 0, version });
+  let joinsDueMs = 0;
   while (!signal.aborted) {
     await feed.wait(signal);
+    await feed.holdBack(joinKey, joinsDueMs, clock, signal);
     const { revision } = view();
-    const update = updateOf(stream, feed.take(), known);
+    const keys = feed.take().map((key) => (key === joinKey ? topologyKey : key));
+    const update = updateOf(stream, keys, known);
+    const peers = update.topology?.peers ?? [];
+    const pauseMs = (peers.length - joinBatch.fromPeers) * joinBatch.msPerPeer;
+    if (peers.some(({ nodeId }) => nodeId === stream.nodeId))
+      joinsDueMs = clock.nowMs() + Math.min(pauseMs, joinBatch.maxMs);
     const isEmpty = update.topology === undefined && update.put.length + update.remove.length === 0;
     const appliesTo = version;
     if (!isEmpty) version = revision;

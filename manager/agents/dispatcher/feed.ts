@@ -1,5 +1,6 @@
 import type { NodeId, TaskId } from '../../../common/pure/ids.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
+import type { Clock } from '../../../common/ports/clock.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
 import { keepsSlots } from '../../volumes/rules/slots.ts';
@@ -49,6 +50,14 @@ export class Feed<Key> {
   /** Resolves when the feed has a changed key, or when `signal` aborts. */
   async wait(signal: AbortSignal): Promise<void> {
     while (this.#names.size === 0 && !signal.aborted) await this.#noted.wait(signal);
+  }
+
+  /** Waits while `key` is the only changed key, until `endMs` at most. */
+  async holdBack(key: Key, endMs: number, clock: Clock, signal: AbortSignal): Promise<void> {
+    while (this.#names.size === 1 && this.#names.has(key) && !signal.aborted) {
+      const durationMs = endMs - clock.nowMs();
+      if (durationMs <= 0 || !(await this.#noted.waitUpTo({ clock, durationMs, signal }))) return;
+    }
   }
 }
 

@@ -104,7 +104,7 @@ function isDrained(node: NodeRow | undefined): boolean {
   return node?.spec.availability === NodeAvailability.drain;
 }
 
-function peerOf(node: NodeRow, hasProofs = true): Peer | undefined {
+export function peerOf(node: NodeRow, hasProofs = true): Peer | undefined {
   const { id, tunnel, status } = node;
   const tunnelAddress = tunnel?.address.split('/')[0] ?? '';
   const { dataPathAddress = '', localIngressOnly = false } = status.description ?? {};

@@ -1,11 +1,12 @@
 // Shows which address a node picks when its machine's addresses change, and which managers it
 // notifies. The managers are in memory.
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { asId } from '../../../../common/pure/ids.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
+import { Wakeup } from '../../../../common/run/wakeup.ts';
 import { currentPlace, isLost, withAdvertise } from '../../../../node/daemon/addresses.ts';
 import type { Interfaces, Place } from '../../../../node/daemon/addresses.ts';
 import { OwnAddress } from '../../../../node/daemon/own-address.ts';
@@ -122,6 +123,9 @@ describe('the managers', () => {
   let moves: string[];
   let addresses: readonly string[];
 
+  let monitor: { printed: () => void; exit: Wakeup };
+  const interfaces = vi.fn(() => machine({ eth0: addresses }));
+
   beforeEach(async () => {
     clock = new VirtualClock();
     managers = await FakeManagers.found(clock);
@@ -149,7 +153,13 @@ describe('the managers', () => {
       identity: kept,
       advertise: '',
       managersAt: [],
-      interfaces: () => machine({ eth0: addresses }),
+      interfaces,
+      commands: {
+        follow: (_, printed, signal) => {
+          monitor = { printed, exit: new Wakeup() };
+          return monitor.exit.wait(signal);
+        },
+      },
       dialer: managers.open(kept.current).dialer,
       ownManager: () => undefined,
       clock,
@@ -178,6 +188,7 @@ describe('the managers', () => {
     own.handleSession(said('10.0.0.1'));
     await clock.advance(addressHearMs);
     addresses = ['10.0.0.7'];
+    monitor.printed();
     managers.failures.set('m2:2377', new ShoalError('lostQuorum', 'nobody leads'));
     await clock.advance(addressLookMs);
     expect(kept.current.advertiseAddress).toBe('10.0.0.7:2377');
@@ -196,6 +207,20 @@ describe('the managers', () => {
   test('get a new session within a second of the change', async () => {
     addresses = ['10.0.0.7'];
     await clock.advance(1000);
+    expect(moves).toEqual(['10.0.0.7:2377']);
+  });
+
+  test.each([
+    ['reports it', () => monitor.printed()],
+    ['has died', () => monitor.exit.notify()],
+  ])('get it as soon without a poll, if the monitor %s', async (_, happen) => {
+    await clock.advance(10_000);
+    interfaces.mockClear();
+    await clock.advance(20_000);
+    expect(interfaces).not.toHaveBeenCalled();
+    addresses = ['10.0.0.7'];
+    happen();
+    await clock.advance(500);
     expect(moves).toEqual(['10.0.0.7:2377']);
   });
 

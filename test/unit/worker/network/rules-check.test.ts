@@ -4,7 +4,7 @@ import type { Command, Commands } from '../../../../common/ports/commands.ts';
 import { Wakeup } from '../../../../common/run/wakeup.ts';
 import { newNetworkUpdate } from '../../../../proto/gen/dispatcher.ts';
 import { networkRulesCheckMs } from '../../../../worker/network/limits.ts';
-import { monitorLifeMs } from '../../../../worker/network/rule-monitors.ts';
+import { monitorLifeMs } from '../../../../worker/network/kernel-monitor.ts';
 import { FakeKernel } from '../../../lib/fakes/kernel/fake-kernel.ts';
 import { makeWorld, signal } from '../../../lib/worker/executor-world.ts';
 import {

@@ -117,6 +117,30 @@ test('a node is a peer once it has a tunnel address and a valid data path addres
   });
 });
 
+test('joins in quick succession are sent together, and hold back no other change', async () => {
+  const { client, endpoints } = await connect('one');
+  const tunnelOf = (host) => objects.newNodeTunnel({ address: `10.2.17.${host}/20` });
+  await change(putValue('one', { kind: 'nodeTunnel', value: tunnelOf(1) }));
+  await client.describe({ dataPathAddress: '192.0.2.1' });
+  const join = async (host) => {
+    const description = objects.newNodeDescription({ dataPathAddress: `192.0.2.${host}` });
+    rig.fixture.node(`n${host}`, { status: objects.newNodeStatus({ description }) });
+    await change(putValue(`n${host}`, { kind: 'nodeTunnel', value: tunnelOf(host) }));
+  };
+  const peers = () => endpoints.last.topology.peers.length;
+  for (let host = 2; host <= 30; host += 1) await join(host);
+  expect(peers()).toBe(6);
+  await rig.clock.advance(150);
+  await join(31);
+  expect(peers()).toBe(30);
+  addTask('a', '0.3');
+  await rig.clock.settle();
+  expect([peers(), endpoints.last.put[0].members.length]).toEqual([31, 1]);
+  await rig.clock.advance(1500);
+  await join(32);
+  expect(peers()).toBe(32);
+});
+
 test('peers receive the WireGuard key of a node only if it is well-formed', async () => {
   const { client, endpoints } = await connect('one');
   const value = objects.newNodeTunnel({ address: '10.2.17.5/20' });
