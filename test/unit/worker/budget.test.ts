@@ -28,6 +28,12 @@ import {
 
 const ingress = overlay('ingress', 49, { ingress: true });
 const nothing = { wakeUps: 0, programs: 0, engineCalls: 0, probes: 0, datagrams: 0, messages: 0 };
+/** Among 100 nodes. The start counts 10 s, and the join 0.5 s. */
+const budgets = {
+  start: { wakeUps: 45, programs: 75, engineCalls: 15, probes: 300, datagrams: 1000, messages: 12 },
+  idle: { wakeUps: 165, programs: 20, engineCalls: 18, probes: 400, datagrams: 90, messages: 12 },
+  join: { wakeUps: 3, programs: 3, engineCalls: 0, probes: 6, datagrams: 4, messages: 1 },
+};
 const done = async () => undefined;
 
 function clusterOf(nodes: number) {
@@ -174,5 +180,12 @@ async function countsAmong(nodes: number) {
 
 test('a worker keeps to its budgets, and does no more among 100 nodes than among 10', async () => {
   const [few, many] = [await countsAmong(10), await countsAmong(100)];
-  for (const x of [few, many]) for (const k in x) console.log(k, JSON.stringify(x[k]));
+  for (const [phase, budget] of Object.entries(budgets)) {
+    for (const [kind, most] of Object.entries(budget))
+      expect.soft(many[phase][kind], `${phase}: ${kind}`).toBeLessThanOrEqual(most);
+  }
+  // Each of the six reports goes to ten peers, and the small cluster has only nine.
+  expect(many.idle).toEqual({ ...few.idle, datagrams: few.idle.datagrams + 6 });
+  expect(many.join).toEqual(few.join);
+  expect(many.join.programs).toBeGreaterThan(0);
 }, 60_000);
