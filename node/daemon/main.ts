@@ -2,7 +2,6 @@ import { ActivationGuard } from '../../common/platform/engine/activation-guard.t
 import type { StreamHandler } from '../../common/ports/streams.ts';
 import { taskPortHandler } from '../httpapi/adapter/task-port-handler.ts';
 import { writeFileSync } from 'node:fs';
-import { flushCompileCache } from 'node:module';
 
 import { NodeClock } from '../../common/platform/clock.ts';
 import { NodeDisk } from '../../common/platform/disk.ts';
@@ -214,8 +213,6 @@ async function serve(
   // A stop signal also interrupts startup, where a manager may wait for its log or a worker for a
   // manager.
   await Promise.race([node.start().finally(resumed.resolve), stop.requested]);
-  // Node.js would write its cache only at a clean exit.
-  flushCompileCache();
   await stop.requested;
   await api.close(apiGraceMs);
 }

@@ -47,8 +47,8 @@ class CountedWorker {
   engine = new FakeEngine({ clock: this.clock, random: this.random, hostname: 'n1', images: [] });
   kernel = new FakeKernel({ engine: this.engine, address: '10.99.0.1' });
   counts = { ...nothing };
-  #updates = [];
-  #updated = new Wakeup();
+  readonly #updates = [];
+  readonly #updated = new Wakeup();
   #wokenAtMs = -1;
 
   async start(nodes: number) {

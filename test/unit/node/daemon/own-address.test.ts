@@ -124,7 +124,7 @@ describe('the managers', () => {
   let addresses: readonly string[];
 
   let monitor: { printed: () => void; exit: Wakeup };
-  const interfaces = vi.fn(() => machine({ eth0: addresses }));
+  const interfaces = vi.fn<() => ReturnType<typeof machine>>(() => machine({ eth0: addresses }));
 
   beforeEach(async () => {
     clock = new VirtualClock();
