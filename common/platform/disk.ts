@@ -13,7 +13,7 @@ import {
   unlink,
 } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ShoalError } from '../pure/errors.ts';
+import { errnoOf, ShoalError } from '../pure/errors.ts';
 import type { Disk, DiskEntry, DiskFile } from '../ports/disk.ts';
 
 const directoryMode = 0o700;
@@ -195,11 +195,6 @@ async function mapped<Result>(path: string, action: () => Promise<Result>): Prom
   } catch (error) {
     throw diskError(path, error);
   }
-}
-
-function errnoOf(error: unknown): string | undefined {
-  if (!(error instanceof Error) || !('code' in error)) return undefined;
-  return typeof error.code === 'string' ? error.code : undefined;
 }
 
 function diskError(path: string, cause: unknown): ShoalError {

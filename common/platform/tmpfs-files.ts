@@ -3,7 +3,7 @@ import * as fs from 'node:fs/promises';
 import { dirname } from 'node:path';
 
 import type { TaskFile, TaskFiles } from '../ports/task-files.ts';
-import { ShoalError } from '../pure/errors.ts';
+import { errnoOf, ShoalError } from '../pure/errors.ts';
 import { runProgram } from './programs.ts';
 import { NodeClock } from './clock.ts';
 import { limits } from '../pure/limits.ts';
@@ -187,7 +187,7 @@ async function isMountPoint(path: string): Promise<boolean> {
   try {
     return (await fs.stat(path)).dev !== (await fs.stat(dirname(path))).dev;
   } catch (error) {
-    if (isMissing(error)) return false;
+    if (errnoOf(error) === 'ENOENT') return false;
     throw error;
   }
 }
@@ -196,7 +196,7 @@ async function namesIn(path: string): Promise<string[]> {
   try {
     return await fs.readdir(path);
   } catch (error) {
-    if (isMissing(error)) return [];
+    if (errnoOf(error) === 'ENOENT') return [];
     throw error;
   }
 }
@@ -214,10 +214,6 @@ async function run(program: string, ...args: readonly string[]): Promise<void> {
     signal: new AbortController().signal,
   };
   await withStallLimit(limit, (signal) => runProgram(program, args, { signal }));
-}
-
-function isMissing(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && error.code === 'ENOENT';
 }
 
 /** Returns an error's message; for a failed command, the first line of its stderr. */

@@ -67,7 +67,8 @@ function contains({ words, prefix }: Range, address: readonly number[]): boolean
   });
 }
 
-function wordsOf(address: string): readonly number[] | undefined {
+/** Splits an IPv4 or IPv6 address into 16-bit words. */
+export function wordsOf(address: string): readonly number[] | undefined {
   const ipv4 = parseIpv4(address);
   return ipv4 === undefined ? parseIpv6(address) : [ipv4 >>> 16, ipv4 & 0xffff];
 }

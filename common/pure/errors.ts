@@ -94,3 +94,9 @@ export function isShoalError(error: unknown, code?: ErrorCodeName): error is Sho
 export function lastingRefusal(message: string): ShoalError {
   return new ShoalError('failedPrecondition', message, { fields: { isLasting: true } });
 }
+
+/** The code of a failed system call, such as `ENOENT`. */
+export function errnoOf(error: unknown): string | undefined {
+  if (!(error instanceof Error) || !('code' in error)) return undefined;
+  return typeof error.code === 'string' ? error.code : undefined;
+}

@@ -3,6 +3,7 @@
 // of the files in that order. It has no times, so equal trees have equal names.
 import { concatBytes } from './bytes.ts';
 import { ShoalError } from './errors.ts';
+import { tryParseJson } from './json.ts';
 import { encodeUtf8, readUtf8 } from './utf8.ts';
 
 export const maxTreeBytes: number = 256 * 1024 * 1024;
@@ -75,12 +76,8 @@ export function decodeTree(archive: Uint8Array): TreeEntry[] {
 }
 
 function parseRows(text = ''): readonly unknown[] {
-  let rows: unknown;
-  try {
-    rows = JSON.parse(text);
-  } catch {
-    throw damaged('its list of entries is not JSON');
-  }
+  const rows = tryParseJson(text);
+  if (rows === undefined) throw damaged('its list of entries is not JSON');
   if (Array.isArray(rows) && rows.length > 0 && rows.length <= maxTreeEntries) return rows;
   throw damaged(`it must have 1 to ${maxTreeEntries} entries`);
 }

@@ -150,3 +150,12 @@ export function parseExactJson(text: string): JsonValue {
   };
   return JSON.parse(text, reviver) as JsonValue;
 }
+
+/** Undefined if `text` is not JSON. */
+export function tryParseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}

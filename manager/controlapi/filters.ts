@@ -1,4 +1,5 @@
 import { ShoalError } from '../../common/pure/errors.ts';
+import { hasLabel } from '../../common/pure/label-filter.ts';
 import type { Filters } from '../../proto/ports/cluster-api.ts';
 
 /** True when no filter of that name is given, or one of its values passes. */
@@ -16,11 +17,7 @@ export function labelsMatch(
   name: string,
   labels: ReadonlyMap<string, string>,
 ): boolean {
-  return (filters.get(name) ?? []).every((wanted) => {
-    const mark = wanted.indexOf('=');
-    if (mark < 0) return labels.has(wanted);
-    return labels.get(wanted.slice(0, mark)) === wanted.slice(mark + 1);
-  });
+  return (filters.get(name) ?? []).every((wanted) => hasLabel(labels, wanted));
 }
 
 /** @throws ShoalError `invalidArgument {field}` when a filter is not one of `known` */

@@ -1,4 +1,5 @@
 // Reads the responses of an ACME server (RFC 8555). Nothing about their shape is taken for granted.
+import { tryParseJson } from '../../common/pure/json.ts';
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import type { HttpsResponse } from './port.ts';
 
@@ -27,11 +28,7 @@ export class AcmeError extends Error {
 
 /** Returns the JSON object in a response, or an empty one if the body is anything else. */
 export function bodyOf({ body }: HttpsResponse): AcmeObject {
-  try {
-    return objectOf(JSON.parse(body));
-  } catch {
-    return {};
-  }
+  return objectOf(tryParseJson(body));
 }
 
 export function objectOf(value: unknown): AcmeObject {

@@ -1,4 +1,5 @@
 import { encodeBase64 } from '../../common/pure/base64.ts';
+import { tryParseJson } from '../../common/pure/json.ts';
 import { encodeUtf8 } from '../../common/pure/utf8.ts';
 import type { DnsProvider } from '../../proto/gen/objects.ts';
 import { objectOf } from './acme-messages.ts';
@@ -28,12 +29,8 @@ export function legoError(output: string, { name, variables, waitSeconds }: DnsP
 /** lego 5 logs a line of JSON. An entry of lego 4 starts with the time, and may have several lines. */
 function lastEntry(output: string): string {
   const entry = output.split(/^\d{4}\/\d\d\/\d\d [\d:]{8} |^(?=\{"time":)/m).at(-1) ?? '';
-  try {
-    const { error } = objectOf(JSON.parse(entry));
-    return typeof error === 'string' ? error : entry;
-  } catch {
-    return entry;
-  }
+  const { error } = objectOf(tryParseJson(entry));
+  return typeof error === 'string' ? error : entry;
 }
 
 /** Providers quote their requests in errors. This puts each variable's name in the place of its value. */

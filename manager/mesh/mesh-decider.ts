@@ -3,8 +3,9 @@ import { reasonWith } from '../reports/timeline/reasons.ts';
 import { canEncrypt, meshOf } from '../specs/mesh.ts';
 import { noDecision, type Decider, type DecideTime, type Decision } from '../store/decider.ts';
 import type { StoreEvent } from '../store/events.ts';
+import { isDown } from '../store/node-status.ts';
 import type { StoreView } from '../store/view.ts';
-import { delayOf, isDown, obstacleOf, summarize, type Obstacle } from './obstacles.ts';
+import { delayOf, obstacleOf, summarize, type Obstacle } from './obstacles.ts';
 import { hasTested, judgeClearPaths, judgeTunnels } from './path-test.ts';
 import {
   advance,

@@ -1,5 +1,6 @@
-import { MeshStage, NodeState, type MeshState } from '../../proto/gen/objects.ts';
+import { MeshStage, type MeshState } from '../../proto/gen/objects.ts';
 import { canEncrypt, knowsMesh } from '../specs/mesh.ts';
+import { isDown } from '../store/node-status.ts';
 import type { NodeRow } from '../store/rows.ts';
 import { nodeName } from '../volumes/rules/copies.ts';
 
@@ -10,10 +11,6 @@ export interface Obstacle {
 }
 
 const causesMax = 10;
-
-export function isDown({ status }: NodeRow): boolean {
-  return status.state === NodeState.nodeDown;
-}
 
 /** True if the node's kernel has the cluster's stage, by a report of this round. */
 export function hasArrived(node: NodeRow, { stage, round }: MeshState): boolean {

@@ -2,10 +2,11 @@
 import { MeshStage, newMeshState, type MeshState } from '../../proto/gen/objects.ts';
 import { canEncrypt } from '../specs/mesh.ts';
 import type { Draft } from '../store/decider.ts';
+import { isDown } from '../store/node-status.ts';
 import { homeOf, putOp, readOf } from '../store/ops.ts';
 import type { ClusterRow, NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
-import { hasArrived, isDown, obstacleOf } from './obstacles.ts';
+import { hasArrived, obstacleOf } from './obstacles.ts';
 
 const stages = [
   MeshStage.meshClear,

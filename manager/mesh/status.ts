@@ -6,11 +6,12 @@ import type {
   NodeEncryption,
 } from '../../proto/http/encryption.ts';
 import { dataPathPortOf, meshOf, sendsEncrypted } from '../specs/mesh.ts';
+import { isDown } from '../store/node-status.ts';
 import { compareText } from '../store/order.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { nodeName } from '../volumes/rules/copies.ts';
-import { delayOf, faultOf, hasArrived, isDown, summarize, type Obstacle } from './obstacles.ts';
+import { delayOf, faultOf, hasArrived, summarize, type Obstacle } from './obstacles.ts';
 import { isTest, nodesBehind } from './stages.ts';
 import { deadlines } from '../deadlines.ts';
 

@@ -5,8 +5,9 @@ import {
   newFloatingMember,
   type FloatingGroup,
 } from '../../proto/gen/dispatcher.ts';
-import { NodeState, type FloatingReport } from '../../proto/gen/objects.ts';
+import type { FloatingReport } from '../../proto/gen/objects.ts';
 import { PublishMode, type FloatingAddress, type PortConfig } from '../../proto/gen/specs.ts';
+import { isDown } from '../store/node-status.ts';
 import { compareText } from '../store/order.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
@@ -66,8 +67,4 @@ export function isSameMember(before: NodeRow | undefined, after: NodeRow | undef
 
 function holds(node: NodeRow, { heldSinceMs }: FloatingReport): boolean {
   return heldSinceMs > 0 && !isDown(node);
-}
-
-function isDown({ status }: NodeRow): boolean {
-  return status.state === NodeState.nodeDown;
 }

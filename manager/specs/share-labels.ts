@@ -1,5 +1,6 @@
 // Parses the labels `shoal.share.*` and `shoal.hooks.*`.
 import { listItems } from '../../common/pure/host-options.ts';
+import { tryParseJson } from '../../common/pure/json.ts';
 import {
   HookLabel,
   labelError,
@@ -50,12 +51,8 @@ export function parseHooks(labels: ReadonlyMap<string, string>): Hook[] {
 }
 
 function jsonList(text: string): readonly unknown[] | undefined {
-  try {
-    const value: unknown = JSON.parse(text);
-    return Array.isArray(value) ? value : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = tryParseJson(text);
+  return Array.isArray(value) ? value : undefined;
 }
 
 function hookOf(event: string, item: unknown): Hook | undefined {

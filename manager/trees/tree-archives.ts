@@ -1,6 +1,6 @@
 import type { Disk, DiskFile } from '../../common/ports/disk.ts';
 import type { Entropy } from '../../common/ports/entropy.ts';
-import { concatBytes } from '../../common/pure/bytes.ts';
+import { concatBytes, hexOf } from '../../common/pure/bytes.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { maxTreeBytes } from '../../common/pure/file-tree.ts';
 import { encodeUtf8 } from '../../common/pure/utf8.ts';
@@ -117,8 +117,4 @@ async function* inBlocks(pieces: Pieces): AsyncGenerator<Uint8Array> {
 
 function placeOf(hash: string, index: number): Uint8Array {
   return encodeUtf8(`shoal tree ${hash} ${index}`);
-}
-
-function hexOf(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 }

@@ -1,5 +1,6 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Entropy } from '../../common/ports/entropy.ts';
+import { newRaftId } from '../../manager/membership/raft-ids.ts';
 import type { InitRequest } from '../../proto/ports/node-control.ts';
 import { certificateValidityMs } from '../../common/pure/certificate-policy.ts';
 import { defaultDataPathPort } from '../../common/pure/data-plane.ts';
@@ -99,10 +100,4 @@ export async function planInit(
       ingressSubnet,
     },
   };
-}
-
-/** Returns a random 48-bit Raft id, never 0. */
-function newRaftId(entropy: Entropy): number {
-  const bytes = Buffer.from(entropy.bytes(6));
-  return Math.max(1, bytes.readUIntBE(0, 6));
 }

@@ -1,3 +1,4 @@
+import { hasLabel } from '../../common/pure/label-filter.ts';
 import type { ClusterEvent, Filters } from '../../proto/ports/cluster-api.ts';
 
 /** Filters that name one object by id or name; each must match, whatever the type of the event (moby's `events.Filter`). */
@@ -42,10 +43,4 @@ export function eventPasses(event: ClusterEvent, filters: Filters): boolean {
 function isOffered({ type, action }: ClusterEvent, filters: Filters): boolean {
   if (action !== 'health_status' && type !== 'cluster') return true;
   return filters.get('type')?.includes(type) === true || (filters.get(type) ?? []).length > 0;
-}
-
-function hasLabel(attributes: ReadonlyMap<string, string>, wanted: string): boolean {
-  const mark = wanted.indexOf('=');
-  if (mark < 0) return attributes.has(wanted);
-  return attributes.get(wanted.slice(0, mark)) === wanted.slice(mark + 1);
 }

@@ -1,5 +1,6 @@
 import { parseDuration } from '../../common/pure/duration.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
+import { hasLabel } from '../../common/pure/label-filter.ts';
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import type { Filters } from '../../proto/ports/cluster-api.ts';
 import type { ShownNetwork } from './shapes/network.ts';
@@ -38,11 +39,7 @@ export function pruneFilter(filters: Filters, wallMs: number): (network: ShownNe
 }
 
 function hasLabels(labels: ReadonlyMap<string, string>, all: readonly string[]): boolean {
-  return all.every((wanted) => {
-    const mark = wanted.indexOf('=');
-    if (mark < 0) return labels.has(wanted);
-    return labels.get(wanted.slice(0, mark)) === wanted.slice(mark + 1);
-  });
+  return all.every((wanted) => hasLabel(labels, wanted));
 }
 
 /**

@@ -1,7 +1,5 @@
 // The PROXY protocol, versions 1 and 2: https://www.haproxy.org/download/2.6/doc/proxy-protocol.txt
-import { isIpAddress } from '../../common/pure/address-ranges.ts';
-import { parseIpv4 } from '../../common/pure/ipv4.ts';
-import { parseIpv6 } from '../../common/pure/ipv6.ts';
+import { isIpAddress, wordsOf } from '../../common/pure/address-ranges.ts';
 import { encodeUtf8 } from '../../common/pure/utf8.ts';
 
 interface TcpEnd {
@@ -90,10 +88,4 @@ function readBinary(bytes: Uint8Array): HeaderResult {
 /** Strips the zone from a link-local IPv6 address such as `fe80::1%eth0`. */
 function withoutZone(host: string): string {
   return host.split('%')[0] ?? '';
-}
-
-/** Splits an IPv4 or IPv6 address into 16-bit words. */
-function wordsOf(host: string): readonly number[] | undefined {
-  const ipv4 = parseIpv4(host);
-  return ipv4 === undefined ? parseIpv6(host) : [ipv4 >>> 16, ipv4 & 0xffff];
 }

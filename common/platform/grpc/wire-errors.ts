@@ -1,6 +1,7 @@
 import { Metadata, status, type StatusObject } from '@grpc/grpc-js';
 import { isErrorCode, isShoalError, ShoalError } from '../../pure/errors.ts';
 import type { ErrorCodeName, ErrorFields } from '../../pure/errors.ts';
+import { tryParseJson } from '../../pure/json.ts';
 
 /** Encoded size of an RPC error. A larger error is sent without its fields. */
 const maxRpcErrorBytes = 4096;
@@ -55,15 +56,11 @@ const plainFailures: ReadonlyMap<status, readonly [ErrorCodeName, string]> = new
 ]);
 
 function parse(bytes: Buffer): ShoalError | undefined {
-  try {
-    const value: unknown = JSON.parse(bytes.toString('utf8'));
-    if (typeof value !== 'object' || value === null) return undefined;
-    const { code, message, fields } = value as Readonly<Record<string, unknown>>;
-    if (!isErrorCode(code) || typeof message !== 'string') return undefined;
-    return new ShoalError(code, message, { fields: plainFields(fields) });
-  } catch {
-    return undefined;
-  }
+  const value = tryParseJson(bytes.toString('utf8'));
+  if (typeof value !== 'object' || value === null) return undefined;
+  const { code, message, fields } = value as Readonly<Record<string, unknown>>;
+  if (!isErrorCode(code) || typeof message !== 'string') return undefined;
+  return new ShoalError(code, message, { fields: plainFields(fields) });
 }
 
 function plainFields(value: unknown): ErrorFields {

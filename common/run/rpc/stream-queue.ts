@@ -16,11 +16,6 @@ export class StreamQueue {
     this.#maxBytes = maxBytes;
   }
 
-  /** Total size of the messages that the reader has not taken yet. */
-  get bufferedBytes(): number {
-    return this.#bytes;
-  }
-
   /**
    * Resolves when a message of `bytes` fits into the queue. An empty queue accepts a message of any
    * size.

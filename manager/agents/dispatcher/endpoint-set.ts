@@ -1,7 +1,8 @@
 import { newEndpoint, newEndpointSet } from '../../../proto/gen/dispatcher.ts';
 import type { Endpoint, EndpointSet } from '../../../proto/gen/dispatcher.ts';
-import { PublishMode, type PortConfig } from '../../../proto/gen/specs.ts';
+import type { PortConfig } from '../../../proto/gen/specs.ts';
 import type { NetworkId, ServiceId } from '../../../common/pure/ids.ts';
+import { isIngress } from '../../allocator/ports.ts';
 import { balancingOf } from '../../specs/balancing-labels.ts';
 import { canaryShareOf, openCanary, trialVersion } from '../../specs/open-canary.ts';
 import { servedRoute } from '../../specs/routes.ts';
@@ -76,10 +77,6 @@ export function hasPublishedEndpoint({ endpoint }: ServiceRow): boolean {
 
 function ingressPorts({ endpoint }: ServiceRow): readonly PortConfig[] {
   return endpoint?.ports.filter(isIngress) ?? [];
-}
-
-function isIngress({ publishMode }: PortConfig): boolean {
-  return publishMode === PublishMode.ingress;
 }
 
 function endpointsOf(view: StoreView, service: ServiceRow, ingress: NetworkId): Endpoint[] {

@@ -13,6 +13,7 @@ import { hostListeners, isShoalPort, listensOn } from '../../specs/host-sharing.
 import { routeSettingsOf } from '../../specs/routes.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
+import { isSamePort } from '../services/ports.ts';
 import type { Nodes } from '../stacks/local-images.ts';
 import { foreignSpecs, type Limit, type Refusal } from './refusal.ts';
 import { isDown } from '../../store/node-status.ts';
@@ -109,8 +110,4 @@ function addressesOf({ labels }: ServiceSpec, port: PortConfig): readonly string
         protocol === portProtocolName(port.protocol),
     )
     .map(({ address }) => address);
-}
-
-function isSamePort(left: PortConfig, right: PortConfig): boolean {
-  return left.publishedPort === right.publishedPort && left.protocol === right.protocol;
 }

@@ -90,7 +90,7 @@ function portConflict(
   });
 }
 
-function isSamePort(left: PortConfig, right: PortConfig): boolean {
+export function isSamePort(left: PortConfig, right: PortConfig): boolean {
   return left.publishedPort === right.publishedPort && left.protocol === right.protocol;
 }
 

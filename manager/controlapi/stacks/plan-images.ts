@@ -8,6 +8,7 @@ import type {
 import { canonicalTag, digestOf, registryOf } from '../../../common/pure/image-reference.ts';
 import type { ImageVersion } from '../../../proto/gen/objects.ts';
 import { newPlacement, type Platform, type ServiceSpec } from '../../../proto/gen/specs.ts';
+import { imageOf } from '../../releases/needed-fetches.ts';
 import { stackOf } from '../../releases/stack.ts';
 import type { StoreView } from '../../store/view.ts';
 import { platformText } from '../images/image-copies.ts';
@@ -127,10 +128,6 @@ function withLoginOf(current: ServiceSpec | undefined, spec: ServiceSpec): Servi
   const { image = '', registryAuth = '' } = current?.task?.container ?? {};
   if (task?.container === undefined || registryOf(image) !== registryOf(imageOf(spec))) return spec;
   return { ...spec, task: { ...task, container: { ...task.container, registryAuth } } };
-}
-
-function imageOf({ task }: ServiceSpec): string {
-  return task?.container?.image ?? '';
 }
 
 function platformsOf({ task }: ServiceSpec): readonly Platform[] {

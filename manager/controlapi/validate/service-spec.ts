@@ -18,6 +18,7 @@ import type {
   TaskSpec,
   UpdateConfig,
 } from '../../../proto/gen/specs.ts';
+import { notSupportedYet } from '../../../proto/http/unsupported.ts';
 import { parseConstraint } from '../../specs/constraint.ts';
 import { checkContainerOptions } from './container-options.ts';
 import { checkFileReferences } from './file-references.ts';
@@ -68,10 +69,6 @@ function refuse(field: string, message: string): never {
   throw new ShoalError('invalidSpec', message, { fields: { field } });
 }
 
-function notYet(field: string): never {
-  throw new ShoalError('notImplemented', `${field} is not supported yet`, { fields: { field } });
-}
-
 /** Validates the name of a service or a network. @throws ShoalError `invalidSpec {field}` */
 export function checkName(name: string): void {
   if (name === '') refuse('Name', 'meta: name must be provided');
@@ -110,7 +107,8 @@ function checkJob({ update }: ServiceSpec): void {
 function checkTask(task: TaskSpec | undefined): void {
   if (task?.container === undefined)
     throw new ShoalError('invalidArgument', 'mismatched Runtime and *Spec fields');
-  if (task.runtime !== '' && task.runtime !== 'container') notYet('TaskTemplate.Runtime');
+  if (task.runtime !== '' && task.runtime !== 'container')
+    throw notSupportedYet('TaskTemplate.Runtime');
   if (task.networks.length > limits.serviceNetworks)
     refuse(
       'TaskTemplate.Networks',
@@ -263,5 +261,5 @@ function checkPort(port: PortConfig, mode: EndpointMode): void {
       "EndpointSpec: port published with ingress mode can't be used with dnsrr mode",
     );
   }
-  if (protocol === PortProtocol.sctp) notYet('EndpointSpec.Ports.Protocol');
+  if (protocol === PortProtocol.sctp) throw notSupportedYet('EndpointSpec.Ports.Protocol');
 }

@@ -3,8 +3,8 @@ import { wireGuardPort } from '../../../common/pure/data-plane.ts';
 import { parseIpv4 } from '../../../common/pure/ipv4.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import { dataPathPortOf, meshOf, sendsEncrypted } from '../../specs/mesh.ts';
+import { addressOf } from '../../specs/paths.ts';
 import { compareText } from '../../store/order.ts';
-import type { NodeRow } from '../../store/rows.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { clusterSubject } from '../problems/finding.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
@@ -37,8 +37,4 @@ export function clearTrafficRisks({ view }: RiskSources): readonly RiskFinding[]
       remedy: `install wireguard-tools on every node, allow ${wireGuardPort(dataPathPortOf(view))}/udp between them, and run "shoal encryption on"`,
     },
   ];
-}
-
-function addressOf({ status }: NodeRow): string {
-  return status.description?.dataPathAddress ?? '';
 }

@@ -1,4 +1,5 @@
 // Where each repository lies below the cluster's location, and its password. Users repeat both by hand, so neither may change.
+import { hexOf } from '../../../common/pure/bytes.ts';
 import { hmac, type Sha256 } from '../../../common/pure/hmac.ts';
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { newResticRepository, type ResticRepository } from '../../../proto/gen/backups.ts';
@@ -21,7 +22,7 @@ export function volumeRepository(
 ): ResticRepository {
   if (/^[\w.-]{1,240}$/.test(name)) return repositoryIn(`volume-${name}`, storage, sha256);
   const words = name.match(/[A-Za-z0-9]+/g) ?? [];
-  const digest = hex(sha256(encodeUtf8(name))).slice(0, 16);
+  const digest = hexOf(sha256(encodeUtf8(name))).slice(0, 16);
   return repositoryIn(`path-${words.join('-').slice(0, 64)}-${digest}`, storage, sha256);
 }
 
@@ -53,7 +54,7 @@ function repositoryIn(folder: string, storage: BackupStorage, sha256: Sha256): R
   const { location, masterPassword, environment } = storage;
   return newResticRepository({
     location: `${location}${separatorAfter(location)}${folder}`,
-    password: hex(hmac(encodeUtf8(masterPassword), encodeUtf8(folder), sha256)),
+    password: hexOf(hmac(encodeUtf8(masterPassword), encodeUtf8(folder), sha256)),
     environment,
   });
 }
@@ -63,8 +64,4 @@ function separatorAfter(location: string): string {
   // These take `BUCKET:PATH`.
   if (/^b2:[^:]*$/.test(location)) return ':';
   return /^(?:azure|gs|swift):[^:]*$/.test(location) ? ':/' : '/';
-}
-
-function hex(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 }

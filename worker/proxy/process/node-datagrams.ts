@@ -2,6 +2,7 @@ import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIP } from 'node:net';
 import { netError } from '../../../common/platform/net.ts';
+import { errnoOf } from '../../../common/pure/errors.ts';
 import type {
   DatagramConnection,
   DatagramListener,
@@ -48,7 +49,7 @@ class SocketListener implements DatagramListener {
       await this.bind({ host: '::', port });
     } catch (error) {
       // The kernel may have no IPv6.
-      if (codeOf(error) !== 'EAFNOSUPPORT') throw error;
+      if (errnoOf(error) !== 'EAFNOSUPPORT') throw error;
     }
   }
 
@@ -97,7 +98,7 @@ class SocketConnection implements DatagramConnection {
     socket.on('error', (error) => {
       // EMSGSIZE reports a smaller path MTU, not a failed backend: the kernel fragments the next
       // datagram.
-      if (codeOf(error) === 'EMSGSIZE') return;
+      if (errnoOf(error) === 'EMSGSIZE') return;
       queueMicrotask(() => {
         if (!this.#isClosed) sink.failed();
       });
@@ -144,8 +145,4 @@ function familyOf(host: string): number {
  */
 function hasRoom(socket: Socket): boolean {
   return socket.getSendQueueCount() < maxProxyUdpQueue;
-}
-
-function codeOf(error: unknown): unknown {
-  return error instanceof Error && 'code' in error ? error.code : undefined;
 }

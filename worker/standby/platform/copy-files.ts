@@ -4,6 +4,7 @@ import { member, numberOf, textOf } from '../../../common/platform/engine/parse.
 import { hostFiles, syncDirectory } from '../../../common/platform/host-files.ts';
 import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
+import { tryParseJson } from '../../../common/pure/json.ts';
 import { replaceFile } from '../../../common/run/replace-file.ts';
 import type { CopySpec } from '../../../proto/ports/standby-host.ts';
 import { readText, unlessAbsent } from './run-files.ts';
@@ -221,12 +222,8 @@ function writeRecord(directory: string, record: CopyRecord): Promise<void> {
 }
 
 function parseRecord(text: string): CopyRecord | undefined {
-  let json: unknown;
-  try {
-    json = JSON.parse(text);
-  } catch {
-    return undefined;
-  }
+  const json = tryParseJson(text);
+  if (json === undefined) return undefined;
   const pairId = textOf(json, 'pairId');
   if (!idPattern.test(pairId)) return undefined;
   return {

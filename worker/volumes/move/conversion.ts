@@ -1,7 +1,6 @@
 import type { StreamHandler } from '../../../common/ports/streams.ts';
 import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { decodeMoveEndRequest } from '../../../proto/gen/moves.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';
 import type { VolumeSender } from '../../../proto/ports/volume-copier.ts';
 import type { ConversionTarget, HostVolume } from '../../../proto/ports/volume-host.ts';
@@ -23,14 +22,7 @@ export interface ConversionParts extends MoveParts {
 
 /** Serves a move within the node, from a plain volume into a pair or back. The leader only paces the passes. */
 export function moveConversion(parts: ConversionParts): StreamHandler {
-  return {
-    name: MoveHandler.conversion,
-    roles: ['manager'],
-    serve: (stream, request) =>
-      MoveEnd.serve(parts, { request: decodeMoveEndRequest(request), stream }, (end) =>
-        convert(parts, end),
-      ),
-  };
+  return MoveEnd.handler(MoveHandler.conversion, parts, (end) => convert(parts, end));
 }
 
 async function convert(parts: ConversionParts, end: MoveEnd): Promise<void> {

@@ -2,7 +2,7 @@ import type { StreamHandler } from '../../../common/ports/streams.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { MoveHandler } from '../../../proto/streams/move-channel.ts';
-import { decodeMoveEndRequest, type MovePass } from '../../../proto/gen/moves.ts';
+import type { MovePass } from '../../../proto/gen/moves.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';
 import { mounts } from '../users.ts';
 import { flushDuring } from './early-flushes.ts';
@@ -10,14 +10,7 @@ import { MoveEnd, type MoveParts } from './move-end.ts';
 
 /** Serves the end of a move that receives the volume. */
 export function moveDestination(parts: MoveParts): StreamHandler {
-  return {
-    name: MoveHandler.destination,
-    roles: ['manager'],
-    serve: (stream, request) =>
-      MoveEnd.serve(parts, { request: decodeMoveEndRequest(request), stream }, (end) =>
-        receive(parts, end),
-      ),
-  };
+  return MoveEnd.handler(MoveHandler.destination, parts, (end) => receive(parts, end));
 }
 
 async function receive(parts: MoveParts, end: MoveEnd): Promise<void> {

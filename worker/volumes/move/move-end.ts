@@ -1,15 +1,16 @@
 import type { Clock } from '../../../common/ports/clock.ts';
-import type { ByteStream } from '../../../common/ports/streams.ts';
+import type { ByteStream, StreamHandler } from '../../../common/ports/streams.ts';
 import type { CopyLink, VolumeCopier } from '../../../proto/ports/volume-copier.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { MoveChannel } from '../../../proto/streams/move-channel.ts';
 import {
+  decodeMoveEndRequest,
   decodeMovePass,
   encodeMoveReady,
-  newMoveReady,
-  type MovePass,
   type MoveEndRequest,
+  type MovePass,
+  newMoveReady,
 } from '../../../proto/gen/moves.ts';
 import type { CopyRepair, Hold, LocalCopies } from '../local-copies.ts';
 
@@ -36,8 +37,21 @@ export class MoveEnd {
     this.#channel = new MoveChannel(stream);
   }
 
+  static handler(
+    name: string,
+    parts: MoveParts,
+    job: (end: MoveEnd) => Promise<void>,
+  ): StreamHandler {
+    return {
+      name,
+      roles: ['manager'],
+      serve: (stream, request) =>
+        MoveEnd.#serve(parts, { request: decodeMoveEndRequest(request), stream }, job),
+    };
+  }
+
   /** Holds the requested copy while `job` runs. The stream closes if another job preempts this one. */
-  static async serve(
+  static async #serve(
     parts: MoveParts,
     { request, stream }: { readonly request: MoveEndRequest; readonly stream: ByteStream },
     job: (end: MoveEnd) => Promise<void>,

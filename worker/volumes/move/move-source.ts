@@ -3,21 +3,13 @@ import type { VolumeSender } from '../../../proto/ports/volume-copier.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { MoveHandler } from '../../../proto/streams/move-channel.ts';
-import { decodeMoveEndRequest } from '../../../proto/gen/moves.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';
 import { isLiveAt, requireData } from '../local-copies.ts';
 import { MoveEnd, type MoveParts } from './move-end.ts';
 
 /** Serves the home's end of a move. */
 export function moveSource(parts: MoveParts): StreamHandler {
-  return {
-    name: MoveHandler.source,
-    roles: ['manager'],
-    serve: (stream, request) =>
-      MoveEnd.serve(parts, { request: decodeMoveEndRequest(request), stream }, (end) =>
-        send(parts, end),
-      ),
-  };
+  return MoveEnd.handler(MoveHandler.source, parts, (end) => send(parts, end));
 }
 
 async function send(parts: MoveParts, end: MoveEnd): Promise<void> {

@@ -2,6 +2,7 @@ import { mkdir, readFile, unlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { member, numberOf, textOf } from '../../../common/platform/engine/parse.ts';
 import { hostFiles, syncDirectory } from '../../../common/platform/host-files.ts';
+import { tryParseJson } from '../../../common/pure/json.ts';
 import type { StoredRecord } from '../../../proto/ports/volume-host.ts';
 import { replaceFile } from '../../../common/run/replace-file.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';
@@ -23,7 +24,7 @@ export interface RecordFile {
 /** Undefined if the file is missing, forbidden or holds no record. Nothing ever deletes a copy without a record unasked. */
 export async function readRecordFile(path: string): Promise<RecordFile | undefined> {
   const text = await unless(['ENOENT', 'ENOTDIR', 'EACCES'], readFile(path, 'utf8'));
-  const json = text === undefined ? undefined : parsed(text.trim());
+  const json = text === undefined ? undefined : tryParseJson(text.trim());
   const state = states.get(member(json, 'state'));
   const lineage = textOf(json, 'lineage');
   const generation = numberOf(json, 'generation');
@@ -53,12 +54,4 @@ export async function removeRecordFile(path: string): Promise<void> {
 
 export function recordBeside(directory: string): string {
   return join(dirname(directory), 'shoal.json');
-}
-
-export function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

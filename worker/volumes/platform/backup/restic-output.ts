@@ -1,13 +1,10 @@
 import { stripVTControlCharacters } from 'node:util';
 import { member, textOf } from '../../../../common/platform/engine/parse.ts';
+import { tryParseJson } from '../../../../common/pure/json.ts';
 
 /** restic mixes plain lines and terminal codes into its JSON output. */
 export function parseLine(line: string): unknown {
-  try {
-    return JSON.parse(line.slice(Math.max(0, line.search(/\{|\[[{\]]/))));
-  } catch {
-    return undefined;
-  }
+  return tryParseJson(line.slice(Math.max(0, line.search(/\{|\[[{\]]/))));
 }
 
 /** Replaces the JSON messages in restic's error output with their texts. */

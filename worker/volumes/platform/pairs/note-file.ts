@@ -3,9 +3,9 @@ import { dirname, join } from 'node:path';
 import { member, textMapOf, textOf } from '../../../../common/platform/engine/parse.ts';
 import { hostFiles } from '../../../../common/platform/host-files.ts';
 import type { StringMap } from '../../../../common/ports/engine-api.ts';
+import { tryParseJson } from '../../../../common/pure/json.ts';
 import { replaceFile } from '../../../../common/run/replace-file.ts';
 import { unless } from '../file-errors.ts';
-import { parsed } from '../record-file.ts';
 
 /** Says which volume a `_data` directory outside the engine's care belongs to. It lies beside that directory. */
 export interface VolumeNote {
@@ -18,7 +18,7 @@ export interface VolumeNote {
 
 export async function readNote(directory: string): Promise<VolumeNote | undefined> {
   const text = await unless(['ENOENT', 'ENOTDIR'], readFile(noteBeside(directory), 'utf8'));
-  const json = parsed(text ?? '');
+  const json = tryParseJson(text ?? '');
   const name = textOf(json, 'name');
   const labels = member(json, 'labels') === undefined ? undefined : textMapOf(json, 'labels');
   return name === '' ? undefined : { name, pairId: textOf(json, 'pairId'), labels };

@@ -3,6 +3,7 @@
 import { readFile, stat } from 'node:fs/promises';
 import { member, textOf } from '../../../../common/platform/engine/parse.ts';
 import { hostFiles } from '../../../../common/platform/host-files.ts';
+import { tryParseJson } from '../../../../common/pure/json.ts';
 import { replaceFile } from '../../../../common/run/replace-file.ts';
 import { hold, pathIn } from './beneath.ts';
 import { settle } from './unpack.ts';
@@ -26,7 +27,7 @@ export async function readShipped(root: string): Promise<ShippedRecord> {
   await using file = await hold(`${root}/${recordName}`);
   const status = await file?.stat();
   const isReadable = file !== undefined && status?.isFile() && status.size <= maxRecordBytes;
-  const json = isReadable ? parsed(await readFile(pathIn(file), 'utf8')) : undefined;
+  const json = isReadable ? tryParseJson(await readFile(pathIn(file), 'utf8')) : undefined;
   const rows = member(json, 'shipped');
   const isEdited = member(json, 'isEdited');
   return {
@@ -62,12 +63,4 @@ function isRow(row: unknown): row is [string, string[]] {
     Array.isArray(signatures) &&
     signatures.every((one) => typeof one === 'string')
   );
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
