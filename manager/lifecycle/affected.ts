@@ -15,13 +15,17 @@ import { slotsBoundTo, tasksMounting } from '../volumes/rules/users.ts';
 import { nodeLoss } from './course.ts';
 import { restartsInPlace } from './in-place.ts';
 import { healthOf } from './node-health.ts';
+import { servicesWithNewHold } from '../specs/data-hold.ts';
 
 /** The tasks whose course the event may have changed, apart from those of `tasksRegroupedBy`. */
 export function tasksAffectedBy(view: StoreView, event: StoreEvent): readonly TaskRow[] {
   if (event.table === Table.nodes) return ofNode(view, event);
   if (event.table === Table.volumes) return ofVolume(view, event);
   if (event.table === Table.services) return ofService(view, event);
-  return event.table === Table.slots ? leaving(view, tasksOfSlotRow(view, event.after)) : [];
+  if (event.table === Table.slots) return leaving(view, tasksOfSlotRow(view, event.after));
+  return servicesWithNewHold(view, event).flatMap(({ id }) =>
+    leaving(view, view.tasksOfService(id)),
+  );
 }
 
 /** The tasks that may have begun or ceased to wait for their placement group. */

@@ -10,6 +10,8 @@ import { cannotLeave, keepsVolumes } from '../volumes/rules/holds.ts';
 import { isBound, needsHome, usesOfTask } from '../volumes/rules/mounts.ts';
 import { hasUnrecordedVolumes } from '../volumes/rules/slots.ts';
 import { isFenced } from '../volumes/rules/standby/fenced.ts';
+import { stopsStack } from '../specs/data-hold.ts';
+import { deployedStack } from '../specs/deployed.ts';
 
 /** Host paths that hold sockets and devices, and no data. */
 const systemPaths = /^\/(?:var\/run|run|proc|sys|dev)(?:\/|$)/;
@@ -18,7 +20,7 @@ export interface Tie {
   /**
    * How the homes of its volumes hold a placed task.
    * - `free`: not at all.
-   * - `displaced`: it must stop, because an operation needs that or the home is another node.
+   * - `displaced`: it must stop, because an operation or a data rollback needs that, or the home is another node.
    * - `anchored`: it stays even if the node is down, drained or unsuitable, since only a move takes its data along.
    * - `stranded`: like `anchored`, but no move will come, so a drain or a constraint stops it.
    */
@@ -52,6 +54,7 @@ export function mayMigrate(view: StoreView, task: TaskRow): boolean {
 }
 
 function homeTie(view: StoreView, task: TaskRow): Tie['home'] {
+  if (isPlaced(task) && stopsStack(deployedStack(view, task.revision.spec))) return 'displaced';
   const uses = usesOfTask(view, task);
   if (uses.length === 0 || !isPlaced(task)) return 'free';
   const isHere = homedRows(view, uses).filter(({ home }) => home.nodeId === task.nodeId);

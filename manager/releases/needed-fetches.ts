@@ -35,7 +35,7 @@ export function needsOfRelease(
   release: Release,
 ): readonly { readonly part: PartRow; readonly needs: readonly ImageNeed[] }[] {
   const parts = partsOf(view, release);
-  const hasBegun = parts.some(({ step }) => step !== undefined);
+  const hasBegun = Boolean(release.data?.phase) || parts.some(({ step }) => step !== undefined);
   if (release.state !== ReleaseState.releaseRunning || hasBegun) return [];
   const onlyAdds = parts.every(({ before }) => before === undefined);
   const record = view.row(Table.stacks, parts[0]?.spec.stack ?? '')?.memory.data?.mounts ?? [];

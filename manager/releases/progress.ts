@@ -14,7 +14,7 @@ import type { PartRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 import { conditionOf, done, failed, ready, type Condition } from './condition.ts';
 import { isFailedOneShot, patienceIn, type Patience } from './patience.ts';
-import { isMember, partsOf, serviceOfPart } from './stack.ts';
+import { isMember, partsOf, serviceOfPart, isChanged } from './stack.ts';
 import { standbyCondition } from './standby-progress.ts';
 import { withImpairedNodes } from './impaired-nodes.ts';
 import { skippedNodes } from '../lifecycle/update-hold.ts';
@@ -44,10 +44,7 @@ export function progressOf(view: StoreView, release: Release, nowMs: number): Pa
     parts.flatMap(({ spec }) => spec.dependsOn),
     ({ name }) => name,
   );
-  const changed = partsOf(view, release).filter(
-    ({ spec: { action } }) =>
-      action !== PartAction.partUnchanged && action !== PartAction.partOrphan,
-  );
+  const changed = partsOf(view, release).filter(isChanged);
   // An engine restart must not roll changes back.
   const needsEngine = changed.length === 0;
   const patienceOf = patienceIn(view, parts, release);
@@ -62,7 +59,8 @@ export function progressOf(view: StoreView, release: Release, nowMs: number): Pa
     const runsJobs = release.rollbackTo === 0;
     const isRequired = demands.get(name)?.some(({ required }) => required) ?? false;
     // An update has an old version to return to, so it fails fast.
-    const patience = action === PartAction.partUpdate ? undefined : () => patienceOf(part);
+    const patience =
+      action === PartAction.partUpdate && !release.data ? undefined : () => patienceOf(part);
     const judgement = hasSpec
       ? judge(view, { part, service, runsJobs, isRequired, needsEngine, patience, nowMs })
       : undefined;

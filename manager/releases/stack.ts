@@ -75,6 +75,10 @@ export function isMember({ spec: { action } }: PartRow): boolean {
   return action !== PartAction.partRemove && action !== PartAction.partOrphan;
 }
 
+export function isChanged({ spec: { action } }: PartRow): boolean {
+  return action !== PartAction.partUnchanged && action !== PartAction.partOrphan;
+}
+
 /** The pruned services that must go before `part` is written, because it takes over their port, route or data. */
 export function predecessorsOf(parts: readonly PartRow[], part: PartRow): readonly PartRow[] {
   return parts.filter(
@@ -165,10 +169,11 @@ function asRemoved({ checkpoint, ...release }: Checkpointed): Release {
 }
 
 /** Replaces the release in the history that has the id of `release`. */
-export function putRelease(stack: StackRow, release: Release): Op {
+export function putRelease(stack: StackRow, release: Release, more?: Partial<StackReleases>): Op {
   const { history, removed } = stack.releases;
   const replace = (old: Release): Release => (old.id === release.id ? release : old);
-  return putReleases(stack, { history: history.map(replace), removed: removed.map(replace) });
+  const lists = { history: history.map(replace), removed: removed.map(replace) };
+  return putReleases(stack, { ...more, ...lists });
 }
 
 /** Precondition: the part's step is as the decider saw it. The control loop thus waits for a step in flight. */

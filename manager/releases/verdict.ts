@@ -28,5 +28,7 @@ export function verdictDraft(
 ): Draft {
   const removed = pruned.length === 0 ? '' : ` and removed ${shortList(pruned)}`;
   const reason = releaseSentence(stack.id, release) + removed;
-  return { reason, reads: [readReleases(stack)], claims: [], ops: [putRelease(stack, release)] };
+  const hold = release.state === ReleaseState.releaseSucceeded ? undefined : stack.releases.hold;
+  const ops = [putRelease(stack, release, { hold })];
+  return { reason, reads: [readReleases(stack)], claims: [], ops };
 }

@@ -7,6 +7,7 @@ import {
   type Release,
   type ReleaseFault,
   type StackOrigin,
+  DataPhase,
 } from '../../proto/gen/objects.ts';
 import { shortList } from '../../proto/http/doctor-report.ts';
 import type * as http from '../../proto/http/stacks.ts';
@@ -38,6 +39,7 @@ import { pathWarning } from '../specs/path-warning.ts';
 import { isVisiblePreview, previewView } from './previews.ts';
 import { probedOf, probeWarning } from './route-probes.ts';
 import { checkpointView } from './checkpoints/views.ts';
+import { dataProgress } from './data-rollback.ts';
 
 const stateNames: Readonly<Record<ReleaseState, http.ReleaseStateName>> = {
   [ReleaseState.releaseRunning]: 'running',
@@ -116,6 +118,7 @@ function releaseSummary(view: StoreView, stack: StackRow, release: Release): htt
     StartedAt: formatRfc3339(release.startedAtMs),
     EndedAt: release.endedAtMs === 0 ? undefined : formatRfc3339(release.endedAtMs),
     RollbackTo: release.rollbackTo || undefined,
+    DataBefore: release.data?.phase === DataPhase.dataSwapped ? release.data.before : undefined,
     Current: release === currentRelease(stack),
     Kept: keptReleases(stack.releases).includes(release),
     Checkpoint: checkpointView(view, release.checkpoint, release.failure !== undefined),
@@ -149,6 +152,7 @@ export function releaseStatus(
     const awaited = isTaking ? 'taking a checkpoint' : 'fetching its image';
     const Services = progressOf(view, release, nowMs)
       .map(advancing)
+      .map((one) => ({ ...one, Message: dataProgress(view, stack) ?? one.Message }))
       .map((one) =>
         isTaking || names.has(one.Name) ? { ...one, Message: one.Message || awaited } : one,
       );

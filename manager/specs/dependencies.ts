@@ -14,6 +14,7 @@ import { hasRestoreGaps, lostImage } from './lost-image.ts';
 import { whyNotRehearsed } from './rehearsal-mounts.ts';
 import { isSameContainer, isSameVersion } from './same-container.ts';
 import { isServing, servesTraffic } from './serving.ts';
+import { isHeldByData, servicesWithNewHold } from './data-hold.ts';
 
 /** Why a service may not start new tasks yet. */
 export interface Hold {
@@ -51,6 +52,7 @@ export function placementHold(
   clusterMs: number,
 ): Hold | undefined {
   if (isHeldByRestore(view, service.id)) return holdFor(['the restore of the cluster']);
+  if (isHeldByData(view, service, revision)) return holdFor(["the rollback of its stack's data"]);
   const reason = isRehearsal(view) ? whyNotRehearsed(revision.spec) : undefined;
   if (reason !== undefined) return { reason, restMs: undefined };
   const image = lostImage(view, revision.spec);
@@ -114,7 +116,7 @@ export function dependentsAffectedBy(event: StoreEvent, view: StoreView): readon
   if (event.table === Table.backupRepositories)
     return event.before?.restore === event.after?.restore ? [] : view.services();
   if (event.table === Table.pushedImages) return hasRestoreGaps(view) ? view.services() : [];
-  if (event.table !== Table.services) return [];
+  if (event.table !== Table.services) return servicesWithNewHold(view, event);
   const { before, after, facets } = event;
   const dependents = dependentsOf((after ?? before)?.current.spec.name ?? '');
   if (before === undefined || after === undefined || !facets.includes(Facet.spec))

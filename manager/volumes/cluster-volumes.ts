@@ -13,6 +13,8 @@ import { careForPairs } from './standby/care-job.ts';
 import { keepStandbyImages } from './standby/image-job.ts';
 import { verifyPairs } from './standby/verify-job.ts';
 import { withSwaps } from './standby/swap-runner.ts';
+import { withDataRollbacks } from './backup/rollback-runner.ts';
+import { LeaderWriter } from '../leader/leader-writer.ts';
 
 export interface ClusterVolumesParts
   extends Omit<VolumeKeeperParts, 'runners'>, BackupSchedulerParts {}
@@ -30,13 +32,15 @@ export class ClusterVolumes {
     await catchUp(this.#parts, signal);
     const backups = new BackupScheduler(this.#parts, term);
     const move = withSwaps(this.#parts, moveRunner(this.#parts));
+    const writer = new LeaderWriter(this.#parts, term, 'volumes');
+    const restore = restoreRunner(this.#parts, signal);
     const runners: OperationRunners = new Map([
       [
         VolumeOperationKind.operationMove,
         withConversions(this.#parts, afterPullingImages(this.#parts, move)),
       ],
       [VolumeOperationKind.operationBackup, backups.runner],
-      [VolumeOperationKind.operationRestore, restoreRunner(this.#parts, signal)],
+      [VolumeOperationKind.operationRestore, withDataRollbacks(this.#parts, writer, restore)],
     ]);
     const keeper = new VolumeKeeper({ ...this.#parts, runners }, term);
     await runJobs(signal, {

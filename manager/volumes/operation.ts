@@ -6,7 +6,7 @@ import type { VolumeRow } from '../store/tables/volumes.ts';
 export interface OperationRun {
   /** The operation when this leader took it up. After a leader change its state may already be `operationStopping`. */
   readonly operation: VolumeOperation;
-  /** The operation's volumes at that time, in order of name. They have one home. */
+  /** The operation's volumes at that time, in order of name. They have one home, except in a data rollback. */
   readonly volumes: readonly VolumeRow[];
   /**
    * Stops the tasks that mount the volumes at their home, and resolves once all have ended. No task

@@ -139,7 +139,7 @@ export class VolumeKeeper {
       };
       await runner(run, signal);
       const finish = (row: VolumeRow, nowMs: number): readonly Op[] =>
-        this.#finish(row, operation, nowMs);
+        this.#finish(row, row.operation ?? operation, nowMs);
       await this.#write({ id, reason: `volume ${verb} done` }, finish, signal);
     } catch (error) {
       if (signal.aborted || !isShoalError(error)) throw error;

@@ -1435,6 +1435,14 @@ export interface RestoreVolumeJob {
   readonly asEmpty: boolean;
   /** If set, the node refuses unless it has mounted this pair. */
   readonly pairId: string;
+  /** Stages a copy of this checkpoint instead of a snapshot, and uses no repository. These four need the capability `checkpoints`. */
+  readonly checkpointId: string;
+  /** The volume whose part of the checkpoint is copied, if it is not `name`. */
+  readonly sourceName: string;
+  /** The swap keeps the former content under this id, even if it is empty. */
+  readonly keepAs: string;
+  /** The disk space that the copy of the checkpoint needs. */
+  readonly sizeBytes: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1453,6 +1461,10 @@ export function newRestoreVolumeJob(fields: Partial<RestoreVolumeJob> = {}): Res
     replacedId: fields.replacedId ?? '',
     asEmpty: fields.asEmpty ?? false,
     pairId: fields.pairId ?? '',
+    checkpointId: fields.checkpointId ?? '',
+    sourceName: fields.sourceName ?? '',
+    keepAs: fields.keepAs ?? '',
+    sizeBytes: fields.sizeBytes ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1481,10 +1493,14 @@ export function writeRestoreVolumeJob(writer: Writer, value: RestoreVolumeJob): 
   if (value.replacedId !== '') writer.string(1522, value.replacedId);
   if (value.asEmpty) writer.bool(1760, value.asEmpty);
   if (value.pairId !== '') writer.string(2642, value.pairId);
+  if (value.checkpointId !== '') writer.string(6562, value.checkpointId);
+  if (value.sourceName !== '') writer.string(6570, value.sourceName);
+  if (value.keepAs !== '') writer.string(6578, value.keepAs);
+  if (value.sizeBytes !== 0) writer.uint64(6584, value.sizeBytes, 'RestoreVolumeJob.sizeBytes');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const restoreVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 160, 190, 220, 330];
+const restoreVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 160, 190, 220, 330, 820, 821, 822, 823];
 
 export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
   const value: Draft<RestoreVolumeJob> = {
@@ -1499,6 +1515,10 @@ export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
     replacedId: '',
     asEmpty: false,
     pairId: '',
+    checkpointId: '',
+    sourceName: '',
+    keepAs: '',
+    sizeBytes: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1536,6 +1556,18 @@ export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
         break;
       case 2642:
         value.pairId = reader.string('pairId');
+        break;
+      case 6562:
+        value.checkpointId = reader.string('checkpointId');
+        break;
+      case 6570:
+        value.sourceName = reader.string('sourceName');
+        break;
+      case 6578:
+        value.keepAs = reader.string('keepAs');
+        break;
+      case 6584:
+        value.sizeBytes = reader.uint64('sizeBytes');
         break;
       default:
         unknown = reader.skip(tag, restoreVolumeJobFields, unknown);

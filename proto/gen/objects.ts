@@ -426,6 +426,35 @@ export function volumeOperationStateName(volumeOperationState: number): string {
   }
 }
 
+export const DataPhase = {
+  dataWanted: 0,
+  /** The nodes fill new directories while the tasks run. */
+  dataStaging: 1,
+  dataStopping: 2,
+  /** Committed: all tasks have ended, and the nodes swap. */
+  dataSwapping: 3,
+  dataSwapped: 4,
+} as const;
+export type DataPhase = (typeof DataPhase)[keyof typeof DataPhase];
+
+/** Key of `dataPhase` in `DataPhase`; the number itself when this version does not know it. */
+export function dataPhaseName(dataPhase: number): string {
+  switch (dataPhase) {
+    case 0:
+      return 'dataWanted';
+    case 1:
+      return 'dataStaging';
+    case 2:
+      return 'dataStopping';
+    case 3:
+      return 'dataSwapping';
+    case 4:
+      return 'dataSwapped';
+    default:
+      return String(dataPhase);
+  }
+}
+
 export const ReleaseState = {
   releaseRunning: 0,
   releaseRollingBack: 1,
@@ -7534,6 +7563,8 @@ export interface VolumeOperation {
   readonly conversion: Conversion;
   /** What a restore sets `VolumeHome.missed_runs` to. Level 5. */
   readonly missedRuns: readonly string[];
+  /** The stack whose `DataRollback` this restore carries out. Its volumes may have different homes. Needs the feature `checkpoints`. */
+  readonly rollbackOf: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -7559,6 +7590,7 @@ export function newVolumeOperation(fields: Partial<VolumeOperation> = {}): Volum
     errorCode: fields.errorCode ?? '',
     conversion: fields.conversion ?? Conversion.conversionNone,
     missedRuns: fields.missedRuns ?? noItems,
+    rollbackOf: fields.rollbackOf ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -7594,10 +7626,11 @@ export function writeVolumeOperation(writer: Writer, value: VolumeOperation): vo
   if (value.errorCode !== '') writer.string(2242, value.errorCode);
   if (value.conversion !== Conversion.conversionNone) writer.int32(2400, value.conversion, 'VolumeOperation.conversion');
   for (const item of value.missedRuns) writer.string(4882, item);
+  if (value.rollbackOf !== '') writer.string(6562, value.rollbackOf);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeOperationFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 160, 190, 191, 280, 300, 610];
+const volumeOperationFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 160, 190, 191, 280, 300, 610, 820];
 
 export function readVolumeOperation(reader: Reader): VolumeOperation {
   const value: Draft<VolumeOperation> = {
@@ -7619,6 +7652,7 @@ export function readVolumeOperation(reader: Reader): VolumeOperation {
     errorCode: '',
     conversion: Conversion.conversionNone,
     missedRuns: noItems,
+    rollbackOf: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -7677,6 +7711,9 @@ export function readVolumeOperation(reader: Reader): VolumeOperation {
         break;
       case 4882:
         value.missedRuns = reader.added('missedRuns', value.missedRuns, reader.string('missedRuns'));
+        break;
+      case 6562:
+        value.rollbackOf = reader.string('rollbackOf');
         break;
       default:
         unknown = reader.skip(tag, volumeOperationFields, unknown);
@@ -8470,6 +8507,8 @@ export interface StackReleases {
   readonly takesCheckpoints: boolean;
   /** The releases of a removed stack that keep a checkpoint. The next release puts them back into the history. */
   readonly removed: readonly Release[];
+  /** Present from the commit of a `DataRollback` until a release succeeds. Needs the feature `checkpoints`. */
+  readonly hold: DataHold | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -8485,6 +8524,7 @@ export function newStackReleases(fields: Partial<StackReleases> = {}): StackRele
     isForCommands: fields.isForCommands ?? false,
     takesCheckpoints: fields.takesCheckpoints ?? false,
     removed: fields.removed ?? noItems,
+    hold: fields.hold,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8530,10 +8570,15 @@ export function writeStackReleases(writer: Writer, value: StackReleases): void {
     writeRelease(writer, item);
     writer.finish(mark);
   }
+  if (value.hold !== undefined) {
+    const mark = writer.begin(6562);
+    writeDataHold(writer, value.hold);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const stackReleasesFields: readonly number[] = [1, 2, 135, 740, 760, 761, 800, 801];
+const stackReleasesFields: readonly number[] = [1, 2, 135, 740, 760, 761, 800, 801, 820];
 
 export function readStackReleases(reader: Reader): StackReleases {
   const value: Draft<StackReleases> = {
@@ -8545,6 +8590,7 @@ export function readStackReleases(reader: Reader): StackReleases {
     isForCommands: false,
     takesCheckpoints: false,
     removed: noItems,
+    hold: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8589,8 +8635,211 @@ export function readStackReleases(reader: Reader): StackReleases {
         reader.leave(outerEnd);
         break;
       }
+      case 6562: {
+        const outerEnd = reader.enter('hold');
+        value.hold = readDataHold(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, stackReleasesFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The tasks of a stack that must not start. */
+export interface DataHold {
+  /** Only some of these may have been swapped, so no task of the stack runs. */
+  readonly mixedVolumes: readonly string[];
+  /** The services whose spec does not belong to the data yet. */
+  readonly serviceIds: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A DataHold of `fields`, with defaults for the rest. */
+export function newDataHold(fields: Partial<DataHold> = {}): DataHold {
+  const value: DataHold = {
+    mixedVolumes: fields.mixedVolumes ?? noItems,
+    serviceIds: fields.serviceIds ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeDataHold(value: DataHold): Uint8Array {
+  const writer = new Writer();
+  writeDataHold(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeDataHold(bytes: Uint8Array): DataHold {
+  return readDataHold(new Reader(bytes, 'DataHold'));
+}
+
+export function writeDataHold(writer: Writer, value: DataHold): void {
+  for (const item of value.mixedVolumes) writer.string(10, item);
+  for (const item of value.serviceIds) writer.string(18, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const dataHoldFields: readonly number[] = [1, 2];
+
+export function readDataHold(reader: Reader): DataHold {
+  const value: Draft<DataHold> = {
+    mixedVolumes: noItems,
+    serviceIds: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.mixedVolumes = reader.added('mixedVolumes', value.mixedVolumes, reader.string('mixedVolumes'));
+        break;
+      case 18:
+        value.serviceIds = reader.added('serviceIds', value.serviceIds, reader.string('serviceIds'));
+        break;
+      default:
+        unknown = reader.skip(tag, dataHoldFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The return of a stack's volumes to one instant, before the first step of a release. */
+export interface DataRollback {
+  readonly phase: DataPhase;
+  /** The source: a checkpoint, or for an undo the `keep_as` of an earlier rollback. */
+  readonly checkpointId: string;
+  readonly replacedId: string;
+  /** The instant in cluster time, and the number of the release that it preceded. */
+  readonly atMs: number;
+  readonly before: number;
+  readonly volumes: readonly CheckpointVolume[];
+  readonly omitted: readonly OmittedData[];
+  /** The id under which each node keeps the content that it replaces. */
+  readonly keepAs: string;
+  /** The release that an undo returns to. 0 if the replaced data belongs to none. */
+  readonly formerRelease: number;
+  /** Cluster time of the commit. */
+  readonly stoppedAtMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A DataRollback of `fields`, with defaults for the rest. */
+export function newDataRollback(fields: Partial<DataRollback> = {}): DataRollback {
+  const value: DataRollback = {
+    phase: fields.phase ?? DataPhase.dataWanted,
+    checkpointId: fields.checkpointId ?? '',
+    replacedId: fields.replacedId ?? '',
+    atMs: fields.atMs ?? 0,
+    before: fields.before ?? 0,
+    volumes: fields.volumes ?? noItems,
+    omitted: fields.omitted ?? noItems,
+    keepAs: fields.keepAs ?? '',
+    formerRelease: fields.formerRelease ?? 0,
+    stoppedAtMs: fields.stoppedAtMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeDataRollback(value: DataRollback): Uint8Array {
+  const writer = new Writer();
+  writeDataRollback(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeDataRollback(bytes: Uint8Array): DataRollback {
+  return readDataRollback(new Reader(bytes, 'DataRollback'));
+}
+
+export function writeDataRollback(writer: Writer, value: DataRollback): void {
+  if (value.phase !== DataPhase.dataWanted) writer.int32(8, value.phase, 'DataRollback.phase');
+  if (value.checkpointId !== '') writer.string(18, value.checkpointId);
+  if (value.replacedId !== '') writer.string(26, value.replacedId);
+  if (value.atMs !== 0) writer.uint64(32, value.atMs, 'DataRollback.atMs');
+  if (value.before !== 0) writer.uint64(40, value.before, 'DataRollback.before');
+  for (const item of value.volumes) {
+    const mark = writer.begin(50);
+    writeCheckpointVolume(writer, item);
+    writer.finish(mark);
+  }
+  for (const item of value.omitted) {
+    const mark = writer.begin(58);
+    writeOmittedData(writer, item);
+    writer.finish(mark);
+  }
+  if (value.keepAs !== '') writer.string(66, value.keepAs);
+  if (value.formerRelease !== 0) writer.uint64(72, value.formerRelease, 'DataRollback.formerRelease');
+  if (value.stoppedAtMs !== 0) writer.uint64(80, value.stoppedAtMs, 'DataRollback.stoppedAtMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const dataRollbackFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
+
+export function readDataRollback(reader: Reader): DataRollback {
+  const value: Draft<DataRollback> = {
+    phase: DataPhase.dataWanted,
+    checkpointId: '',
+    replacedId: '',
+    atMs: 0,
+    before: 0,
+    volumes: noItems,
+    omitted: noItems,
+    keepAs: '',
+    formerRelease: 0,
+    stoppedAtMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.phase = reader.int32('phase') as DataPhase;
+        break;
+      case 18:
+        value.checkpointId = reader.string('checkpointId');
+        break;
+      case 26:
+        value.replacedId = reader.string('replacedId');
+        break;
+      case 32:
+        value.atMs = reader.uint64('atMs');
+        break;
+      case 40:
+        value.before = reader.uint64('before');
+        break;
+      case 50: {
+        const outerEnd = reader.enter('volumes');
+        value.volumes = reader.added('volumes', value.volumes, readCheckpointVolume(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 58: {
+        const outerEnd = reader.enter('omitted');
+        value.omitted = reader.added('omitted', value.omitted, readOmittedData(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 66:
+        value.keepAs = reader.string('keepAs');
+        break;
+      case 72:
+        value.formerRelease = reader.uint64('formerRelease');
+        break;
+      case 80:
+        value.stoppedAtMs = reader.uint64('stoppedAtMs');
+        break;
+      default:
+        unknown = reader.skip(tag, dataRollbackFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -8791,6 +9040,8 @@ export interface Release {
   readonly checkpoint: Checkpoint | undefined;
   /** The stack was removed since, so only the checkpoint is left. */
   readonly isRemoved: boolean;
+  /** Set if the rollback also returns the data. Needs the feature `checkpoints`. */
+  readonly data: DataRollback | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -8820,6 +9071,7 @@ export function newRelease(fields: Partial<Release> = {}): Release {
     isWithdrawn: fields.isWithdrawn ?? false,
     checkpoint: fields.checkpoint,
     isRemoved: fields.isRemoved ?? false,
+    data: fields.data,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8887,10 +9139,15 @@ export function writeRelease(writer: Writer, value: Release): void {
     writer.finish(mark);
   }
   if (value.isRemoved) writer.bool(6408, value.isRemoved);
+  if (value.data !== undefined) {
+    const mark = writer.begin(6562);
+    writeDataRollback(writer, value.data);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150, 750, 760, 761, 762, 800, 801];
+const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150, 750, 760, 761, 762, 800, 801, 820];
 
 export function readRelease(reader: Reader): Release {
   const value: Draft<Release> = {
@@ -8916,6 +9173,7 @@ export function readRelease(reader: Reader): Release {
     isWithdrawn: false,
     checkpoint: undefined,
     isRemoved: false,
+    data: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -9008,6 +9266,12 @@ export function readRelease(reader: Reader): Release {
       case 6408:
         value.isRemoved = reader.bool('isRemoved');
         break;
+      case 6562: {
+        const outerEnd = reader.enter('data');
+        value.data = readDataRollback(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, releaseFields, unknown);
     }

@@ -66,6 +66,12 @@ export interface DeployRequest extends ReleaseRequest, ReleaseOptions {
 export interface RollbackRequest extends ReleaseOptions {
   /** The number of a release. The default is the last one that succeeded before the current one. */
   readonly To?: number | undefined;
+  /** Also returns the data, to the last checkpoint or the one before the first of several failures. Needs the role `admin`. */
+  readonly Data?: boolean | undefined;
+  /** With `Data`: uses the checkpoint from before this release. */
+  readonly Before?: number | undefined;
+  /** With `Data`: returns to what the last such rollback has replaced. */
+  readonly Undo?: boolean | undefined;
   /** Returns the plan and changes nothing. */
   readonly PlanOnly?: boolean | undefined;
 }
@@ -77,6 +83,8 @@ export interface StackPlan {
   readonly Basis: string;
   /** True if a release would do nothing, so that none is written. */
   readonly Unchanged: boolean;
+  /** For `PlanOnly` with `Data`: the instant of the data, and the release that followed it. An older manager ignores `Data`, and omits this. */
+  readonly Data?: { readonly Time: string; readonly Before: number } | undefined;
   /** In the order of their dependencies, followed by the services that the request lacks. */
   readonly Services: readonly PlannedService[];
   readonly Groups?: readonly PlannedGroup[] | undefined;
@@ -207,6 +215,8 @@ export interface ReleaseSummary {
   readonly EndedAt?: string | undefined;
   /** The release whose specs this one restores. */
   readonly RollbackTo?: number | undefined;
+  /** Set once a rollback has returned the data to the instant before this release. */
+  readonly DataBefore?: number | undefined;
   /** True for the release that the stack runs. */
   readonly Current: boolean;
   /** True if a rollback can return to it. */

@@ -7,6 +7,7 @@ import { buildSteps } from './team/build-steps.ts';
 import { previewSteps } from './team/preview-steps.ts';
 import { tokenSteps } from './team/token-steps.ts';
 import { variableSteps } from './team/variable-steps.ts';
+import { undoSteps } from './team/undo-steps.ts';
 
 const cluster = new Cluster({});
 
@@ -28,4 +29,8 @@ describe('variables', () => {
 
 describe('builds', () => {
   buildSteps(cluster);
+});
+
+describe('a bad migration', () => {
+  undoSteps(cluster);
 });

@@ -8,7 +8,7 @@ import { parseReplay } from './runner/replay.ts';
 import { runWell, testFixedSeeds } from './runner/seed-tests.ts';
 
 /** These short runs together reach each rare event. */
-const seeds = [2004, 2012, 2018, 2027, 2030, 2032, 2044];
+const seeds = [2004, 2012, 2014, 2018, 2027, 2030, 2032, 2044];
 const freshSeeds = 20;
 
 describe('a simulated cluster does no harm to a Compose project', () => {

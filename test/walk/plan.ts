@@ -23,10 +23,11 @@ export type Action =
       readonly prune: boolean;
       /** The site's version comes from a variable, which the user stores first. */
       readonly storesVersion?: boolean;
+      readonly checkpoint?: boolean;
     }
   | { readonly kind: 'drain' | 'move'; readonly node: number }
   | { readonly kind: 'fault'; readonly fault: WalkFault }
-  | { readonly kind: (typeof plainKinds)[number] };
+  | { readonly kind: (typeof plainKinds)[number] | 'rollbackData' | 'undoData' };
 
 export interface Step {
   /** `c1`, `c2`, … */
@@ -98,6 +99,7 @@ export function drawWalk(random: Random, limits: WalkLimits): Walk {
   const project = drawProject({ random: random.fork('project'), images });
   const faults = random.fork('faults');
   const variables = random.fork('variables');
+  const data = random.fork('data');
   const steps: Omit<Step, 'id'>[] = [];
   for (let number = 1; number <= limits.steps; number += 1) {
     const fault = faults.below(5) < 2 ? limits.fault(faults) : undefined;
@@ -110,7 +112,15 @@ export function drawWalk(random: Random, limits: WalkLimits): Walk {
     const first = { kind: 'deploy', edit: {}, prune: false } as const;
     const action = number === 1 ? first : drawAction(draw, number);
     const storesVersion = 'edit' in action && variables.below(4) === 0;
-    steps.push(drawStep(draw.random, storesVersion ? { ...action, storesVersion } : action));
+    const checkpoint = number > 1 && action.kind === 'deploy' && data.below(4) === 0;
+    const flags = { ...(storesVersion && { storesVersion }), ...(checkpoint && { checkpoint }) };
+    // A data rollback goes first, so that the fault meets it.
+    const back = steps.findLast((one) => one.action.checkpoint || one.action.kind.endsWith('Data'));
+    if (back && data.below(back.action.checkpoint ? 2 : 4) === 0)
+      steps.push(
+        drawStep(data, { kind: back.action.kind === 'rollbackData' ? 'undoData' : 'rollbackData' }),
+      );
+    steps.push(drawStep(draw.random, { ...action, ...flags }));
   }
   return {
     project,

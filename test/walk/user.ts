@@ -4,6 +4,7 @@ import type { Loss } from './ledger.ts';
 import { type Action, type Step, type Walk } from './plan.ts';
 import { canHave, composeFile, edited, stacks, type Defect, type Project } from './project.ts';
 import { advisesStopFirst, judgeVerdict, specsOf, verdictOf } from './verdicts.ts';
+import { Instants } from './instants.ts';
 
 const { production, preview } = stacks;
 const pollMs = 5000;
@@ -31,6 +32,7 @@ export class User {
   suspicion = 'unexplained';
   readonly #cluster: WalkCluster;
   readonly #walk: Walk;
+  readonly #instants: Instants;
   /** The commands whose changes may still go on in the cluster. */
   readonly #open = new Set<{ readonly defect: Defect | undefined }>();
   #idleSinceMs = 0;
@@ -41,6 +43,7 @@ export class User {
   constructor(cluster: WalkCluster, walk: Walk) {
     this.#cluster = cluster;
     this.#walk = walk;
+    this.#instants = new Instants(cluster, () => (this.#rows += 1));
     this.project = walk.project;
   }
 
@@ -71,7 +74,9 @@ export class User {
       beganMs: cluster.nowMs(),
     };
     if (project.db === undefined) clients.expect('db', false);
-    const outcome = await this.#release(['deploy', ...flags], manner, { stack, defect, isStored });
+    const release = () => this.#release(['deploy', ...flags], manner, { stack, defect, isStored });
+    const keepsData = isAlone && flags.includes('--checkpoint');
+    const outcome = await (keepsData ? this.#instants.around(release) : release());
     const hasWarned = outcome.text.includes('Warning: web answers GET / with status 5');
     const known = { ...deploy, hasWarned, specs: isAlone ? specs : undefined };
     await judgeVerdict(cluster, clients, known, verdictOf(outcome));
@@ -133,6 +138,7 @@ export class User {
     const ledger = this.clients.get(production)?.ledger;
     const volume = ledger?.last?.volume;
     const node = 'node' in action ? nodeNames[action.node % nodeNames.length] : '';
+    if (action.kind === 'down' || action.kind === 'removeAll') this.#instants.forget();
     switch (action.kind) {
       case 'fault':
         return this.#cluster.strike(action.fault);
@@ -144,6 +150,9 @@ export class User {
         this.giveUp(production, ['db']);
         ledger?.note('rollback');
         return await this.#release(['stack', 'rollback', production], manner);
+      case 'rollbackData':
+      case 'undoData':
+        return await this.#rollBackData(action.kind === 'undoData' ? ['--undo'] : [], manner);
       case 'stop':
       case 'down':
         this.giveUp(production);
@@ -193,12 +202,24 @@ export class User {
     return outcome;
   }
 
+  /** The question says that all services stop, and a worker may take minutes for that. */
+  async #rollBackData(flags: readonly string[], manner: Manner): Promise<void> {
+    const clients = this.clients.get(production);
+    const wasServing = clients?.isExpected('web') === true;
+    if (manner.saysYes) this.giveUp(production);
+    const command = () =>
+      this.#release(['stack', 'rollback', production, '--data', ...flags], manner);
+    const { code } = await ((await this.#isAtRest()) ? this.#instants.around(command) : command());
+    if (code !== undefined) clients?.expect('web', wasServing);
+  }
+
   async #edit(action: Extract<Action, { edit: unknown }>, manner: Manner): Promise<void> {
     this.project = edited(this.project, action.edit);
     const defect =
       action.defect && canHave(this.project, action.defect) ? action.defect : undefined;
     const isPreview = action.kind === 'preview';
     const flags = [...(action.prune ? ['--prune'] : []), ...(isPreview ? ['--expires', '3d'] : [])];
+    if (action.checkpoint) flags.push('--checkpoint');
     const words = [
       'env',
       'set',

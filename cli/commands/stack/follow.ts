@@ -62,6 +62,10 @@ export async function followRelease(
     if (Warning !== undefined) context.err(`Warning: ${printable(Warning)}\n`);
   if (Checkpoint?.State !== 'skipped') ({ Checkpoint } = status);
   if (Checkpoint) context.err(`${printable(checkpointText(Checkpoint))}\n`);
+  if (status.Failure && Checkpoint?.State === 'kept')
+    context.err(
+      `if the release has damaged the data, run "shoal stack rollback ${printable(Stack)} --data"\n`,
+    );
   const isSuccess = status.State === (isRollbackWanted ? 'rolled-back' : 'succeeded');
   const exitCode = isSuccess ? exitCodes.ok : (failureCodes[status.State] ?? exitCodes.failed);
   conclude(status.State, `${release} ${verdictText(status)}`, exitCode);

@@ -4,7 +4,6 @@ import type { OutputFlags } from '../context.ts';
 import type { ServiceLogsFlags } from '../service/logs.ts';
 import type { ServicePsFlags } from '../service/ps.ts';
 import type { DeployFlags } from './deploy.ts';
-import type { ReleaseFlags } from './plan.ts';
 import type { StackRmFlags } from './remove.ts';
 import { addComposeOptions } from '../compose/options.ts';
 import { addImageOptions } from './image-options.ts';
@@ -18,6 +17,7 @@ import {
   type VerbPorts,
   yesOption,
 } from '../../verbs.ts';
+import type { RollbackFlags } from './stacks.ts';
 
 /** Adds `deploy` and the verbs of `stack`. */
 export function addStackVerbs(program: Command, { run, lazy }: VerbPorts): void {
@@ -120,7 +120,10 @@ function addWriteVerbs(stack: Command, run: RunBody): void {
     .description('return to an earlier release, or roll back the one in progress')
     .argument('<stack>', 'name of the stack')
     .argument('[release]', 'number of the release; else the last one that succeeded before')
-    .action(async (name: string, to: string | undefined, flags: ReleaseFlags) => {
+    .option('--data', 'also return the volumes to the checkpoint that a release has taken')
+    .option('--before <release>', 'with --data: use the checkpoint from before this release')
+    .option('--undo', 'with --data: bring back what the last such rollback has replaced')
+    .action(async (name: string, to: string | undefined, flags: RollbackFlags) => {
       const { runStackRollback } = await import('./stacks.ts');
       await run((context, signal) => runStackRollback(context, { name, to, flags }, signal));
     });

@@ -8,6 +8,8 @@ import { callRoute } from '../shoal-api.ts';
 import { parseCount } from '../service/spec/quantities.ts';
 import { followRelease } from './follow.ts';
 import { acceptPlan, timeoutSeconds, type ReleaseFlags } from './plan.ts';
+import { humanAgo } from '../../render/age.ts';
+import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 
 interface StackArgs<Flags> {
   readonly name: string;
@@ -45,14 +47,23 @@ export async function runStackHistory(
     context.out(renderReleases(Releases, { nowMs: context.clock.wallMs(), format: flags.format }));
 }
 
+export interface RollbackFlags extends ReleaseFlags {
+  readonly data?: boolean;
+  readonly before?: string;
+  readonly undo?: boolean;
+}
+
 /** `stack rollback`: returns to an earlier release, or rolls back the one in progress. */
 export async function runStackRollback(
   context: CommandContext,
-  { name, to, flags }: StackArgs<ReleaseFlags> & { readonly to: string | undefined },
+  { name, to, flags }: StackArgs<RollbackFlags> & { readonly to: string | undefined },
   signal: AbortSignal,
 ): Promise<void> {
   const body = {
-    To: to === undefined ? undefined : parseCount('the release', to, Number.MAX_SAFE_INTEGER),
+    To: releaseNumber(to),
+    Data: flags.data,
+    Before: releaseNumber(flags.before),
+    Undo: flags.undo,
     TimeoutSeconds: timeoutSeconds(flags),
   };
   const { Release: latest } = await callRoute(context, 'GET /shoal/stacks/:name', { name }, signal);
@@ -63,10 +74,15 @@ export async function runStackRollback(
     { name, body: { ...body, PlanOnly: true, KnowsConsent: true } },
     signal,
   );
+  if ((flags.data ?? flags.undo ?? flags.before) && plan.Data === undefined)
+    throw new CliError('rolling data back needs a newer version of Shoal on every manager');
+  const data = plan.Data
+    ? `the data returns to before release ${plan.Data.Before} (${humanAgo(parseRfc3339(plan.Data.Time) ?? 0, context.clock.wallMs())})`
+    : 'data is not rolled back';
   if (flags.json === true && flags.plan === true) printJson(context, plan);
   else
     (flags.json === true ? context.err : context.out)(
-      `${renderPlan(plan)}! data is not rolled back, and no job runs\n`,
+      `${renderPlan(plan)}! ${data}, and no job runs\n`,
     );
   const Answers = await acceptPlan(context, { plan, flags }, signal);
   if (Answers === undefined) return;
@@ -83,4 +99,8 @@ export async function runStackRollback(
     flags,
     signal,
   );
+}
+
+function releaseNumber(text: string | undefined): number | undefined {
+  return text === undefined ? undefined : parseCount('the release', text, Number.MAX_SAFE_INTEGER);
 }

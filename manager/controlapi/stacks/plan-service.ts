@@ -161,7 +161,9 @@ function planUpdate(
     };
   const change = causes.length > 0 && before.job === undefined ? admit(1) : plain;
   const restarts = rolls || causes.length > 0;
-  const downtime = restarts ? downtimeOf(draft.view, before, change.spec) : 'none';
+  const usual = restarts ? downtimeOf(draft.view, before, change.spec) : 'none';
+  // Only a data rollback recreates without running jobs, and it stops everything.
+  const downtime = wanted.recreate === true && !context.runsJobs ? 'brief' : usual;
   const isReadinessUnknown =
     restarts && downtime === 'none' && !awaitsReadiness(draft.view, before, change.spec);
   const hold = restarts ? nodeHold(draft.view, before) : undefined;
@@ -241,7 +243,8 @@ function restartCauses(
   service: ServiceRow,
 ): readonly string[] {
   if (service.job !== undefined && (!runsJobs || isScheduled(service.current.spec))) return [];
-  if (recreate === true && service.job === undefined) return ['--force-recreate'];
+  if (recreate === true && service.job === undefined)
+    return [runsJobs ? '--force-recreate' : 'the data changes'];
   const restarting = dependsOn
     .filter(({ Service, Restart }) => Restart && planned.get(Service)?.restarts === true)
     .map(({ Service }) => `${Service} changes`);

@@ -4,7 +4,7 @@ import { isShoalError, type ShoalError } from '../../../common/pure/errors.ts';
 import type { FileKind } from '../../../common/pure/file-references.ts';
 import { RouteLabel } from '../../../common/pure/labels.ts';
 import { renameRouteSecrets } from '../../../common/pure/route-secret-name.ts';
-import { Table, type Checkpoint } from '../../../proto/gen/objects.ts';
+import { Table, type Checkpoint, type DataRollback } from '../../../proto/gen/objects.ts';
 import type { FileReference, ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { PlannedService, StackPlan } from '../../../proto/http/stacks.ts';
 import { conditionOf } from '../../releases/condition.ts';
@@ -18,7 +18,7 @@ import { errorText, type PlanDraft } from './draft.ts';
 import { Handovers } from './handovers.ts';
 import { inDependencyOrder } from './order.ts';
 import { checkOrigin } from './origin.ts';
-import { planData } from './plan-data.ts';
+import { planData, askAboutHold } from './plan-data.ts';
 import { checkGuards } from './plan-guards.ts';
 import type { ImageChoice } from './plan-images.ts';
 import {
@@ -71,6 +71,7 @@ export interface Goal {
   /** True for a one-off, whose plan does not concern the stack's services. */
   readonly isAlone?: boolean;
   readonly expires?: boolean;
+  readonly data?: DataRollback;
 }
 
 /** A plan with what is needed to stage its release. */
@@ -165,6 +166,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   const kind = context.runsJobs ? 'deploy' : 'rollback';
   planData(draft, { kind, view: stored, stack: draft.stack, services, expires: goal.expires });
   checkGuards(draft, services);
+  if (!goal.isAlone) askAboutHold(draft, stored, goal.data);
   checkReplaced(context, services);
   if (others.filter(({ action }) => action === 'remove').length > removalsMax) {
     const Message = `a release may remove at most ${removalsMax} services: first remove some with "shoal service rm"`;
@@ -186,6 +188,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
     Basis: basisOf(stored, draft.stack, context),
     Unchanged:
       isWorking &&
+      goal.data === undefined &&
       Standbys.every(isSettledStandby) &&
       draft.errors.length + draft.creates.length === 0 &&
       currentRelease(stored.row(Table.stacks, draft.stack)) !== undefined &&

@@ -4,7 +4,7 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
-import { newStackMemory, Table } from '../../../proto/gen/objects.ts';
+import { newStackMemory, Table, DataPhase } from '../../../proto/gen/objects.ts';
 import type { StackContents, StackRemoval } from '../../../proto/http/stacks.ts';
 import { copiesOf, homeNode, nodeName } from '../../volumes/rules/copies.ts';
 import { pendingSeed } from '../../volumes/rules/file-trees.ts';
@@ -34,6 +34,7 @@ import { isDown } from '../../store/node-status.ts';
 import { withStallLimit } from '../../../common/run/deadline.ts';
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { currentData } from '../../releases/data-record.ts';
+import { dataPhaseOf } from '../../specs/data-hold.ts';
 
 const taskPollMs = 100;
 /** Marks a removal's lock, which a resumed removal takes over instead of waiting for it to expire. */
@@ -79,7 +80,8 @@ export async function removeStack(
   for (const { id } of servicesOfStack(view, stack)) await caller.authorizeRemoval(id);
   const lock = new StackLock(parts, caller.context, stack, lockPrefix);
   const prepare = (now: StoreView, row: StackRow | undefined): [] => {
-    if (isExpired(row)) throw new ShoalError('conflict', busyText(now, row, parts.nowMs()) ?? '');
+    if (isExpired(row) || dataPhaseOf(row) === DataPhase.dataSwapping)
+      throw new ShoalError('conflict', busyText(now, row, parts.nowMs()) ?? '');
     if (resumed) checkNothingNew(now, stack, resumed);
     const held = row?.releases.lock;
     if (held === undefined || (resumed && held.id.startsWith(lockPrefix))) return [];
@@ -130,9 +132,9 @@ export async function removeStack(
       const left = volumes.filter((name) => KeptVolumes.includes(name) || !doomed.includes(name));
       const isGone = withVolumes && left.length === 0;
       const kept = isGone ? newStackMemory({ nameKey: row.memory.nameKey }) : row.memory;
-      const value = { ...kept, volumes: left };
-      const memory = putOp({ ...homeOf.stackMemory, key: stack }, { kind: 'stackMemory', value });
-      const ended = { lock: undefined, commands: [], ...(withVolumes && { removed: [] }) };
+      const memory = putMemory({ ...row, memory: kept }, { volumes: left });
+      const hold = isGone ? undefined : row.releases.hold;
+      const ended = { lock: undefined, commands: [], hold, ...(withVolumes && { removed: [] }) };
       const change = stagingChange([memory, putReleases(row, ended)]);
       return { ...change, reason: reasonAs('stackRemove', stack) };
     });

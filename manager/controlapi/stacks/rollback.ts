@@ -1,6 +1,6 @@
 // A rollback that a user asks for is a new release with the specs of an earlier one.
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { PartAction, type Release } from '../../../proto/gen/objects.ts';
+import { PartAction, type Release, type DataRollback } from '../../../proto/gen/objects.ts';
 import type { ReleaseDependency } from '../../../proto/http/release-request.ts';
 import type { StackPlan } from '../../../proto/http/stacks.ts';
 import { currentRelease, isMember, keptReleases, partsOf } from '../../releases/stack.ts';
@@ -9,6 +9,7 @@ import type { StoreView } from '../../store/view.ts';
 import type { Goal } from './plan.ts';
 import { checkTransition } from '../../volumes/transition/check.ts';
 import { backwardTransition } from '../../volumes/transition/of-release.ts';
+import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 
 /** @throws ShoalError `notFound` if the release is not kept */
 export function rollbackTarget(
@@ -27,9 +28,10 @@ export function rollbackTarget(
 }
 
 /** Names the release that a rollback returns to. */
-export function withTarget(plan: StackPlan, target: Release): StackPlan {
+export function withTarget(plan: StackPlan, target: Release, data?: DataRollback): StackPlan {
   const Message = `${plan.Stack} returns to release ${target.number}`;
-  return { ...plan, Warnings: [...plan.Warnings, { Message }] };
+  const Data = data && { Before: data.before, Time: formatRfc3339(data.atMs) };
+  return { ...plan, Data, Warnings: [...plan.Warnings, { Message }] };
 }
 
 export function goalOfRelease(view: StoreView, release: Release): Goal {

@@ -12,7 +12,7 @@ import type {
 import type { Calendar } from '../../../common/pure/calendar.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
-import { ReleaseState, Table } from '../../../proto/gen/objects.ts';
+import { ReleaseState, Table, DataPhase } from '../../../proto/gen/objects.ts';
 import type { OneOffCreated, OneOffStatus } from '../../../proto/http/one-offs.ts';
 import type * as http from '../../../proto/http/stacks.ts';
 import type { RouteCertificates } from '../../https/route-certificates.ts';
@@ -51,7 +51,7 @@ import {
 } from './plan.ts';
 import { withPulls } from './pulls.ts';
 import { removeStack, withoutClient } from './removal.ts';
-import { goalOfRelease, rollbackTarget, stopQuestions, stopText, withTarget } from './rollback.ts';
+import { rollbackTarget, stopQuestions, stopText, withTarget } from './rollback.ts';
 import {
   busyText,
   knowsPaths,
@@ -77,6 +77,7 @@ import type { CommandRequest } from '../../../proto/http/stack-commands.ts';
 import { recordOps } from '../variables/plan-variables.ts';
 import { isEnforced } from '../../../proto/http/stacks.ts';
 import { planCheckpoint } from './plan-checkpoint.ts';
+import { chooseInstant, goalWithData, goalWithoutData } from './plan-data-rollback.ts';
 
 const keyBytes = 32;
 const nothingPending: Pick<Project, 'pendingImages' | 'pendingTrees'> = {
@@ -220,10 +221,14 @@ export class StackControl implements StackApi {
     const staging = await this.#staging(caller.context, stack);
     await this.get(caller.context, stack);
     const row = staging.proposer.view.row(Table.stacks, stack);
-    if (activeRelease(row) !== undefined && request.To === undefined)
+    if (activeRelease(row) !== undefined && request.To === undefined && !request.Data)
       return await this.#stop(caller, stack, request);
-    const target = rollbackTarget(stack, row, request.To);
-    const goalOf = ({ stored }: PlanContext): Goal => goalOfRelease(stored, target);
+    const { to = request.To, data } = request.Data
+      ? chooseInstant(stack, row, request, this.#nowMs())
+      : {};
+    const target = rollbackTarget(stack, row, to);
+    const goalOf = (context: PlanContext): Goal =>
+      data ? goalWithData(context, target, data) : goalWithoutData(context, target);
     const checked = await this.#plan(
       staging,
       caller,
@@ -231,13 +236,14 @@ export class StackControl implements StackApi {
       goalOf,
     );
     if (request.PlanOnly === true)
-      return { Plan: withTarget(this.#shown(checked, request.TimeoutSeconds), target) };
+      return { Plan: withTarget(this.#shown(checked, request.TimeoutSeconds), target, data) };
     const staged = {
       ...checked,
       pathClasses: new Map(),
       pathStates: new Map(),
       origin: target.origin,
       rollbackTo: target.number,
+      data,
     };
     return await this.#start(staging, caller, staged, request);
   }
@@ -508,6 +514,8 @@ export class StackControl implements StackApi {
       const stack = now.row(Table.stacks, name);
       const release = activeRelease(stack);
       if (stack === undefined || release?.id !== active.id) throw stalePlan(name);
+      if (release.data?.phase === DataPhase.dataSwapping)
+        throw new ShoalError('conflict', this.#busyText(name) ?? '');
       const stopped = release.failure ? release : afterFailure(release, fault, this.#nowMs());
       return { ...verdictDraft(stack, stopped), result: undefined };
     });

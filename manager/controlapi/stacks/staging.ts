@@ -20,6 +20,9 @@ import {
   type StackMemory,
   type StackOrigin,
   type StackCommand,
+  type DataRollback,
+  newDataHold,
+  DataPhase,
 } from '../../../proto/gen/objects.ts';
 import { newServiceSpec } from '../../../proto/gen/specs.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
@@ -59,6 +62,7 @@ import { putRecord } from '../variables/plan-variables.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { currentData } from '../../releases/data-record.ts';
 import { objectIdsOf, objectsOfStack } from './cleanup.ts';
+import { dataProgress } from '../../releases/data-rollback.ts';
 
 /** The reason of the change sets that the timeline leaves out. */
 const stagingReason = 'release staging';
@@ -76,6 +80,7 @@ export interface Staged extends Planned {
   readonly timeoutMs: number;
   readonly answers: readonly string[];
   readonly rollbackTo: number;
+  readonly data?: DataRollback | undefined;
   readonly origin: StackOrigin | undefined;
   readonly pathClasses: ReadonlyMap<string, string>;
   readonly pathStates: ReadonlyMap<string, string>;
@@ -105,6 +110,8 @@ export function busyText(
   if (stack === undefined || active === undefined) return undefined;
   const busy = `${releaseTitle(stack.id, active)} is in progress`;
   if (active.failure) return `${busy}: wait for its rollback`;
+  if (active.data?.phase === DataPhase.dataSwapping)
+    return `${busy}, and is ${dataProgress(view, stack)}: wait for it, or remove a node that is lost for good with "shoal node rm"`;
   const awaited = awaitedText(view, active, nowMs);
   const undoes = active.hasFallback ? ', which undoes all its changes, also the healthy ones' : '';
   return `${busy}${awaited && ` and waits for ${awaited}`}: wait for it, fix what "shoal status" names, or stop it with "shoal stack rollback ${stack.id}"${undoes}`;
@@ -327,6 +334,7 @@ function startChange(
     origin,
     rollbackTo,
     checkpoint: staged.checkpoint,
+    data: staged.data,
     hasFallback:
       present.length > 0 && (latest?.state !== ReleaseState.releaseFailed || present.every(works)),
   };
@@ -341,6 +349,9 @@ function startChange(
     ? staged.answers.filter(({ length }) => length <= answerLengthMax).slice(-answersMax)
     : [];
   const data = currentData(view, stack);
+  // The user has agreed to start on the data as it is. A service that changes still waits for its spec.
+  const { hold } = stack.releases;
+  const serviceIds = changed.map(({ id }) => id).filter((id) => hold?.serviceIds.includes(id));
   const back = rollbackTo === 0 ? '' : ` as a rollback to release ${rollbackTo}`;
   return {
     reason: reasonAs('releaseStart', release.number, stack.id, back, release.summary),
@@ -353,6 +364,7 @@ function startChange(
         removed: [],
         answers,
         preview,
+        hold: hold && !staged.data ? newDataHold({ serviceIds }) : hold,
         commands: commandsAfter(stack, services),
         lock: undefined,
       }),

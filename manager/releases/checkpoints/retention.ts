@@ -62,7 +62,10 @@ function whyExpired(
 }
 
 /** Why the stack cannot return to a kept checkpoint; undefined if it can. */
-export function whyIncomplete(view: StoreView, { id, volumes }: Checkpoint): string | undefined {
+export function whyIncomplete(
+  view: StoreView,
+  { id, volumes }: Pick<Checkpoint, 'id' | 'volumes'>,
+): string | undefined {
   for (const { name, nodeId, lineage } of volumes) {
     const row = volumeRow(view, name);
     if (row?.home.lineage !== lineage) return `volume ${name} was removed or replaced`;

@@ -66,6 +66,7 @@ import { earlier } from '../../orchestrator/slot/decision-time.ts';
 import { checkedStepBack, checkFetched, nextRecord } from './data-steps.ts';
 import { copiesOn, nextExpiry } from '../checkpoints/retention.ts';
 import { awaitCheckpoint } from '../checkpoints/steps.ts';
+import { awaitData } from './data-rollback.ts';
 
 /** A new service that has failed stays this long, so that the client can read its logs. */
 const logGraceMs = 3000;
@@ -141,7 +142,8 @@ export class ReleaseDecider implements Decider {
     const nowMs = now.clusterMs;
     const { lock } = stack.releases;
     if (lock !== undefined) return nowMs < lock.untilMs ? lock.untilMs : unlock(stack);
-    const step = nextCommandStep(view, stack, nowMs);
+    // A command would change the specs that a data rollback has yet to write.
+    const step = activeRelease(stack)?.data ? undefined : nextCommandStep(view, stack, nowMs);
     if (step !== undefined) return step;
     const release = activeRelease(stack);
     if (release === undefined)
@@ -161,6 +163,7 @@ export class ReleaseDecider implements Decider {
       checkFetched(scope, this.#images) ??
       awaitProbes(scope, now, routes) ??
       awaitCheckpoint(stack, release, nowMs) ??
+      awaitData(scope) ??
       advance(scope, now, routes)
     );
   }

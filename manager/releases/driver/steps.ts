@@ -15,6 +15,7 @@ import {
   readReleases,
   readStep,
   serviceOfPart,
+  putReleases,
 } from '../stack.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
 import { placeholderId, type Draft } from '../../store/decider.ts';
@@ -60,7 +61,16 @@ export function forwardStep(scope: Scope, part: PartRow): Draft {
   const change = admitService(view, request, { ...admissionOf(scope), declaresPolicy });
   const ops = release.rollbackTo === 0 ? change.ops : withoutRun(change.ops, spec, present);
   const reason = reasonWith(`service ${request.kind}`, reasonAs('byRelease', release.number));
-  return stepOf(scope, part, { ...change, reason, ops }, StepState.stepWritten);
+  const all = [...ops, ...endHold(scope.stack, serviceId)];
+  return stepOf(scope, part, { ...change, reason, ops: all }, StepState.stepWritten);
+}
+
+/** With its new spec, a service may run on the data that a rollback has brought back. */
+function endHold(stack: StackRow, serviceId: string): readonly Op[] {
+  const { hold } = stack.releases;
+  if (hold === undefined) return [];
+  const serviceIds = hold.serviceIds.filter((id) => id !== serviceId);
+  return [putReleases(stack, { hold: { ...hold, serviceIds } })];
 }
 
 /** The plan and the caller's rights were checked against `before`. Only a change of the replicas does not outdate them. */

@@ -1,10 +1,18 @@
 import { ReleaseState, Table } from '../../../proto/gen/objects.ts';
 import { isSettled, messageOf, progressOf } from '../../releases/progress.ts';
-import { latestRelease, releaseTitle, servicesOfStack } from '../../releases/stack.ts';
+import {
+  latestRelease,
+  releaseTitle,
+  servicesOfStack,
+  keptCheckpoints,
+} from '../../releases/stack.ts';
 import { releaseSentence } from '../../releases/verdict.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { Finding, ProblemSources } from './finding.ts';
 import { commandStatus } from '../../releases/commands.ts';
+import { dataProgress, heldText } from '../../releases/data-rollback.ts';
+import { countsFromMs } from '../../releases/extensions.ts';
+import { stopsStack } from '../../specs/data-hold.ts';
 
 /** A release that runs longer than this is stuck. */
 const stuckAfterMs = 300_000;
@@ -27,6 +35,13 @@ function findingOf({ view, nowMs }: ProblemSources, stack: StackRow): Finding | 
   const release = latestRelease(stack);
   if (release === undefined || release.state === ReleaseState.releaseSucceeded) return undefined;
   const subject = { Type: 'stack', ID: id, Name: id } as const;
+  const doing = dataProgress(view, stack);
+  if (doing !== undefined) {
+    const sinceMs = countsFromMs(release) + (stopsStack(stack) ? slowRestartMs : stuckAfterMs);
+    const cause = `${releaseTitle(id, release)} rolls the data back, and is still ${doing}`;
+    const remedy = 'wait; if one of its nodes is down, bring it back or remove it';
+    return nowMs < sinceMs ? undefined : { kind: 'release-stuck', subject, cause, remedy, sinceMs };
+  }
   if (release.state === ReleaseState.releaseRunning) {
     const sinceMs = release.startedAtMs + stuckAfterMs;
     const open =
@@ -36,10 +51,17 @@ function findingOf({ view, nowMs }: ProblemSources, stack: StackRow): Finding | 
     const remedy = `wait for its deadline, or stop it with "shoal stack rollback ${id}"`;
     return { kind: 'release-stuck', subject, cause, remedy, sinceMs };
   }
+  const [held, withData] = [heldText(view, stack), `"shoal stack rollback ${id} --data"`];
+  if (held !== undefined) {
+    const remedy = `fix what "shoal stack history ${id}" names, and run ${withData}; or deploy with --accept mixed-data`;
+    return { kind: 'release-failed', subject, cause: held, remedy, sinceMs: release.failedAtMs };
+  }
   const isOld =
     release.state === ReleaseState.releaseRolledBack && nowMs > release.endedAtMs + rolledBackMs;
   if (isOld || release.isWithdrawn || servicesOfStack(view, id).length === 0) return undefined;
-  const remedy = `read "shoal stack logs ${id}", fix the cause, and deploy again`;
+  const canReturn = keptCheckpoints(stack.releases).at(-1) === release;
+  const back = canReturn ? `; if it has damaged the data, first run ${withData}` : '';
+  const remedy = `read "shoal stack logs ${id}", fix the cause, and deploy again${back}`;
   const cause = releaseSentence(id, release);
   return { kind: 'release-failed', subject, cause, remedy, sinceMs: release.failedAtMs };
 }

@@ -126,8 +126,8 @@ function failedOperation(
   if (operation?.state !== VolumeOperationState.operationFailed) return [];
   const { kind, error, endedAtMs } = operation;
   if (kind === VolumeOperationKind.operationBackup || nowMs - endedAtMs > failureShownMs) return [];
-  // A person who has cancelled the operation knows of it.
-  if (failureCode(operation) === 'cancelled') return [];
+  // A person who has cancelled the operation knows of it, and a release reports its own.
+  if (failureCode(operation) === 'cancelled' || operation.rollbackOf !== '') return [];
   if (operation.conversion !== Conversion.conversionNone) {
     const isAdd = operation.conversion === Conversion.conversionToPair;
     const Message = `the standby of volume ${id} could not be ${isAdd ? 'added' : 'removed'}: ${error}`;

@@ -77,7 +77,7 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
         levelNeeded({
           checkpoints:
             rest.takesCheckpoints ||
-            [...rest.removed, ...history].some(({ checkpoint }) => checkpoint),
+            [...rest.removed, ...history].some(({ checkpoint, data }) => checkpoint ?? data),
           dataRecords: answers.length > 0,
           previews: preview !== undefined,
           stackCommands: commands.length > 0 || isForCommands,

@@ -38,9 +38,10 @@ export const volumes: TableDescription<VolumeRow, Volume> = plainTable({
       property: 'operation',
       versionProperty: 'desiredVersion',
       isDeletable: true,
-      levelOf: ({ replacedId, stack, errorCode, conversion, missedRuns }: VolumeOperation) =>
+      levelOf: ({ replacedId, stack, errorCode, conversion, ...rest }: VolumeOperation) =>
         levelNeeded({
-          missedJobs: missedRuns.length > 0,
+          checkpoints: rest.rollbackOf !== '',
+          missedJobs: rest.missedRuns.length > 0,
           statusCodes: errorCode !== '',
           standbys: conversion !== Conversion.conversionNone,
           restoreUndo: replacedId !== '' || stack !== '',

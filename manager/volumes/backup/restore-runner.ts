@@ -2,8 +2,8 @@ import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
-import type { RestoreVolumeJob } from '../../../proto/gen/backups.ts';
-import { VolumeOperationState } from '../../../proto/gen/objects.ts';
+import { newRestoreVolumeJob, type RestoreVolumeJob } from '../../../proto/gen/backups.ts';
+import { VolumeOperationState, type VolumeOperation } from '../../../proto/gen/objects.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { activeOperation } from '../rules/changes.ts';
 import { slotsUsing, volumeRow } from '../rules/users.ts';
@@ -16,10 +16,11 @@ import { snapshotsBefore, snapshotText } from './shrunk-snapshot.ts';
 import { restoredPair } from './pair-restore.ts';
 import { nodeRefOf } from '../rules/copies.ts';
 import { deadlines } from '../../deadlines.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
 
 const discardMs = 30_000;
 
-interface RestoreParts extends NodeJobParts {
+export interface RestoreParts extends NodeJobParts {
   readonly log: Log;
 }
 
@@ -31,36 +32,18 @@ interface RestoreParts extends NodeJobParts {
  */
 export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): OperationRunner {
   return async (run, signal) => {
-    const { id: operationId, toNodeId: nodeId, snapshot, state, overwrite } = run.operation;
-    const { replacedId, stack } = run.operation;
+    const { id: operationId, toNodeId: nodeId, snapshot, state, replacedId } = run.operation;
     // An import has staged its files before the operation began.
     const isImport = run.operation.importSource !== '';
-    const onlyEmpty = isImport && !overwrite;
     for (const row of run.volumes) {
-      const { id: name, home } = row;
+      const { id: name } = row;
       const { view } = parts.proposer;
       const node = { nodeId, nodeName: nodeNameOf(view, nodeId) };
       const jobs =
         isImport || replacedId !== ''
           ? new NodeJobs(parts, node)
           : NodeJobs.ofVolume(parts, node, name);
-      const { lineage, generation } = home;
-      const recover = home.nodeId !== nodeId;
-      const labels = volumeLabels(view, name, stack);
-      const job = {
-        name,
-        lineage,
-        generation,
-        operationId,
-        snapshot,
-        recover,
-        labels,
-        onlyEmpty,
-        replacedId,
-        asEmpty: false,
-        pairId: restoredPair(row, nodeId)?.pairId ?? '',
-        ...dumpTarget(view, name, operationId),
-      };
+      const job = restoreJob(view, row, run.operation);
       try {
         // After the stop, an earlier leader may have swapped. A failure here would hide that.
         if (state === VolumeOperationState.operationPreparing && !isImport)
@@ -69,7 +52,7 @@ export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): Ope
             signal,
             deadlines.backupNodeMs,
           );
-        if (!recover) await run.stopTasks();
+        if (!job.recover) await run.stopTasks();
         await jobs.run(
           (client) => client.restore('swap', job, signal),
           signal,
@@ -84,6 +67,26 @@ export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): Ope
       }
     }
   };
+}
+
+export function restoreJob(
+  view: StoreView,
+  row: VolumeRow,
+  operation: VolumeOperation,
+): RestoreVolumeJob {
+  return newRestoreVolumeJob({
+    name: row.id,
+    lineage: row.home.lineage,
+    generation: row.home.generation,
+    operationId: operation.id,
+    snapshot: operation.snapshot,
+    recover: row.home.nodeId !== operation.toNodeId,
+    labels: volumeLabels(view, row.id, operation.stack),
+    onlyEmpty: operation.importSource !== '' && !operation.overwrite,
+    replacedId: operation.replacedId,
+    pairId: restoredPair(row, operation.toNodeId)?.pairId ?? '',
+    ...dumpTarget(view, row.id, operation.id),
+  });
 }
 
 /** The restore of a cluster empties a volume before it loads a dump. */
@@ -116,7 +119,7 @@ async function adviceAfterDamage(
   return `Try the snapshot before, ${snapshotText(before)}, with "shoal volume ${verb} ${shellQuote(before.id.slice(0, 8))}"`;
 }
 
-async function discard(
+export async function discard(
   { clock, log }: RestoreParts,
   { jobs, job }: { readonly jobs: NodeJobs; readonly job: RestoreVolumeJob },
   signal: AbortSignal,

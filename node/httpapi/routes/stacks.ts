@@ -2,7 +2,12 @@ import type { Project, ReleaseCaller, StackApi } from '../../../proto/ports/stac
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { isOverlay } from '../../../common/pure/network-kinds.ts';
 import type { JsonFields } from '../../../common/pure/json-fields.ts';
-import type { StackContents, StackRemoval, StackSummary } from '../../../proto/http/stacks.ts';
+import type {
+  RollbackRequest,
+  StackContents,
+  StackRemoval,
+  StackSummary,
+} from '../../../proto/http/stacks.ts';
 import { seesEnv } from '../access/hidden-env.ts';
 import { authorizeRemoval, authorizeSpec } from '../access/operator-services.ts';
 import { requireRole } from '../access/require-role.ts';
@@ -81,16 +86,23 @@ export function stackRoutes(parts: ApiParts, registries: RegistryLookups): reado
     ),
     shoalRoute('POST /shoal/stacks/:name/rollback', async (call) => {
       const body = await call.body();
-      const target = { To: body.count('To') || undefined, PlanOnly: body.flag('PlanOnly') };
-      const start = await stacks().rollBack(callerOf(call), call.params.name, {
-        ...readReleaseOptions(body),
-        ...target,
-      });
+      const request = readRollback(call, body);
+      const start = await stacks().rollBack(callerOf(call), call.params.name, request);
       return { ...start, Plan: planForClient(start.Plan, body) };
     }),
     ...removalRoutes(stacks, callerOf),
     ...oneOffRoutes(parts, callerOf, projectOf),
   ];
+}
+
+function readRollback({ caller }: Call, body: JsonFields): RollbackRequest {
+  const [To, Before] = [body.count('To') || undefined, body.count('Before')];
+  const [Data, Undo] = [body.flag('Data'), body.flag('Undo')];
+  if (Data) requireRole(caller, 'admin', "rolling back a stack's data");
+  if ((Undo || Before) && !Data)
+    throw new ShoalError('invalidArgument', '--before and --undo need --data');
+  if (Undo && (Before || To)) throw new ShoalError('invalidArgument', '--undo takes no release');
+  return { ...readReleaseOptions(body), To, Data, Before, Undo, PlanOnly: body.flag('PlanOnly') };
 }
 
 function removalRoutes(

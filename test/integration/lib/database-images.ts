@@ -52,3 +52,15 @@ export async function loadRedisImage(socketPath: string, reference: string): Pro
     changes: ['ENV PATH=/usr/bin:/bin', 'CMD ["/serve"]'],
   });
 }
+
+/** Loads MariaDB and its client. The server has the database `app`, and checks no password. */
+export async function loadMariaImage(socketPath: string, reference: string): Promise<void> {
+  const flags = '--user=nobody --skip-grant-tables --skip-name-resolve --innodb-use-native-aio=0';
+  await loadDebianImage(socketPath, reference, {
+    programs: ['/usr/sbin/mariadbd', '/usr/bin/mariadb'],
+    trees: ['/usr/share/m*/english', '/usr/share/m*/charsets'],
+    files: { '/serve': `#!/bin/sh\nexec mariadbd --datadir=/var/lib/mysql ${flags}\n` },
+    setup: 'mkdir -p run/mysqld var/lib/mysql/app; chown -R 65534 run/mysqld var/lib/mysql',
+    changes: ['ENV PATH=/usr/sbin:/usr/bin:/bin', 'CMD ["/serve"]'],
+  });
+}

@@ -13,8 +13,9 @@ import {
   type ServiceSpec,
 } from '../../../proto/gen/specs.ts';
 import { homedVolumes } from '../volumes/services.ts';
-import { isDisplaced } from './displaced.ts';
+import { isDisplaced, isRolledBack } from './displaced.ts';
 import type { Complain } from './task-rules.ts';
+import type { StackRow } from '../../../manager/store/tables/stacks.ts';
 
 /**
  * Checks invariant T11: a running task is shut down only for a cause that was already in the store.
@@ -25,6 +26,7 @@ export class CauseRule {
   readonly #complain: Complain;
   readonly #nodes = new Map<string, NodeRow>();
   readonly #services = new Map<string, ServiceRow>();
+  readonly #stacks = new Map<string, StackRow>();
   readonly #tasks = new Map<string, TaskRow>();
   readonly #volumes = new Map<string, VolumeRow>();
 
@@ -46,6 +48,7 @@ export class CauseRule {
       else if (event.table === Table.services) follow(this.#services, event);
       else if (event.table === Table.tasks) follow(this.#tasks, event);
       else if (event.table === Table.volumes) follow(this.#volumes, event);
+      else if (event.table === Table.stacks) follow(this.#stacks, event);
     }
   }
 
@@ -53,6 +56,7 @@ export class CauseRule {
     if (task.reportedState !== TaskState.running || !isWanted(task) || isWanted(after)) return;
     const service = this.#services.get(task.serviceId);
     if (service === undefined || !mayStay(task, this.#nodes.get(task.nodeId))) return;
+    if (isRolledBack(task, this.#stacks)) return;
     // A sidecar follows its target.
     if (isDisplaced(task, this.#volumes) || task.revision.spec.task?.container?.shares.length)
       return;

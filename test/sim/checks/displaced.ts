@@ -1,7 +1,9 @@
 import type { TaskRow } from '../../../manager/store/rows.ts';
 import type { VolumeRow } from '../../../manager/store/tables/volumes.ts';
-import { VolumeOperationState } from '../../../proto/gen/objects.ts';
+import { VolumeOperationState, DataPhase } from '../../../proto/gen/objects.ts';
 import { homedVolumes, mountedVolumes } from '../volumes/services.ts';
+import { activeRelease, stackOf } from '../../../manager/releases/stack.ts';
+import type { StackRow } from '../../../manager/store/tables/stacks.ts';
 
 /** True if a placed task must stop because an operation needs its copy at rest, or its home is another node. */
 export function isDisplaced(task: TaskRow, volumes: ReadonlyMap<string, VolumeRow>): boolean {
@@ -13,4 +15,10 @@ export function isDisplaced(task: TaskRow, volumes: ReadonlyMap<string, VolumeRo
       ? operation?.state === VolumeOperationState.operationStopping
       : home !== undefined && [...homedVolumes(task), ...ofImage].includes(name);
   });
+}
+
+/** True while a data rollback stops all tasks of the task's stack. */
+export function isRolledBack(task: TaskRow, stacks: ReadonlyMap<string, StackRow>): boolean {
+  const release = activeRelease(stacks.get(stackOf(task.revision.spec)));
+  return release?.data?.phase === DataPhase.dataStopping;
 }

@@ -7,6 +7,8 @@ import { isSameWork } from './cause-rule.ts';
 import type { Complain } from './task-rules.ts';
 import type { TimeMap } from '../../../manager/store/time/stored-times.ts';
 import { stepAll } from './stepped.ts';
+import type { StackRow } from '../../../manager/store/tables/stacks.ts';
+import { isRolledBack } from './displaced.ts';
 
 /**
  * How long a drain must wait for a replacement task, in milliseconds: 60 s, minus slack for the
@@ -26,6 +28,7 @@ export class MoveRules {
   readonly #nodes = new Map<string, NodeRow>();
   readonly #drainedAtMs = new Map<string, number>();
   readonly #services = new Map<string, ServiceRow>();
+  readonly #stacks = new Map<string, StackRow>();
   readonly #tasks = new Map<string, TaskRow>();
   /** The Raft term in which each task's move to another node began, by task id. */
   readonly #terms = new Map<string, number>();
@@ -55,6 +58,7 @@ export class MoveRules {
 
   #follow({ table, key, before, after }: StoreEvent): void {
     if (table === Table.tasks) put(this.#tasks, key, after);
+    if (table === Table.stacks) put(this.#stacks, key, after);
     if (table === Table.services) {
       put(this.#services, key, after);
       if (after?.rebalance?.moves.every(({ state }) => state === MoveState.moveDone))
@@ -90,7 +94,7 @@ export class MoveRules {
       ({ id, serviceId, slot }) => id !== task.id && serviceId === service.id && slot === task.slot,
     );
     const kind = isDrained(node) ? 'drain' : task.move?.byRebalance && 'rebalance';
-    if (!kind) return;
+    if (!kind || isRolledBack(task, this.#stacks)) return;
     if (others.some(isServing)) {
       this.#seen(`${kind}: the replacement ran first`);
       if ((this.#terms.get(task.id) ?? term) < term) this.#seen(`${kind}: another leader finished`);

@@ -21,12 +21,13 @@ import {
 import { deadImages } from '../machines/images.ts';
 import { isOnlyWriter, hasVolumes } from '../volumes/services.ts';
 import { mayLackAddresses } from './allocation-state.ts';
-import { isDisplaced } from './displaced.ts';
+import { isDisplaced, isRolledBack } from './displaced.ts';
 import { type DependencyRows, mustUpdateWait } from './dependency-state.ts';
 import { resourceIds } from './resource-rules.ts';
 import type { Complain } from './task-rules.ts';
 import type { TimeMap } from '../../../manager/store/time/stored-times.ts';
 import { stepAll } from './stepped.ts';
+import type { StackRow } from '../../../manager/store/tables/stacks.ts';
 
 /**
  * The longest time that a new task waits for the old task of its slot to stop, in milliseconds of
@@ -82,6 +83,7 @@ export class RolloutRules {
   readonly #isTimeTrue: boolean;
   readonly #nodes = new Map<string, NodeRow>();
   readonly #services = new Map<string, ServiceRow>();
+  readonly #stacks = new Map<string, StackRow>();
   readonly #volumes = new Map<string, VolumeRow>();
   /** Every spec that each service has had, by service id and then spec version. */
   readonly #specs = new Map<string, Map<number, ServiceSpec>>();
@@ -131,6 +133,7 @@ export class RolloutRules {
     if (table === Table.nodes) put(this.#nodes, key, event.after);
     else if (table === Table.services) this.#noteService(event);
     else if (table === Table.volumes) put(this.#volumes, key, event.after);
+    else if (table === Table.stacks) put(this.#stacks, key, event.after);
     else if (table === Table.tasks) this.#noteTask(event);
   }
 
@@ -325,7 +328,7 @@ export class RolloutRules {
    * placement constraint, or a volume.
    */
   #mayStay(service: ServiceRow, task: TaskRow): boolean {
-    if (isDisplaced(task, this.#volumes)) return false;
+    if (isDisplaced(task, this.#volumes) || isRolledBack(task, this.#stacks)) return false;
     const node = this.#nodes.get(task.nodeId);
     const isHere = node?.status.state !== NodeState.nodeDown && node !== undefined;
     const isFree = (service.current.spec.task?.placement?.constraints ?? []).length === 0;

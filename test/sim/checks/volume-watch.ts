@@ -95,7 +95,9 @@ export class VolumeWatch {
     history.homeId = home.nodeId;
     const isRestore = operation?.kind === VolumeOperationKind.operationRestore;
     if (isRestore && operation.id !== before?.operation?.id)
-      this.#restores.set(operation.id, { isInPlace: operation.toNodeId === home.nodeId });
+      this.#restores.set(`${operation.id}/${id}`, {
+        isInPlace: operation.toNodeId === home.nodeId,
+      });
     if (home.nodeId === before?.home.nodeId) return;
     const node = this.#world.nodes.find(({ nodeId }) => nodeId === home.nodeId);
     const isDone =
@@ -172,8 +174,8 @@ export class VolumeWatch {
   /** Checks invariant V3 for a restore: each request replaces one copy once, and only the home or a stale one. */
   restored(node: SimNode, volume: string, operationId: string, lost: readonly number[]): void {
     const history = this.#historyOf(volume);
-    const isInPlace = this.#restores.get(operationId)?.isInPlace;
-    if (!this.#restores.delete(operationId))
+    const isInPlace = this.#restores.get(`${operationId}/${volume}`)?.isInPlace;
+    if (!this.#restores.delete(`${operationId}/${volume}`))
       this.#world.fail('V3', `${volume} on ${node.name} was restored twice, or unasked`);
     if (isInPlace === true) this.release(volume, lost);
     else this.erased(node, volume, lost);

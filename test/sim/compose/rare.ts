@@ -6,6 +6,7 @@ export const ofCompose: readonly string[] = [
   'a question was answered with yes',
   'a question was answered with no',
   'a loss was agreed to',
+  'the data was that of the instant',
   'a client vanished',
   'a last replica was stopped for a successor',
   'an outage was in status',

@@ -28,7 +28,10 @@ const { signal } = new AbortController();
 
 const options = Object.fromEntries([
   ['projectName', { type: 'string', short: 'p' }],
-  ...['prune', 'volumes', 'rm', 'overwrite', 'detach'].map((name) => [name, { type: 'boolean' }]),
+  ...['prune', 'volumes', 'rm', 'overwrite', 'detach', 'checkpoint', 'data', 'undo'].map((name) => [
+    name,
+    { type: 'boolean' },
+  ]),
   ...['expires', 'availability', 'schedule', 'to', 'from', 'node'].map((name) => [
     name,
     { type: 'string' },

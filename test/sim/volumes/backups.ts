@@ -165,9 +165,6 @@ export function simShadows(
 export class RestoreFiles implements BackupFiles {
   /** The restored trees and the shadow copies, by directory. */
   readonly filled = new Map<string, readonly number[]>();
-  /** Simulated users undo no restore, so nothing is kept. */
-  readonly stageReplaced = notSimulated;
-  readonly removeReplaced = notSimulated;
   readonly #copies: NodeCopies;
   readonly #staged: Map<string, Staged>;
   readonly #between: () => Promise<void>;
@@ -192,9 +189,19 @@ export class RestoreFiles implements BackupFiles {
     restore: StagedRestore,
     fill: (target: string) => Promise<void>,
   ): Promise<void> {
-    await fill(restore.operationId);
-    const writes = this.filled.get(restore.operationId) ?? [];
+    const target = `${restore.operationId}/${name}`;
+    await fill(target);
+    const writes = this.filled.get(target) ?? [];
     this.#staged.set(name, { ...restore, writes, isSwapped: false, old: undefined });
+  }
+
+  async stageReplaced({ name }: HostVolume, operationId: string, undoneId: string, keepAs: string) {
+    const writes = this.#copies.replacedOf(name).get(undoneId);
+    this.#staged.set(name, { operationId, keepAs, undoneId, writes, isSwapped: false });
+  }
+
+  async removeReplaced({ name }: HostVolume, id: string): Promise<void> {
+    this.#copies.replacedOf(name).delete(id);
   }
 
   async swap({ name }: HostVolume): Promise<void> {
@@ -207,6 +214,9 @@ export class RestoreFiles implements BackupFiles {
     const lost = [...old, ...this.#copies.writesOf(name)];
     this.#copies.store(name, staged.writes);
     staged.isSwapped = true;
+    // Simulated users undo only data rollbacks, so nothing else is kept.
+    if (staged.keepAs) this.#copies.replacedOf(name).set(staged.keepAs, old);
+    this.#copies.replacedOf(name).delete(staged.undoneId);
     this.#copies.restored(name, staged.operationId, lost);
   }
 

@@ -9,6 +9,7 @@ const file = 'writes';
 /** A restore that has filled its directory beside a volume. */
 export interface Staged extends StagedRestore {
   readonly writes: readonly number[];
+  readonly undoneId?: string;
   isSwapped: boolean;
   /** The volume's former content, from the beginning of the swap until it is settled. */
   old: readonly number[] | undefined;
@@ -30,11 +31,27 @@ export class NodeCopies extends MemoryVolumeHost {
     string,
     { id: string; name: string; writes?: readonly number[] }
   >();
+  readonly #replaced = new Map<string, Map<string, readonly number[]>>();
   readonly #unflushed = new Map<string, ReadonlySet<number>>();
   readonly #leftByMove = new Set<string>();
 
   writesOf(name: string): readonly number[] {
     return JSON.parse(this.files(name)?.get(file) ?? '[]') as number[];
+  }
+
+  /** The contents that data rollbacks have replaced, by id. */
+  replacedOf(name: string): Map<string, readonly number[]> {
+    if (!this.#replaced.has(name)) this.#replaced.set(name, new Map());
+    return this.#replaced.get(name);
+  }
+
+  override find(name: string, signal: AbortSignal): Promise<HostVolume | undefined> {
+    const found = super.find(name, signal);
+    const ids = [...this.replacedOf(name).keys()];
+    if (ids.length === 0) return found;
+    return found.then(
+      (one) => one && { ...one, replaced: ids.map((id) => ({ id, directory: one.directory })) },
+    );
   }
 
   /** True if a move has sealed or begun to fill the copy, and no container has written to it since. */
@@ -74,6 +91,7 @@ export class NodeCopies extends MemoryVolumeHost {
       super.drop(name);
     }
     this.staged.clear();
+    this.#replaced.clear();
     this.checkpoints.clear();
   }
 
@@ -82,6 +100,7 @@ export class NodeCopies extends MemoryVolumeHost {
     super.drop(name);
     this.#unflushed.delete(name);
     this.staged.delete(name);
+    this.#replaced.delete(name);
     for (const copy of this.checkpoints.values()) if (copy.name === name) delete copy.writes;
     this.erased(name, lost);
   }

@@ -197,8 +197,9 @@ export class BackupServer implements StreamHandler {
     job: RestoreVolumeJob,
     signal: AbortSignal,
   ): Promise<BackupResult> {
-    if (job.replacedId === '') return resultOf(await this.#restore.stage(repository, job, signal));
-    await this.#restore.stageReplaced(job, signal);
+    if (job.replacedId === '' && job.checkpointId === '')
+      return resultOf(await this.#restore.stage(repository, job, signal));
+    await this.#restore.stageLocal(job, signal);
     return newBackupResult();
   }
 }

@@ -157,6 +157,8 @@ export const noSnapshot: string = '0'.repeat(64);
 export interface StagedRestore {
   readonly operationId: string;
   readonly snapshotId: string;
+  /** See `RestoreVolumeJob`. */
+  readonly keepAs?: string | undefined;
 }
 
 /** The file operations of backups and restores. A restore works in a directory beside the volume's. */
@@ -178,7 +180,12 @@ export interface BackupFiles {
     fill: (target: string) => Promise<void>,
   ): Promise<void>;
   /** Stages one of `volume.replaced`, which stays where it is until the swap. Call `discard` first. */
-  stageReplaced(volume: HostVolume, operationId: string, id: string): Promise<void>;
+  stageReplaced(
+    volume: HostVolume,
+    operationId: string,
+    id: string,
+    keepAs?: string,
+  ): Promise<void>;
   /** Deletes one of `volume.replaced`. */
   removeReplaced(volume: HostVolume, id: string): Promise<void>;
   /** Makes the staged content the volume's. */

@@ -10,11 +10,15 @@ import { asTagValue, describeSnapshot, factOf, findSnapshot, validTag } from './
 import { RestoreSpace } from './restore-space.ts';
 import { fillWithin, requirePair } from './pair-filling.ts';
 import { deadlines } from '../../deadlines.ts';
+import type { ShadowCopies } from './shadow-port.ts';
+import { noSnapshot } from './port.ts';
+import { replacedAtMs } from '../../../common/pure/replaced-content.ts';
 
 export interface VolumeRestoreParts {
   readonly copies: LocalCopies;
   readonly files: BackupFiles;
   readonly paths: PathFiles;
+  readonly shadows: ShadowCopies;
   readonly clock: Clock;
 }
 
@@ -78,22 +82,26 @@ export class VolumeRestore {
     });
   }
 
-  /** Like `stage`, for the content that an earlier restore has replaced. */
-  async stageReplaced(job: RestoreVolumeJob, outer: AbortSignal): Promise<void> {
+  /** Like `stage`, for a checkpoint or for the content that an earlier restore has replaced. */
+  async stageLocal(job: RestoreVolumeJob, outer: AbortSignal): Promise<void> {
     const { copies, files } = this.#parts;
-    const { name, operationId, replacedId } = job;
+    const { name, operationId, replacedId, keepAs } = job;
     await this.#target(job, outer);
     await copies.hold(name, { activity: 'restoring', preempt: true }, outer, async ({ signal }) => {
       const volume = await this.#target(job, signal);
       if (volume && (await files.staged(volume))?.operationId === operationId) return;
-      if (volume?.replaced?.some(({ id }) => id === replacedId) !== true)
+      const ids = volume?.replaced?.map(({ id }) => id) ?? [];
+      if (keepAs !== '' && (replacedAtMs(keepAs) === undefined || ids.includes(keepAs)))
+        throw refusal(`volume ${name} cannot keep its content as ${keepAs}: try again`);
+      const foreign = await copies.foreignUser(name, signal);
+      if (foreign !== undefined) throw usedBy(name, foreign);
+      if (replacedId === '') return await this.#stageCheckpoint(volume, job, signal);
+      if (volume === undefined || !ids.includes(replacedId))
         throw refusal(
           `the replaced content ${replacedId} of volume ${name} is no longer on the node`,
         );
-      const foreign = await copies.foreignUser(name, signal);
-      if (foreign !== undefined) throw usedBy(name, foreign);
       await files.discard(volume);
-      await files.stageReplaced(volume, operationId, replacedId);
+      await files.stageReplaced(volume, operationId, replacedId, keepAs);
     });
   }
 
@@ -152,6 +160,28 @@ export class VolumeRestore {
       });
     }
     this.#stagedSince = since;
+  }
+
+  async #stageCheckpoint(
+    existing: HostVolume | undefined,
+    job: RestoreVolumeJob,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { files, shadows } = this.#parts;
+    const [{ sizeBytes }, source] = [
+      job,
+      { id: job.checkpointId, name: job.sourceName || job.name },
+    ];
+    const volume = existing ?? (await this.#create(job, signal));
+    await this.#checkReplaceable(volume, job, signal);
+    await files.discard(volume);
+    using _ =
+      volume.pairId === undefined ? await this.#space.reserve(sizeBytes, signal) : undefined;
+    await files.stage(volume, { ...job, snapshotId: noSnapshot }, (target) =>
+      fillWithin(this.#parts, { volume, sizeBytes }, signal, (inner) =>
+        shadows.copyKept(source, target, inner),
+      ),
+    );
   }
 
   #stagePath(

@@ -29,6 +29,7 @@ type PathName =
   | 'filling'
   | 'fresh'
   | 'undo'
+  | 'keep'
   | 'partial'
   | 'note'
   | 'old'
@@ -46,6 +47,8 @@ function pathsOf({ directory }: HostVolume): Readonly<Record<PathName, string>> 
     fresh: join(work, 'new'),
     /** Holds the id of the replaced content that takes the place of `fresh`. */
     undo: join(work, 'undo'),
+    /** Holds the id that the former content gets, if the manager has chosen one. */
+    keep: join(work, 'keep'),
     /** Exists if the former content is a partial copy, which is not worth keeping. */
     partial: join(work, 'partial'),
     /** Names the operation and the snapshot, once `fresh` is durable. */
@@ -124,8 +127,9 @@ export class HostBackupFiles implements BackupFiles {
     }
   }
 
-  stageReplaced(volume: HostVolume, operationId: string, id: string): Promise<void> {
-    return limited(this.#changes, volume, () => stageReplaced(volume, operationId, id));
+  stageReplaced(volume: HostVolume, operationId: string, id: string, keepAs = ''): Promise<void> {
+    const restore = { operationId, snapshotId: noSnapshot, keepAs };
+    return limited(this.#changes, volume, () => stageReplaced(volume, restore, id));
   }
 
   removeReplaced(volume: HostVolume, id: string): Promise<void> {
@@ -172,14 +176,18 @@ async function staged(
   return { operationId, snapshotId, isSwapped: !(await exists(await sourceOf(volume))) };
 }
 
-async function stageReplaced(volume: HostVolume, operationId: string, id: string): Promise<void> {
+async function stageReplaced(
+  volume: HostVolume,
+  restore: StagedRestore,
+  id: string,
+): Promise<void> {
   const write = async (): Promise<void> => {
     const { work, undo } = pathsOf(volume);
     await makeWorkDirectory(volume);
     await writeFile(undo, id, { flush: true });
     await syncDirectory(work);
     await syncDirectory(dirname(work));
-    await writeNote(volume, { operationId, snapshotId: noSnapshot });
+    await writeNote(volume, restore);
   };
   await explained('prepare the swap', write());
 }
@@ -234,9 +242,12 @@ async function discard(volume: HostVolume): Promise<void> {
 }
 
 /** Empty unless an undo is staged. */
-async function undoneId(volume: HostVolume): Promise<string> {
-  const { undo } = pathsOf(volume);
-  return (await explained(`read ${undo}`, unless(['ENOENT'], readFile(undo, 'utf8')))) ?? '';
+function undoneId(volume: HostVolume): Promise<string> {
+  return idIn(pathsOf(volume).undo);
+}
+
+async function idIn(path: string): Promise<string> {
+  return (await explained(`read ${path}`, unless(['ENOENT'], readFile(path, 'utf8')))) ?? '';
 }
 
 /** The directory that the swap puts in place. It is gone afterwards. */
@@ -246,7 +257,9 @@ async function sourceOf(volume: HostVolume): Promise<string> {
 }
 
 async function keepOld(volume: HostVolume): Promise<void> {
-  const { old, partial, trash } = pathsOf(volume);
+  const { old, partial, trash, keep } = pathsOf(volume);
+  const id = await idIn(keep);
+  if (id !== '') return await renameDurably(old, replacedPath(volume.directory, id));
   if ((await exists(partial)) || (await hasNoEntry(old))) return await renameDurably(old, trash);
   const earlier = [...(await replacedIds(volume.directory)), await undoneId(volume)];
   await renameDurably(old, replacedPath(volume.directory, nextReplacedId(earlier, Date.now())));
@@ -287,9 +300,10 @@ async function finishFilling(volume: HostVolume, restore: StagedRestore): Promis
 
 async function writeNote(
   volume: HostVolume,
-  { operationId, snapshotId }: StagedRestore,
+  { operationId, snapshotId, keepAs }: StagedRestore,
 ): Promise<void> {
-  const { work, note } = pathsOf(volume);
+  const { work, note, keep } = pathsOf(volume);
+  if (keepAs) await writeFile(keep, keepAs, { flush: true });
   await writeFile(note, `${snapshotId} ${operationId}\n`, { flush: true });
   await syncDirectory(work);
 }

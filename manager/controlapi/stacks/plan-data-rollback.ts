@@ -1,0 +1,138 @@
+// Plans `stack rollback --data`: the instant to return to, and what the user must agree to.
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { nextReplacedId } from '../../../common/pure/replaced-content.ts';
+import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import {
+  DataPhase,
+  newDataRollback,
+  PartAction,
+  ReleaseState,
+  Table,
+  type DataRollback,
+  type Release,
+} from '../../../proto/gen/objects.ts';
+import type { RollbackRequest } from '../../../proto/http/stacks.ts';
+import { dataObstacles } from '../../releases/data-rollback.ts';
+import { volumesOf } from '../../releases/missed-jobs.ts';
+import { keptCheckpoints, keptReleases, partsOf, serviceOfPart } from '../../releases/stack.ts';
+import type { StackRow } from '../../store/tables/stacks.ts';
+import { isLive } from '../../store/task-state.ts';
+import { serviceNamed } from '../services/service.ts';
+import type { Goal, PlanContext } from './plan.ts';
+import { goalOfRelease } from './rollback.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
+
+/** Chooses a checkpoint, or the data that an earlier rollback has replaced. @throws ShoalError `notFound` */
+export function chooseInstant(
+  name: string,
+  stack: StackRow | undefined,
+  request: RollbackRequest,
+  nowMs: number,
+): { readonly to: number; readonly data: DataRollback } {
+  const { history = [], hold } = stack?.releases ?? {};
+  const chosen = stack && releaseAfterInstant(stack, request);
+  const { checkpoint, data: undone } = chosen ?? {};
+  if (!stack || !chosen || undone?.formerRelease === 0) {
+    const which = request.To || request.Before ? 'such checkpoint' : 'checkpoint';
+    const what = request.Undo ? 'data rollback that can be undone' : which;
+    const message = `stack ${name} has no ${what}: see "shoal stack history ${name}"`;
+    throw new ShoalError('notFound', message);
+  }
+  const latest = keptReleases(stack.releases).at(-1)?.number ?? 0;
+  const to = undone?.formerRelease || checkpoint?.release || latest;
+  if (to === 0)
+    throw new ShoalError(
+      'notFound',
+      `stack ${name} keeps no release for that data: first deploy the version of that time`,
+    );
+  const { volumes = [], omitted = [] } = undone ?? checkpoint ?? {};
+  const data = newDataRollback({
+    ...(undone
+      ? { replacedId: undone.keepAs, atMs: undone.stoppedAtMs }
+      : checkpoint && { checkpointId: checkpoint.id, atMs: checkpoint.createdAtMs }),
+    volumes,
+    omitted,
+    before: chosen.number,
+    keepAs: nextReplacedId(
+      history.flatMap((one) => one.data?.keepAs ?? []),
+      nowMs,
+    ),
+    formerRelease: hold ? 0 : latest,
+  });
+  return { to, data };
+}
+
+function releaseAfterInstant(
+  { releases }: StackRow,
+  { To, Before, Undo }: RollbackRequest,
+): Release | undefined {
+  if (Undo) return releases.history.findLast(({ data }) => data?.phase === DataPhase.dataSwapped);
+  const all = keptCheckpoints(releases).filter(
+    ({ checkpoint }) => !To || checkpoint.release === To,
+  );
+  if (Before) return all.find(({ number }) => number === Before);
+  const last = all.at(-1);
+  // A repeated deploy has copied what the first failure had already damaged.
+  const since = all.slice(
+    all.findLastIndex(({ state }) => state === ReleaseState.releaseSucceeded) + 1,
+  );
+  return since.find(({ checkpoint }) => checkpoint.release === last?.checkpoint.release) ?? last;
+}
+
+/** Every service that runs gets new tasks, so the release starts them in order and judges them. */
+export function goalWithData(
+  { stored: view, draft }: PlanContext,
+  target: Release,
+  data: DataRollback,
+): Goal {
+  const goal = goalOfRelease(view, target);
+  const names = data.volumes.map(({ name }) => name);
+  const ask = (ID: string, Text: string): number =>
+    draft.questions.push({ ID, Text, Consent: 'explicit' });
+  draft.errors.push(...dataObstacles(view, draft.stack, data).map((Message) => ({ Message })));
+  draft.questions.push({
+    ID: `data/${data.before}`,
+    Text: `All services stop, and everything written to ${names.join(', ')} since ${formatRfc3339(data.atMs).slice(0, 19)}Z is set aside until "shoal volume prune".`,
+  });
+  if (target.number >= data.before)
+    ask(
+      'older-data',
+      `No release of that time is kept, so release ${target.number} would run on it.`,
+    );
+  const written = new Set(data.omitted.map(({ name }) => name));
+  const services = goal.services.map((one) => {
+    const row = serviceNamed(view, one.spec.name);
+    // A volume that no task had created by then is in no checkpoint.
+    for (const name of volumesOf(
+      view,
+      row && { ...row, current: { ...row.current, spec: one.spec } },
+    ))
+      if (volumeRow(view, name) !== undefined) written.add(name);
+    return { ...one, recreate: row !== undefined && view.tasksOfService(row.id).some(isLive) };
+  });
+  for (const name of written.difference(new Set(names)))
+    ask(
+      `left-out/${name}`,
+      `${name} is not in the checkpoint, so it keeps its current data, which may not match the rest.`,
+    );
+  for (const part of partsOf(view, target).filter(
+    ({ spec }) => spec.action === PartAction.partOrphan,
+  ))
+    if ((serviceOfPart(view, part)?.current.writtenAtMs ?? 0) > data.atMs)
+      ask(
+        `newer/${part.spec.name}`,
+        `${part.spec.name} was not part of release ${target.number} and has changed since, so its current version would run on that data.`,
+      );
+  return { ...goal, services, data };
+}
+
+/** Asks before a plain rollback brings back the code whose data was set aside. */
+export function goalWithoutData({ stored, draft }: PlanContext, target: Release): Goal {
+  const stack = stored.row(Table.stacks, draft.stack);
+  const last = stack && releaseAfterInstant(stack, { Undo: true });
+  if (last?.data?.checkpointId && last.rollbackTo < target.number && target.number < last.number) {
+    const Text = `Release ${target.number} would run on data from before it. To bring its data back too, add --data --undo.`;
+    draft.questions.push({ ID: 'older-data', Text, Consent: 'explicit' });
+  }
+  return goalOfRelease(stored, target);
+}

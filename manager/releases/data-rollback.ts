@@ -1,0 +1,77 @@
+// What stands in the way of `stack rollback --data`, and what it waits for.
+import { asId } from '../../common/pure/ids.ts';
+import { DataPhase, type DataRollback } from '../../proto/gen/objects.ts';
+import { shortList } from '../../proto/http/doctor-report.ts';
+import { isStalled, healthOf } from '../lifecycle/node-health.ts';
+import { mustStop } from '../lifecycle/overlap.ts';
+import { nodeNameOf } from '../reports/timeline/names.ts';
+import { isDown } from '../store/node-status.ts';
+import type { TaskRow } from '../store/rows.ts';
+import type { StackRow } from '../store/tables/stacks.ts';
+import type { StoreView } from '../store/view.ts';
+import { nodeRefOf } from '../volumes/rules/copies.ts';
+import { slotsUsing, volumeRow } from '../volumes/rules/users.ts';
+import { activeRelease, stackOf } from './stack.ts';
+import { whyIncomplete } from './checkpoints/retention.ts';
+import { isPlaced, isTerminal } from '../store/task-state.ts';
+import { shellQuote } from '../../common/pure/shell-quote.ts';
+
+/** The stack's tasks that may have a running container, with those of one-offs and of removed services. */
+export function unstoppedTasks(view: StoreView, stack: string): readonly TaskRow[] {
+  const mayRun = (task: TaskRow): boolean =>
+    mustStop(view, task) || (isPlaced(task) && !isTerminal(task) && isOnSuspect(view, task));
+  return [...view.tasks()].filter((one) => stackOf(one.revision.spec) === stack && mayRun(one));
+}
+
+export function isOnSuspect(view: StoreView, { nodeId }: { readonly nodeId: string }): boolean {
+  return healthOf(view.node(asId<'node'>(nodeId))) === 'suspect';
+}
+
+/** Why the data cannot return now. The plan asks, and so does the leader until it commits. */
+export function dataObstacles(view: StoreView, stack: string, data: DataRollback): string[] {
+  const { volumes } = data;
+  const nodeIds = new Set([...volumes, ...unstoppedTasks(view, stack)].map(({ nodeId }) => nodeId));
+  const away = [...nodeIds].flatMap((id) => {
+    const node = view.node(asId<'node'>(id));
+    if (!isDown(node) && !isStalled(node)) return [];
+    const what = volumes.find(({ nodeId }) => nodeId === id)?.name ?? `a task of ${stack}`;
+    return `node ${nodeNameOf(view, id)}, which has ${what}, is ${isDown(node) ? 'down' : 'impaired'}: see "shoal status"`;
+  });
+  const gap = whyIncomplete(view, { id: data.checkpointId, volumes });
+  const moved = volumes.find(
+    ({ name, nodeId }) => (volumeRow(view, name)?.home.nodeId ?? nodeId) !== nodeId,
+  );
+  const back = moved
+    ? `: first run "shoal volume move ${shellQuote(moved.name)} ${nodeRefOf(view, moved.nodeId)}"`
+    : '';
+  const shared = volumes.flatMap(({ name }) => otherWriter(view, stack, name) ?? []);
+  return [...away, ...(gap ? [gap + back] : []), ...shared];
+}
+
+function otherWriter(view: StoreView, stack: string, name: string): string | undefined {
+  const other = slotsUsing(view, name)
+    .filter(({ uses }) => uses.some((use) => use.name === name && !use.isReadOnly))
+    .find(({ service }) => stackOf(service.current.spec) !== stack);
+  return other && `service ${other.service.current.spec.name} now writes to volume ${name} too`;
+}
+
+/** What the stack's data rollback is doing; undefined once the data is in place. */
+export function dataProgress(view: StoreView, stack: StackRow): string | undefined {
+  const { phase = DataPhase.dataSwapped, volumes = [] } = activeRelease(stack)?.data ?? {};
+  if (phase === DataPhase.dataSwapped) return undefined;
+  if (phase === DataPhase.dataStopping) return `stopping all tasks of ${stack.id}`;
+  const names = volumes.map(({ name, nodeId }) => `${name} on ${nodeNameOf(view, nodeId)}`);
+  return `${phase === DataPhase.dataSwapping ? 'swapping' : 'preparing'} ${shortList(names)}`;
+}
+
+/** Says what a failed data rollback keeps stopped; undefined if nothing. */
+export function heldText(view: StoreView, stack: StackRow | undefined): string | undefined {
+  const { mixedVolumes = [], serviceIds = [] } = stack?.releases.hold ?? {};
+  if (mixedVolumes.length > 0)
+    return `${stack?.id} stays stopped, because only some of ${shortList(mixedVolumes)} may have been rolled back`;
+  const names = serviceIds.flatMap(
+    (id) => view.service(asId<'service'>(id))?.current.spec.name ?? [],
+  );
+  if (names.length === 0) return undefined;
+  return `Shoal keeps ${shortList(names)} stopped, because the data was rolled back and the code was not`;
+}

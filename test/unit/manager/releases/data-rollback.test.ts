@@ -1,0 +1,232 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { ShoalError } from '../../../../common/pure/errors.ts';
+import { LeaderWriter } from '../../../../manager/leader/leader-writer.ts';
+import { latestRelease, putRelease } from '../../../../manager/releases/stack.ts';
+import { releaseFindings } from '../../../../manager/reports/problems/releases.ts';
+import { withDataRollbacks } from '../../../../manager/volumes/backup/rollback-runner.ts';
+import { putHome } from '../../../../manager/volumes/rules/changes.ts';
+import { VolumeKeeper } from '../../../../manager/volumes/volume-keeper.ts';
+import { decodeBackupJob } from '../../../../proto/gen/backups.ts';
+import {
+  CheckpointState,
+  newCheckpoint,
+  newCheckpointVolume,
+  newOmittedData,
+  NodeState,
+  Table,
+  VolumeOperationKind,
+} from '../../../../proto/gen/objects.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
+import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+import { putValue } from '../../../lib/manager/store-fixture.ts';
+import { StacksRig } from '../../../lib/stacks-rig.ts';
+
+const on = (node, source) => ({
+  volumes: [{ type: 'volume', source, target: '/data' }],
+  deploy: { placement: { constraints: [`node.id==${node}`] } },
+});
+const project = (version) => ({
+  db: on('n1', 'data'),
+  files: on('n2', 'uploads'),
+  web: { image: `web:${version}`, depends_on: { db: { condition: 'service_started' } } },
+  ...(version === 2 && { added: {} }),
+});
+const more = { volumes: { data: { name: 'shop_data' }, uploads: { name: 'shop_uploads' } } };
+const first = ['db db:1', 'files files:1', 'web web:1'];
+const second = ['added added:1', 'db db:1', 'files files:1', 'web web:2'];
+const ignore = () => undefined;
+
+/** Adds the leader's volume operations, and nodes that record their jobs. */
+class Rig extends ReleasesRig {
+  readonly jobs = [];
+  /** The code with which a job, such as `swap shop_data`, fails. */
+  faults = {};
+  readonly #clock = new VirtualClock();
+  readonly #listeners = new Set();
+  #term = new AbortController();
+
+  static async after(...versions) {
+    const rig = new Rig();
+    await rig.deploy(project(1), more);
+    for (const version of versions) {
+      await rig.deploy(project(version), more);
+      rig.checkpoint();
+    }
+    rig.started.length = 0;
+    rig.lead();
+    onTestFinished(() => rig.#term.abort());
+    return rig;
+  }
+
+  checkpoint(fields = {}) {
+    const stack = this.view.row(Table.stacks, 'shop');
+    const release = latestRelease(stack);
+    const checkpoint = newCheckpoint({
+      id: `c${release.number}`,
+      state: CheckpointState.checkpointKept,
+      release: 1,
+      createdAtMs: release.startedAtMs,
+      volumes: this.view
+        .rows(Table.volumes)
+        .map(({ id, home }) => newCheckpointVolume({ ...home, name: id })),
+      ...fields,
+    });
+    this.fixture.change({ ops: [putRelease(stack, { ...release, checkpoint })] });
+  }
+
+  lead() {
+    this.#term.abort();
+    this.#term = new AbortController();
+    this.newLeader();
+    const parts = {
+      proposer: this.proposer,
+      newSetId: this.proposer.newSetId,
+      clock: this.#clock,
+      log: { at: ignore },
+      streams: { openStream: async ({ request }) => this.#serve(decodeBackupJob(request).job) },
+      subscribe: (listener) => {
+        this.#listeners.add(listener);
+        return () => this.#listeners.delete(listener);
+      },
+    };
+    const runner = withDataRollbacks(parts, new LeaderWriter(parts, 0, 'volumes'));
+    const runners = new Map([[VolumeOperationKind.operationRestore, runner]]);
+    new VolumeKeeper({ ...parts, runners }, 0).run(this.#term.signal).catch(ignore);
+  }
+
+  #serve({ kind, value }) {
+    const code = this.faults[`${kind} ${value.name}`];
+    if (code) throw new ShoalError(code, code);
+    this.jobs.push({ kind, ...value, running: this.running(), started: [...this.started] });
+    return { read: async () => undefined, end: ignore, close: ignore, [Symbol.dispose]: ignore };
+  }
+
+  back(request = {}) {
+    return this.api.stacks.rollBack(this.caller, 'shop', {
+      Data: true,
+      Answers: ['data/2', 'data/3'],
+      ...request,
+    });
+  }
+
+  async planned(request = {}) {
+    return (await this.back({ ...request, PlanOnly: true })).Plan;
+  }
+
+  /** Runs the cluster for 40 s, and returns the state of the latest release. */
+  async work(each = ignore) {
+    for (let round = 0; round < 40; round += 1) {
+      this.run(1000);
+      each();
+      for (const listener of this.#listeners) listener([{ table: Table.volumes }]);
+      await this.#clock.advance(1000);
+    }
+    return (await this.api.stacks.get(this.caller.context, 'shop')).Release;
+  }
+}
+
+test.for([false, true])(
+  'all volumes are staged, then all tasks stop, and only the earlier code starts (new leaders: %s)',
+  async (losesLeaders) => {
+    const rig = await Rig.after(2);
+    await rig.back();
+    expect(await rig.work(() => losesLeaders && rig.lead())).toMatchObject({
+      State: 'succeeded',
+      DataBefore: 2,
+    });
+    const [stage, swap] = [
+      { kind: 'stage', checkpointId: 'c2', running: second },
+      { running: [], started: [] },
+    ];
+    expect(rig.jobs.slice(0, 2)).toMatchObject([stage, stage]);
+    expect(rig.jobs.filter(({ kind }) => kind === 'swap')).toMatchObject([swap, swap]);
+    expect([rig.started.map(String).toSorted(), rig.running()]).toEqual([first, first]);
+    expect(rig.view.rows(Table.volumes).map(({ home }) => home.nodeId)).toEqual(['n1', 'n2']);
+  },
+);
+
+test('an undo brings back the replaced data with its code, which a plain rollback asks about', async () => {
+  const rig = await Rig.after(2);
+  await expect(rig.back({ Undo: true })).rejects.toThrow('no data rollback that can be undone');
+  await rig.back();
+  await rig.work();
+  expect((await rig.planned({ Data: false })).Questions).toMatchObject([{ ID: 'older-data' }]);
+  await rig.back({ Undo: true });
+  expect(await rig.work()).toMatchObject({ State: 'succeeded', RollbackTo: 2 });
+  expect(rig.jobs.at(-1)).toMatchObject({ kind: 'swap', replacedId: rig.jobs[0].keepAs });
+  expect(rig.running()).toEqual(second);
+});
+
+test('after repeated failures, status names the command, which returns to before the first', async () => {
+  const rig = await Rig.after('crash', 'crash');
+  expect(releaseFindings(rig)[0].remedy).toContain('"shoal stack rollback shop --data"');
+  expect((await rig.planned()).Data.Before).toBe(2);
+  expect((await rig.planned({ Before: 3 })).Data.Before).toBe(3);
+  await expect(rig.back({ Before: 1 })).rejects.toThrow('no such checkpoint');
+});
+
+test('a full disk stops nothing, and the other staged copy goes', async () => {
+  const rig = await Rig.after(2);
+  rig.faults = { 'stage shop_uploads': 'diskFull' };
+  await rig.back();
+  expect((await rig.work()).Failure.Cause).toMatch(/^nothing was changed.*n2.*diskFull/);
+  expect([rig.started, rig.running()]).toEqual([[], second]);
+  expect(rig.jobs.map(({ kind }) => kind)).toEqual(['stage', 'discard', 'discard']);
+});
+
+test('a swap waits for its node, and can be neither stopped nor removed', async () => {
+  const rig = await Rig.after(2);
+  rig.faults = { 'swap shop_uploads': 'unavailable' };
+  await rig.back({ TimeoutSeconds: 30 });
+  expect([(await rig.work()).State, rig.running()]).toEqual(['running', []]);
+  expect(
+    releaseFindings({ view: rig.view, nowMs: rig.fixture.wallMs + 10_000 })[0].cause,
+  ).toContain('swapping');
+  await expect(rig.back({ Data: false })).rejects.toThrow('is swapping');
+  await expect(rig.api.stacks.remove(rig.caller, 'shop', false)).rejects.toThrow('is swapping');
+  rig.faults = {};
+  rig.lead();
+  expect([(await rig.work()).State, rig.running()]).toEqual(['succeeded', first]);
+});
+
+test.for([
+  ['a repetition', (rig) => rig.back(), first],
+  [
+    'a consent',
+    (rig) => rig.start(project(2), { ...more, options: { Answers: ['mixed-data'] } }),
+    second,
+  ],
+])('after half a swap, nothing starts until %s', async ([, repair, running]) => {
+  const rig = await Rig.after(2);
+  rig.faults = { 'swap shop_uploads': 'storageFailed' };
+  await rig.back();
+  expect([(await rig.work()).State, rig.started]).toEqual(['failed', []]);
+  expect(releaseFindings(rig)[0].cause).toContain('stays stopped');
+  await expect(rig.start(project(2), more)).rejects.toThrow('only some of shop_data');
+  rig.faults = {};
+  await repair(rig);
+  expect([(await rig.work()).State, rig.running()]).toEqual(['succeeded', running]);
+});
+
+test('the plan names left-out data, a moved volume and a node that is down', async () => {
+  const rig = await Rig.after(2);
+  rig.checkpoint({ omitted: [newOmittedData({ name: '/srv/media' })] });
+  await expect(rig.back()).rejects.toThrow('/srv/media is not in the checkpoint');
+  const home = { ...rig.view.row(Table.volumes, 'shop_data').home, nodeId: 'n2' };
+  const value = { ...rig.view.node('n2').status, state: NodeState.nodeDown };
+  rig.fixture.change({
+    ops: [putHome('shop_data', home), putValue('n2', { kind: 'nodeStatus', value })],
+  });
+  await expect(rig.back()).rejects.toThrow(
+    /which has shop_uploads, is down[^]*shop_data has moved/,
+  );
+});
+
+test.for([
+  ['operator', { Data: true }, 403],
+  ['admin', { Undo: true }, 400],
+  ['admin', { Data: true, Undo: true, Before: 2 }, 400],
+])('an %s who sends %j gets %i', async ([role, body, status]) => {
+  const answer = await new StacksRig().ask('POST', '/shoal/stacks/shop/rollback', { role, body });
+  expect(answer.status).toBe(status);
+});
