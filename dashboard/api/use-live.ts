@@ -13,7 +13,7 @@ export interface Live<Body> {
 }
 
 /**
- * Loads a path of the API, and loads it again after events.
+ * Loads a path of the API, and loads it again after events. An empty path loads nothing.
  * @param subject the id of a service or node: events about others are then ignored
  * @param pollMs also loads at this interval while the tab is visible, for data that changes without events
  */
@@ -21,6 +21,7 @@ export function useLive<Body>(path: string, subject?: string, pollMs?: number): 
   const { client, feed } = useSession();
   const [state, setState] = useState<Live<Body> & { readonly path?: string }>({});
   useEffect(() => {
+    if (path === '') return undefined;
     const unmounted = new AbortController();
     const refresher = new Refresher(async () => {
       try {

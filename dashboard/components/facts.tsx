@@ -2,6 +2,7 @@ import type { ComponentChildren, VNode } from 'preact';
 
 import type { Labels } from '../../proto/http/docker-specs.ts';
 import { Card } from './card.tsx';
+import { mask, useReveal } from './use-reveal.tsx';
 
 /** A list of names and values. Rows with an empty value are left out. */
 export function Facts({
@@ -22,11 +23,19 @@ export function Facts({
   );
 }
 
-export function LabelsCard({ labels = {} }: { readonly labels: Labels | undefined }): VNode | null {
-  const entries = Object.entries(labels);
+/** Without the labels that Shoal and Docker set and read: other cards show what those mean. */
+export function ServiceLabelsCard({ labels = {} }: { readonly labels: Labels | undefined }): VNode {
+  const [isRevealed, button] = useReveal();
+  const own = Object.entries(labels).filter(([name]) => !/^(?:shoal|com\.docker)\./.test(name));
+  const shown = Object.fromEntries(own.map(([name, value]) => [name, isRevealed ? value : mask]));
+  return <LabelsCard labels={shown} aside={button} />;
+}
+
+export function LabelsCard(props: { labels: Labels | undefined; aside?: VNode }): VNode | null {
+  const entries = Object.entries(props.labels ?? {});
   if (entries.length === 0) return null;
   return (
-    <Card title="Labels">
+    <Card title="Labels" aside={props.aside}>
       <ul class="labels">
         {entries.map(([name, value]) => (
           <li key={name}>

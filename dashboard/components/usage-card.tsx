@@ -24,8 +24,7 @@ const memory: Quantity = {
   topMin: 2 ** 20,
   steps: Array.from({ length: 50 }, (_, power) => 2 ** power),
 };
-/** A rare event must not be rounded to zero. */
-const perSecond = (value: number): string => `${value < 0.01 ? value : number(value)}/s`;
+const perSecond = (value: number): string => `${number(value)}/s`;
 const requests: Quantity = { name: 'Requests', format: perSecond, topMin: 1, tone: 'busy' };
 const errors: Quantity = { name: 'Server errors', format: perSecond, topMin: 0.1, tone: 'bad' };
 const latency: Quantity = {

@@ -8,6 +8,11 @@ export function isLinkable(url: string): boolean {
   return linkPattern.test(url);
 }
 
+/** Writes a guard as `x-shoal.route` does, such as `rate_limit: 600/m`. */
+export function guardText(guard: string): string {
+  return guard.replace(/^([\w-]+)=/, (_, key: string) => `${key.replaceAll('-', '_')}: `);
+}
+
 export function certificateHealth({ State, Error: error }: RouteCertificate): Health {
   if (State === 'pending') return { tone: 'busy', label: 'Pending' };
   if (State === 'valid')

@@ -5,8 +5,8 @@ import type {
   StackSummary,
 } from '../../proto/http/stacks.ts';
 import type { Cluster, ShownService } from './cluster.ts';
-import { capitalize, count } from './format.ts';
-import { type Health, isJob, serviceHealth, type Tone } from './health.ts';
+import { capitalize } from './format.ts';
+import { type Health, isDone, isJob, problemHealth, type Tone } from './health.ts';
 
 const verdicts: Readonly<Record<ReleaseStateName, Health>> = {
   running: { tone: 'busy', label: 'Releasing' },
@@ -43,25 +43,32 @@ export function servicesOf({ Services }: StackSummary, cluster: Cluster): readon
   return Services.flatMap(({ ID }) => cluster.serviceById.get(ID) ?? []);
 }
 
-/** The release in progress, or else the state of the stack's services. */
+/** The problems that judge a change, while the service may work as before. */
+const verdictKind = /^(?:update|rollback)-/;
+
+/** Whether the stack works now, whatever has become of its latest release. */
 export function stackHealth(stack: StackSummary, cluster: Cluster): Health {
-  if (stack.Release && isInProgress(stack.Release)) return releaseHealth(stack.Release);
-  const services = servicesOf(stack, cluster);
-  const healths = services.map(serviceHealth);
-  const troubled = healths.filter(({ tone }) => tone === 'bad' || tone === 'warn');
-  if (troubled.length > 0) {
-    const tone = troubled.some((health) => health.tone === 'bad') ? 'bad' : 'warn';
-    return { tone, label: count(troubled.length, 'problem') };
-  }
-  const isUp = healths.some(({ tone }) => tone === 'good');
-  const rest: Health = isUp ? { tone: 'good', label: 'Healthy' } : { tone: 'idle', label: 'Idle' };
-  return healths.find(({ tone }) => tone === 'busy') ?? stoppedHealth(services) ?? rest;
+  const all = servicesOf(stack, cluster);
+  const services = all.filter((service) => !isJob(service) && !isDone(service));
+  const down = services.filter(({ problem }) => problem && problemHealth(problem).tone === 'bad');
+  if (down.length > 0)
+    return { tone: 'bad', label: down.length < services.length ? 'Partly down' : 'Down' };
+  const troubles = (services.length > 0 ? services : all).flatMap(({ problem }) =>
+    problem && !verdictKind.test(problem.Kind) ? problemHealth(problem) : [],
+  );
+  if (troubles.some(({ tone }) => tone !== 'idle')) return { tone: 'warn', label: 'Degraded' };
+  return troubles[0] ?? activityOf(services);
 }
 
-function stoppedHealth(services: readonly ShownService[]): Health | undefined {
-  const stopped = services.filter(({ IsStopped }) => IsStopped).length;
-  if (stopped === 0) return undefined;
-  return services.every((service) => service.IsStopped === true || isJob(service))
-    ? { tone: 'idle', label: 'Stopped' }
-    : { tone: 'warn', label: `${stopped} stopped` };
+function activityOf(services: readonly ShownService[]): Health {
+  const stopped = services.filter(({ IsStopped }) => IsStopped);
+  if (stopped.some(({ Running }) => Running > 0)) return { tone: 'busy', label: 'Stopping' };
+  if (stopped.length > 0)
+    return stopped.length === services.length
+      ? { tone: 'idle', label: 'Stopped' }
+      : { tone: 'warn', label: `${stopped.length} stopped` };
+  if (services.some(({ Running, Desired }) => Running === 0 && Desired > 0))
+    return { tone: 'busy', label: 'Starting' };
+  const isUp = services.some(({ Running, IsAsleep }) => Running > 0 || IsAsleep);
+  return isUp ? { tone: 'good', label: 'Healthy' } : { tone: 'idle', label: 'Idle' };
 }

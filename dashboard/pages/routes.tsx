@@ -9,7 +9,7 @@ import { Page } from '../components/page.tsx';
 import { matches, SearchBox } from '../components/search-box.tsx';
 import { TimeAgo, TimeUntil } from '../components/time-ago.tsx';
 import { capitalize, compareNames, count } from '../model/format.ts';
-import { certificateHealth, isLinkable, issuerText } from '../model/http-routes.ts';
+import { certificateHealth, guardText, isLinkable, issuerText } from '../model/http-routes.ts';
 import { hrefOf } from '../model/route.ts';
 
 /** Certificates are issued without an event. */
@@ -43,7 +43,7 @@ export function RoutesPage({ filter }: { readonly filter: string }): VNode {
         noun="routes"
         all={all}
         found={found}
-        hint="The label shoal.http.host gives a service a route."
+        hint="Add x-shoal.route to a service in your Compose file."
         head={
           <>
             <th>Address</th>
@@ -76,7 +76,7 @@ function RouteRow({ route }: { readonly route: RouteSummary }): VNode {
         {Guards.length > 0 && (
           <ul class="labels" aria-label="Guards">
             {Guards.map((guard) => (
-              <li key={guard}>{guard}</li>
+              <li key={guard}>{guardText(guard)}</li>
             ))}
           </ul>
         )}

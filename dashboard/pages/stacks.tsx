@@ -82,7 +82,9 @@ function StackRow({
       <td>
         {Release ? (
           <>
-            {Release.Number} · {releaseHealth(Release).label}
+            <span class={`toned ${releaseHealth(Release).tone}`}>
+              {Release.Number} · {releaseHealth(Release).label}
+            </span>
             <div class="detail">
               <TimeAgo time={Release.StartedAt} />
             </div>

@@ -109,6 +109,7 @@ export interface Mount {
   readonly Target: string;
   readonly ReadOnly?: boolean;
   readonly VolumeOptions?: {
+    readonly Subpath?: string;
     readonly DriverConfig?: { readonly Name?: string; readonly Options?: Labels };
   };
 }

@@ -1,10 +1,13 @@
 import type { VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 
+import { filesLabel } from '../../../common/pure/labels.ts';
 import type { FieldChange, ServiceChanges } from '../../../proto/http/service-changes.ts';
 import { useRoute } from '../../api/use-live.ts';
 import { Card, Empty } from '../../components/card.tsx';
+import { mask, useReveal } from '../../components/use-reveal.tsx';
 import { capitalize } from '../../model/format.ts';
+import { fieldTitle, publicValue } from '../../model/specs.ts';
 
 /** A release is kept only once it has succeeded, which emits no event. */
 const pollMs = 10_000;
@@ -18,8 +21,9 @@ export function ChangesCard({ serviceId: id }: { readonly serviceId: string }): 
   last.current = data ?? last.current;
   const { Versions: versions = [], From = '', To = '' } = last.current ?? {};
   const range = { from: From, to: To, ...query };
+  const [isRevealed, button] = useReveal();
   return (
-    <Card title="Changes">
+    <Card title="Changes" aside={versions.length > 1 && button}>
       {versions.length > 1 && (
         <div class="filters">
           {(['from', 'to'] as const).map((end) => (
@@ -40,7 +44,7 @@ export function ChangesCard({ serviceId: id }: { readonly serviceId: string }): 
         </div>
       )}
       {data && error === undefined ? (
-        <Difference changes={data} />
+        difference(data, isRevealed)
       ) : (
         <Empty>{capitalize(error ?? 'Loading…')}</Empty>
       )}
@@ -48,28 +52,29 @@ export function ChangesCard({ serviceId: id }: { readonly serviceId: string }): 
   );
 }
 
-function Difference({ changes }: { readonly changes: ServiceChanges }): VNode {
-  const { Versions, Summary, Fields } = changes;
+function difference({ Versions, Summary, Fields }: ServiceChanges, isRevealed: boolean): VNode {
   if (Versions.length === 1)
     return <Empty>The service has not changed since it was created.</Empty>;
   if (Summary.length + Fields.length === 0) return <Empty>These two have the same settings.</Empty>;
+  // The summary names the project's changed files, of which the label has only hashes.
+  const fields = Fields.filter(({ Field }) => !Field.endsWith(`Labels.${filesLabel}`));
   return (
     <ul class="rows difference">
       {Summary.length > 0 && <li class="muted">{capitalize(Summary.join(' · '))}</li>}
-      {Fields.map((change) => (
-        <FieldRow key={change.Field} change={change} />
-      ))}
+      {fields.map((change) => fieldRow(change, isRevealed))}
     </ul>
   );
 }
 
-function FieldRow({ change }: { readonly change: FieldChange }): VNode {
+function fieldRow(change: FieldChange, isRevealed: boolean): VNode {
   const { Field, Before, After, Hidden } = change;
-  const shown = (value: string): VNode =>
-    value === '' ? <i>{Hidden ? 'hidden from the monitor role' : 'empty'}</i> : <bdi>{value}</bdi>;
+  const shown = (value: string): VNode => {
+    if (value === '') return <i>{Hidden ? 'hidden from the monitor role' : 'empty'}</i>;
+    return <bdi>{isRevealed ? value : (publicValue(change, value) ?? mask)}</bdi>;
+  };
   return (
-    <li>
-      <strong>{Field}</strong>
+    <li key={Field}>
+      <strong>{fieldTitle(change)}</strong>
       {Before !== undefined && <del class="bad">{shown(Before)}</del>}
       {After !== undefined && <ins class="good">{shown(After)}</ins>}
     </li>

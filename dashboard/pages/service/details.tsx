@@ -2,12 +2,15 @@ import type { VNode } from 'preact';
 
 import type { Resources, ServiceSummary } from '../../../proto/http/cluster-summary.ts';
 import type { Service } from '../../../proto/http/docker-objects.ts';
+import type { Stack } from '../../../proto/http/stacks.ts';
+import { useLive } from '../../api/use-live.ts';
 import { Card } from '../../components/card.tsx';
 import { Facts } from '../../components/facts.tsx';
 import { TimeAgo } from '../../components/time-ago.tsx';
 import { bytes, cpus } from '../../model/format.ts';
 import { isJob } from '../../model/health.ts';
-import { hrefOf, namedHref } from '../../model/route.ts';
+import { hrefOf, namedHref, stackHref } from '../../model/route.ts';
+import { mountsOf } from '../../model/specs.ts';
 
 export function DetailsCard({
   service,
@@ -17,12 +20,15 @@ export function DetailsCard({
   readonly details: Service;
 }): VNode {
   const { Resources, Placement, ContainerSpec } = details.Spec.TaskTemplate;
+  const name = service.Stack;
+  const stack = useLive<Stack>(name && `/shoal/stacks/${encodeURIComponent(name)}`, service.ID);
+  const paths = Object.keys(stack.data?.PathClasses ?? {});
   return (
     <Card title="Details">
       <Facts
         rows={{
           ID: <span class="mono">{service.ID}</span>,
-          Stack: service.Stack,
+          Stack: name && <a href={stackHref(name)}>{name}</a>,
           Mode: service.Mode,
           Runs: isJob(service) ? <a href={hrefOf('jobs', service.ID)}>Results and logs</a> : '',
           Route: service.HasRoute ? (
@@ -33,6 +39,7 @@ export function DetailsCard({
           Secrets: fileLinks(ContainerSpec?.Secrets?.map(({ SecretName }) => SecretName)),
           Configs: fileLinks(ContainerSpec?.Configs?.map(({ ConfigName }) => ConfigName)),
           Ports: service.Ports.join(', '),
+          Mounts: mountsOf(details.Spec, paths).join('\n'),
           Reserves: amounts(Resources?.Reservations),
           Limits: amounts(Resources?.Limits),
           Constraints: Placement?.Constraints?.join(', '),

@@ -8,6 +8,7 @@ import { useRoute } from '../../api/use-live.ts';
 import { Card } from '../../components/card.tsx';
 import { Facts } from '../../components/facts.tsx';
 import { count, number } from '../../model/format.ts';
+import { guardText } from '../../model/http-routes.ts';
 
 /** Requests cause no events, so the card asks again at this interval. */
 const pollMs = 5000;
@@ -31,8 +32,9 @@ export function RouteCard({ serviceId: id }: { readonly serviceId: string }): VN
         <Facts
           rows={{
             Address: route.URLs.join(', '),
+            'Sent to': `port ${route.Port}${route.StripPath ? `, without ${route.Path}` : ''}`,
             TLS: route.TLS,
-            Guards: route.Guards?.join('; ') ?? '',
+            Guards: route.Guards?.map(guardText).join('\n'),
             Requests: `${number(traffic.Requests)} on ${count(traffic.Nodes, 'node')}`,
             Rate: rate === undefined ? '' : `${number(rate)} per second`,
             'Client errors': share(traffic.ClientErrors, traffic),

@@ -7,7 +7,7 @@ import { useState } from 'preact/hooks';
 import { filters } from '../../api/client.ts';
 import { useSession } from '../../api/session.ts';
 import { useLive } from '../../api/use-live.ts';
-import { LabelsCard } from '../../components/facts.tsx';
+import { ServiceLabelsCard } from '../../components/facts.tsx';
 import { Page } from '../../components/page.tsx';
 import { TasksCard } from '../../components/tasks-card.tsx';
 import { TimelineCard } from '../../components/timeline-card.tsx';
@@ -72,7 +72,7 @@ export function ServicePage({
           {details?.Spec.TaskTemplate.ContainerSpec?.Mounts && <VolumesCard serviceId={ID} />}
           {details && <DetailsCard service={service} details={details} />}
           <TimelineCard title="Timeline" limit={10} serviceId={ID} />
-          <LabelsCard labels={details?.Spec.Labels} />
+          <ServiceLabelsCard labels={details?.Spec.Labels} />
         </div>
       </div>
     </Page>

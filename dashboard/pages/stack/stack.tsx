@@ -7,16 +7,18 @@ import { useRoute } from '../../api/use-live.ts';
 import { releasePollMs, useStacks } from '../../api/use-stacks.ts';
 import { Card, Empty } from '../../components/card.tsx';
 import { NotFoundPage, Page } from '../../components/page.tsx';
+import { ProblemsAbout } from '../../components/problems-about.tsx';
 import { ServiceTable } from '../../components/service-table.tsx';
 import { StackVolumesCard } from '../../components/volumes-card.tsx';
 import type { Cluster } from '../../model/cluster.ts';
 import { count } from '../../model/format.ts';
 import { hrefOf, stackHref } from '../../model/route.ts';
-import { isInProgress, servicesOf, stackHealth } from '../../model/stacks.ts';
+import { isInProgress, releaseHealth, servicesOf, stackHealth } from '../../model/stacks.ts';
 import { StackActions } from './actions.tsx';
 import { AddressesCard } from './addresses.tsx';
 import { ProgressCard } from './progress.tsx';
 import { ReleasesCard } from './releases.tsx';
+import { VariablesCard } from './variables.tsx';
 import { Expiry } from '../../components/expiry.tsx';
 
 export function StackPage({
@@ -43,12 +45,16 @@ function FoundStack({
   const pollMs = releasePollMs(isInProgress(latest));
   const details = useRoute('GET /shoal/stacks/:name', { name }, undefined, pollMs);
   const services = servicesOf(stack, cluster);
-  const { mayReadLogs } = useSession();
+  const { mayReadLogs, mayOperate } = useSession();
+  const verdict = latest ? ` · Release ${latest.Number}: ${releaseHealth(latest).label}` : '';
+  const problems = cluster.problems.filter(
+    ({ Subject: { Type, ID } }) => Type === 'stack' && ID === name,
+  );
   return (
     <Page
       title={name}
       health={stackHealth(stack, cluster)}
-      subtitle={`Stack of ${count(services.length, 'service')}`}
+      subtitle={`Stack of ${count(services.length, 'service')}${verdict}`}
       actions={!isInProgress(latest) && <StackActions name={name} services={services} />}
     >
       {stack.Preview && (
@@ -64,12 +70,14 @@ function FoundStack({
           </span>
         </p>
       )}
+      <ProblemsAbout problems={problems} />
       {latest && isInProgress(latest) && <ProgressCard name={name} release={latest} />}
       <Card title="Services">
         {services.length === 0 ? <Empty>No services.</Empty> : <ServiceTable services={services} />}
       </Card>
       <AddressesCard cluster={cluster} stack={stack} />
       {details.data && <StackVolumesCard stack={details.data} />}
+      {mayOperate && latest && <VariablesCard name={name} />}
       {mayReadLogs && services.length > 0 && <LogSearchCard cluster={cluster} stack={stack} />}
       <ReleasesCard name={name} stack={details} />
     </Page>

@@ -134,7 +134,7 @@ test('routes link to their hosts, except wildcards, and show guards and certific
     .last()
     .waitFor();
   await row('shop').getByText('https://*.shop.test:24926/').waitFor();
-  await row('shop').getByText('auth=secret:users').waitFor();
+  await row('shop').getByText('auth: secret:users').waitFor();
   await row('wiki').getByText('no ACME CA is chosen').waitFor();
   const outward = await page.locator('main a:not([href^="#"])').all();
   expect(await Promise.all(outward.map((link) => link.getAttribute('href')))).toEqual([

@@ -98,10 +98,25 @@ test("a stack's logs are searched as plain text, beyond the newest lines, by ser
   expect(await found()).toEqual(['disk error (.*)']);
 }, 90_000);
 
+test("a stack's page lists its variables, and shows their values when asked", async () => {
+  await ui.daemon.ask('POST', '/shoal/stacks/blog/variables', {
+    Set: { TOKEN: `hunter3${markup}` },
+  });
+  await ui.page.reload();
+  await card('Variables').getByText('TOKEN').waitFor();
+  expect(await ui.page.content()).not.toContain('hunter3');
+  await button('Show values').click();
+  await card('Variables').getByText(`hunter3${markup}`).waitFor();
+  await expectSound();
+}, 90_000);
+
 test("a service's page shows the difference between its releases", async () => {
   await follow(ui.page, 'blog_api');
   await card('Changes').getByText('Image web:1 → web:2').waitFor();
   const values = (tag) => card('Changes').locator(tag).allTextContents();
+  expect(await values('del')).toEqual(['••••••', '••••••', 'web:1']);
+  expect(await ui.page.content()).not.toMatch(/hunter1|com\.docker/);
+  await button('Show values').click();
   expect(await values('del')).toEqual(['hunter1', '1', 'web:1']);
   expect(await values('ins')).toEqual([markup, 'web:2']);
   await expectSound();
@@ -252,6 +267,7 @@ test('a monitor gets no search, no buttons and no values of variables', async ()
   await follow(ui.page, 'Stacks', 'blog');
   await card('Releases').waitFor();
   expect(await card('Search logs').count()).toBe(0);
+  expect(await card('Variables').count()).toBe(0);
   expect(await button(/Stop|Start|Restart/).count()).toBe(0);
   await follow(ui.page, 'blog_api');
   await card('Changes').getByLabel('From').selectOption('Release 1');

@@ -99,6 +99,8 @@ test('markup in stack names, labels, errors and log lines stays text', async () 
   await card('Releases').getByText('No releases').waitFor();
   expect(await page.locator('main img, main script').count()).toBe(0);
   await follow(page, 'web');
+  await card('Labels').getByText(`${markup}=••••••`).waitFor();
+  await card('Labels').getByRole('button', { name: 'Show values' }).click();
   await card('Labels').getByText(`${markup}=${markup}`).waitFor();
   await page.getByRole('log').getByText(markup).waitFor();
   expect(await page.locator('main img, main script').count()).toBe(0);

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 
 import { runningText, serviceHealth } from '../../../dashboard/model/health.ts';
+import { stackHealth } from '../../../dashboard/model/stacks.ts';
+import { problemKinds } from '../../../proto/http/problems.ts';
 
 test.each([
   [1, undefined, '1 of 2 running'],
@@ -18,4 +20,27 @@ test.each([
 ])('a service without a running task that is %s shows as %s', (State, label) => {
   const service = { Mode: 'replicated', Desired: 1, Running: 0, Condition: { State } };
   expect(serviceHealth(service).label).toBe(label);
+});
+
+const having = (Kind, more = {}) => ({ problem: { Kind, Severity: problemKinds[Kind], ...more } });
+
+test.each([
+  ['Healthy', 'rolled-back', [having('update-rolled-back')]],
+  ['Healthy', 'failed', [{}, { Mode: 'replicated job', ...having('job-failed') }]],
+  ['Healthy', 'running', [{ Update: { State: 'updating' } }]],
+  ['Starting', 'running', [{ Running: 0 }]],
+  ['Down', 'running', [having('service-down')]],
+  ['Partly down', 'succeeded', [{}, having('route-failing')]],
+  ['Degraded', 'succeeded', [having('service-degraded')]],
+  ['Degraded', 'succeeded', [{ Mode: 'replicated job', ...having('job-failed') }]],
+])('a stack is %s while its latest release is %s', (label, State, services) => {
+  const Services = services.map((more, ID) => ({
+    ID,
+    Mode: 'replicated',
+    Running: 1,
+    Desired: 1,
+    ...more,
+  }));
+  const cluster = { serviceById: new Map(Services.entries()) };
+  expect(stackHealth({ Services, Release: { State } }, cluster).label).toBe(label);
 });
