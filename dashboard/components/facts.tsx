@@ -23,7 +23,7 @@ export function Facts({
   );
 }
 
-/** Without the labels that Shoal and Docker set and read: other cards show what those mean. */
+/** Without the labels of Shoal and Docker, in which a deploy encodes the Compose file's settings. */
 export function ServiceLabelsCard({ labels = {} }: { readonly labels: Labels | undefined }): VNode {
   const [isRevealed, button] = useReveal();
   const own = Object.entries(labels).filter(([name]) => !/^(?:shoal|com\.docker)\./.test(name));

@@ -32,17 +32,19 @@ export function TasksCard({ cluster, tasks, of }: TasksCardProps): VNode {
   const showsHistory = useSignal(false);
   const shell = useSignal<TerminalTarget | undefined>(undefined);
   const mayExec = useSession().role === 'admin';
+  const isWanted = (task: Task): boolean => ['running', 'ready'].includes(task.DesiredState);
   const all = (tasks.data ?? [])
     .map((task) => ({ task, name: taskName(task, cluster) }))
     .sort(
       (left, right) =>
         compareNames(left.name, right.name) ||
+        Number(isWanted(right.task)) - Number(isWanted(left.task)) ||
         Date.parse(right.task.CreatedAt) - Date.parse(left.task.CreatedAt),
     );
-  // The newest task of a slot is its current one, even if it has ended.
+  // A slot without a wanted task shows its newest one, even if that has ended.
   const current = all.filter(
     ({ task, name }, index) =>
-      ['running', 'ready'].includes(task.DesiredState) ||
+      isWanted(task) ||
       task.Status.State === 'running' ||
       (of === 'service' && all[index - 1]?.name !== name),
   );
@@ -76,18 +78,16 @@ export function TasksCard({ cluster, tasks, of }: TasksCardProps): VNode {
               )}
             </tr>
           </thead>
-          <tbody>
-            {rows.map(({ task, name }) => (
-              <TaskRow
-                key={task.ID}
-                task={task}
-                name={name}
-                cluster={cluster}
-                of={of}
-                onShell={mayExec ? () => (shell.value = { taskId: task.ID, name }) : undefined}
-              />
-            ))}
-          </tbody>
+          {rows.map(({ task, name }) => (
+            <TaskRow
+              key={task.ID}
+              task={task}
+              name={name}
+              cluster={cluster}
+              of={of}
+              onShell={mayExec ? () => (shell.value = { taskId: task.ID, name }) : undefined}
+            />
+          ))}
         </table>
       )}
       {more}
@@ -110,42 +110,44 @@ function TaskRow({ task, name, cluster, of, onShell }: TaskRowProps): VNode {
   const { State, Err, Output, Timestamp, Restarts } = task.Status;
   // A node that is down cannot report that its tasks have ended.
   const isLost = node?.State === 'down' && State === 'running';
+  const exit = Restarts?.LastExitCode === undefined ? '' : `, last exit ${Restarts.LastExitCode}`;
+  const restarts = Restarts?.Count && `Restarts: ${Restarts.Count}${exit}`;
+  const notes = [Err, Output, restarts].filter(Boolean).join('\n');
   return (
-    <tr>
-      <td class="name">
-        {of === 'node' ? (
-          <a href={hrefOf('services', task.ServiceID)}>{name}</a>
-        ) : (
-          <span title={task.ID}>{name}</span>
-        )}
-        {Err !== undefined && <div class="detail">{Err}</div>}
-        {Output !== undefined && <div class="detail">{Output}</div>}
-        {Restarts !== undefined && Restarts.Count > 0 && (
-          <div class="detail">
-            Restarts: {Restarts.Count}
-            {Restarts.LastExitCode !== undefined && `, last exit ${Restarts.LastExitCode}`}
-          </div>
-        )}
-      </td>
-      <td>
-        <Badge health={isLost ? { tone: 'warn', label: 'Node down' } : taskHealth(State)} />
-      </td>
-      {of === 'service' && (
-        <td>{node ? <a href={hrefOf('nodes', node.ID)}>{node.Hostname}</a> : '–'}</td>
-      )}
-      <td class="wide mono muted">{shortImage(task.Spec.ContainerSpec?.Image)}</td>
-      <td class="wide muted">
-        <TimeAgo time={Timestamp} />
-      </td>
-      {onShell && (
-        <td class="task-shell">
-          {State === 'running' && !isLost && (
-            <button type="button" aria-label={`Shell in ${name}`} onClick={onShell}>
-              Shell
-            </button>
+    <tbody>
+      <tr>
+        <td class="name">
+          {of === 'node' ? (
+            <a href={hrefOf('services', task.ServiceID)}>{name}</a>
+          ) : (
+            <span title={task.ID}>{name}</span>
           )}
         </td>
+        <td>
+          <Badge health={isLost ? { tone: 'warn', label: 'Node down' } : taskHealth(State)} />
+        </td>
+        {of === 'service' && (
+          <td>{node ? <a href={hrefOf('nodes', node.ID)}>{node.Hostname}</a> : '–'}</td>
+        )}
+        <td class="wide mono muted">{shortImage(task.Spec.ContainerSpec?.Image)}</td>
+        <td class="wide muted">
+          <TimeAgo time={Timestamp} />
+        </td>
+        {onShell && (
+          <td class="task-shell">
+            {State === 'running' && !isLost && (
+              <button type="button" aria-label={`Shell in ${name}`} onClick={onShell}>
+                Shell
+              </button>
+            )}
+          </td>
+        )}
+      </tr>
+      {notes && (
+        <tr class="notes">
+          <td colSpan={6}>{notes}</td>
+        </tr>
       )}
-    </tr>
+    </tbody>
   );
 }

@@ -5,10 +5,10 @@ export function compareNames(left: string, right: string): number {
   return collator.compare(left, right);
 }
 
-/** Rounds to two decimals, but never a rare event to zero. */
+/** Rounds to at most two decimals, but never a rare event to zero. */
 export function number(value: number): string {
   if (value > 0 && value < 0.01) return value.toLocaleString('en', { maximumSignificantDigits: 1 });
-  return value.toLocaleString('en', { maximumFractionDigits: 2 });
+  return value.toLocaleString('en', { maximumFractionDigits: value < 10 ? 2 : 1 });
 }
 
 export function count(value: number, noun: string): string {

@@ -13,6 +13,7 @@ import { Card } from '../components/card.tsx';
 import { Facts, LabelsCard } from '../components/facts.tsx';
 import { UseMeter } from '../components/meter.tsx';
 import { Page } from '../components/page.tsx';
+import { ProblemsAbout } from '../components/problems-about.tsx';
 import { TasksCard } from '../components/tasks-card.tsx';
 import { TimeAgo } from '../components/time-ago.tsx';
 import { UsageCard } from '../components/usage-card.tsx';
@@ -31,7 +32,9 @@ export function NodePage({
   const tasks = useLive<readonly Task[]>(`/tasks?${filters({ node: [node.ID] })}`, node.ID);
   const hosts = useHosts();
   const platform = details?.Description.Platform;
-  const notices = node.State === 'ready' || node.Message === '' ? node.Warnings : [node.Message];
+  const problems = cluster.problems.filter(({ Subject }) => Subject.ID === node.ID);
+  const reported = node.State === 'ready' || node.Message === '' ? node.Warnings : [node.Message];
+  const notices = problems.length > 0 ? [] : reported;
   return (
     <Page
       title={node.Hostname}
@@ -39,6 +42,7 @@ export function NodePage({
       subtitle={`${roleOf(node)} · ${node.Address}`}
       actions={<Availability node={node} />}
     >
+      <ProblemsAbout problems={problems} />
       {notices.map((text) => (
         <p key={text} class="notice warn">
           {capitalize(text)}

@@ -4,11 +4,10 @@ import type { VNode } from 'preact';
 import type { StackSummary } from '../../proto/http/stacks.ts';
 import { useStacks } from '../api/use-stacks.ts';
 import { Badge } from '../components/badge.tsx';
-import { Empty } from '../components/card.tsx';
+import { ListCard } from '../components/list-card.tsx';
 import { Page } from '../components/page.tsx';
 import { matches, SearchBox } from '../components/search-box.tsx';
 import { TimeAgo } from '../components/time-ago.tsx';
-import { useFirst } from '../components/use-first.tsx';
 import type { Cluster } from '../model/cluster.ts';
 import { compareNames, count } from '../model/format.ts';
 import { stackHref } from '../model/route.ts';
@@ -17,42 +16,31 @@ import { Expiry } from '../components/expiry.tsx';
 
 export function StacksPage({ cluster }: { readonly cluster: Cluster }): VNode {
   const search = useSignal('');
-  const { data: stacks, error } = useStacks();
-  const found = (stacks ?? [])
+  const all = useStacks();
+  const found = (all.data ?? [])
     .filter((stack) => matches(search.value, stack.Name, stackHealth(stack, cluster).label))
     .sort((left, right) => compareNames(left.Name, right.Name));
-  const [shown, more] = useFirst(found, 100);
-  const none = stacks?.length
-    ? 'No stack matches.'
-    : 'No stacks yet. Create one with shoal deploy.';
   return (
     <Page
       title="Stacks"
-      subtitle={stacks && count(stacks.length, 'stack')}
+      subtitle={all.data && count(all.data.length, 'stack')}
       actions={<SearchBox label="Filter stacks" text={search} />}
     >
-      <div class="card">
-        {found.length === 0 ? (
-          <Empty>{stacks === undefined ? (error ?? 'Loading…') : none}</Empty>
-        ) : (
-          <table>
-            <thead>
-              <tr>
-                <th>Stack</th>
-                <th>State</th>
-                <th class="wide">Services</th>
-                <th>Latest release</th>
-              </tr>
-            </thead>
-            <tbody>
-              {shown.map((stack) => (
-                <StackRow key={stack.Name} stack={stack} cluster={cluster} />
-              ))}
-            </tbody>
-          </table>
-        )}
-        {more}
-      </div>
+      <ListCard
+        noun="stacks"
+        all={all}
+        found={found}
+        hint="Create one with shoal deploy."
+        head={
+          <>
+            <th>Stack</th>
+            <th>State</th>
+            <th class="wide">Services</th>
+            <th>Latest release</th>
+          </>
+        }
+        row={(stack) => <StackRow key={stack.Name} stack={stack} cluster={cluster} />}
+      />
     </Page>
   );
 }

@@ -23,7 +23,7 @@ export function ChangesCard({ serviceId: id }: { readonly serviceId: string }): 
   const range = { from: From, to: To, ...query };
   const [isRevealed, button] = useReveal();
   return (
-    <Card title="Changes" aside={versions.length > 1 && button}>
+    <Card title="Changes" aside={Boolean(data?.Fields.length) && button}>
       {versions.length > 1 && (
         <div class="filters">
           {(['from', 'to'] as const).map((end) => (

@@ -20,11 +20,11 @@ export function ExplanationCard({ serviceId }: { readonly serviceId: string }): 
   return (
     <Card title="Why tasks are not running">
       <ul class="rows explanation">
-        {data.Notes.map((note) => (
-          <li key={note}>{capitalize(note)}</li>
-        ))}
         {groups.map((group) => (
           <Group key={group.Cause + group.Message} group={group} />
+        ))}
+        {data.Notes.map((note) => (
+          <li key={note}>{capitalize(note)}</li>
         ))}
       </ul>
     </Card>

@@ -9,9 +9,9 @@ export function RecentTrafficRows({ recent }: { readonly recent: RecentTraffic }
   const missing = recent.Gaps.filter(({ Reason }) => Reason !== 'recent').length;
   return (
     <ul class="rows">
-      {recent.Versions.map((version) => (
+      {recent.Versions.map((version, index) => (
         <li key={version.SpecVersion}>
-          {version.SpecVersion === 0 ? 'No task' : `Version ${version.SpecVersion}`}{' '}
+          {version.SpecVersion === 0 ? 'No task' : `${index === 0 ? 'Newest' : 'Earlier'} version`}{' '}
           <span class="muted">last {recent.WindowSeconds} s</span>
           <div class="detail">{versionFacts(version).join(' · ')}</div>
         </li>

@@ -6,6 +6,7 @@ import { Badge } from '../../components/badge.tsx';
 import { Card, Empty } from '../../components/card.tsx';
 import { TimeAgo } from '../../components/time-ago.tsx';
 import { isInProgress, releaseHealth } from '../../model/stacks.ts';
+import { Checkpoint } from './checkpoint.tsx';
 import { Rollback } from './rollback.tsx';
 
 /** A stack's releases with their verdicts, newest first. */
@@ -53,6 +54,7 @@ function Verdict({ release }: { readonly release: ReleaseSummary }): VNode {
         {what} · by {Actor.replace(/^user:/, '')} · <TimeAgo time={release.StartedAt} />
         {release.Origin?.Commit && ` · commit ${release.Origin.Commit.slice(0, 8)}`}
       </div>
+      {release.Checkpoint && <Checkpoint checkpoint={release.Checkpoint} />}
     </div>
   );
 }

@@ -60,7 +60,7 @@ test('a phone reaches every page through More, and empty pages say what to do', 
   for (const [name, hint] of [
     ['Volumes', 'once a service mounts it'],
     ['Jobs', 'shoal.cron.schedule'],
-    ['Routes', 'shoal.http.host'],
+    ['Routes', 'x-shoal.route'],
     ['Secrets', 'shoal secret create'],
   ]) {
     await follow(page, name);

@@ -324,6 +324,22 @@ test("a stack's page follows its releases, and rolls back a running and a finish
   expect((await inspect('/services/blog_api')).Spec.TaskTemplate.ContainerSpec.Image).toBe(
     'blog:1',
   );
+
+  // The fake engine has no volumes.
+  const json = await inspect('/shoal/stacks/blog');
+  json.Releases[1].Checkpoint = { State: 'skipped', Reason: markup, Volumes: [], Omitted: [] };
+  json.Releases[2].Checkpoint = {
+    State: 'kept',
+    Volumes: [{ Name: 'blog_data', Node: 'one' }],
+    Omitted: [{ Name: '/srv', Kind: 'host-path' }],
+    Size: 2048,
+    ExpiresAt: new Date(Date.now() + 5.5 * 3_600_000).toISOString(),
+  };
+  await page.route('**/shoal/stacks/blog', (request) => request.fulfill({ json }));
+  await row(3).getByText(`Checkpoint skipped: ${markup}`).waitFor();
+  expect(await row(2).textContent()).toMatch(
+    /blog_data on one.*out \/srv · 2 KiB · expires in 5 h/,
+  );
   await expectAccessibleAndFitting();
 }, 120_000);
 
@@ -365,7 +381,11 @@ test.each(['read-only', 'monitor'])(
       await card('Details').waitFor();
       await page.getByRole('group', { name: 'Time range' }).waitFor();
       const ranges = ['15 min', '1 h', '6 h', '24 h'];
-      expect(await page.getByRole('main').getByRole('button').allTextContents()).toEqual(ranges);
+      const others = page
+        .getByRole('main')
+        .getByRole('button')
+        .filter({ hasNotText: 'Show values' });
+      expect(await others.allTextContents()).toEqual(ranges);
       expect(await card('Logs').count()).toBe(role === 'read-only' && links[1] === 'web' ? 1 : 0);
     }
     await follow(page, 'Stacks', 'blog');

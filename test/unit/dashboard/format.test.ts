@@ -7,6 +7,6 @@ test('figures are rounded, but not to zero', () => {
     '0',
     '0.006',
     '0.13',
-    '1,234.57',
+    '1,234.6',
   ]);
 });
