@@ -1,3 +1,5 @@
+import { groupProblems } from '../../proto/http/problem-groups.ts';
+import type { Problem } from '../../proto/http/problems.ts';
 import type {
   ReleaseStateName,
   ReleaseSummary,
@@ -41,6 +43,15 @@ export function stepHealth({ State }: ServiceProgress): Health {
 
 export function servicesOf({ Services }: StackSummary, cluster: Cluster): readonly ShownService[] {
   return Services.flatMap(({ ID }) => cluster.serviceById.get(ID) ?? []);
+}
+
+/** The causes of the problems of the stack and its services. */
+export function causesOf({ Name, Services }: StackSummary, { problems }: Cluster): Problem[] {
+  const isOwn = ({ Subject: { Type, ID } }: Problem): boolean =>
+    Type === 'stack' ? ID === Name : Services.some((service) => service.ID === ID);
+  return groupProblems(problems).flatMap(({ cause, effects }) =>
+    [cause, ...effects].some(isOwn) ? cause : [],
+  );
 }
 
 /** The problems that judge a change, while the service may work as before. */

@@ -13,7 +13,13 @@ import { StackVolumesCard } from '../../components/volumes-card.tsx';
 import type { Cluster } from '../../model/cluster.ts';
 import { count } from '../../model/format.ts';
 import { hrefOf, stackHref } from '../../model/route.ts';
-import { isInProgress, releaseHealth, servicesOf, stackHealth } from '../../model/stacks.ts';
+import {
+  causesOf,
+  isInProgress,
+  releaseHealth,
+  servicesOf,
+  stackHealth,
+} from '../../model/stacks.ts';
 import { StackActions } from './actions.tsx';
 import { AddressesCard } from './addresses.tsx';
 import { ProgressCard } from './progress.tsx';
@@ -47,9 +53,6 @@ function FoundStack({
   const services = servicesOf(stack, cluster);
   const { mayReadLogs, mayOperate } = useSession();
   const verdict = latest ? ` · Release ${latest.Number}: ${releaseHealth(latest).label}` : '';
-  const problems = cluster.problems.filter(
-    ({ Subject: { Type, ID } }) => Type === 'stack' && ID === name,
-  );
   return (
     <Page
       title={name}
@@ -70,7 +73,7 @@ function FoundStack({
           </span>
         </p>
       )}
-      <ProblemsAbout problems={problems} />
+      <ProblemsAbout problems={causesOf(stack, cluster)} />
       {latest && isInProgress(latest) && <ProgressCard name={name} release={latest} />}
       <Card title="Services">
         {services.length === 0 ? <Empty>No services.</Empty> : <ServiceTable services={services} />}

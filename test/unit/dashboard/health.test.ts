@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { runningText, serviceHealth } from '../../../dashboard/model/health.ts';
-import { stackHealth } from '../../../dashboard/model/stacks.ts';
+import { causesOf, stackHealth } from '../../../dashboard/model/stacks.ts';
 import { problemKinds } from '../../../proto/http/problems.ts';
 
 test.each([
@@ -22,12 +22,22 @@ test.each([
   expect(serviceHealth(service).label).toBe(label);
 });
 
+test("a stack's page names the cause of its services' problems once", () => {
+  const problem = (Type, ID, CausedBy) => ({ ID, Subject: { Type, ID }, CausedBy });
+  const causes = [problem('node', 'n3'), problem('stack', 'shop')];
+  const effects = [problem('service', 'db', 'n3'), problem('service', 'web', 'db')];
+  const problems = [...causes, ...effects, problem('stack', 'blog')];
+  const stack = { Name: 'shop', Services: [{ ID: 'db' }, { ID: 'web' }] };
+  expect(causesOf(stack, { problems })).toEqual(causes);
+});
+
 const having = (Kind, more = {}) => ({ problem: { Kind, Severity: problemKinds[Kind], ...more } });
 
 test.each([
   ['Healthy', 'rolled-back', [having('update-rolled-back')]],
   ['Healthy', 'failed', [{}, { Mode: 'replicated job', ...having('job-failed') }]],
   ['Healthy', 'running', [{ Update: { State: 'updating' } }]],
+  ['Maintenance', 'succeeded', [having('service-down', { Maintenance: true })]],
   ['Starting', 'running', [{ Running: 0 }]],
   ['Down', 'running', [having('service-down')]],
   ['Partly down', 'succeeded', [{}, having('route-failing')]],
