@@ -59,6 +59,11 @@ const otherKeys = {
   },
 };
 
+const checkpoint = {
+  description: "Says whether a release first copies the stack's data.",
+  anyOf: choice(['required', 'auto', 'off']),
+};
+
 export function extensionSchema(): string {
   const withParents = [...labelOfKey.keys()].flatMap((key) =>
     key.split('.').map((_, index, parts) => parts.slice(0, index + 1).join('.')),
@@ -72,7 +77,10 @@ export function extensionSchema(): string {
     $schema: 'http://json-schema.org/draft-07/schema#',
     $comment: 'Generated from common/pure/labels.ts by `npm run generate`. Do not edit.',
     title: "Shoal's keys in a Compose file",
-    properties: { services: { additionalProperties: { properties: { 'x-shoal': extension } } } },
+    properties: {
+      'x-shoal': { properties: { checkpoint } },
+      services: { additionalProperties: { properties: { 'x-shoal': extension } } },
+    },
     definitions: {
       variable: { type: 'string', pattern: '\\$' },
       values: { anyOf: [scalar, { type: 'array', items: scalar }] },

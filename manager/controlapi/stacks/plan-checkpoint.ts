@@ -12,6 +12,8 @@ import { withErrors } from './checked-plan.ts';
 import type { ServicePlan } from './plan-service.ts';
 import type { Planned } from './plan.ts';
 import { conditionOf } from '../../releases/condition.ts';
+import { hasHealthCheck } from '../../specs/serving.ts';
+import { localMountsOf } from '../../volumes/rules/mounts.ts';
 
 const needsUpgrade = 'checkpoints need a newer version of Shoal on every manager';
 const olderStack = 'the stack is from before Shoal 0.5.0: set x-shoal.checkpoint to auto';
@@ -40,12 +42,25 @@ export function planCheckpoint(view: StoreView, planned: Planned, mode?: Checkpo
   const isNew = view.row(Table.stacks, plan.Stack)?.releases.takesCheckpoints;
   if (!mode && !(isNew ?? services.every(({ before }) => !before))) return without(olderStack);
   if (obstacle !== undefined) return without(obstacle);
+  const watched = isDemanded ? undefined : services.find(isWatched);
+  if (watched)
+    return without(
+      `Traefik or autoheal would take ${watched.name} for unhealthy after a pause; --checkpoint accepts that`,
+    );
   const checkpoint = newCheckpoint({ ...scope, isDemanded });
   return {
     ...planned,
     checkpoint,
     plan: { ...plan, Checkpoint: checkpointView(view, checkpoint) },
   };
+}
+
+/** The engine shows a container as unhealthy from a pause until its next health check. */
+function isWatched({ before }: ServicePlan): boolean {
+  const spec = before?.current.spec;
+  if (!spec || !hasHealthCheck(spec) || localMountsOf(spec).length === 0) return false;
+  const labels = [...(spec.task?.container?.labels ?? [])];
+  return labels.some(([key, value]) => /^(?:traefik\.|autoheal$)/.test(key) && value !== 'false');
 }
 
 function mayMigrate(view: StoreView, { action, spec, before }: ServicePlan): boolean {

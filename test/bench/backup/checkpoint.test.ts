@@ -43,10 +43,17 @@ test.each([
         },
       };
       const file = join(host.node.directory, 'compose.yaml');
-      await writeFile(file, JSON.stringify({ services, volumes: { data: { name: 'data' } } }));
-      return JSON.parse(
-        await shoal('deploy', 'shop', '-f', file, '--checkpoint', '--yes', '--json'),
+      await writeFile(
+        file,
+        JSON.stringify({
+          'x-shoal': { checkpoint: 'required' },
+          services,
+          volumes: { data: { name: 'data' } },
+        }),
       );
+      const result = await host.shoal('deploy', 'shop', '-f', file, '--yes', '--json');
+      console.log(result.stderr);
+      return JSON.parse(outputOf(result));
     };
     const directory = await startDatabase(host, fileSystem, isFull ? 200 : 30, deploy);
     await using _load = await startLoad(host, 20);

@@ -58,8 +58,8 @@ export function renderPlan({
     ...HostPaths.map(hostPathText),
     ...Standbys.map(standbyLine),
     ...Groups.flatMap(groupLines),
-    ...(Checkpoint ? [`  ${checkpointText(Checkpoint)}`] : []),
     ...folded(Warnings).map((warning) => `! ${noteText(warning)}`),
+    ...(Checkpoint ? [`  ${checkpointText(Checkpoint)}`] : []),
     ...previewLines(Stack, Preview),
   ];
   return lines.map((line) => `${printable(line)}\n`).join('');

@@ -142,6 +142,19 @@ test('an older stack opts in', async () => {
   expect((await rig.plan(app(2), mode('auto'))).Checkpoint.State).toBe('planned');
 });
 
+test('only a demand pauses a container whose health Traefik follows', async () => {
+  const web = {
+    volumes: [mount('common')],
+    healthcheck: { test: ['CMD', 'true'] },
+    labels: { 'traefik.enable': 'true' },
+  };
+  const rig = await deployed(app(1, web));
+  expect((await rig.plan(app(2, web), mode())).Checkpoint.Reason).toContain(
+    'take web for unhealthy',
+  );
+  expect((await rig.plan(app(2, web), mode('required'))).Checkpoint.State).toBe('planned');
+});
+
 test('an unknown mode is refused', () => {
   expect(translateProject({ name: 'a', services: {}, ...mode('yes') }, {}).findings).toEqual([
     {

@@ -85,7 +85,7 @@ async function linesIn(id, name) {
 
 test('holds one instant of three volumes on two nodes, outlasts the daemon, and is removed', async () => {
   const names = ['a1', 'a2', 'b1'];
-  const volumes = [await newVolume('a1', 'xfs'), await newVolume('a2'), await newVolume('b1')];
+  const volumes = [await newVolume('a1'), await newVolume('a2'), await newVolume('b1')];
   // The two containers take turns, so no log is ever more than one line ahead of the next.
   await run('mkfifo', [join(root, 'ping'), join(root, 'pong')]);
   const loop = (body) => `exec 3<>/r/ping 4<>/r/pong; while usleep 5000; do ${body}; done`;
