@@ -14,6 +14,7 @@ import type { Planned } from './plan.ts';
 import { conditionOf } from '../../releases/condition.ts';
 import { hasHealthCheck } from '../../specs/serving.ts';
 import { localMountsOf } from '../../volumes/rules/mounts.ts';
+import { proxiesAskedFor } from '../../../common/pure/proxy-marks.ts';
 
 const needsUpgrade = 'checkpoints need a newer version of Shoal on every manager';
 const olderStack = 'the stack is from before Shoal 0.5.0: set x-shoal.checkpoint to auto';
@@ -59,8 +60,8 @@ export function planCheckpoint(view: StoreView, planned: Planned, mode?: Checkpo
 function isWatched({ before }: ServicePlan): boolean {
   const spec = before?.current.spec;
   if (!spec || !hasHealthCheck(spec) || localMountsOf(spec).length === 0) return false;
-  const labels = [...(spec.task?.container?.labels ?? [])];
-  return labels.some(([key, value]) => /^(?:traefik\.|autoheal$)/.test(key) && value !== 'false');
+  const { labels } = spec.task?.container ?? spec;
+  return labels.has('autoheal') || proxiesAskedFor(labels, []).includes('traefik');
 }
 
 function mayMigrate(view: StoreView, { action, spec, before }: ServicePlan): boolean {

@@ -70,7 +70,7 @@ test.each([
         "select count(*) from pg_stat_activity where application_name = 'pgbench'",
       ),
     ).toBe('4');
-    expect(JSON.parse(await shoal('status', '--json')).Problems).toEqual([]);
+    expect.soft(JSON.parse(await shoal('status', '--json')).Problems).toEqual([]);
     await expect
       .poll(() => sh(host, 'ls "$0/.." | grep -c checkpoint', directory), { timeout: 20_000 })
       .toBe('2');

@@ -91,6 +91,15 @@ test('prints the plan and the verdict, and outlasts a manager without a leader',
   expect(daemon.seen(releaseRoute)[0]?.body).toMatchObject({ Basis: 'b1', TimeoutSeconds: 90 });
 });
 
+test('a flag overrides the key for checkpoints, and an older manager cannot ignore a demand', async () => {
+  const key = 'x-shoal: { checkpoint: required }\n';
+  expect((await deploy(key)).err).toContain('checkpoints need a newer version');
+  expect((await deploy('', '--checkpoint')).code).toBe(1);
+  expect((await deploy(key, '--no-checkpoint')).code).toBe(0);
+  expect((await deploy('x-shoal: { checkpoint: off }\n')).code).toBe(0);
+  expect(daemon.seen(releaseRoute).map(({ body }) => body.Checkpoint)).toEqual(['off', 'off']);
+});
+
 test('folds repeated notes and warnings, but not in JSON', async () => {
   const Warnings = ['web', 'db'].map((Service) => ({ Service, Message: 'it is slow' }));
   daemon.answer('POST /shoal/stacks/shop/plan', { json: { ...plan, Warnings } });
