@@ -154,7 +154,11 @@ test('services, jobs and nodes have one series each, although three managers are
   await expectValues('shoal_job_last_run_failed', 'service', { good: 0, bad: 1 });
   await expectValues('ALERTS{alertname="ShoalJobFailed"}', 'service', { bad: 1 });
   await expectValues('ALERTS{alertname="ShoalServiceDown"}', 'service', { stuck: 1 });
-  await expectValues('shoal_problems{kind=~"job-.*"}', 'kind', { 'job-failed': 1, 'job-stuck': 1 });
+  await expectValues('shoal_problems{kind=~"job-.*"}', 'kind', {
+    'job-undone': 0,
+    'job-failed': 1,
+    'job-stuck': 1,
+  });
   const activeFor = '(time() - shoal_job_active_since_timestamp_seconds)';
   await expectValues(`${activeFor} < bool 300`, 'service', { endless: 1 });
   await shoal('node update --availability pause w1');
@@ -217,7 +221,7 @@ test('every metric that an alert reads exists', async () => {
     secret: 1,
   });
   await shoal('service create -d --name client --label shoal.depends-on=stuck web:1');
-  await expectValues('ALERTS{alertname="ShoalOutage"}', 'cause', { stuck: 2 });
+  await expectValues('ALERTS{alertname="ShoalOutage"}', 'cause', { stuck: 1 });
   await shoal('service rm client');
   const rules = await readFile(join(shipped, 'alerts.yml'), 'utf8');
   const names = [...new Set(rules.match(/shoal_\w+/g))];
