@@ -1,4 +1,4 @@
-import type { ServiceLifecycle } from '../../../proto/gen/objects.ts';
+import { DataPhase, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
 import {
   UpdateFailureAction,
   UpdateOrder,
@@ -8,6 +8,8 @@ import {
 import { stopsFirst } from '../../volumes/rules/mounts.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isRollback } from './update-status.ts';
+import { dataPhaseOf } from '../../specs/data-hold.ts';
+import { deployedStack } from '../../specs/deployed.ts';
 
 /** The effective update or rollback settings, with defaults filled in. */
 export interface UpdateSettings {
@@ -39,7 +41,11 @@ export function settingsOf(
   // An update that completed on all other nodes is not rolled back because it fails on a node that
   // returns later.
   const wasComplete = status !== undefined && status.completedAtMs > 0;
-  const failureAction = failureActionOf(config, !isBack && !wasComplete);
+  // After a data rollback no old task is left to protect, and a task may exit until its database is up.
+  const isColdStart = dataPhaseOf(deployedStack(view, spec)) === DataPhase.dataSwapped;
+  const failureAction = isColdStart
+    ? UpdateFailureAction.updateContinue
+    : failureActionOf(config, !isBack && !wasComplete);
   const exclusive = stopsFirst(view, spec) && { order: UpdateOrder.stopFirst };
   return { ...timing(config), failureAction, ...exclusive };
 }

@@ -53,7 +53,8 @@ function findingOf({ view, nowMs }: ProblemSources, stack: StackRow): Finding | 
   }
   const [held, withData] = [heldText(view, stack), `"shoal stack rollback ${id} --data"`];
   if (held !== undefined) {
-    const remedy = `fix what "shoal stack history ${id}" names, and run ${withData}; or deploy with --accept mixed-data`;
+    const undo = stopsStack(stack) ? '' : ', with --undo for the replaced data';
+    const remedy = `fix what "shoal stack history ${id}" names, and run ${withData}${undo}; or deploy with --accept mixed-data`;
     return { kind: 'release-failed', subject, cause: held, remedy, sinceMs: release.failedAtMs };
   }
   const isOld =

@@ -114,6 +114,7 @@ export function undoSteps(cluster: Cluster): void {
       .poll(async () => ((await cluster.swarm.leader(other)) ?? leader).name, patience)
       .not.toBe(leader.name);
     await leader.startDaemon();
+    await cluster.swarm.settled();
     expect((await rollback).code).toBe(0);
     expect(await stateOf()).toBe(intact);
   });

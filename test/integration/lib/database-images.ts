@@ -55,11 +55,15 @@ export async function loadRedisImage(socketPath: string, reference: string): Pro
 
 /** Loads MariaDB and its client. The server has the database `app`, and checks no password. */
 export async function loadMariaImage(socketPath: string, reference: string): Promise<void> {
-  const flags = '--user=nobody --skip-grant-tables --skip-name-resolve --innodb-use-native-aio=0';
+  const server = 'mariadbd --datadir=/var/lib/mysql --user=nobody --innodb-use-native-aio=0';
+  // InnoDB survives a crash only after a first clean shutdown, which the official image makes too.
+  const serve = `#!/bin/sh
+[ -e /var/lib/mysql/ibdata1 ] || ${server} --bootstrap </dev/null
+exec ${server} --skip-grant-tables --skip-name-resolve`;
   await loadDebianImage(socketPath, reference, {
     programs: ['/usr/sbin/mariadbd', '/usr/bin/mariadb'],
     trees: ['/usr/share/m*/english', '/usr/share/m*/charsets'],
-    files: { '/serve': `#!/bin/sh\nexec mariadbd --datadir=/var/lib/mysql ${flags}\n` },
+    files: { '/serve': serve },
     setup: 'mkdir -p run/mysqld var/lib/mysql/app; chown -R 65534 run/mysqld var/lib/mysql',
     changes: ['ENV PATH=/usr/sbin:/usr/bin:/bin', 'CMD ["/serve"]'],
   });

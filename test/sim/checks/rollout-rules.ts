@@ -3,7 +3,7 @@ import type { StoreEvent } from '../../../manager/store/events.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
 import type { VolumeRow } from '../../../manager/store/tables/volumes.ts';
 import { isPlaced, isTerminal } from '../../../manager/store/task-state.ts';
-import { NodeState, Table, TaskState, UpdateState } from '../../../proto/gen/objects.ts';
+import { NodeState, Table, TaskState, UpdateState, DataPhase } from '../../../proto/gen/objects.ts';
 import type { ServiceLifecycle } from '../../../proto/gen/objects.ts';
 import {
   encodeEndpointSpec,
@@ -28,6 +28,7 @@ import type { Complain } from './task-rules.ts';
 import type { TimeMap } from '../../../manager/store/time/stored-times.ts';
 import { stepAll } from './stepped.ts';
 import type { StackRow } from '../../../manager/store/tables/stacks.ts';
+import { activeRelease, stackOf } from '../../../manager/releases/stack.ts';
 
 /**
  * The longest time that a new task waits for the old task of its slot to stop, in milliseconds of
@@ -260,7 +261,10 @@ export class RolloutRules {
     const { name } = current.spec;
     const failed = new Set(lifecycle?.failedSlots);
     const config = configOf(service);
-    const bears = config?.failureAction === UpdateFailureAction.updateContinue;
+    const { data } = activeRelease(this.#stacks.get(stackOf(current.spec))) ?? {};
+    const bears =
+      data?.phase === DataPhase.dataSwapped ||
+      config?.failureAction === UpdateFailureAction.updateContinue;
     const image = current.spec.task?.container?.image ?? '';
     for (const [key, rows] of this.#slots) {
       if (!key.startsWith(`${service.id}/`)) continue;

@@ -15,11 +15,14 @@ import {
   NodeState,
   Table,
   VolumeOperationKind,
+  newTaskStatus,
+  TaskState,
 } from '../../../../proto/gen/objects.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 import { putValue } from '../../../lib/manager/store-fixture.ts';
 import { StacksRig } from '../../../lib/stacks-rig.ts';
+import { isUp } from '../../../../manager/store/task-state.ts';
 
 const on = (node, source) => ({
   volumes: [{ type: 'volume', source, target: '/data' }],
@@ -28,7 +31,11 @@ const on = (node, source) => ({
 const project = (version) => ({
   db: on('n1', 'data'),
   files: on('n2', 'uploads'),
-  web: { image: `web:${version}`, depends_on: { db: { condition: 'service_started' } } },
+  web: {
+    restart: 'always',
+    image: `web:${version}`,
+    depends_on: { db: { condition: 'service_started' } },
+  },
   ...(version === 2 && { added: {} }),
 });
 const more = { volumes: { data: { name: 'shop_data' }, uploads: { name: 'shop_uploads' } } };
@@ -163,6 +170,19 @@ test('after repeated failures, status names the command, which returns to before
   expect((await rig.planned()).Data.Before).toBe(2);
   expect((await rig.planned({ Before: 3 })).Data.Before).toBe(3);
   await expect(rig.back({ Before: 1 })).rejects.toThrow('no such checkpoint');
+});
+
+test('a service may exit while its database starts', async () => {
+  const rig = await Rig.after(2);
+  await rig.back();
+  rig.onReport = () => {
+    const task = rig.view.tasksOfService(rig.named('web').id).find(isUp);
+    if (task === undefined) return;
+    rig.onReport = ignore;
+    const value = newTaskStatus({ state: TaskState.failed, exitCode: 1 });
+    rig.fixture.change({ ops: [putValue(task.id, { kind: 'taskStatus', value })] });
+  };
+  expect([(await rig.work()).State, rig.started.length]).toEqual(['succeeded', 4]);
 });
 
 test('a full disk stops nothing, and the other staged copy goes', async () => {
