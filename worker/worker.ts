@@ -51,7 +51,7 @@ import { HeldImages } from './executor/pushed/held-images.ts';
 import { imageServer, type ImageServer } from './executor/pushed/image-server.ts';
 import { newFloating } from './floating-wiring.ts';
 import type { FloatingHost } from './floating/port.ts';
-import { Journal } from './journal/journal.ts';
+import { Journal, isolatedTasks } from './journal/journal.ts';
 import { LogServer } from './logs/log-server.ts';
 import { auditDataPlane } from './network/audit.ts';
 import { CallerReports } from './network/caller-reports.ts';
@@ -83,6 +83,7 @@ const capabilities = [
   Capability.labels,
   Capability.containerOptions,
   Capability.sharing,
+  Capability.isolation,
   Capability.imageProxies,
   Capability.templates,
   Capability.plugins,
@@ -497,6 +498,7 @@ function newDataPlane(
     routesChanged: () => {
       ports.routesChanged();
     },
+    isolated: () => isolatedTasks(journal.content),
     // The engine takes the default route from the network whose name sorts first.
     hasOtherGateway: (taskId) =>
       journal.content.assignments.get(taskId)?.networks.some(({ predefined }) => predefined) ===

@@ -37,6 +37,8 @@ export const Capability = {
   containerOptions: 'container-options',
   /** The node lets a container share namespaces and volumes, and runs its hooks. */
   sharing: 'sharing',
+  /** The node refuses the outbound traffic of an isolated task. */
+  isolation: 'isolation',
   /** The node refuses an image that configures a barred proxy. */
   imageProxies: 'image-proxies',
   /** The node lists the ports on which its host listens (`proto/usage.proto`). No task needs it. */

@@ -28,6 +28,7 @@ export const grantKinds = [
   'port',
   'proxy',
   'subnet',
+  'data',
 ] as const;
 
 export type GrantKind = (typeof grantKinds)[number];

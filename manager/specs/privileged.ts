@@ -174,6 +174,7 @@ const containerRules: Rules<ContainerSpec> = {
 
 const taskRules: Rules<TaskSpec> = {
   container: (container) => violation(containerRules, container),
+  isIsolated: true,
   limits: true,
   reservations: true,
   restart: true,

@@ -78,7 +78,10 @@ export type BackupJobJob =
   | { readonly kind: 'loadDump'; readonly value: LoadDumpJob }
   /** These two use no repository, and need the capability `checkpoints`. */
   | { readonly kind: 'checkpoint'; readonly value: CheckpointJob }
-  | { readonly kind: 'removeCheckpoint'; readonly value: CheckpointCopy };
+  | { readonly kind: 'removeCheckpoint'; readonly value: CheckpointCopy }
+  | { readonly kind: 'listFiles'; readonly value: SnapshotPathJob }
+  /** The node responds as to `export_volume`. */
+  | { readonly kind: 'exportSnapshot'; readonly value: SnapshotPathJob };
 
 export interface BackupJob {
   /** The node uses it for this job and stores nothing of it. */
@@ -236,13 +239,25 @@ export function writeBackupJob(writer: Writer, value: BackupJob): void {
       writer.finish(mark);
       break;
     }
+    case 'listFiles': {
+      const mark = writer.begin(6722);
+      writeSnapshotPathJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'exportSnapshot': {
+      const mark = writer.begin(6730);
+      writeSnapshotPathJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 160, 161, 170, 171, 172, 180, 220, 221, 800, 801];
+const backupJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 160, 161, 170, 171, 172, 180, 220, 221, 800, 801, 840, 841];
 
 export function readBackupJob(reader: Reader): BackupJob {
   const value: Draft<BackupJob> = {
@@ -376,6 +391,18 @@ export function readBackupJob(reader: Reader): BackupJob {
       case 6410: {
         const outerEnd = reader.enter('removeCheckpoint');
         value.job = { kind: 'removeCheckpoint', value: readCheckpointCopy(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 6722: {
+        const outerEnd = reader.enter('listFiles');
+        value.job = { kind: 'listFiles', value: readSnapshotPathJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 6730: {
+        const outerEnd = reader.enter('exportSnapshot');
+        value.job = { kind: 'exportSnapshot', value: readSnapshotPathJob(reader) };
         reader.leave(outerEnd);
         break;
       }
@@ -1676,6 +1703,8 @@ export function readImportVolumeJob(reader: Reader): ImportVolumeJob {
 
 export interface ExportVolumeJob {
   readonly name: string;
+  /** Reads a local copy, for which the volume's containers pause. */
+  readonly pauses: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1684,6 +1713,7 @@ export interface ExportVolumeJob {
 export function newExportVolumeJob(fields: Partial<ExportVolumeJob> = {}): ExportVolumeJob {
   const value: ExportVolumeJob = {
     name: fields.name ?? '',
+    pauses: fields.pauses ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1702,14 +1732,16 @@ export function decodeExportVolumeJob(bytes: Uint8Array): ExportVolumeJob {
 
 export function writeExportVolumeJob(writer: Writer, value: ExportVolumeJob): void {
   if (value.name !== '') writer.string(10, value.name);
+  if (value.pauses) writer.bool(6720, value.pauses);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const exportVolumeJobFields: readonly number[] = [1];
+const exportVolumeJobFields: readonly number[] = [1, 840];
 
 export function readExportVolumeJob(reader: Reader): ExportVolumeJob {
   const value: Draft<ExportVolumeJob> = {
     name: '',
+    pauses: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1718,8 +1750,154 @@ export function readExportVolumeJob(reader: Reader): ExportVolumeJob {
       case 10:
         value.name = reader.string('name');
         break;
+      case 6720:
+        value.pauses = reader.bool('pauses');
+        break;
       default:
         unknown = reader.skip(tag, exportVolumeJobFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface SnapshotPathJob {
+  /** restic's id, in full. The snapshot must hold a volume's files. */
+  readonly snapshot: string;
+  /** Relative to the volume's top, and empty for all of it. */
+  readonly path: string;
+  /** For `list_files`: also what the subdirectories hold. */
+  readonly isRecursive: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A SnapshotPathJob of `fields`, with defaults for the rest. */
+export function newSnapshotPathJob(fields: Partial<SnapshotPathJob> = {}): SnapshotPathJob {
+  const value: SnapshotPathJob = {
+    snapshot: fields.snapshot ?? '',
+    path: fields.path ?? '',
+    isRecursive: fields.isRecursive ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeSnapshotPathJob(value: SnapshotPathJob): Uint8Array {
+  const writer = new Writer();
+  writeSnapshotPathJob(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeSnapshotPathJob(bytes: Uint8Array): SnapshotPathJob {
+  return readSnapshotPathJob(new Reader(bytes, 'SnapshotPathJob'));
+}
+
+export function writeSnapshotPathJob(writer: Writer, value: SnapshotPathJob): void {
+  if (value.snapshot !== '') writer.string(10, value.snapshot);
+  if (value.path !== '') writer.string(18, value.path);
+  if (value.isRecursive) writer.bool(24, value.isRecursive);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const snapshotPathJobFields: readonly number[] = [1, 2, 3];
+
+export function readSnapshotPathJob(reader: Reader): SnapshotPathJob {
+  const value: Draft<SnapshotPathJob> = {
+    snapshot: '',
+    path: '',
+    isRecursive: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.snapshot = reader.string('snapshot');
+        break;
+      case 18:
+        value.path = reader.string('path');
+        break;
+      case 24:
+        value.isRecursive = reader.bool('isRecursive');
+        break;
+      default:
+        unknown = reader.skip(tag, snapshotPathJobFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface SnapshotEntry {
+  readonly path: string;
+  /** restic's word, such as `file`, `dir` or `symlink`. */
+  readonly type: string;
+  readonly sizeBytes: number;
+  readonly modifiedMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A SnapshotEntry of `fields`, with defaults for the rest. */
+export function newSnapshotEntry(fields: Partial<SnapshotEntry> = {}): SnapshotEntry {
+  const value: SnapshotEntry = {
+    path: fields.path ?? '',
+    type: fields.type ?? '',
+    sizeBytes: fields.sizeBytes ?? 0,
+    modifiedMs: fields.modifiedMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeSnapshotEntry(value: SnapshotEntry): Uint8Array {
+  const writer = new Writer();
+  writeSnapshotEntry(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeSnapshotEntry(bytes: Uint8Array): SnapshotEntry {
+  return readSnapshotEntry(new Reader(bytes, 'SnapshotEntry'));
+}
+
+export function writeSnapshotEntry(writer: Writer, value: SnapshotEntry): void {
+  if (value.path !== '') writer.string(10, value.path);
+  if (value.type !== '') writer.string(18, value.type);
+  if (value.sizeBytes !== 0) writer.uint64(24, value.sizeBytes, 'SnapshotEntry.sizeBytes');
+  if (value.modifiedMs !== 0) writer.uint64(32, value.modifiedMs, 'SnapshotEntry.modifiedMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const snapshotEntryFields: readonly number[] = [1, 2, 3, 4];
+
+export function readSnapshotEntry(reader: Reader): SnapshotEntry {
+  const value: Draft<SnapshotEntry> = {
+    path: '',
+    type: '',
+    sizeBytes: 0,
+    modifiedMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.path = reader.string('path');
+        break;
+      case 18:
+        value.type = reader.string('type');
+        break;
+      case 24:
+        value.sizeBytes = reader.uint64('sizeBytes');
+        break;
+      case 32:
+        value.modifiedMs = reader.uint64('modifiedMs');
+        break;
+      default:
+        unknown = reader.skip(tag, snapshotEntryFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -2178,6 +2356,8 @@ export interface BackupResult {
   readonly repositoryId: string;
   /** For `checkpoint`: the job's volumes with their sizes. */
   readonly copied: readonly CheckpointVolume[];
+  /** For `list_files`. */
+  readonly entries: readonly SnapshotEntry[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2199,6 +2379,7 @@ export function newBackupResult(fields: Partial<BackupResult> = {}): BackupResul
     pauseReason: fields.pauseReason ?? '',
     repositoryId: fields.repositoryId ?? '',
     copied: fields.copied ?? noItems,
+    entries: fields.entries ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2246,10 +2427,15 @@ export function writeBackupResult(writer: Writer, value: BackupResult): void {
     writeCheckpointVolume(writer, item);
     writer.finish(mark);
   }
+  for (const item of value.entries) {
+    const mark = writer.begin(6722);
+    writeSnapshotEntry(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupResultFields: readonly number[] = [1, 2, 3, 4, 160, 170, 171, 172, 180, 200, 240, 241, 330, 800];
+const backupResultFields: readonly number[] = [1, 2, 3, 4, 160, 170, 171, 172, 180, 200, 240, 241, 330, 800, 840];
 
 export function readBackupResult(reader: Reader): BackupResult {
   const value: Draft<BackupResult> = {
@@ -2267,6 +2453,7 @@ export function readBackupResult(reader: Reader): BackupResult {
     pauseReason: '',
     repositoryId: '',
     copied: noItems,
+    entries: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2323,6 +2510,12 @@ export function readBackupResult(reader: Reader): BackupResult {
       case 6402: {
         const outerEnd = reader.enter('copied');
         value.copied = reader.added('copied', value.copied, readCheckpointVolume(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 6722: {
+        const outerEnd = reader.enter('entries');
+        value.entries = reader.added('entries', value.entries, readSnapshotEntry(reader));
         reader.leave(outerEnd);
         break;
       }

@@ -3075,6 +3075,8 @@ export interface NetworkMember {
   /** The same while it serves, for the names that no other service has, so that a program can bind to them. */
   readonly ownsNames: boolean;
   readonly presence: Presence;
+  /** See `TaskSpec.is_isolated`. */
+  readonly isIsolated: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -3092,6 +3094,7 @@ export function newNetworkMember(fields: Partial<NetworkMember> = {}): NetworkMe
     resolvesToSelf: fields.resolvesToSelf ?? false,
     ownsNames: fields.ownsNames ?? false,
     presence: fields.presence ?? Presence.present,
+    isIsolated: fields.isIsolated ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -3123,10 +3126,11 @@ export function writeNetworkMember(writer: Writer, value: NetworkMember): void {
   if (value.resolvesToSelf) writer.bool(64, value.resolvesToSelf);
   if (value.ownsNames) writer.bool(4320, value.ownsNames);
   if (value.presence !== Presence.present) writer.int32(4720, value.presence, 'NetworkMember.presence');
+  if (value.isIsolated) writer.bool(6720, value.isIsolated);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const networkMemberFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 540, 590];
+const networkMemberFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 540, 590, 840];
 
 export function readNetworkMember(reader: Reader): NetworkMember {
   const value: Draft<NetworkMember> = {
@@ -3140,6 +3144,7 @@ export function readNetworkMember(reader: Reader): NetworkMember {
     resolvesToSelf: false,
     ownsNames: false,
     presence: Presence.present,
+    isIsolated: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -3177,6 +3182,9 @@ export function readNetworkMember(reader: Reader): NetworkMember {
         break;
       case 4720:
         value.presence = reader.int32('presence') as Presence;
+        break;
+      case 6720:
+        value.isIsolated = reader.bool('isIsolated');
         break;
       default:
         unknown = reader.skip(tag, networkMemberFields, unknown);

@@ -7565,6 +7565,8 @@ export interface VolumeOperation {
   readonly missedRuns: readonly string[];
   /** The stack whose `DataRollback` this restore carries out. Its volumes may have different homes. Needs the feature `checkpoints`. */
   readonly rollbackOf: string;
+  /** A restore reads this copy of another volume on its node. Needs the feature `checkpoints`. */
+  readonly source: CheckpointCopy | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -7591,6 +7593,7 @@ export function newVolumeOperation(fields: Partial<VolumeOperation> = {}): Volum
     conversion: fields.conversion ?? Conversion.conversionNone,
     missedRuns: fields.missedRuns ?? noItems,
     rollbackOf: fields.rollbackOf ?? '',
+    source: fields.source,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -7627,10 +7630,15 @@ export function writeVolumeOperation(writer: Writer, value: VolumeOperation): vo
   if (value.conversion !== Conversion.conversionNone) writer.int32(2400, value.conversion, 'VolumeOperation.conversion');
   for (const item of value.missedRuns) writer.string(4882, item);
   if (value.rollbackOf !== '') writer.string(6562, value.rollbackOf);
+  if (value.source !== undefined) {
+    const mark = writer.begin(6722);
+    writeCheckpointCopy(writer, value.source);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeOperationFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 160, 190, 191, 280, 300, 610, 820];
+const volumeOperationFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 160, 190, 191, 280, 300, 610, 820, 840];
 
 export function readVolumeOperation(reader: Reader): VolumeOperation {
   const value: Draft<VolumeOperation> = {
@@ -7653,6 +7661,7 @@ export function readVolumeOperation(reader: Reader): VolumeOperation {
     conversion: Conversion.conversionNone,
     missedRuns: noItems,
     rollbackOf: '',
+    source: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -7715,6 +7724,12 @@ export function readVolumeOperation(reader: Reader): VolumeOperation {
       case 6562:
         value.rollbackOf = reader.string('rollbackOf');
         break;
+      case 6722: {
+        const outerEnd = reader.enter('source');
+        value.source = readCheckpointCopy(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, volumeOperationFields, unknown);
     }
@@ -7828,6 +7843,8 @@ export interface StackMemory {
   readonly pathStates: ReadonlyMap<string, string>;
   /** Absent until the stack has data. Needs the feature `dataRecords`. */
   readonly data: StackData | undefined;
+  /** Present if the stack began on a copy of another's data. It ends with the volumes. Needs the feature `checkpoints`. */
+  readonly copy: StackCopy | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -7841,6 +7858,7 @@ export function newStackMemory(fields: Partial<StackMemory> = {}): StackMemory {
     origin: fields.origin,
     pathStates: fields.pathStates ?? noEntries,
     data: fields.data,
+    copy: fields.copy,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -7872,10 +7890,15 @@ export function writeStackMemory(writer: Writer, value: StackMemory): void {
     writeStackData(writer, value.data);
     writer.finish(mark);
   }
+  if (value.copy !== undefined) {
+    const mark = writer.begin(6722);
+    writeStackCopy(writer, value.copy);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const stackMemoryFields: readonly number[] = [1, 2, 3, 150, 151, 740];
+const stackMemoryFields: readonly number[] = [1, 2, 3, 150, 151, 740, 840];
 
 export function readStackMemory(reader: Reader): StackMemory {
   const value: Draft<StackMemory> = {
@@ -7885,6 +7908,7 @@ export function readStackMemory(reader: Reader): StackMemory {
     origin: undefined,
     pathStates: noEntries,
     data: undefined,
+    copy: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -7914,8 +7938,83 @@ export function readStackMemory(reader: Reader): StackMemory {
         reader.leave(outerEnd);
         break;
       }
+      case 6722: {
+        const outerEnd = reader.enter('copy');
+        value.copy = readStackCopy(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, stackMemoryFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface StackCopy {
+  /** The stack that was copied, followed by those of which that one is a copy. */
+  readonly sources: readonly string[];
+  /** See `Allowance` of the HTTP API. */
+  readonly allowed: readonly string[];
+  /** The source volume of each own volume, until all are filled from one checkpoint. */
+  readonly unfilled: ReadonlyMap<string, string>;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A StackCopy of `fields`, with defaults for the rest. */
+export function newStackCopy(fields: Partial<StackCopy> = {}): StackCopy {
+  const value: StackCopy = {
+    sources: fields.sources ?? noItems,
+    allowed: fields.allowed ?? noItems,
+    unfilled: fields.unfilled ?? noEntries,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeStackCopy(value: StackCopy): Uint8Array {
+  const writer = new Writer();
+  writeStackCopy(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeStackCopy(bytes: Uint8Array): StackCopy {
+  return readStackCopy(new Reader(bytes, 'StackCopy'));
+}
+
+export function writeStackCopy(writer: Writer, value: StackCopy): void {
+  for (const item of value.sources) writer.string(10, item);
+  for (const item of value.allowed) writer.string(18, item);
+  writer.stringMap(26, value.unfilled);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const stackCopyFields: readonly number[] = [1, 2, 3];
+
+export function readStackCopy(reader: Reader): StackCopy {
+  const value: Draft<StackCopy> = {
+    sources: noItems,
+    allowed: noItems,
+    unfilled: noEntries,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.sources = reader.added('sources', value.sources, reader.string('sources'));
+        break;
+      case 18:
+        value.allowed = reader.added('allowed', value.allowed, reader.string('allowed'));
+        break;
+      case 26:
+        value.unfilled = reader.stringEntry('unfilled', value.unfilled);
+        break;
+      default:
+        unknown = reader.skip(tag, stackCopyFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -2835,6 +2835,8 @@ export interface TaskSpec {
   readonly memorySwappiness: number | undefined;
   /** The exact `force_update` in decimal, where it exceeds 2^53 - 1. That field then holds the bound. */
   readonly forceUpdateDigits: string;
+  /** The task connects only within its networks. The manager sets it from `StackCopy`. Needs the feature `checkpoints`. */
+  readonly isIsolated: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2854,6 +2856,7 @@ export function newTaskSpec(fields: Partial<TaskSpec> = {}): TaskSpec {
     swapBytes: fields.swapBytes,
     memorySwappiness: fields.memorySwappiness,
     forceUpdateDigits: fields.forceUpdateDigits ?? '',
+    isIsolated: fields.isIsolated ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2911,10 +2914,11 @@ export function writeTaskSpec(writer: Writer, value: TaskSpec): void {
   if (value.swapBytes !== undefined) writer.int64(80, value.swapBytes, 'TaskSpec.swapBytes');
   if (value.memorySwappiness !== undefined) writer.int64(88, value.memorySwappiness, 'TaskSpec.memorySwappiness');
   if (value.forceUpdateDigits !== '') writer.string(122, value.forceUpdateDigits);
+  if (value.isIsolated) writer.bool(6720, value.isIsolated);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const taskSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 15];
+const taskSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 15, 840];
 
 export function readTaskSpec(reader: Reader): TaskSpec {
   const value: Draft<TaskSpec> = {
@@ -2930,6 +2934,7 @@ export function readTaskSpec(reader: Reader): TaskSpec {
     swapBytes: undefined,
     memorySwappiness: undefined,
     forceUpdateDigits: '',
+    isIsolated: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2991,6 +2996,9 @@ export function readTaskSpec(reader: Reader): TaskSpec {
         break;
       case 122:
         value.forceUpdateDigits = reader.string('forceUpdateDigits');
+        break;
+      case 6720:
+        value.isIsolated = reader.bool('isIsolated');
         break;
       default:
         unknown = reader.skip(tag, taskSpecFields, unknown);

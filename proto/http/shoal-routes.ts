@@ -400,6 +400,11 @@ export const shoalRoutes = {
   'POST /shoal/volumes/repair': admin as Post<RepairRequest, Uint8Array>,
   /** Lists a volume's snapshots, oldest first. */
   'GET /shoal/volumes/snapshots': reader as Route<readonly backups.VolumeSnapshot[], OfVolume>,
+  /** Lists the files at a path of a snapshot, by default at the top of the newest. */
+  'POST /shoal/volumes/files': admin as Route<
+    readonly backups.SnapshotFile[],
+    { query: Pick<ExportQuery, 'name' | 'snapshot' | 'path'> & { recursive?: boolean | undefined } }
+  >,
   /** Replaces a volume's data with a snapshot. */
   'POST /shoal/volumes/restore': admin as Post<backups.RestoreRequest, backups.RestoreResponse>,
   /** Brings back what a restore or an import has replaced, and keeps the current content in its turn. */

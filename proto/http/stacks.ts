@@ -43,6 +43,10 @@ export interface DeployRequest extends ReleaseRequest, ReleaseOptions {
   readonly Prune?: boolean | undefined;
   /** Makes a new stack a preview, or changes a preview's lifetime. A daemon before 0.4.0 ignores it, and its plan has no `Preview`. */
   readonly ExpiresSeconds?: number | undefined;
+  /** Starts a new stack on a copy of this stack's data. A daemon before 0.5.0 ignores it, and its plan has no `Copy`. */
+  readonly DataFrom?: string | undefined;
+  /** Lifts these limits of such a stack for good. */
+  readonly Allow?: readonly Allowance[] | undefined;
   /** For a one-off and its plan, whose request has exactly one service. It needs the admin role. */
   readonly OneOff?: OneOffOptions | undefined;
   readonly Origin?: StackOrigin | undefined;
@@ -111,6 +115,8 @@ export interface StackPlan {
   /** Absent if the release has no use for one. Always present for `required`, except from a daemon before 0.5.0. */
   readonly Checkpoint?: CheckpointSummary | undefined;
   readonly Preview?: PlannedPreview | undefined;
+  /** Present for a stack of `DataFrom`. `Volumes` are those that this release fills. */
+  readonly Copy?: { readonly From: string; readonly Volumes: readonly string[] } | undefined;
   readonly Questions: readonly PlanQuestion[];
   /** A release is refused unless this is empty. */
   readonly Errors: readonly PlanNote[];
@@ -305,3 +311,12 @@ export interface StackRemoval {
   /** What could not be removed, and why. */
   readonly Warnings: readonly string[];
 }
+
+export type Allowance = 'outbound' | 'networks' | 'cron';
+
+/** What a stack on a copy of another's data lacks until it is allowed. */
+export const allowances: Readonly<Record<Allowance, string>> = {
+  outbound: 'outbound traffic',
+  networks: 'external networks',
+  cron: 'cron runs',
+};

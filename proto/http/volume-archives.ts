@@ -28,6 +28,12 @@ export interface ExportQuery {
   readonly name: string;
   /** The node whose copy is read. The default is the home. */
   readonly node?: string | undefined;
+  /** Pauses the volume's containers for a local copy, and reads that. */
+  readonly pause?: boolean | undefined;
+  /** Reads this snapshot instead of the volume: an id, or `latest`. */
+  readonly snapshot?: string | undefined;
+  /** Reads only this file or directory of the snapshot. */
+  readonly path?: string | undefined;
 }
 
 /** The JSON before an export's data has `Size`. The JSON after it has `Changed` or `Error`. */
@@ -36,5 +42,10 @@ export interface ExportNote {
   readonly Size?: number;
   /** True if the volume was written to while it was read. */
   readonly Changed?: boolean;
+  /** Beside `Size`: the snapshot that is read. */
+  readonly Snapshot?: string;
+  /** Beside `Changed`: how long the containers were paused, or why there was no local copy. */
+  readonly PausedMs?: number;
+  readonly NoCopy?: string;
   readonly Error?: string;
 }

@@ -159,3 +159,12 @@ export interface RestoreResponse {
   /** Empty after a dry run. */
   readonly OperationID: string;
 }
+
+export interface SnapshotFile {
+  /** Relative to the top of the volume. */
+  readonly Path: string;
+  /** Such as `file`, `dir` or `symlink`. */
+  readonly Type: string;
+  readonly Size: number;
+  readonly Modified: string;
+}

@@ -46,6 +46,8 @@ export interface Project {
   readonly timeoutSeconds?: number;
   /** Makes the stack a preview with this lifetime. */
   readonly lifetimeMs?: number | undefined;
+  readonly dataFrom?: string;
+  readonly allow?: readonly string[];
   /** Present if the only service is to run as a one-off. */
   readonly oneOff?: OneOffOptions | undefined;
   readonly origin?: StackOrigin | undefined;

@@ -6,8 +6,19 @@ import type {
   SetRepositoryRequest,
   SetRepositoryResponse,
   VolumeSnapshot,
+  SnapshotFile,
 } from '../http/volume-backups.ts';
 import type { RequestContext } from '../../common/ports/api-call.ts';
+
+export interface SnapshotPath {
+  readonly name: string;
+  /** An id or a prefix of it. Empty or `latest` for the newest. */
+  readonly ref: string;
+  readonly path?: string;
+  readonly isRecursive?: boolean | undefined;
+}
+
+export type Download = Promise<AsyncIterable<Uint8Array>>;
 
 /** The backups of volumes. Errors are as `ClusterApi` describes them. */
 export interface VolumeBackupApi {
@@ -30,9 +41,8 @@ export interface VolumeBackupApi {
    * Opens the output of `shoal.backup.command` that a snapshot holds.
    * @param reading aborts when the client stops reading, which may be long after the request's deadline
    */
-  dump(
-    context: RequestContext,
-    snapshot: { readonly name: string; readonly ref: string },
-    reading: AbortSignal,
-  ): Promise<AsyncIterable<Uint8Array>>;
+  dump(context: RequestContext, snapshot: SnapshotPath, reading: AbortSignal): Download;
+  /** Returns the frames of `VolumeArchiveApi.exportVolume`. */
+  export(context: RequestContext, snapshot: SnapshotPath, reading: AbortSignal): Download;
+  files(context: RequestContext, snapshot: SnapshotPath): Promise<readonly SnapshotFile[]>;
 }

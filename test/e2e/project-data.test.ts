@@ -32,6 +32,7 @@ import {
   writerSteps,
 } from './project-data/writer-steps.ts';
 import { evidenceSteps } from './project-data/evidence-steps.ts';
+import { copySteps } from './project-data/copy-steps.ts';
 
 const images = {
   postgres: loadPostgresVolumeImage,
@@ -55,6 +56,9 @@ describe('a fresh deploy', () => {
   sharedUploadSteps(cluster);
   projectSteps(cluster);
   evidenceSteps(cluster);
+  describe('copies', { tags: ['long'] }, () => {
+    copySteps(cluster);
+  });
 });
 
 function projectSteps(cluster: Cluster): void {

@@ -27,7 +27,7 @@ export type Action =
     }
   | { readonly kind: 'drain' | 'move'; readonly node: number }
   | { readonly kind: 'fault'; readonly fault: WalkFault }
-  | { readonly kind: (typeof plainKinds)[number] | 'rollbackData' | 'undoData' };
+  | { readonly kind: (typeof plainKinds)[number] | 'rollbackData' | 'undoData' | 'copy' };
 
 export interface Step {
   /** `c1`, `c2`, … */
@@ -100,6 +100,7 @@ export function drawWalk(random: Random, limits: WalkLimits): Walk {
   const faults = random.fork('faults');
   const variables = random.fork('variables');
   const data = random.fork('data');
+  const copies = random.fork('copies');
   const steps: Omit<Step, 'id'>[] = [];
   for (let number = 1; number <= limits.steps; number += 1) {
     const fault = faults.below(5) < 2 ? limits.fault(faults) : undefined;
@@ -114,6 +115,7 @@ export function drawWalk(random: Random, limits: WalkLimits): Walk {
     const storesVersion = 'edit' in action && variables.below(4) === 0;
     const checkpoint = number > 1 && action.kind === 'deploy' && data.below(4) === 0;
     const flags = { ...(storesVersion && { storesVersion }), ...(checkpoint && { checkpoint }) };
+    if (number > 1 && copies.below(20) === 0) steps.push(drawStep(copies, { kind: 'copy' }));
     // A data rollback goes first, so that the fault meets it.
     const back = steps.findLast((one) => one.action.checkpoint || one.action.kind.endsWith('Data'));
     if (back && data.below(back.action.checkpoint ? 2 : 4) === 0)

@@ -63,7 +63,7 @@ export class User {
   }
 
   /** Deploys the project. If the verdict advises it, a singleton stops first from then on. */
-  async deploy({ stack, defect, flags, isStored }: Change, manner: Manner): Promise<void> {
+  async deploy({ stack, defect, flags, isStored }: Change, manner: Manner): Promise<Outcome> {
     const [cluster, project, clients] = [this.#cluster, this.project, this.#clientsOf(stack)];
     const specs = await specsOf(cluster, stack);
     const isAlone = await this.#isAtRest();
@@ -82,10 +82,11 @@ export class User {
     await judgeVerdict(cluster, clients, known, verdictOf(outcome));
     if (advisesStopFirst(project, verdictOf(outcome)))
       this.project = edited(project, { change: { worker: { stopsFirst: true } } });
-    if (outcome.code !== 0) return;
+    if (outcome.code !== 0) return outcome;
     this.suspicion = defect === undefined ? 'unexplained' : `a version that ${defect}`;
     clients.expect('web', true);
     clients.expect('db', project.db !== undefined);
+    return outcome;
   }
 
   /** Runs a command in the project's directory. A yes gives up the data that the question names. */
@@ -150,6 +151,8 @@ export class User {
         this.giveUp(production, ['db']);
         ledger?.note('rollback');
         return await this.#release(['stack', 'rollback', production], manner);
+      case 'copy':
+        return await this.#copy(manner);
       case 'rollbackData':
       case 'undoData':
         return await this.#rollBackData(action.kind === 'undoData' ? ['--undo'] : [], manner);
@@ -211,6 +214,24 @@ export class User {
       this.#release(['stack', 'rollback', production, '--data', ...flags], manner);
     const { code } = await ((await this.#isAtRest()) ? this.#instants.around(command) : command());
     if (code !== undefined) clients?.expect('web', wasServing);
+  }
+
+  /** Checks invariant C12: a preview of `--data-from` has production's rows, and its own rows stay in it. */
+  async #copy(manner: Manner): Promise<void> {
+    const cluster = this.#cluster;
+    if (this.clients.has(preview)) await this.#act({ kind: 'removePreview' }, { saysYes: true });
+    const before =
+      (await this.#isAtRest()) && (await cluster.insert(production, (this.#rows += 1)));
+    const flags = ['--expires', '3d', '--data-from', production];
+    const { code, text } = await this.deploy({ stack: preview, flags }, manner);
+    const own = (this.#rows += 1);
+    const copy = code === 0 && (await cluster.insert(preview, own));
+    if (!before || !copy || !text.includes(`${before.volume} is copied to ${copy.volume} `)) return;
+    const missing = before.rows.filter((row) => !copy.rows.includes(row));
+    if (missing.length > 0 && before.volume) cluster.fail('C12', 'missing rows', missing.join());
+    else if ((await cluster.insert(production, (this.#rows += 1)))?.rows.includes(own))
+      cluster.fail('C12', 'a row in production', String(own));
+    else cluster.reached('a copy had the rows of its source');
   }
 
   async #edit(action: Extract<Action, { edit: unknown }>, manner: Manner): Promise<void> {

@@ -18,7 +18,7 @@ export interface DnsClient {
   readonly networks: readonly ZoneNetwork[];
   /**
    * Whether the container's queries may be forwarded upstream. False when all its networks are
-   * internal.
+   * internal, or its task is isolated.
    */
   readonly mayForward: boolean;
   /**
@@ -124,7 +124,7 @@ export class DnsZone {
       const network = this.#networks.get(networkId);
       if (network === undefined) continue;
       if (!network.isIngress) networks.push(network);
-      mayForward ||= !network.isInternal;
+      mayForward ||= !network.isInternal && !member.isIsolated;
     }
     networks.sort((left, right) => Number(right.isEncrypted) - Number(left.isEncrypted));
     const self = findsItself(member)

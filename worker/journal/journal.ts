@@ -13,6 +13,7 @@ import {
 } from '../../proto/gen/node.ts';
 import type { JournalMark, JournalRecord, PeerMemory } from '../../proto/gen/node.ts';
 import { withoutCredentials } from './without-credentials.ts';
+import { TaskState } from '../../proto/gen/objects.ts';
 
 /** The worker state that persists across daemon restarts. */
 export interface JournalContent {
@@ -266,4 +267,13 @@ function readFrames(bytes: Uint8Array): Uint8Array[] {
     offset = end;
   }
   return records;
+}
+
+/** The isolated tasks that have not ended. */
+export function isolatedTasks({ assignments, statuses }: JournalContent): readonly Assignment[] {
+  const isOpen = (id: string): boolean =>
+    (statuses.get(id)?.status?.state ?? 0) <= TaskState.running;
+  return [...assignments.values()].filter(
+    ({ spec, taskId }) => spec?.isIsolated === true && isOpen(taskId),
+  );
 }

@@ -1,10 +1,11 @@
 import { isShoalDevice, routedBridgePrefix, tunnelDevice } from '../../common/pure/data-plane.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
-import type { EndpointSet, NodeNetwork, Topology } from '../../proto/gen/dispatcher.ts';
+import type { EndpointSet, NodeNetwork, Topology, Assignment } from '../../proto/gen/dispatcher.ts';
 import {
   nodeEntries,
   serviceEntries,
   type IngressInfo,
+  isolatedEntries,
 } from '../dataplane/kernel/desired-entries.ts';
 import { publishedKey } from '../dataplane/kernel/frontend-entries.ts';
 import {
@@ -47,6 +48,8 @@ export interface DesiredState {
   readonly sets: ReadonlyMap<string, EndpointSet>;
   /** The networks of this node's bridges on the engine. */
   readonly bridged: readonly NodeNetwork[];
+  /** The isolated tasks that may still run. No set lists one that the managers have given up. */
+  readonly isolated?: readonly Assignment[] | undefined;
   readonly standbyLinks: NodePlan['standbyLinks'];
   /**
    * False while endpoint sets or bridges are not known yet, as just after a restart. No kernel
@@ -70,6 +73,7 @@ export interface KernelStateParts extends EngineRulesParts {
 
 /** The ledger's owner key for kernel entries that belong to the node rather than to a service. */
 const nodeOwner = '';
+const isolatedOwner = ':isolated';
 
 /**
  * Keeps the VXLAN device, routes, nftables table and firewall rules of one node. They exist only while
@@ -193,7 +197,7 @@ export class KernelState {
     await this.#exclusive(async (before) => {
       if (before === undefined || (hasNewPeers && !needsKernelState(before)))
         return await this.#sync(before, signal);
-      const { sets, topology } = this.#parts.desired();
+      const { sets, topology, isolated } = this.#parts.desired();
       const plan = hasNewPeers ? { ...before, peers: planPeers(before.tunnel, topology) } : before;
       const ids = hasNewPeers ? [nodeOwner, ...sets.keys(), ...serviceIds] : serviceIds;
       const owners = ids.map((id) => {
@@ -201,6 +205,7 @@ export class KernelState {
         const set = sets.get(id);
         return [id, set === undefined ? [] : serviceEntries(set, plan, this.#facts())] as const;
       });
+      if (needsKernelState(plan)) owners.push([isolatedOwner, isolatedEntries(isolated)]);
       try {
         await this.#write(this.#ledger.replace(new Map(owners)), [], plan, signal);
         return plan;
@@ -250,6 +255,7 @@ export class KernelState {
     const services = [...desired.sets].map(
       ([id, set]) => [id, serviceEntries(set, plan, facts)] as const,
     );
+    services.push([isolatedOwner, isolatedEntries(desired.isolated)]);
     ledger.replace(new Map([[nodeOwner, nodeEntries(plan)], ...services]));
     if (!needsKernelState(plan)) {
       if (desired.isComplete) await this.#removeOnce(signal);

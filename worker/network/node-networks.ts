@@ -45,7 +45,7 @@ import { TunnelTest } from './encryption/tunnel-test.ts';
 import { HostFirewall } from './firewall/host-firewall.ts';
 import { Flows } from './flows.ts';
 import type { HostFiles } from './host-files.ts';
-import { KernelState, type KernelStateParts } from './kernel-state.ts';
+import { KernelState, type KernelStateParts, type DesiredState } from './kernel-state.ts';
 import { KernelTools } from './kernel-tools.ts';
 import { repairCounter, type CountRepairs } from './metrics.ts';
 import { probeOverlay } from './probe.ts';
@@ -80,6 +80,7 @@ export interface NodeNetworksParts {
   readonly routesChanged?: () => void;
   /** True for a local task whose default route is not on ingress. */
   readonly hasOtherGateway?: (taskId: string) => boolean;
+  readonly isolated?: () => DesiredState['isolated'];
   readonly planned?: KernelStateParts['planned'];
 }
 
@@ -168,6 +169,7 @@ export class NodeNetworks implements NetworkSink {
         topology: this.#topology,
         sets: this.#sets,
         bridged: [...this.#bridgeReconciler.known.values()].map(({ network }) => network),
+        isolated: parts.isolated?.(),
         standbyLinks: this.standbyLinks.peers,
         isComplete: this.#hasUpdate && this.#bridgeReconciler.isListed,
       }),

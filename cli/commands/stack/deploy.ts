@@ -10,7 +10,7 @@ import type { ArchiveHost } from '../volume/archives/port.ts';
 import type { DockerHost } from '../image/build/host.ts';
 import { getStack } from '../compose/find-stack.ts';
 import { loadProject } from '../compose/project.ts';
-import { type CommandContext, usageError } from '../context.ts';
+import { type CommandContext, usageError, isRefusal } from '../context.ts';
 import { adviseOnOutage } from '../outage.ts';
 import { printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
@@ -37,6 +37,8 @@ export interface DeployFlags extends ComposeOptions, OfferFlags {
   readonly checkpoint?: boolean;
   readonly prune?: boolean;
   readonly expires?: string;
+  readonly dataFrom?: string;
+  readonly allow?: DeployRequest['Allow'];
   readonly pull?: boolean;
   readonly recreate?: boolean;
   /** True builds every image, and false none. */
@@ -71,7 +73,7 @@ export async function runDeploy(
   const whole = prepareProject(
     { ...project, skipsBuilds: flags.build === false },
     disk,
-    known.PathClasses,
+    { ...(await sourceClasses(context, flags, signal)), ...known.PathClasses },
     cluster,
   );
   const prepared = chosenPart(project, args, whole);
@@ -83,6 +85,8 @@ export async function runDeploy(
     Prune: flags.prune,
     ...(flags.checkpoint !== undefined && { Checkpoint: flags.checkpoint ? 'required' : 'off' }),
     ExpiresSeconds,
+    DataFrom: flags.dataFrom,
+    Allow: flags.allow,
     Origin: disk.origin(project.directory),
     NamedByFolder: project.isNamedByFolder,
     PathClasses: prepared.classes,
@@ -91,14 +95,8 @@ export async function runDeploy(
     TimeoutSeconds,
   };
   const locate = (service: string): string => `${project.locate(['services', service])}: services.`;
-  using images = new ProjectImages({
-    context,
-    docker,
-    disk,
-    locate,
-    stack: name,
-    mode: modeOf(flags),
-  });
+  const mode = modeOf(flags);
+  using images = new ProjectImages({ context, docker, disk, locate, stack: name, mode });
   const planning = { name, body, prepared, images, isPlanOnly: flags.plan === true };
   const plan = withoutLeftOut(await buildAndPlan(context, planning, signal), project);
   const offer = new SnapshotOffer(context, { plan, paths, flags });
@@ -203,7 +201,7 @@ export async function acceptAndUpload(
   { plan, paths: all, flags, locate, archives, images, offer }: PlannedDeploy,
   signal: AbortSignal,
 ): Promise<Pick<DeployRequest, 'Answers' | 'HostPaths'> | undefined> {
-  const restored = await offer.choose(signal);
+  const restored = new Set([...(await offer.choose(signal)), ...(plan.Copy?.Volumes ?? [])]);
   const paths = all.filter(
     ({ pathClass, volume = '' }) => pathClass === 'config' || !restored.has(volume),
   );
@@ -240,6 +238,20 @@ async function remembered(
   if (stack === undefined) return { PathClasses: {}, Volumes: [], Services: [] };
   const PathClasses = await withLostData(context, name, stack.PathClasses, signal);
   return { ...stack, PathClasses };
+}
+
+/** The paths that are data in the source are data in its copy. A stack token may not read them. */
+async function sourceClasses(
+  context: CommandContext,
+  { dataFrom }: DeployFlags,
+  signal: AbortSignal,
+): Promise<Stack['PathClasses'] | undefined> {
+  if (dataFrom === '') throw usageError('--data-from needs the name of a stack');
+  if (dataFrom === undefined) return undefined;
+  const source = await getStack(context, dataFrom, signal).catch((error: unknown) => {
+    if (!isRefusal(error, 'permissionDenied')) throw error;
+  });
+  return source?.PathClasses;
 }
 
 /** With `--json`, standard output has only the plan or only the verdict. */

@@ -16,11 +16,12 @@ export function expiresSeconds(text: string | undefined): number | undefined {
   );
 }
 
-/** An older daemon would ignore the field, and deploy a stack that stays. @throws CliError */
-export function checkPreviewSupport({ ExpiresSeconds }: DeployRequest, plan: StackPlan): void {
-  if (ExpiresSeconds === undefined || plan.Preview !== undefined || plan.Errors.length > 0) return;
+/** An older daemon would ignore the fields, and deploy an ordinary stack. @throws CliError */
+export function checkPreviewSupport(body: DeployRequest, plan: StackPlan): void {
+  const lacksCopy = body.DataFrom !== undefined && !plan.Copy;
+  if (plan.Errors.length > 0 || !(lacksCopy || (body.ExpiresSeconds && !plan.Preview))) return;
   throw new CliError(
-    '--expires needs a newer version of Shoal on every manager: upgrade all managers',
+    `${lacksCopy ? '--data-from' : '--expires'} needs a newer version of Shoal on every manager: upgrade all managers`,
   );
 }
 

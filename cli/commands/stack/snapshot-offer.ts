@@ -235,7 +235,7 @@ function offerOf(volume: Candidate, all: readonly VolumeSnapshot[]): Offer | und
     ({ Time }) => (parseRfc3339(Time) ?? 0) < (volume.sinceMs ?? Infinity),
   );
   // A backup that fails after its extra dump leaves that dump as the newest snapshot.
-  const snapshot = earlier.findLast(({ Extra }) => Extra !== true) ?? earlier.at(-1);
+  const snapshot = earlier.findLast(({ Extra, Damaged }) => !Extra && !Damaged) ?? earlier.at(-1);
   return snapshot && { ...volume, snapshot };
 }
 

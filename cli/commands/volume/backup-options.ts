@@ -29,6 +29,19 @@ export function addVolumeBackupVerbs(group: Command, run: RunBody): void {
       const { runVolumeSnapshots } = await import('./backups.ts');
       await run((context, signal) => runVolumeSnapshots(context, { name, flags }, signal));
     });
+  group
+    .command('files')
+    .description('list the files in a snapshot; "volume export --snapshot" fetches them')
+    .argument('<volume>', 'name or host path')
+    .argument('[path]', 'a directory or file within the volume')
+    .option('--snapshot <id>', 'the newest by default')
+    .option('-R, --recursive', 'also list the subdirectories')
+    .addOption(jsonOption())
+    .addOption(listFormatOption())
+    .action(async (name: string, path: string | undefined, flags: OutputFlags) => {
+      const { runVolumeFiles } = await import('./backups.ts');
+      await run((context, signal) => runVolumeFiles(context, { ...flags, name, path }, signal));
+    });
   addReadVerbs(group, run);
   addBackupCheckVerbs(group, run);
 }

@@ -9,6 +9,8 @@ import { printJson } from '../resources.ts';
 import { callRoute, routeRequest } from '../shoal-api.ts';
 import { getVolume } from './volumes.ts';
 import { checkWith, type Observation, waitFor } from '../waiter.ts';
+import { renderList } from '../../render/format.ts';
+import type { ExportQuery } from '../../../proto/http/volume-archives.ts';
 
 /** After this long, `volume backup` asks the nodes whether the backup is waiting. */
 const slowMs = 10_000;
@@ -89,6 +91,23 @@ export async function runVolumeSnapshots(
   const snapshots = await callRoute(context, 'GET /shoal/volumes/snapshots', { query }, signal);
   if (flags.json === true) printJson(context, snapshots);
   else context.out(renderSnapshots(snapshots, context.clock.wallMs(), flags.format));
+}
+
+/** `volume files` */
+export async function runVolumeFiles(
+  context: CommandContext,
+  { json, format, ...query }: OutputFlags & Pick<ExportQuery, 'name' | 'snapshot' | 'path'>,
+  signal: AbortSignal,
+): Promise<void> {
+  const files = await callRoute(context, 'POST /shoal/volumes/files', { query }, signal);
+  if (json === true) return printJson(context, files);
+  const rows = files.map(({ Type, Size, Modified, Path }) => [
+    Type,
+    Type === 'file' ? humanBytes(Size) : '-',
+    Modified.replace(/\.\d+/, ''),
+    Path,
+  ]);
+  context.out(renderList(['Type', 'Size', 'Modified', 'Path'], rows, format));
 }
 
 /** `volume dump` */

@@ -68,7 +68,9 @@ function addArchiveVerbs(group: Command, run: RunBody): void {
     .argument('<path>', 'a new directory, a .tar, .tar.gz or .tgz file, or - for standard output')
     .option('--node <node>', "read this node's copy; by default the home's")
     .option('--overwrite', 'replace an existing archive file')
-    .option('--live', 'keep the copy even if the volume is written to meanwhile')
+    .option('--live', 'pause no container, and keep the copy even if the volume changes meanwhile')
+    .addOption(new Option('--snapshot <id>', 'read this backup, or latest').conflicts('node'))
+    .option('--path <path>', 'with --snapshot: only this file or directory')
     .action(async (name: string, path: string, flags: ArchiveArgs['flags']) => {
       const { runVolumeExport } = await import('./archives/export.ts');
       await run((context, signal) => runVolumeExport(context, { name, path, flags, host }, signal));

@@ -137,6 +137,7 @@ function memberOf(view: StoreView, task: TaskRow, serving: boolean): NetworkMemb
     presence: presenceOf(view, task),
     resolvesToSelf: !isWell(task) && hasBehaviour(task.revision.spec, ComposeLabel.ownName),
     ownsNames: ownsNames(view, task),
+    isIsolated: spec?.isIsolated === true,
     nameservers: spec?.container?.dns?.nameservers ?? [],
     hostNames: serving && namesNetworks(task.revision) ? hostNamesOf(view, task) : [],
   });

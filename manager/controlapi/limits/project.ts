@@ -14,10 +14,11 @@ import { subnetRefusals } from './addresses.ts';
 import { isNameOfStack, serviceNameRefusals } from './names.ts';
 import { listenerRefusals } from './ports.ts';
 import { fileRefusals, networkOf, networkRefusals, type RequestLimit } from './references.ts';
-import type { Limit, Refusal } from './refusal.ts';
+import { type Limit, type Refusal, unlessGranted } from './refusal.ts';
 import { engineRefusals, specRefusals } from './spec.ts';
 import { volumeRefusals } from './volumes.ts';
 import type { ImageChoice } from '../stacks/plan-images.ts';
+import { copyOf } from '../../specs/stack-copy.ts';
 
 export function projectRefusals(given: Limit, project: Project): readonly Refusal[] {
   const { services, networks, files, externalVolumes, oneOff } = project;
@@ -36,7 +37,12 @@ export function projectRefusals(given: Limit, project: Project): readonly Refusa
       service: service.name,
     }));
   });
+  const copy = copyOf(limit.view, limit.stack);
+  const needsSource = Boolean(project.allow?.length) || Boolean(copy?.unfilled.size);
+  const source = project.dataFrom || (needsSource && copy?.sources[0]);
+  const ofData = { key: '--data-from', text: `the stack holds the data of ${source}` };
   const others = [
+    ...(source ? unlessGranted(limit, 'data', source, ofData) : []),
     ...networks.flatMap((one) => [
       ...networkRefusals(limit, one.name),
       ...(one.spec && networkOf(limit.view, one.name)?.spec.name !== one.name

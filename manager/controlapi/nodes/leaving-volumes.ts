@@ -20,7 +20,7 @@ import { isHostPath } from '../../volumes/rules/policy.ts';
 import { slotsBoundTo, slotsUsing, volumeRow } from '../../volumes/rules/users.ts';
 import { hasVanished } from '../../volumes/rules/vanished.ts';
 import { whyBlocked } from '../volumes/drained-volumes.ts';
-import { lostBackupNote } from '../../volumes/rules/lost-backup.ts';
+import { recoverCommands } from '../../volumes/rules/remedies.ts';
 import { pickTarget } from '../../volumes/placement/standby-swap.ts';
 import { holdText } from '../../volumes/rules/holds.ts';
 import { leftCopies, type LeftCopy } from '../../volumes/rules/standby/figures.ts';
@@ -71,7 +71,7 @@ function blocked(Reason: string): Verdict {
 }
 
 function judgeHome(view: StoreView, node: NodeRow, row: VolumeRow): Verdict {
-  const recover = `restore it with "shoal volume recover ${shellQuote(row.id)} --to NODE --from backup"${lostBackupNote(view, row)}`;
+  const recover = `give up its data with ${recoverCommands(view, row)}`;
   const hold = isPaired(row) && !isReporting(node) ? pairHold(view, row) : undefined;
   if (hold !== undefined) return blocked(holdText(hold));
   if (!isReporting(node)) return blocked(`the node is down. Bring the node back, or ${recover}`);

@@ -71,7 +71,8 @@ export function lastStep({ view, stack }: PreviewState, kept: readonly string[])
   const volumes = kept.filter((name) => otherOwnerOf(view, id, name) === undefined);
   // A remembered data path is never uploaded again, so a new stack would start without its files.
   const hasAll = volumes.length > 0 && memory.volumes.every((name) => kept.includes(name));
-  const value = { ...(hasAll ? memory : newStackMemory({ nameKey: memory.nameKey })), volumes };
+  const rest = { nameKey: memory.nameKey, copy: volumes.length > 0 ? memory.copy : undefined };
+  const value = { ...(hasAll ? memory : newStackMemory(rest)), volumes };
   // Data that stays may need its passwords.
   const variables = volumes.length === 0 && view.row(Table.variableSets, id);
   return {

@@ -47,6 +47,7 @@ import { withBarredProxies } from './barred-proxies.ts';
 import { withStandbys } from './standby-labels.ts';
 import { admitStandbys } from './standbys.ts';
 import { admitData } from './data.ts';
+import { withIsolation } from './isolation.ts';
 
 /** `version` is the spec version that the client read; only a spec change since then is a conflict. */
 export type ServiceRequest =
@@ -183,5 +184,5 @@ function completeSpec(
     current,
   );
   const declared = withDeclaredPolicy(view, scaled, current, declaresPolicy);
-  return withRollout(view, withStandbys(view, declared, current), row);
+  return withRollout(view, withStandbys(view, withIsolation(view, declared), current), row);
 }

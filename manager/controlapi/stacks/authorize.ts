@@ -2,7 +2,14 @@
 import type { Project, ProjectService, ReleaseCaller } from '../../../proto/ports/stack-api.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import type { Release } from '../../../proto/gen/objects.ts';
-import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import {
+  type ServiceSpec,
+  MountType,
+  newContainerSpec,
+  newMount,
+  newServiceSpec,
+  newTaskSpec,
+} from '../../../proto/gen/specs.ts';
 import type { PlanNote } from '../../../proto/http/stacks.ts';
 import { partsOf } from '../../releases/stack.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -51,6 +58,14 @@ export async function authorizeUnplanned(
     return lines.map((Message) => ({ Service: name, Message }));
   };
   return (await Promise.all(services.map(check))).flat();
+}
+
+/** A caller may copy the volumes that it could mount. */
+export async function authorizeCopy(caller: ReleaseCaller, names: string[]): Promise<PlanNote[]> {
+  const mounts = names.map((source) => newMount({ type: MountType.volume, source }));
+  const task = newTaskSpec({ container: newContainerSpec({ mounts }) });
+  const lines = names[0] ? await denialsOf(caller.authorizeSpec(newServiceSpec({ task }))) : [];
+  return lines.map((line) => ({ Message: `--data-from: ${line}` }));
 }
 
 async function denialsOf(check: Promise<unknown>): Promise<readonly string[]> {

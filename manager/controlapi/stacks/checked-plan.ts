@@ -9,7 +9,7 @@ import {
   type LookedUpProject,
 } from '../limits/project.ts';
 import { refusalNotes } from '../limits/refusal.ts';
-import { authorizePlan, authorizeUnplanned } from './authorize.ts';
+import { authorizePlan, authorizeUnplanned, authorizeCopy } from './authorize.ts';
 import type { Nodes } from './local-images.ts';
 import type { Planned } from './plan.ts';
 
@@ -51,6 +51,7 @@ export async function checkedPlan(
   const denials = [
     ...(await authorizePlan(view, caller, services)),
     ...(await authorizeUnplanned(view, caller, stack, unplanned ?? [])),
+    ...(scope ? [] : await authorizeCopy(caller, [...(planned.copy?.unfilled.values() ?? [])])),
   ];
   if (scope === undefined)
     return denials.length === 0

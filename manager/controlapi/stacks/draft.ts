@@ -5,6 +5,7 @@ import type { PlanNote, StackPlan } from '../../../proto/http/stacks.ts';
 import type { PendingView } from '../../store/pending-view.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Change } from '../../proposer/submit.ts';
+import type { StackCopy } from '../../../proto/gen/objects.ts';
 
 /** A plan while it is computed: its notes, and a private view on which its changes are tried. */
 export class PlanDraft {
@@ -15,6 +16,8 @@ export class PlanDraft {
   readonly creates: StackPlan['Creates'][number][] = [];
   /** Computes the change of each of `creates`, followed by the other changes that the staging makes. */
   readonly creations: ((view: StoreView) => Change<unknown>)[] = [];
+  /** The record that a deploy of a stack of `--data-from` stores. */
+  copy: StackCopy | undefined;
   readonly #scratch: PendingView;
 
   constructor(stack: string, scratch: PendingView) {
@@ -36,6 +39,11 @@ export class PlanDraft {
       ops,
     });
     invariant(refusal === undefined, 'a change applies to the view that it was computed on');
+  }
+
+  /** Applies what the release will do by itself. */
+  assume(op: Change<void>['ops'][number]): void {
+    this.apply({ reason: '', reads: [], claims: [], ops: [op], result: undefined });
   }
 
   /** Tries the creation of a network, secret or config. Returns false after noting its error. */

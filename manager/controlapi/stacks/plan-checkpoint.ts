@@ -21,6 +21,11 @@ const olderStack = 'the stack is from before Shoal 0.5.0: set x-shoal.checkpoint
 
 export function planCheckpoint(view: StoreView, planned: Planned, mode?: CheckpointMode): Planned {
   const { plan, services } = planned;
+  if (plan.Copy?.Volumes.length)
+    return {
+      ...planned,
+      checkpoint: newCheckpoint({ isDemanded: true, sourceStack: plan.Copy.From }),
+    };
   const isDemanded = mode === 'required';
   if (!isDemanded && !services.some((one) => mayMigrate(view, one))) return planned;
   const next = services.map(({ spec }) => spec);

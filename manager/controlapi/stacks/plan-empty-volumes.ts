@@ -95,6 +95,7 @@ function likelyImageVolumes(view: StoreView, spec: ServiceSpec, slot: number): r
 
 function startsEmpty({ draft, stored }: Views, name: string): boolean {
   const row = volumeRow(stored, name);
+  if (draft.copy?.unfilled.has(name) === true) return false;
   if (isHostPath(name)) return row?.home.nodeId === '';
   if (row === undefined) return adoptionOf(stored, name).kind === 'new';
   if (row.home.nodeId === '' || draft.questions.some(({ ID }) => ID === `vanished/${name}`))

@@ -2,7 +2,7 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { hostOptionLabels } from '../../../common/pure/host-options.ts';
 import { filesLabel, HookLabel, ShareLabel } from '../../../common/pure/labels.ts';
-import { isProxyVariable } from '../../../common/pure/proxy-marks.ts';
+import { withoutProxyMarks } from '../../../common/pure/proxy-marks.ts';
 import * as specs from '../../../proto/gen/specs.ts';
 import type { Mount, ServiceSpec, TaskSpec } from '../../../proto/gen/specs.ts';
 import type { OneOffOptions } from '../../../proto/http/one-offs.ts';
@@ -70,12 +70,9 @@ function jobOf(context: PlanContext, service: WantedService, options: OneOffOpti
 function taskOf(task: TaskSpec, constraints: readonly string[]): TaskSpec {
   const { container, reservations } = task;
   const healthcheck = specs.newHealthConfig({ test: ['NONE'] });
-  // By default, Traefik sends requests to every container, and groups them by their Compose service.
-  const labels = new Map([...(container?.labels ?? []), ['traefik.enable', 'false']]);
-  const env = container?.env.filter((entry) => !isProxyVariable(entry)) ?? [];
   return {
     ...task,
-    container: container && { ...container, labels, env, healthcheck },
+    container: container && { ...withoutProxyMarks(container), healthcheck },
     networks: task.networks.map((network) => ({ ...network, aliases: [] })),
     reservations: reservations && { ...reservations, nanoCpus: 0, memoryBytes: 0 },
     restart: specs.newRestartPolicy({ condition: specs.RestartCondition.restartNone }),

@@ -50,6 +50,7 @@ import {
 } from './plan-standbys.ts';
 import { admitVariables, checkVariableChanges } from '../variables/plan-variables.ts';
 import { nodeHold } from '../../lifecycle/update-hold.ts';
+import { copyOf } from '../../specs/stack-copy.ts';
 
 /** The change set of a release's verdict also prunes. */
 const removalsMax = 200;
@@ -80,6 +81,7 @@ export interface Planned {
   readonly services: readonly ServicePlan[];
   readonly creations: PlanDraft['creations'];
   readonly checkpoint?: Checkpoint | undefined;
+  readonly copy?: PlanDraft['copy'];
   /** The value of `--expires`. */
   readonly lifetimeMs?: number | undefined;
 }
@@ -183,12 +185,14 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   const isWorking = checkUnchanged(context, members);
   const EmptyVolumes = emptyVolumes(context, members, outcomes, HostPaths);
   const Standbys = planStandbys(draft, members, outcomes);
+  const { copy } = draft;
   const plan = {
     Stack: draft.stack,
     Basis: basisOf(stored, draft.stack, context),
     Unchanged:
       isWorking &&
       goal.data === undefined &&
+      (!copy || copy.allowed.length === copyOf(stored, draft.stack)?.allowed.length) &&
       Standbys.every(isSettledStandby) &&
       draft.errors.length + draft.creates.length === 0 &&
       currentRelease(stored.row(Table.stacks, draft.stack)) !== undefined &&
@@ -202,6 +206,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
     HostPaths,
     EmptyVolumes,
     Standbys,
+    Copy: copy && { From: copy.sources[0] ?? '', Volumes: [...copy.unfilled.keys()] },
     MayRestore: context.admission.role === 'admin',
     SupportsSharing: true,
     SupportsRegistryAuth: true,
@@ -210,7 +215,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
     Errors: draft.errors,
     Warnings: draft.warnings,
   };
-  return { plan, services: placed, creations: draft.creations };
+  return { plan, services: placed, creations: draft.creations, copy };
 }
 
 /** An update waits for a stalled home, but a service that makes way for its successor would stop at once. */

@@ -78,6 +78,7 @@ import { recordOps } from '../variables/plan-variables.ts';
 import { isEnforced } from '../../../proto/http/stacks.ts';
 import { planCheckpoint } from './plan-checkpoint.ts';
 import { chooseInstant, goalWithData, goalWithoutData } from './plan-data-rollback.ts';
+import { planCopy, withoutExternal } from './plan-copy.ts';
 
 const keyBytes = 32;
 const nothingPending: Pick<Project, 'pendingImages' | 'pendingTrees'> = {
@@ -329,7 +330,8 @@ export class StackControl implements StackApi {
     const nodes = this.#nodes(caller.context);
     const refused = await refusedProject(nodes, caller, stack, given);
     if (refused !== undefined) return refused;
-    const project = scope ? withOwnPreferences({ view, scope, stack }, given) : given;
+    const own = scope ? withOwnPreferences({ view, scope, stack }, given) : given;
+    const project = withoutExternal(view, stack, own);
     const lookUp: ReleaseCaller['lookUpImage'] = async (image, auth) =>
       await withLocalCopies(nodes, image, await caller.lookUpImage(image, auth));
     const images = await chooseImages(view, lookUp, {
@@ -338,6 +340,7 @@ export class StackControl implements StackApi {
       project: withPulls(view, project),
     });
     const goalOf = (context: PlanContext): Goal => {
+      planCopy(context.draft, project);
       planPreferredHomes(context.draft, project);
       const goal = goalOfProject(context, project, images);
       return project.oneOff ? goalOfOneOff(context, goal, project.oneOff) : goal;

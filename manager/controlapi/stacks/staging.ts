@@ -348,7 +348,7 @@ function startChange(
   const answers = hasFeature(view, 'dataRecords')
     ? staged.answers.filter(({ length }) => length <= answerLengthMax).slice(-answersMax)
     : [];
-  const data = currentData(view, stack);
+  const [data, copy] = [currentData(view, stack), staged.copy ?? stack.memory.copy];
   // The user has agreed to start on the data as it is. A service that changes still waits for its spec.
   const { hold } = stack.releases;
   const serviceIds = changed.map(({ id }) => id).filter((id) => hold?.serviceIds.includes(id));
@@ -358,7 +358,7 @@ function startChange(
     reads: present.map((row) => readServiceSpec(row.id, row)),
     claims: [],
     ops: [
-      putMemory(stack, { nameKey: key, volumes, data, pathClasses, pathStates, origin }),
+      putMemory(stack, { nameKey: key, volumes, data, pathClasses, pathStates, origin, copy }),
       putReleases(stack, {
         history,
         removed: [],

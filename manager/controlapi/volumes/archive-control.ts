@@ -111,7 +111,8 @@ export class ArchiveControl implements VolumeArchiveApi {
     await this.#parts.proposer.barrier(signal);
     await this.#awaitStops(query, signal);
     const jobs = this.#jobsOn(exportNode(this.#parts.proposer.view, query));
-    return await jobs.run((client) => client.exportVolume(query.name, reading), signal);
+    const value = { name: query.name, pauses: query.pause === true };
+    return await jobs.run((node) => node.export({ kind: 'exportVolume', value }, reading), signal);
   }
 
   /** Scaling to 0 returns before the tasks have ended, and a database writes as it shuts down. */

@@ -1,12 +1,16 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
-import type { VolumeBackupApi } from '../../../proto/ports/volume-backup-api.ts';
+import type {
+  VolumeBackupApi,
+  Download,
+  SnapshotPath,
+} from '../../../proto/ports/volume-backup-api.ts';
 import { encodeBase64 } from '../../../common/pure/base64.ts';
 import type { Calendar } from '../../../common/pure/calendar.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { withStallLimit } from '../../../common/run/deadline.ts';
-import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
+import type { BackupSnapshot, SnapshotPathJob } from '../../../proto/gen/backups.ts';
 import { newBackupRepository, type BackupRepositorySpec } from '../../../proto/gen/objects.ts';
 import type {
   BackupRepositoryInfo,
@@ -16,6 +20,7 @@ import type {
   SetRepositoryRequest,
   SetRepositoryResponse,
   VolumeSnapshot,
+  SnapshotFile,
 } from '../../../proto/http/volume-backups.ts';
 import { isSnapshotDamaged } from '../../volumes/rules/backup-checks.ts';
 import { backupRepository, retentionInForce, storedBackups } from '../../volumes/rules/backups.ts';
@@ -46,7 +51,7 @@ import { newestWarning } from '../../volumes/backup/shrunk-snapshot.ts';
 import type { CaParts } from '../cluster/ca-update.ts';
 import { findNode } from '../nodes/node.ts';
 import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
-import { backupStatus, snapshotView } from './backup-views.ts';
+import { backupStatus, snapshotView, fileView } from './backup-views.ts';
 import { refuseDamagedNewest } from './damaged-snapshot.ts';
 import { defaultScheduleView, lowerToDefault } from './default-schedule.ts';
 import { withOwner } from './location-ownership.ts';
@@ -214,19 +219,41 @@ export class BackupControl implements VolumeBackupApi {
     return this.#restores.begin(context, request);
   }
 
-  async dump(
-    { signal }: RequestContext,
-    { name: given, ref }: { readonly name: string; readonly ref: string },
-    reading: AbortSignal,
-  ): Promise<AsyncIterable<Uint8Array>> {
+  async dump({ signal }: RequestContext, query: SnapshotPath, reading: AbortSignal): Download {
+    const { jobs, value } = await this.#open(query, 'command', signal);
+    return await jobs.run(async (client) => client.dump(value.snapshot, reading), signal);
+  }
+
+  async files({ signal }: RequestContext, query: SnapshotPath): Promise<readonly SnapshotFile[]> {
+    const { jobs, value } = await this.#open(query, 'files', signal);
+    return (await jobs.run((client) => client.listFiles(value, signal), signal)).entries.map(
+      fileView,
+    );
+  }
+
+  async export({ signal }: RequestContext, query: SnapshotPath, reading: AbortSignal): Download {
+    const { jobs, value } = await this.#open(query, 'files', signal);
+    return await jobs.run((one) => one.export({ kind: 'exportSnapshot', value }, reading), signal);
+  }
+
+  /** Finds a snapshot, and the node that reads it. */
+  async #open(
+    { name: given, ref, path = '', isRecursive = false }: SnapshotPath,
+    content: 'files' | 'command',
+    signal: AbortSignal,
+  ): Promise<{ readonly jobs: NodeJobs; readonly value: SnapshotPathJob }> {
+    const steps = path.split('/').filter((step) => step !== '' && step !== '.');
+    if (steps.includes('..') || path.includes('\0'))
+      throw new ShoalError('invalidArgument', `${JSON.stringify(path)} is no path within a volume`);
     await this.#parts.proposer.barrier(signal);
     const name = cleanPath(given);
     const node = this.#readerOf(name);
     const snapshots = await this.#list(node, name, signal);
-    const snapshot = findSnapshot(snapshots, { name, ref, content: 'command' });
+    const loadSteps = (): string => '"shoal volume dump" prints it';
+    const snapshot = findSnapshot(snapshots, { name, ref, content, loadSteps });
     refuseDamagedNewest(this.#view, { name, ref }, snapshot, snapshots);
     const jobs = NodeJobs.ofVolume(this.#jobParts, jobNodeOf(node), name);
-    return await jobs.run(async (client) => client.dump(snapshot.id, reading), signal);
+    return { jobs, value: { snapshot: snapshot.id, path: steps.join('/'), isRecursive } };
   }
 
   get #view(): StoreView {

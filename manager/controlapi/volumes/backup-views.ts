@@ -1,10 +1,11 @@
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
-import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
+import type { BackupSnapshot, SnapshotEntry } from '../../../proto/gen/backups.ts';
 import { newBackupState, type BackupState } from '../../../proto/gen/objects.ts';
 import type {
   BackupStatus,
   BackupVerification,
   VolumeSnapshot,
+  SnapshotFile,
 } from '../../../proto/http/volume-backups.ts';
 import { describePause } from '../../volumes/rules/backup-pause.ts';
 import { isLatestDamaged } from '../../volumes/rules/backup-checks.ts';
@@ -39,6 +40,10 @@ export function snapshotView(snapshot: BackupSnapshot): VolumeSnapshot {
     Size: snapshot.sizeBytes,
     Content: snapshot.fileName === '' ? 'files' : 'command',
   };
+}
+
+export function fileView({ path, type, sizeBytes, modifiedMs }: SnapshotEntry): SnapshotFile {
+  return { Path: path, Type: type, Size: sizeBytes, Modified: formatRfc3339(modifiedMs) };
 }
 
 function verificationView({ checks, success }: BackupState): BackupVerification | undefined {

@@ -197,7 +197,7 @@ function recoveryConsequences(
 /** Begins the restore. The caller reads the volume with `readVolume`. */
 export function restoreOps(
   view: StoreView,
-  { name, node, isInPlace }: RestorePlan,
+  { name, node, isInPlace }: Pick<RestorePlan, 'name' | 'node' | 'isInPlace'>,
   fields: Partial<VolumeOperation> & Pick<VolumeOperation, 'id' | 'snapshot' | 'startedAtMs'>,
 ): readonly Op[] {
   const operation = newVolumeOperation({

@@ -13,6 +13,8 @@ import { parseKey, serviceKey } from '../slot/keys.ts';
 import type { Calendar } from '../../../common/pure/calendar.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
 import { putJob, readJob, withNewRun, withRunsReplaced } from './runs.ts';
+import { isBarred } from '../../specs/stack-copy.ts';
+import { stackOf } from '../../releases/stack.ts';
 
 /** A run that is this late was missed, because no manager was the leader at its time. */
 const missedAfterMs = 10_000;
@@ -62,9 +64,10 @@ export class CronDecider implements Decider {
       return decisionOf(service, 'cron schedule set', { ...job, nextRunAtMs });
     }
     const isNewSchedule = job.nextRunAtMs === 0;
-    const step = isNewSchedule
-      ? { reason: 'cron schedule set', job }
+    const due = isBarred(view, stackOf(service.current.spec), 'cron')
+      ? skipRun(job, 'its stack is a copy without --allow cron')
       : planDueRun(job, cron.overlap, lateMs);
+    const step = isNewSchedule ? { reason: 'cron schedule set', job } : due;
     if (step === undefined) return noDecision;
     const next = this.#calendar.next(cron, isNewSchedule ? service.current.writtenAtMs : timeMs);
     if (next.kind !== 'at') return noDecision;
@@ -104,10 +107,13 @@ function planDueRun(
     return { reason: 'cron run', job: withNewRun(before, cause) };
   }
   // After an outage the active run may have ended long ago, and its agent has yet to report that.
-  if (lateMs >= missedAfterMs) return undefined;
+  return lateMs >= missedAfterMs ? undefined : skipRun(job, 'an earlier run is still active');
+}
+
+function skipRun(job: ServiceJob, why: string): ReturnType<typeof planDueRun> {
   return {
-    reason: 'cron run skipped: an earlier run is still active',
-    job: { ...job, skippedRuns: job.skippedRuns + 1, lastSkippedAtMs: scheduledAtMs },
+    reason: `cron run skipped: ${why}`,
+    job: { ...job, skippedRuns: job.skippedRuns + 1, lastSkippedAtMs: job.nextRunAtMs },
   };
 }
 

@@ -5,7 +5,7 @@ import {
   newStackData,
   Table,
   type ImagePaths,
-  type StackData,
+  type StackMemory,
 } from '../../../proto/gen/objects.ts';
 import { putMemory, stagingChange } from '../../controlapi/stacks/staging.ts';
 import type { ImageFetches } from '../../orchestrator/update/image-needs.ts';
@@ -32,11 +32,11 @@ const verdictLengthMax = 4000;
 export function nextRecord(view: StoreView, stack: StackRow): Draft | undefined {
   if (stack.releases.isForCommands) return undefined;
   const data = currentData(view, stack);
-  return data === stack.memory.data ? undefined : dataDraft(stack, data);
+  return data === stack.memory.data ? undefined : memoryDraft(stack, { data });
 }
 
-function dataDraft(stack: StackRow, data: StackData | undefined): Draft {
-  const { reason, claims, ops } = stagingChange([putMemory(stack, { data })]);
+export function memoryDraft(stack: StackRow, change: Partial<StackMemory>): Draft {
+  const { reason, claims, ops } = stagingChange([putMemory(stack, change)]);
   const memory = readOf({ ...homeOf.stackMemory, key: stack.id }, stack.specVersion);
   return { reason, claims, ops, reads: [readReleases(stack), memory] };
 }
@@ -55,7 +55,7 @@ export function checkFetched(scope: Scope, fetches: ImageFetches | undefined): D
     const used = new Set(parts.map(({ spec }) => spec.service && imageOf(spec.service)));
     const kept = new Map([...known.entries().filter(([image]) => used.has(image)), ...learned]);
     const images = [...kept.values()];
-    return dataDraft(stack, newStackData({ ...currentData(view, stack), images }));
+    return memoryDraft(stack, { data: newStackData({ ...currentData(view, stack), images }) });
   }
   const transition = forwardTransition(view, stack.id, release);
   // The plan has settled what does not depend on the images, with facts that only the client had.

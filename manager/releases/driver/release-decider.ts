@@ -61,6 +61,7 @@ import { RouteWatch } from './route-watch.ts';
 import { forwardStep, givingUpStep, restoringStep, undoingStep, type Scope } from './steps.ts';
 import { conversionDeadlineMs } from '../standby-progress.ts';
 import { countsFromMs, extensionFor, extensionStepMs } from '../extensions.ts';
+import { fillCopy } from './copy-steps.ts';
 import { nextCommandStep } from './command-steps.ts';
 import { earlier } from '../../orchestrator/slot/decision-time.ts';
 import { checkedStepBack, checkFetched, nextRecord } from './data-steps.ts';
@@ -164,6 +165,7 @@ export class ReleaseDecider implements Decider {
       awaitProbes(scope, now, routes) ??
       awaitCheckpoint(stack, release, nowMs) ??
       awaitData(scope) ??
+      fillCopy(scope) ??
       advance(scope, now, routes)
     );
   }

@@ -28,6 +28,7 @@ const features: Readonly<Record<Capability, string>> = {
   labels: 'shoal.* labels',
   'container-options': 'privileges, swap, generic resources and shoal.container.* labels',
   sharing: 'shared namespaces, volumes_from and hooks',
+  isolation: 'blocking outbound traffic',
   templates: 'Go templates',
   plugins: 'plugin lists',
   'probe-reports': 'probe reports',
@@ -71,6 +72,7 @@ export function neededCapabilities(view: StoreView, spec: ServiceSpec): readonly
   if (container?.labels.has(ownersLabel) === true) needed.push(Capability.mountOwners);
   if (hasContainerOptions(spec.task)) needed.push(Capability.containerOptions);
   if (hasSharesOrHooks(spec.task)) needed.push(Capability.sharing);
+  if (spec.task?.isIsolated === true) needed.push(Capability.isolation);
   if (spec.barredProxies.length > 0) needed.push(Capability.imageProxies);
   // At cluster level 1, `shoal.*` labels have no effect, and older managers place such tasks on any
   // node.

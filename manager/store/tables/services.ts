@@ -240,6 +240,7 @@ function specLevel(spec: ServiceSpec): number {
   );
   return levelNeeded({
     autoscaling: spec.scaling !== undefined,
+    checkpoints: spec.task?.isIsolated === true,
     composeBehaviours:
       spec.behaviours.size > 0 ||
       spec.fixedVips.size > 0 ||

@@ -59,10 +59,11 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
       property: 'memory',
       versionProperty: 'specVersion',
       empty: newStackMemory,
-      levelOf: ({ origin, data, pathStates }: StackMemory) =>
+      levelOf: ({ origin, data, pathStates, copy }: StackMemory) =>
         levelNeeded({
           stackOrigins: origin !== undefined,
           dataRecords: data !== undefined,
+          checkpoints: copy !== undefined,
           composeMounts: pathStates.size > 0,
         }),
     },

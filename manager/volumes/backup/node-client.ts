@@ -29,6 +29,7 @@ import {
   type StoreImageJob,
   type TestRestoreJob,
   type TreeDifference,
+  type SnapshotPathJob,
 } from '../../../proto/gen/backups.ts';
 import type { CheckpointCopy } from '../../../proto/gen/objects.ts';
 
@@ -97,8 +98,11 @@ export class NodeBackupClient {
   /** Streams the only file of a snapshot, such as a command's output. */
   async *dump(snapshot: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
     using stream = await this.#open({ kind: 'dump', value: { snapshot } }, signal);
-    for (let bytes = await stream.read(); bytes !== undefined; bytes = await stream.read())
-      yield bytes;
+    yield* piecesOf(stream);
+  }
+
+  async listFiles(job: SnapshotPathJob, signal: AbortSignal): Promise<BackupResult> {
+    return await this.#run({ kind: 'listFiles', value: job }, signal);
   }
 
   /** Stores `content` as a snapshot of one file. If `content` throws, no snapshot counts. */
@@ -120,8 +124,8 @@ export class NodeBackupClient {
   }
 
   /** Resolves once the node has begun to send, so that its refusal is this call's error. */
-  async exportVolume(name: string, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
-    const stream = await this.#open({ kind: 'exportVolume', value: { name } }, signal);
+  async export(job: BackupJob['job'], signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
+    const stream = await this.#open(job, signal);
     const first = await stream.read();
     return (async function* (): AsyncGenerator<Uint8Array> {
       using rest = stream;

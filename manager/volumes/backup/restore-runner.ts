@@ -3,7 +3,7 @@ import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { newRestoreVolumeJob, type RestoreVolumeJob } from '../../../proto/gen/backups.ts';
-import { VolumeOperationState, type VolumeOperation } from '../../../proto/gen/objects.ts';
+import { VolumeOperationState, type VolumeOperation, Table } from '../../../proto/gen/objects.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { activeOperation } from '../rules/changes.ts';
 import { slotsUsing, volumeRow } from '../rules/users.ts';
@@ -17,6 +17,7 @@ import { restoredPair } from './pair-restore.ts';
 import { nodeRefOf } from '../rules/copies.ts';
 import { deadlines } from '../../deadlines.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
+import { previewLabel } from '../../../common/pure/previews.ts';
 
 const discardMs = 30_000;
 
@@ -40,7 +41,7 @@ export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): Ope
       const { view } = parts.proposer;
       const node = { nodeId, nodeName: nodeNameOf(view, nodeId) };
       const jobs =
-        isImport || replacedId !== ''
+        isImport || replacedId !== '' || run.operation.source
           ? new NodeJobs(parts, node)
           : NodeJobs.ofVolume(parts, node, name);
       const job = restoreJob(view, row, run.operation);
@@ -74,6 +75,10 @@ export function restoreJob(
   row: VolumeRow,
   operation: VolumeOperation,
 ): RestoreVolumeJob {
+  const labels = new Map(volumeLabels(view, row.id, operation.stack));
+  const { preview, history } = view.row(Table.stacks, operation.stack)?.releases ?? {};
+  const copied = history?.at(-1)?.checkpoint?.volumes;
+  if (operation.source && preview) labels.set(previewLabel, preview.id);
   return newRestoreVolumeJob({
     name: row.id,
     lineage: row.home.lineage,
@@ -81,7 +86,10 @@ export function restoreJob(
     operationId: operation.id,
     snapshot: operation.snapshot,
     recover: row.home.nodeId !== operation.toNodeId,
-    labels: volumeLabels(view, row.id, operation.stack),
+    labels,
+    checkpointId: operation.source?.id ?? '',
+    sizeBytes: copied?.find(({ name }) => name === operation.source?.name)?.sizeBytes ?? 0,
+    sourceName: operation.source?.name ?? '',
     onlyEmpty: operation.importSource !== '' && !operation.overwrite,
     replacedId: operation.replacedId,
     pairId: restoredPair(row, operation.toNodeId)?.pairId ?? '',

@@ -34,10 +34,8 @@ import { asksForReboot } from '../../specs/reboot.ts';
 import { holdsOnlyShipped, isTiedOnlyByShipped } from './shipped-copies.ts';
 import { slotsBoundTo } from './users.ts';
 import { hasVanished, vanishedText } from './vanished.ts';
-import { backupRepository } from './backups.ts';
 import { dumpGap, pendingDumpOf } from './dumps.ts';
 import { awaitsRestore, restoreGap, successorOf, unrestored } from './unrestored.ts';
-import { lostBackupNote } from './lost-backup.ts';
 import { pairHold } from './standby/hold.ts';
 import { isPaired } from './standby/pairs.ts';
 import { survivorOf } from './standby/lost.ts';
@@ -47,7 +45,7 @@ import { isDifferent } from './standby/trust.ts';
 import type { VolumeHold } from './volume-hold.ts';
 import { isDisputed } from '../../store/node-machines.ts';
 import { isDown } from '../../store/node-status.ts';
-import { orMove, recoverCommands, spareNode } from './remedies.ts';
+import { orMove, recoverCommands, spareNode, backupNote, hasSnapshot } from './remedies.ts';
 
 const moveRetries = 5;
 
@@ -128,7 +126,7 @@ export function vanishedHold(view: StoreView, row: VolumeRow): VolumeHold | unde
         ? `use an older copy with ${recover(nodeRef(view, node), 'stale')}`
         : `use the files that ${nodeName(node)} has now with "shoal volume adopt ${shellQuote(volume)} ${nodeRef(view, node)}"`,
     );
-  const hasBackup = backupRepository(view) !== undefined;
+  const hasBackup = hasSnapshot(view, row);
   const remedy = [
     ...(isHostPath(volume) ? ['mount its disk or put the files back'] : []),
     ...(hasBackup ? [`restore a backup with ${recover(home, 'backup')}`] : []),
@@ -142,7 +140,7 @@ export function vanishedHold(view: StoreView, row: VolumeRow): VolumeHold | unde
     volume,
     kind: 'vanished',
     reason: vanishedText(view, row),
-    remedy: remedy + lostBackupNote(view, row),
+    remedy: remedy + backupNote(view, row),
   };
 }
 
@@ -281,8 +279,7 @@ function busyHold(volume: string, node: NodeRow, container: string): VolumeHold 
 
 /** The way out that does not need the lost home. */
 function withoutHome(view: StoreView, row: VolumeRow): string {
-  if (!holdsOnlyShipped(view, row))
-    return `give up its data with ${recoverCommands(view, row)}${lostBackupNote(view, row)}`;
+  if (!holdsOnlyShipped(view, row)) return `give up its data with ${recoverCommands(view, row)}`;
   const recover = `replace that copy by the shipped files with "shoal volume recover ${shellQuote(row.id)} --to ${spareNode(view, row)} --from empty"`;
   return slotsBoundTo(view, row.id).every((slot) => isTiedOnlyByShipped(view, slot))
     ? `${recover}; if the service only reads them, mounting them with :ro lets it run on any node`

@@ -7,6 +7,10 @@ import type { StoreView } from '../../store/view.ts';
 import { copiesOf, isReporting, nodeRefOf, standingOf } from './copies.ts';
 import { isHostPath } from './policy.ts';
 import { slotsBoundTo } from './users.ts';
+import { isLatestDamaged } from './backup-checks.ts';
+import { successAtLocation } from './backup-coverage.ts';
+import { backupRepository } from './backups.ts';
+import { lostBackupNote } from './lost-backup.ts';
 
 /** Names a node that could become the volume's home, if possible one that the constraints of its services allow. */
 export function spareNode(view: StoreView, { id, home }: VolumeRow): string {
@@ -33,11 +37,25 @@ export function recoverCommands(view: StoreView, row: VolumeRow): string {
   const spare = spareNode(view, row);
   const recover = (node: string, from: string): string =>
     `"shoal volume recover ${shellQuote(row.id)} --to ${node} --from ${from}"`;
-  const backup = row.backups?.success && recover(spare, 'backup');
-  if (isHostPath(row.id)) return backup ?? `"shoal volume adopt ${shellQuote(row.id)} ${spare}"`;
+  const backup = hasSnapshot(view, row) && recover(spare, 'backup');
+  const note = backupNote(view, row);
+  if (isHostPath(row.id))
+    return (backup || `"shoal volume adopt ${shellQuote(row.id)} ${spare}"`) + note;
   const older = copiesOf(view, row.id).find(
     ({ node, copy }) => isReporting(node) && !copy.empty && standingOf(row, copy) === 'stale',
   );
   const stale = older && recover(nodeRefOf(view, older.node.id), 'stale');
-  return [backup, stale].filter(Boolean).join(' or ') || recover(spare, 'empty');
+  return ([backup, stale].filter(Boolean).join(' or ') || recover(spare, 'empty')) + note;
+}
+
+/** True if a backup went to the current location, and no check has found it missing or damaged. */
+export function hasSnapshot(view: StoreView, { backups }: VolumeRow): boolean {
+  return successAtLocation(view, backups) !== undefined && !isLatestDamaged(backups?.checks);
+}
+
+/** Ends advice about a lost volume. The repository may hold snapshots that the store does not know. */
+export function backupNote(view: StoreView, row: VolumeRow): string {
+  if (hasSnapshot(view, row) || backupRepository(view) === undefined)
+    return lostBackupNote(view, row);
+  return `; no intact backup is known, but first see "shoal volume snapshots ${shellQuote(row.id)}"`;
 }

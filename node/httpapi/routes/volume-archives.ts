@@ -7,7 +7,7 @@ import type { Request, Response } from '../http.ts';
 import type { ApiParts } from '../parts.ts';
 import { streamReply } from '../reply.ts';
 import { rawShoalRoute, type ShoalCall, shoalRoute } from '../shoal-route.ts';
-import { volumeNameOf } from './volumes.ts';
+import { flagOf, volumeNameOf } from './volumes.ts';
 
 type ImportCall = ShoalCall<'POST /shoal/volumes/import'>;
 
@@ -20,10 +20,14 @@ export function volumeArchiveRoutes({ control }: ApiParts): readonly Route[] {
     return await api.volumeArchives.importVolume(call.context, query, uploadOf(call.request));
   };
   const send = async (call: ShoalCall<'POST /shoal/volumes/export'>): Promise<Response> => {
-    const query = { name: volumeNameOf(call), node: call.query.get('node') ?? '' };
-    const frames = await control
-      .cluster()
-      .volumeArchives.exportVolume(call.context, query, call.request.signal);
+    const [{ context, query, request }, api] = [call, control.cluster()];
+    const [name, ref, path] = [volumeNameOf(call), query.get('snapshot'), query.get('path') ?? ''];
+    if (ref === null && path !== '')
+      throw new ShoalError('invalidArgument', 'a path needs a snapshot: add --snapshot latest');
+    const current = { name, node: query.get('node') ?? '', pause: flagOf(query, 'pause') };
+    const frames = await (ref === null
+      ? api.volumeArchives.exportVolume(context, current, request.signal)
+      : api.volumeBackups.export(context, { name, ref, path }, request.signal));
     return streamReply(frames, 'application/octet-stream');
   };
   return [

@@ -22,7 +22,15 @@ export function volumeBackupRoutes({ control }: ApiParts): readonly Route[] {
     const output = await api().dump(call.context, snapshot, call.request.signal);
     return streamReply(output, 'application/octet-stream');
   };
+  const files = (
+    call: ShoalCall<'POST /shoal/volumes/files'>,
+  ): ReturnType<VolumeBackupApi['files']> => {
+    const [ref, path] = [call.query.get('snapshot') ?? '', call.query.get('path') ?? ''];
+    const isRecursive = flagOf(call.query, 'recursive');
+    return api().files(call.context, { name: volumeNameOf(call), ref, path, isRecursive });
+  };
   return [
+    shoalRoute('POST /shoal/volumes/files', files, { deadlineMs: undefined }),
     route('GET /shoal/volumes/repository', ({ context }) => api().repository(context)),
     route('POST /shoal/volumes/repository', async ({ context, body }) =>
       api().setRepository(context, readRepository(await body())),

@@ -75,6 +75,8 @@ export function readProject(body: JsonFields, describe: (error: ShoalError) => s
       : undefined,
     timeoutSeconds: body.number('TimeoutSeconds'),
     lifetimeMs: readLifetimeMs(body),
+    dataFrom: body.text('DataFrom'),
+    allow: body.texts('Allow'),
     oneOff: readOneOff(body.child('OneOff'), names.size),
     origin: readOrigin(body.child('Origin')),
     isNamedByFolder: body.flag('NamedByFolder'),

@@ -36,9 +36,11 @@ export function makeHost(
   };
   /** Whether the remote task had a route, each time that a change of routes was announced. */
   const seenRoutes: boolean[] = [];
+  /** The isolated tasks in the node's journal. */
+  const isolated = [];
   const startDaemon = async (nodeId = 'node1') => {
     const routesChanged = () => void seenRoutes.push(networks.hasRoute('10.49.0.12'));
-    const parts = { nodeId, commands: kernel, metrics, routesChanged };
+    const parts = { nodeId, commands: kernel, metrics, routesChanged, isolated: () => isolated };
     const networks = plainNetworks(engine, clock, parts);
     const executor = world.makeExecutor(networks);
     await networks.probe(signal);
@@ -67,7 +69,7 @@ export function makeHost(
     ran
       .splice(0)
       .flatMap(({ args, input }) => (args.includes('-c') ? [] : (input?.trim().split('\n') ?? [])));
-  return { ...world, kernel, ran, repairs, seenRoutes, startDaemon, bridges, writes };
+  return { ...world, kernel, ran, repairs, seenRoutes, isolated, startDaemon, bridges, writes };
 }
 
 export async function serving() {

@@ -7,6 +7,7 @@ export const ofCompose: readonly string[] = [
   'a question was answered with no',
   'a loss was agreed to',
   'the data was that of the instant',
+  'a copy had the rows of its source',
   'a client vanished',
   'a last replica was stopped for a successor',
   'an outage was in status',

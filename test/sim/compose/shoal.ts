@@ -32,7 +32,7 @@ const options = Object.fromEntries([
     name,
     { type: 'boolean' },
   ]),
-  ...['expires', 'availability', 'schedule', 'to', 'from', 'node'].map((name) => [
+  ...['expires', 'availability', 'schedule', 'to', 'from', 'node', 'data-from'].map((name) => [
     name,
     { type: 'string' },
   ]),
@@ -91,7 +91,11 @@ export async function runShoal(
   world.trace.add('user', `$ shoal ${words.join(' ')}`);
   world.count(`shoal ${verb}`);
   const terminal = new Terminal(world, api, session);
-  const args = { ...projectPorts(session.file ?? ''), options: {}, flags: { ...values } };
+  const args = {
+    ...projectPorts(session.file ?? ''),
+    options: {},
+    flags: { ...values, dataFrom: values['data-from'] },
+  };
   const running = verbs[verb](
     terminal.context,
     positionals.slice(verb.split(' ').length),

@@ -77,7 +77,10 @@ export function serviceEntries(set: EndpointSet, plan: NodePlan, facts: IngressI
       ? [self, entry('masqueraded', address)]
       : [self];
   });
-  entries.push(...routePortEntries(set, plan));
+  const isolated = set.members.filter(
+    (one) => one.isIsolated && plainId(one.nodeId) === plan.nodeId,
+  );
+  entries.push(...routePortEntries(set, plan), ...isolatedEntries(isolated));
   const vips = set.networks.flatMap(({ networkId, vip: text }) => {
     const network = plan.networks.get(networkId);
     const vip = network?.isIngress === false ? addressWithin(network, text) : undefined;
@@ -93,6 +96,12 @@ export function serviceEntries(set: EndpointSet, plan: NodePlan, facts: IngressI
   const onIngress = new Set(reachable.filter((one) => one.isIngress).map((one) => one.address));
   const backends = set.endpoints.map(({ address }) => address).filter((one) => onIngress.has(one));
   return [...entries, ...vips, ...portEntries(set, backends, facts.boundPorts)];
+}
+
+export function isolatedEntries(tasks: readonly Pick<NetworkMember, 'addresses'>[] = []): Entry[] {
+  return tasks
+    .flatMap(({ addresses }) => addresses.map(({ address }) => address.split('/')[0] ?? ''))
+    .flatMap((address) => (parseIpv4(address) === undefined ? [] : entry('isolated', address)));
 }
 
 /**

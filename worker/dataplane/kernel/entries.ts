@@ -2,6 +2,7 @@
 export type NftCollection =
   | 'nets'
   | 'internal'
+  | 'isolated'
   | 'encrypted'
   | 'same'
   | 'nodes'

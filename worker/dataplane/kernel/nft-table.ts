@@ -40,6 +40,8 @@ export const protocolNumbers = { tcp: '6', udp: '17' } as const;
 export const nftCollections: Readonly<Record<NftCollection, string>> = {
   nets: 'type ipv4_addr; flags interval;',
   internal: 'type ipv4_addr; flags interval;',
+  // The addresses of the local tasks that may connect only within their networks.
+  isolated: 'type ipv4_addr;',
   encrypted: 'type ipv4_addr; flags interval;',
   same: 'type ipv4_addr . ipv4_addr; flags interval;',
   nodes: 'type ipv4_addr;',
@@ -94,6 +96,7 @@ const tunnelTest = `udp dport ${tunnelTestPort} udp sport ${tunnelTestPort} ip d
 /** A packet to a VIP that was not translated follows the VIP's route, which has no gateway. */
 const noBackend = `oifname ${tunnel} ct state new ct status & dnat == 0 rt ip nexthop != @tunnels`;
 const lostBackend = `ct mark ${resetMark} ct direction original meta l4proto tcp`;
+const fromIsolated = `ip saddr @isolated iifname != ${tunnel} ct direction original`;
 
 const fromPeer = `iifname ${tunnel} ip saddr @tunnels`;
 
@@ -203,6 +206,7 @@ const forwardChains: readonly NftChain[] = [
       ),
       `iifname ${wireGuard} drop`,
       `${lostBackend} goto refuse`,
+      `${fromIsolated} ip saddr . ip daddr != @same goto refuse`,
       // As in swarm mode, `--dport` in DOCKER-USER must match the published port. The packet carries it until `task_port`.
       ...setPort('ct original proto-dst'),
       ...[bridge, tunnel].flatMap((device) => [
@@ -269,6 +273,7 @@ const hostChains: readonly NftChain[] = [
       `iifname ${bridge} ip daddr @tunnels ${tcpOrUdp} th dport ${dnsPort} ct status dnat accept`,
       `ip daddr @tunnels ${tcpOrUdp} th dport ${dnsPort} drop`,
       `iifname ${bridge} ip saddr @internal ct state new drop`,
+      `${fromIsolated} goto refuse`,
       // firewalld trusts the tunnel, which must not become a way around it to the host's own ports.
       `iifname ${tunnel} meta l4proto != icmp ct state new drop`,
       `ct state new ${notLoopback} ${port} @closed_ports fib daddr type local goto refuse`,

@@ -18,6 +18,7 @@ import { Housekeeper } from './housekeeper.ts';
 import { isCheckJob, runCheckJob, type CheckJob } from './check-jobs.ts';
 import { loadImage, storeImage, type ImageJobParts } from './image-jobs.ts';
 import type { Repository } from './port.ts';
+import { listFiles } from './snapshot-files.ts';
 import { manualTags } from './snapshot-tags.ts';
 import {
   describeSnapshot,
@@ -33,11 +34,19 @@ import { VolumeRestore } from './volume-restore.ts';
 import { StandbyBackup } from './standby-backup.ts';
 import { runCheckpoint } from './checkpoint-job.ts';
 import { VolumeWriters } from './volume-writers.ts';
+import { piecesOf } from '../../../proto/streams/join.ts';
 
 const engineRetryMs = 2000;
 const sweepMs = 300_000;
 /** The jobs that read a snapshot's data without holding its volume. A prune would make that data look lost. */
-const readers: ReadonlySet<string> = new Set(['dump', 'testRestore', 'loadDump', 'loadImage']);
+const readers = new Set([
+  'dump',
+  'listFiles',
+  'exportSnapshot',
+  'testRestore',
+  'loadDump',
+  'loadImage',
+]);
 
 export interface BackupServerParts extends VolumeBackupParts, ImageJobParts {
   readonly log: Log;
@@ -62,7 +71,7 @@ export class BackupServer implements StreamHandler {
     this.#backup = new VolumeBackup(parts, this.#writers);
     this.#standby = new StandbyBackup(parts);
     this.#restore = new VolumeRestore(parts);
-    this.#archives = new VolumeArchives(parts);
+    this.#archives = new VolumeArchives({ ...parts, writers: this.#writers });
   }
 
   /** Ends the pauses of an earlier daemon, and cleans up after its restores. */
@@ -127,7 +136,7 @@ export class BackupServer implements StreamHandler {
     access: ResticRepository,
     job: Exclude<BackupJob['job'], CheckJob | undefined>,
     stream: ByteStream,
-  ): Promise<BackupResult | undefined> {
+  ): Promise<BackupResult | void> {
     const { signal } = stream;
     const repository = this.#parts.repository(access);
     switch (job.kind) {
@@ -162,14 +171,16 @@ export class BackupServer implements StreamHandler {
       case 'importVolume':
         return newBackupResult({ onlyDirectory: await this.#archives.stage(job.value, stream) });
       case 'exportVolume':
-        await this.#archives.export(job.value.name, stream);
-        return undefined;
+        return await this.#archives.export(job.value, stream);
+      case 'exportSnapshot':
+        return await this.#archives.exportSnapshot(repository, job.value, stream);
+      case 'listFiles':
+        return newBackupResult({ entries: await listFiles(repository, job.value, signal) });
       case 'dump':
-        await dump(repository, job.value.snapshot, stream);
-        return undefined;
+        return await dump(repository, job.value.snapshot, stream);
       case 'storeFile': {
         await openOrCreate(repository, signal);
-        const source = { fileName: job.value.fileName, content: () => chunksOf(stream) };
+        const source = { fileName: job.value.fileName, content: () => piecesOf(stream) };
         const tags = [
           ...factTags('series', job.value.series),
           ...factTags('needs', job.value.needs),
@@ -222,9 +233,4 @@ async function dump(repository: Repository, wanted: string, stream: ByteStream):
       `snapshot ${id.slice(0, 8)} holds a volume's files, not the output of a command: restore it instead`,
     );
   for await (const bytes of repository.dump(id, fileName, stream.signal)) await stream.write(bytes);
-}
-
-async function* chunksOf(stream: ByteStream): AsyncGenerator<Uint8Array> {
-  for (let bytes = await stream.read(); bytes !== undefined; bytes = await stream.read())
-    yield bytes;
 }

@@ -1,6 +1,10 @@
 // What backups need from the host. Every method throws `ShoalError`s with a message for users that holds no secret.
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
-import type { ResticRepository } from '../../../proto/gen/backups.ts';
+import type {
+  ResticRepository,
+  SnapshotEntry,
+  SnapshotPathJob,
+} from '../../../proto/gen/backups.ts';
 import type { RepositoryChecker } from './check-port.ts';
 import type { ShadowCopies } from './shadow-port.ts';
 import type { CopySnapshots } from '../../../proto/ports/copy-snapshots.ts';
@@ -12,6 +16,8 @@ export interface BackupPorts {
   /** See `BackupResult.storageHost`. It never throws. */
   readonly storageHostOf: (location: string) => Promise<string>;
   readonly checker: (access: ResticRepository) => RepositoryChecker;
+  /** Creates a temporary directory. @throws ShoalError `diskFull` unless `sizeBytes` fit */
+  readonly scratch: (sizeBytes: number) => Promise<AsyncDisposable & { readonly path: string }>;
   /** Removes the scratch space of an earlier daemon's checks. */
   readonly clearScratch: () => Promise<void>;
   readonly containers: BackupContainers;
@@ -65,7 +71,7 @@ export interface Archives {
   unpack(unpacking: Unpacking, signal: AbortSignal): Promise<string>;
   /** Returns false if a file changed while it was read. */
   pack(
-    volume: HostVolume,
+    volume: Pick<HostVolume, 'directory'>,
     write: (bytes: Uint8Array) => Promise<void>,
     signal: AbortSignal,
   ): Promise<boolean>;
@@ -133,8 +139,10 @@ export interface Repository {
   remove(ids: readonly string[], signal: AbortSignal): Promise<void>;
   /** Removes the data that no snapshot needs. */
   prune(signal: AbortSignal): Promise<void>;
-  /** Writes the directory that `saveTree` stored into `target`, as its only entry. @throws ShoalError `corrupt` if the snapshot is damaged */
-  restore(id: string, target: string, signal: AbortSignal): Promise<void>;
+  /** Writes the directory that `saveTree` stored into `target`, as its only entry, or `only` one path of `entries`. @throws ShoalError `corrupt` if the snapshot is damaged */
+  restore(id: string, target: string, signal: AbortSignal, only?: string): Promise<void>;
+  /** Lists a path and what it holds. Paths start with a slash and the name of the directory that `saveTree` stored. */
+  entries(job: SnapshotPathJob, signal: AbortSignal): AsyncIterable<SnapshotEntry>;
   dump(id: string, fileName: string, signal: AbortSignal): AsyncIterable<Uint8Array>;
 }
 

@@ -6,24 +6,28 @@ import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
 import { piecesOf } from '../../../proto/streams/join.ts';
 import { MoveChannel } from '../../../proto/streams/move-channel.ts';
-import type { ImportVolumeJob } from '../../../proto/gen/backups.ts';
+import type {
+  ImportVolumeJob,
+  ExportVolumeJob,
+  SnapshotPathJob,
+} from '../../../proto/gen/backups.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';
 import type { ExportNote } from '../../../proto/http/volume-archives.ts';
-import { usedBy, type LocalCopies } from '../local-copies.ts';
+import { usedBy } from '../local-copies.ts';
 import { isHostPath } from '../users.ts';
-import { noSnapshot, type BackupPorts } from './port.ts';
+import { noSnapshot, type BackupPorts, type Repository } from './port.ts';
 import { requireEmpty } from './volume-restore.ts';
 import { fillWithin, requirePair, whileItFits } from './pair-filling.ts';
-import type { Clock } from '../../../common/ports/clock.ts';
+import { fillShadows, type FillParts } from './shadow-fill.ts';
 import { requireCommits } from '../task-databases.ts';
+import { walkSnapshot } from './snapshot-files.ts';
 
 /** Marks an engine volume that an import has created, so that it goes again if the import breaks off. */
 const createdLabel = 'shoal.created-by-import';
 
-interface VolumeArchivesParts extends Pick<BackupPorts, 'files' | 'archives'> {
-  readonly copies: LocalCopies;
-  readonly clock: Clock;
-}
+type Write = (bytes: Uint8Array) => Promise<void>;
+
+interface VolumeArchivesParts extends BackupPorts, FillParts {}
 
 /** The node's side of imports and exports. An import only stages its files: `VolumeRestore` swaps them in. */
 export class VolumeArchives {
@@ -63,11 +67,8 @@ export class VolumeArchives {
   }
 
   /** Sends the frames that `VolumeArchiveApi.exportVolume` describes. */
-  export(name: string, stream: ByteStream): Promise<void> {
+  export({ name, pauses }: ExportVolumeJob, stream: ByteStream): Promise<void> {
     const { copies, archives } = this.#parts;
-    const channel = new MoveChannel(stream);
-    const note = (value: ExportNote): Promise<void> =>
-      channel.sendMessage(encodeUtf8(JSON.stringify(value)));
     const options = { activity: 'exporting', preempt: false };
     return copies.hold(name, options, stream.signal, async ({ signal }) => {
       const volume = await this.#wholeCopy(name, signal);
@@ -75,23 +76,27 @@ export class VolumeArchives {
       const before = await copies.host.measure(volume, signal);
       // With clean pages, every later write changes a timestamp, also one through `mmap`.
       await copies.host.flush(volume, signal);
-      await note({ Size: before.sizeBytes });
-      const link = channel.beginPass();
-      let verdict: ExportNote;
-      try {
-        // A client that does not read must not keep the copy from a job that preempts this one.
-        const write = (bytes: Uint8Array): Promise<void> => awaitSignal(link.write(bytes), signal);
+      await sendArchive(stream, { Size: before.sizeBytes }, signal, async (write) => {
+        const note = pauses ? await this.#packCopy(volume, write, signal) : {};
+        if (note.Changed !== undefined) return note;
         const isSteady = await archives.pack(volume, write, signal);
         const after = await copies.host.measure(volume, signal);
-        verdict = { Changed: !isSteady || after.fingerprint !== before.fingerprint };
-      } catch (error) {
-        if (signal.aborted || !isShoalError(error)) throw error;
-        verdict = { Error: error.message };
-      }
-      await awaitSignal(
-        link.end().then(() => note(verdict)),
-        signal,
-      );
+        return { ...note, Changed: !isSteady || after.fingerprint !== before.fingerprint };
+      });
+    });
+  }
+
+  /** Like `export`, for one path of a snapshot, which keeps its place within the volume. */
+  async exportSnapshot(from: Repository, job: SnapshotPathJob, stream: ByteStream): Promise<void> {
+    const { signal } = stream;
+    let Size = 0;
+    const all = { ...job, isRecursive: true };
+    const top = await walkSnapshot(from, all, (entry) => (Size += entry.sizeBytes), signal);
+    await using scratch = await this.#parts.scratch(Size);
+    await sendArchive(stream, { Size, Snapshot: job.snapshot }, signal, async (write) => {
+      await from.restore(job.snapshot, scratch.path, signal, job.path && `${top.path}/${job.path}`);
+      const directory = scratch.path + (top.type === 'dir' ? top.path : '');
+      return { Changed: !(await this.#parts.archives.pack({ directory }, write, signal)) };
     });
   }
 
@@ -102,6 +107,28 @@ export class VolumeArchives {
     for (const { name } of (await copies.host.list(signal)).filter(isUnfilled))
       if (copies.activityOf(name) === undefined)
         await copies.hold(name, options, signal, () => this.#removeIfAbandoned(name, signal));
+  }
+
+  /** Sends nothing, and returns no `Changed`, if no container runs or the node cannot make a local copy. */
+  async #packCopy(volume: HostVolume, write: Write, outer: AbortSignal): Promise<ExportNote> {
+    const { shadows, writers, archives } = this.#parts;
+    if ((await writers.running([volume], outer)).length === 0) return {};
+    let [PausedMs, isSending] = [0, false];
+    try {
+      await using shadow = await shadows.open(volume, outer);
+      const signal = AbortSignal.any([outer, shadow.lost]);
+      const fill = { volume, shadow, survey: await shadows.survey(volume, 0, signal) };
+      await fillShadows(this.#parts, [fill], { ended: (ms) => (PausedMs = ms) }, signal);
+      isSending = true;
+      const send: Write = (bytes) => awaitSignal(write(bytes), signal);
+      return {
+        PausedMs,
+        Changed: !(await archives.pack({ directory: shadow.path }, send, signal)),
+      };
+    } catch (error) {
+      if (isSending || outer.aborted || !isShoalError(error)) throw error;
+      return { PausedMs, NoCopy: error.message };
+    }
   }
 
   async #prepare(
@@ -153,4 +180,24 @@ export class VolumeArchives {
 
 function isUnfilled({ labels, record, isEmpty, replaced }: HostVolume): boolean {
   return createdLabel in labels && record === undefined && isEmpty && replaced === undefined;
+}
+
+/** Sends `first`, what `pack` writes, and its verdict or its error. */
+async function sendArchive(
+  stream: ByteStream,
+  first: ExportNote,
+  signal: AbortSignal,
+  pack: (write: Write) => Promise<ExportNote>,
+): Promise<void> {
+  const channel = new MoveChannel(stream);
+  await channel.sendMessage(encodeUtf8(JSON.stringify(first)));
+  const link = channel.beginPass();
+  // A client that does not read must not keep the copy from a job that preempts this one.
+  const write: Write = (bytes) => awaitSignal(link.write(bytes), signal);
+  const verdict = await pack(write).catch((error: unknown) => {
+    if (signal.aborted || !isShoalError(error)) throw error;
+    return { Error: error.message };
+  });
+  await awaitSignal(link.end(), signal);
+  await awaitSignal(channel.sendMessage(encodeUtf8(JSON.stringify(verdict))), signal);
 }

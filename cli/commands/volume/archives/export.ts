@@ -11,6 +11,7 @@ import { adviseOnOutage } from '../../outage.ts';
 import { routeRequest } from '../../shoal-api.ts';
 import { type ArchiveArgs, explainOldDaemon } from './import.ts';
 import { TransferProgress } from './progress.ts';
+import { shortSnapshot } from '../render/volume-backups.ts';
 
 /** `volume export` */
 export async function runVolumeExport(
@@ -34,11 +35,12 @@ export async function runVolumeExport(
 /** Yields the archive, and throws at its end unless the node says that it counts. */
 async function* download(
   context: CommandContext,
-  { name, flags: { node, live } }: ArchiveArgs,
+  { name, flags: { node, live, snapshot, path } }: ArchiveArgs,
   progress: TransferProgress,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
-  const request = routeRequest('POST /shoal/volumes/export', { query: { name, node } });
+  const query = { name, node, snapshot, path, pause: live !== true };
+  const request = routeRequest('POST /shoal/volumes/export', { query });
   const response = await context.api
     .stream({ ...request, isSlow: true }, signal)
     .catch(explainOldDaemon)
@@ -51,9 +53,15 @@ async function* download(
     JSON.parse(decodeUtf8(await channel.nextMessage())) as ExportNote;
   let verdict: ExportNote;
   try {
-    const { Size = 0 } = await note();
-    yield* progress.count(`${name}: downloading`, Size, piecesOf(channel.beginPass()));
-    verdict = await note();
+    const { Size = 0, Snapshot } = await note();
+    if (Snapshot !== undefined) context.err(`Reading snapshot ${shortSnapshot(Snapshot)}.\n`);
+    // An older manager ignores the parameters, and sends the current data.
+    if (Snapshot === undefined && (snapshot ?? path) !== undefined)
+      verdict = { Error: 'this manager cannot read snapshots: upgrade it' };
+    else {
+      yield* progress.count(`${name}: downloading`, Size, piecesOf(channel.beginPass()));
+      verdict = await note();
+    }
   } catch (error) {
     if (!isShoalError(error) && !(error instanceof CliError)) throw error;
     verdict = {
@@ -65,8 +73,10 @@ async function* download(
   }
   if (verdict.Error !== undefined)
     throw new CliError(printable(`the export of ${name} failed: ${verdict.Error}`));
+  if (verdict.PausedMs) context.err(`The containers were paused for ${verdict.PausedMs} ms.\n`);
   if (verdict.Changed === false) return;
-  const changed = `volume ${printable(name)} was written to during the export, so the copy is not consistent`;
+  const why = verdict.NoCopy ? ` (${printable(verdict.NoCopy)})` : '';
+  const changed = `volume ${printable(name)} was written to during the export, so the copy is not consistent${why}`;
   if (live !== true)
     throw new CliError(
       `${changed}: scale its services to 0 first, or accept such a copy with --live`,

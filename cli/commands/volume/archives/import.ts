@@ -14,7 +14,9 @@ import { TransferProgress } from './progress.ts';
 export interface ArchiveArgs {
   readonly name: string;
   readonly path: string;
-  readonly flags: { readonly node?: string; readonly overwrite?: boolean; readonly live?: boolean };
+  readonly flags: Partial<
+    Record<'node' | 'snapshot' | 'path', string> & Record<'overwrite' | 'live', boolean>
+  >;
   readonly host: ArchiveHost;
 }
 

@@ -84,8 +84,9 @@ async function importFrom(path, { opened, staged, leftOut = [], ...fields } = {}
 /** Returns the warnings. Standard output is the file `stdout`. */
 async function exportTo(path, flags = {}, frames = (all) => all) {
   let warnings = '';
+  const job = { kind: 'exportVolume', value: { name: 'v', pauses: false } };
   const context = {
-    api: { stream: async () => frames(await node.exportVolume('v', signal)) },
+    api: { stream: async () => frames(await node.export(job, signal)) },
     sinks: { out: { write: async (bytes) => fs.appendFileSync(join(root, 'stdout'), bytes) } },
     clock,
     openScreen: () => undefined,
@@ -194,4 +195,10 @@ test('an export that is inconsistent or cut replaces nothing and leaves nothing 
   expect(() => sh('cat stdout | tar -t')).toThrow('tar:');
   expect(await exportTo('v.tar', { overwrite: true, live: true })).toContain('not consistent');
   expect(sh('tar -tf v.tar | sort')).toBe('./\n./a\n./b\n');
+});
+
+test('the current data of an older manager does not pass for a snapshot', async () => {
+  sh('mkdir -p volumes/v/_data');
+  await expect(exportTo('out', { snapshot: 'latest' })).rejects.toThrow('cannot read snapshots');
+  expect(sh('ls')).toBe('in\nvolumes\n');
 });

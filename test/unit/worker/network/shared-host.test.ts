@@ -7,6 +7,7 @@ import {
   ingress,
   front,
   back,
+  local,
   web,
   state,
   settleMs,
@@ -42,3 +43,18 @@ it.each([
     expect(writes().includes('add element ip shoal guarded_ports { 80, 443 }')).toBe(isKept);
   },
 );
+
+it('isolates a local task until it has ended, also after the managers have given it up', async () => {
+  const { apply, writes, isolated } = await serving();
+  const changes = () => writes().filter((line) => line.includes('isolated'));
+  await apply({
+    put: [{ ...web, members: web.members.map((one) => ({ ...one, isIsolated: true })) }],
+  });
+  expect(changes()).toEqual(['add element ip shoal isolated { 10.49.0.11, 10.50.0.11 }']);
+  isolated.push(local);
+  await apply({ remove: [web.serviceId] });
+  expect(changes()).toEqual([]);
+  isolated.pop();
+  await apply({ put: [web] });
+  expect(changes()).toEqual(['delete element ip shoal isolated { 10.49.0.11, 10.50.0.11 }']);
+});

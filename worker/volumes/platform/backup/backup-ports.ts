@@ -23,6 +23,7 @@ export function hostBackupPorts(engine: EngineConnection, directory: string): Ba
     storageHostOf,
     repository: (access) => new Restic(access, options),
     checker: (access) => new ResticChecker(new ResticRunner(access, options), checks),
+    scratch: (sizeBytes) => scratch.take(sizeBytes),
     clearScratch: () => scratch.removeLeftovers(),
     containers: new EngineBackupContainers({ ...engine, markerDirectory }),
     files: new HostBackupFiles(),

@@ -4,7 +4,11 @@ import { createInterface } from 'node:readline';
 import { numberOf, textOf, textsOf } from '../../../../common/platform/engine/parse.ts';
 import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
 import { awaitSignal } from '../../../../common/run/await-signal.ts';
-import type { ResticRepository } from '../../../../proto/gen/backups.ts';
+import type {
+  ResticRepository,
+  SnapshotEntry,
+  SnapshotPathJob,
+} from '../../../../proto/gen/backups.ts';
 import type {
   FileSource,
   Repository,
@@ -24,6 +28,7 @@ import { parseLine } from './restic-output.ts';
 import type { ResticProcess } from './restic-process.ts';
 import { ResticRunner, unreadable, type Outcome, type ResticOptions } from './restic-runner.ts';
 import { restoreSnapshot, stopAtDamage } from './restic-restore.ts';
+import { jsonLines } from '../../../../common/platform/engine/lines.ts';
 
 /** Keeps a command line well below the kernel's limit. */
 const idsPerCommand = 5000;
@@ -126,15 +131,27 @@ export class Restic implements Repository {
     return list?.map(readSnapshot).find((one) => one.id === id);
   }
 
-  async restore(id: string, target: string, signal: AbortSignal): Promise<void> {
-    await restoreSnapshot(this.#runner, { id, target }, signal);
+  async restore(id: string, target: string, signal: AbortSignal, only?: string): Promise<void> {
+    const flags = only ? ['--include', only.replaceAll(/[\\*?[\]]/g, String.raw`\$&`)] : [];
+    await restoreSnapshot(this.#runner, { id, target, flags }, signal);
   }
 
-  async *dump(id: string, fileName: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
-    await using restic = this.#runner.start(
-      ['dump', '--no-lock', '--quiet', id, `/${fileName}`],
-      signal,
-    );
+  async *entries(job: SnapshotPathJob, signal: AbortSignal): AsyncGenerator<SnapshotEntry> {
+    const args = ['ls', '--json', `--recursive=${job.isRecursive}`, job.snapshot, job.path];
+    for await (const line of jsonLines(this.#read(job.snapshot, args, signal))) {
+      const [path, type] = [textOf(line, 'path'), textOf(line, 'type')];
+      const modifiedMs = Math.max(0, Date.parse(textOf(line, 'mtime')) || 0);
+      if (path !== '') yield { path, type, sizeBytes: numberOf(line, 'size'), modifiedMs };
+    }
+  }
+
+  dump(id: string, fileName: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+    return this.#read(id, ['dump', id, `/${fileName}`], signal);
+  }
+
+  /** Streams the output of a command that reads snapshot `id`. */
+  async *#read(id: string, args: string[], signal: AbortSignal): AsyncGenerator<Uint8Array> {
+    await using restic = this.#runner.start([...args, '--no-lock', '--quiet'], signal);
     restic.stdin.end();
     using _watch = stopAtDamage(this.#runner, restic, id);
     try {

@@ -40,7 +40,7 @@ export class TarArchives implements Archives {
   }
 
   async pack(
-    { directory }: HostVolume,
+    { directory }: Pick<HostVolume, 'directory'>,
     write: (bytes: Uint8Array) => Promise<void>,
     signal: AbortSignal,
   ): Promise<boolean> {

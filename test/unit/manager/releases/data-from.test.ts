@@ -1,0 +1,207 @@
+import { expect, it } from 'vitest';
+
+import { checkPreviewSupport } from '../../../../cli/commands/stack/previews.ts';
+import { systemCalendar } from '../../../../common/platform/calendar.ts';
+import { ShoalError } from '../../../../common/pure/errors.ts';
+import { previewLabel } from '../../../../common/pure/previews.ts';
+import { admitService } from '../../../../manager/controlapi/services/admission.ts';
+import { CronDecider } from '../../../../manager/orchestrator/job/cron.ts';
+import { serviceKey } from '../../../../manager/orchestrator/slot/keys.ts';
+import { neededCapabilities } from '../../../../manager/scheduler/filters/capabilities.ts';
+import { restoreJob } from '../../../../manager/volumes/backup/restore-runner.ts';
+import { activeOperation, putOperation } from '../../../../manager/volumes/rules/changes.ts';
+import { NodeState, Table, VolumeOperationState } from '../../../../proto/gen/objects.ts';
+import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+
+const data = { type: 'volume', source: 'data', target: '/files' };
+const app = { volumes: [data] };
+const bind = (source, read_only = false) => ({
+  volumes: [data, { type: 'bind', source, target: '/host', read_only }],
+});
+const copying = { DataFrom: 'shop' };
+const staging = (options = {}, more = {}) => ({
+  name: 'staging',
+  volumes: { data: { name: 'staging_data' } },
+  options: { Checkpoint: 'off', ...options },
+  ...more,
+});
+const textOf = (notes) => notes.map(({ Message }) => Message).join('\n');
+
+/** Plays the leader's restores. */
+class Rig extends ReleasesRig {
+  jobs = [];
+  failsAt = 0;
+
+  override run(durationMs) {
+    super.run(durationMs);
+    for (const row of this.view.rows(Table.volumes).filter(activeOperation)) {
+      const end =
+        this.jobs.push(restoreJob(this.view, row, row.operation)) === this.failsAt
+          ? { state: VolumeOperationState.operationFailed, error: 'the disk is full' }
+          : { state: VolumeOperationState.operationDone };
+      this.fixture.change({ ops: [putOperation(row.id, { ...row.operation, ...end })] });
+    }
+  }
+
+  own(name) {
+    return this.view.services().find(({ current }) => current.spec.name === `staging_${name}`);
+  }
+
+  homeOf(name) {
+    return this.view.row(Table.volumes, name).home.nodeId;
+  }
+}
+
+async function production(services = { app }, volume = { name: 'shop_data' }) {
+  const rig = new Rig();
+  rig.imageVolumes = { 'db:1': ['/var/db'] };
+  rig.hostPaths = { n1: { '/srv/up': 'files' } };
+  expect((await rig.deploy(services, { volumes: { data: volume } })).State).toBe('succeeded');
+  return rig;
+}
+
+it('starts nothing until all volumes come from one checkpoint, also after a failure', async () => {
+  const services = { app, db: {} };
+  const rig = await production(services, { name: 'live-files' });
+  Object.assign(rig, { failsAt: 2, losesLeaders: true });
+  const { Plan, Failure } = await rig.deploy(
+    services,
+    staging({ ...copying, ExpiresSeconds: 3600 }),
+  );
+  expect(textOf(Plan.Warnings)).toMatch(/REAL data of shop, with the passwords/);
+  expect(Failure.Cause).toMatch(/was not copied to staging_.*disk is full/);
+  expect(textOf((await rig.plan({ app }, staging({ OneOff: {} }))).Errors)).toContain(
+    'not complete',
+  );
+  expect(rig.started).toHaveLength(2);
+
+  expect((await rig.deploy(services, staging())).State).toBe('succeeded');
+  const ids = rig.jobs.map(({ checkpointId }) => checkpointId);
+  expect(ids.map((id) => ids.indexOf(id))).toEqual([0, 0, 2, 2]);
+  for (const { name, sourceName, labels } of rig.jobs) {
+    expect(name).toBe(sourceName.replace('shop', 'staging').replace('live-files', 'staging_data'));
+    expect(rig.homeOf(name)).toBe(rig.homeOf(sourceName));
+    expect(labels.get(previewLabel)).toBeTruthy();
+  }
+  const again = await rig.plan(services, staging({ ...copying, ExpiresSeconds: 3600 }));
+  expect(again).toMatchObject({ Unchanged: true, Copy: { Volumes: [] } });
+  expect(textOf((await rig.plan(services, staging(copying))).Errors)).toContain('already has data');
+});
+
+it('stays isolated over updates, rollbacks and a removal, until each limit is lifted', async () => {
+  const rig = await production();
+  const networks = {
+    default: { name: 'staging_default' },
+    live: { name: 'shop_default', external: true },
+  };
+  const mail = {
+    deploy: { mode: 'replicated-job', labels: { 'shoal.cron.schedule': '* * * * *' } },
+  };
+  const services = { app: { ...app, networks: { default: null, live: null } }, mail };
+  const deploy = (options, more = {}) =>
+    rig.deploy({ ...services, ...more }, staging(options, { networks }));
+  const state = () => {
+    for (const _ of ['schedule', 'run']) {
+      rig.advance(61_000);
+      rig.apply(rig.ask(new CronDecider(systemCalendar), serviceKey(rig.own('mail').id)).sets);
+    }
+    const { task } = rig.own('app').current.spec;
+    return {
+      outbound: !task.isIsolated,
+      networks: task.networks.length > 1,
+      cron: rig.own('mail').job.runs.length > 0,
+    };
+  };
+  const expected = { outbound: false, networks: false, cron: false };
+  await deploy(copying);
+  await deploy({}, { extra: {} });
+  await rig.finish(await rig.api.stacks.rollBack(rig.caller, 'staging', {}));
+  expect(state()).toEqual(expected);
+
+  const {
+    id: ref,
+    current: { spec, version },
+  } = rig.own('app');
+  expect(neededCapabilities(rig.view, spec)).toContain('isolation');
+  const update = (change) =>
+    admitService(
+      rig.view,
+      { kind: 'update', ref, version, spec: { ...spec, task: { ...spec.task, ...change } } },
+      { calendar: systemCalendar },
+    );
+  expect(update({ isIsolated: false }).spec.task.isIsolated).toBe(true);
+  expect(() => update({ networks: rig.named('app').current.spec.task.networks })).toThrow(
+    '--allow networks',
+  );
+
+  await rig.api.stacks.remove(rig.caller, 'staging', false);
+  rig.run(1000);
+  await deploy({});
+  expect(state()).toEqual(expected);
+  for (const what of Object.keys(expected)) {
+    await deploy({ Allow: [what] });
+    expected[what] = true;
+    expect(state()).toEqual(expected);
+  }
+});
+
+const route = (path) => ({
+  'x-shoal': { route: { host: 'shop.test', port: 80, path, tls: 'off' } },
+});
+const port = { ports: [{ published: '81', target: 80, mode: 'host' }] };
+
+it.each([
+  ['share the volume shop_data', {}, {}, { volumes: { data: { name: 'shop_data' } } }],
+  ['share the writable host path /srv/up/a', bind('/srv/up/a')],
+  ['share the host shop.test', route('/admin')],
+  ['share port 81', port],
+  ["the host's sockets", bind('/var/run/docker.sock', true)],
+  ['only overlay networks', { network_mode: 'host' }],
+  ['only overlay networks', { network_mode: 'bridge' }],
+  ['only with its own containers', { network_mode: 'container:shop-app-1' }],
+  ['no data of its own that this project mounts', { volumes: [] }],
+  ['shpo is not deployed', {}, { DataFrom: 'shpo' }],
+  ['its own name', {}, { DataFrom: 'staging' }],
+  ['not "mail"', {}, { Allow: ['mail'] }],
+  ['staging is none', {}, { DataFrom: '', Allow: ['cron'] }],
+])('refuses a copy with "%s"', async (text, service, options = {}, more = {}) => {
+  const rig = await production({ app: { ...bind('/srv/up'), ...route('/'), ...port } });
+  const start = rig.start(
+    { app: { ...app, ...service } },
+    staging({ ...copying, ...options }, more),
+  );
+  await expect(start).rejects.toThrow(text);
+});
+
+it('refuses a target that exists or has data, and a source whose node is down', async () => {
+  const rig = await production();
+  const start = () => rig.start({ app }, staging(copying));
+  await rig.deploy({ app }, staging());
+  await expect(start()).rejects.toThrow('starts only a new one');
+  await rig.api.stacks.remove(rig.caller, 'staging', false);
+  await expect(start()).rejects.toThrow('volume staging_data exists');
+  rig.nodeState(rig.homeOf('shop_data'), NodeState.nodeDown);
+  await expect(start()).rejects.toThrow(/shop_data is on n., which is down/);
+});
+
+it("needs a token's grant for the source, and an operator's right to its volumes", async () => {
+  const rig = await production();
+  const errors = async (options) => textOf((await rig.plan({ app }, staging(options))).Errors);
+  rig.caller.authorizeSpec = async ({ task }) => {
+    if (task.container.mounts[0].source === 'shop_data')
+      throw new ShoalError('permissionDenied', 'guarded');
+  };
+  expect(await errors(copying)).toBe('--data-from: guarded');
+  const scope = { stacks: ['staging'], grants: [] };
+  Object.assign(rig.caller.context, { role: 'operator', scope });
+  expect(await errors(copying)).toContain('needs the grant data:shop');
+  scope.grants = ['data:shop'];
+  expect((await rig.deploy({ app }, staging(copying))).State).toBe('succeeded');
+  scope.grants = [];
+  expect(await errors({})).toBe('');
+  expect(await errors({ Allow: ['outbound'] })).toContain('needs the grant data:shop');
+});
+
+it('does not let an older manager deploy an ordinary stack instead', () => {
+  expect(() => checkPreviewSupport(copying, { Errors: [] })).toThrow('--data-from needs');
+});
