@@ -151,7 +151,7 @@ test('an automatic one needs reflinks or a small volume, and a fifth of the disk
   await expect(take('large', ['b4'], false)).rejects.toThrow(/^node b: .* without reflinks/);
   await take('cheap', ['b5'], false);
   expect(await nodes.b.shadows.kept()).toMatchObject([{ id: 'cheap', isDiskLow: false }]);
-  await allocate(cloned, '../other', '8300M');
+  await allocate(cloned, '../other', '8550M');
   expect(await nodes.b.shadows.kept()).toMatchObject([{ isDiskLow: true }]);
   await expect(take('full', ['b5'], false)).rejects.toThrow('more free disk space');
   await take('demanded', ['b4', 'b5']);
