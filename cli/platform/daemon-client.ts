@@ -245,7 +245,7 @@ function remoteHint(code: string): string {
   if (/CERT|SIGNATURE/.test(code))
     return '. Give the root CA that "shoal ca" prints, with "context create --ca" or SHOAL_CA_FILE';
   if (code === 'ECONNREFUSED' || code === 'ECONNRESET')
-    return '. Is it a manager, and does it run with --api-addr? For the package, set SHOAL_API_ADDR=0.0.0.0:2376 in /etc/default/shoal there, run "systemctl restart shoal", and open that port';
+    return '. Is it a manager, and does it serve the remote API? Turn that on with "shoal cluster up --api HOST", or with --api-addr of the daemon';
   return '';
 }
 

@@ -392,6 +392,12 @@ const groups = {
       },
     },
   },
+  api: {
+    page: 'remote-api.md',
+    feature: 'clusterApi',
+    on: 'cluster',
+    labels: { api: { name: 'shoal.api', values: ['on', 'off'], default: 'off' } },
+  },
   logs: {
     page: 'operations.md#container-logs',
     feature: 'diskCare',
@@ -438,6 +444,7 @@ export const rebootLabel: string = groups.node.labels.reboot.name;
 export const replacesLabel: string = groups.successors.labels.replaces.name;
 export const renewExpiredLabel: string = groups.cluster.labels.renewExpired.name;
 export const diskThresholdLabel: string = groups.disk.labels.threshold.name;
+export const apiLabel: string = groups.api.labels.api.name;
 export const rotateLogsLabel: string = groups.logs.labels.rotate.name;
 
 export const knownLabels: readonly KnownLabel[] = Object.values<Group>(groups).flatMap(

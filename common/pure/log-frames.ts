@@ -2,9 +2,9 @@ import { concatBytes } from './bytes.ts';
 
 /**
  * The stream that a log frame belongs to. `failure` carries the sender's error text when it aborts
- * the log.
+ * the log. `gap` is Shoal's own, and says which lines are gone.
  */
-export type LogSource = 'stdout' | 'stderr' | 'failure';
+export type LogSource = 'stdout' | 'stderr' | 'failure' | 'gap';
 
 /** One frame of a container's output. */
 export interface LogFrame {
@@ -15,7 +15,7 @@ export interface LogFrame {
 
 /** Size of a frame header: the stream id, three zeros, and the big-endian length. */
 const headerBytes = 8;
-const sources: readonly LogSource[] = ['stdout', 'stdout', 'stderr', 'failure'];
+const sources: readonly LogSource[] = ['stdout', 'stdout', 'stderr', 'failure', 'gap'];
 
 /**
  * Parses Docker's multiplexed stream format, which containers without a TTY use. Input chunks may
@@ -23,11 +23,13 @@ const sources: readonly LogSource[] = ['stdout', 'stdout', 'stderr', 'failure'];
  */
 export class LogFrames {
   readonly #frameBytesMax: number;
+  readonly #hasGaps: boolean;
   readonly #pending = new ByteQueue();
   #header: Uint8Array | undefined;
 
   /** @param frameBytesMax the longest frame that is accepted */
-  constructor(frameBytesMax: number) {
+  constructor(frameBytesMax: number, { hasGaps = false }: { readonly hasGaps?: boolean } = {}) {
+    this.#hasGaps = hasGaps;
     this.#frameBytesMax = frameBytesMax;
   }
 
@@ -50,6 +52,7 @@ export class LogFrames {
       const source = sourceOf(this.#header);
       const length = lengthOf(this.#header);
       if (source === undefined || length > this.#frameBytesMax) return undefined;
+      if (source === 'gap' && !this.#hasGaps) return undefined;
       const bytes = this.#pending.take(length);
       if (bytes === undefined) return frames;
       frames.push({ source, bytes });

@@ -59,3 +59,6 @@ function isHostIpv6(groups: readonly number[]): boolean {
   const [first = 0] = groups;
   return first < 0xff00 && groups.some((group) => group !== 0);
 }
+
+/** The port of the remote API that `cluster up --api` turns on. */
+export const defaultApiPort = 2376;

@@ -11,12 +11,3 @@ export function boundedWarnings(warnings: readonly string[]): readonly string[] 
   const omitted = warnings.length - shown.length;
   return omitted === 0 ? lines : [...lines, `${omitted} more: run "docker info" on the node`];
 }
-
-/** A node's warning about one of its tasks. Its opening is a stored format, which `isTaskWarningOf` reads. */
-export function taskWarning(serviceName: string, slot: number, fault: string): string {
-  return `task ${serviceName}${slot > 0 ? `.${slot}` : ''} ${fault}`;
-}
-
-export function isTaskWarningOf(serviceName: string, warning: string): boolean {
-  return /^task (\S+?)(?:\.\d+)? /.exec(warning)?.[1] === serviceName;
-}

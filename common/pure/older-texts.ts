@@ -57,7 +57,7 @@ export function blamedTaskIn(message: string): string | undefined {
   return /failure or early termination of task (\w+)/.exec(message)?.[1];
 }
 
-/** The code of a failed volume operation, from an error without the field `isLasting`. */
+/** The code of a failed volume operation that was stored without one. */
 export function operationErrorCode(error: string): 'cancelled' | 'damaged' | 'lasting' | 'failed' {
   if (/^(?:it was )?cancelled/.test(error)) return 'cancelled';
   if (/snapshot \w+ is damaged/.test(error)) return 'damaged';
@@ -97,6 +97,11 @@ export function refusalCode(text: string): string | undefined {
   if (text.includes('update out of sequence')) return 'outOfSequence';
   if (text.startsWith('Swarm is encrypted')) return 'locked';
   return text.startsWith('This node is not a swarm manager. Use') ? 'notInSwarm' : undefined;
+}
+
+/** For a node's warning below level 5, which has no `taskWarnings`. */
+export function isTaskWarningOf(serviceName: string, warning: string): boolean {
+  return /^task (\S+?)(?:\.\d+)? /.exec(warning)?.[1] === serviceName;
 }
 
 /** What follows `waits` for a reason with which the scheduler holds tasks back; undefined for any other reason. */

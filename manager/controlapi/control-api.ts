@@ -40,7 +40,7 @@ import { storedUnlockKey, type UnlockKeySync } from '../ca/unlock-key.ts';
 import type { CallBroker } from '../agents/calls/call-broker.ts';
 import type { RouteCertificates } from '../https/route-certificates.ts';
 import type { LogBroker } from '../agents/logbroker/log-broker.ts';
-import { logTarget } from './services/log-target.ts';
+import { logRequest } from './services/log-target.ts';
 import type { ProposerPort } from '../proposer/port.ts';
 import type { StoreView } from '../store/view.ts';
 import type { LocationGuard } from '../volumes/backup/location-guard.ts';
@@ -113,6 +113,9 @@ import { checkDataFits } from './volumes/standby-fit.ts';
 import { timelineFor } from './scope/scoped-releases.ts';
 import { keepMachineChange } from './nodes/keep-machine.ts';
 import { VariableControl } from './variables/variable-control.ts';
+import { logGaps } from './services/log-gaps.ts';
+import { apiLabel } from '../../common/pure/labels.ts';
+import { checkFeatureLevel } from './validate/labels.ts';
 
 export interface ControlApiParts
   extends ManagersSeen, DaemonFacts, TrafficParts, Pick<StackParts, 'pendingView'> {
@@ -245,6 +248,7 @@ export class ControlApi implements ClusterApi {
     );
     const keyBefore = storedUnlockKey(proposer.view);
     await submitChange(this.#parts, context, (view) => {
+      if (spec.labels.has(apiLabel)) checkFeatureLevel(view, 'clusterApi', `${apiLabel} needs`);
       const change = updateClusterChange(requireCluster(view), version, spec);
       return withCaUpdate(change, view, { ...ca, spec, rotations, prepared });
     });
@@ -480,8 +484,12 @@ export class ControlApi implements ClusterApi {
     selector: LogSelector,
     options: LogOptions,
   ): AsyncIterable<readonly LogMessage[]> {
-    const target = await this.#read(context, (view) => logTarget(view, selector));
-    yield* this.#parts.logs.read(target, options, context.signal);
+    const { logs, proposer } = this.#parts;
+    const request = await this.#read(context, (view) => logRequest(view, selector, options));
+    const read = (how: LogOptions): AsyncIterable<readonly LogMessage[]> =>
+      logs.read(request.target, how, context.signal);
+    if (options.namesGaps === true) yield await logGaps(proposer.view, request, read);
+    yield* read(request.options);
   }
 
   async #read<Result>(context: RequestContext, read: (view: StoreView) => Result): Promise<Result> {

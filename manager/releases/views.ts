@@ -72,6 +72,7 @@ export function stackDetails(view: StoreView, name: string): http.Stack | undefi
     ...stackSummary(view, name, services),
     Releases: stack ? releases.map((one) => releaseSummary(view, stack, one)).toReversed() : [],
     Origin: originOf(stack?.memory.origin),
+    NoteDigests: stack?.memory.noteDigests,
     PathClasses: Object.fromEntries(stack?.memory.pathClasses ?? []),
     Volumes: [...new Set([...volumesOfStack(view, name), ...seeded])].toSorted(compareText),
   };
@@ -129,7 +130,9 @@ function releaseSummary(view: StoreView, stack: StackRow, release: Release): htt
 }
 
 function originOf(origin: StackOrigin | undefined): http.StackOrigin | undefined {
-  return origin && { Remote: origin.remote, Path: origin.path, Commit: origin.commit || undefined };
+  if (origin === undefined) return undefined;
+  const { remote, path, commit, isDirty } = origin;
+  return { Remote: remote, Path: path, Commit: commit || undefined, Dirty: isDirty || undefined };
 }
 
 function failureOf({ service, cause, timedOut, taskIds }: ReleaseFault): http.ReleaseFailure {

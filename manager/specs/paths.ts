@@ -9,6 +9,7 @@ import { hasFeature } from '../store/levels.ts';
 import { compareText } from '../store/order.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
+import { deviceWith } from '../../common/pure/host-formats.ts';
 
 type Described = Pick<NodeRow, 'status'>;
 
@@ -128,9 +129,13 @@ export function seemsBehindNat(node: Described, other: Described): boolean {
 }
 
 export function deviceOf(node: Described): string | undefined {
-  const prefix = `address ${addressOf(node)} of `;
-  const texts = node.status.description?.hostNetworks.map(({ description }) => description);
-  return texts?.find((text) => text.startsWith(prefix))?.slice(prefix.length);
+  return deviceWith(node.status.description?.hostNetworks, addressOf(node));
+}
+
+/** True when the node reports the address as one of its own. Nodes report no loopback and no IPv6 address. */
+export function hasAddress({ status: { description } }: NodeRow, address: string): boolean {
+  const { dataPathAddress, hostNetworks } = description ?? {};
+  return dataPathAddress === address || deviceWith(hostNetworks, address) !== undefined;
 }
 
 export function addressOf({ status }: Described): string {

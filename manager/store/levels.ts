@@ -189,6 +189,12 @@ export const featureLevel = {
   nodeMachines: 5,
   /** A silent node is suspect before it is given up, and a node reports what impairs it. */
   nodeHealth: 5,
+  /** A node names the tasks that its warnings are about. */
+  taskWarnings: 5,
+  /** A stack remembers the notes of its last deploy, and a release whether it had uncommitted changes. */
+  deployNotes: 5,
+  /** The managers serve the remote API while the cluster has the label `shoal.api`. */
+  clusterApi: 5,
   /** A release's default deadline moves, and a deploy without changes withdraws a release that was rolled back. */
   patientReleases: 5,
   /** The leader carries out `compose stop`, `start`, `restart` and `down`. */

@@ -61,15 +61,16 @@ export interface DaemonConfig {
    * address.
    */
   readonly isMetricsAddrGiven: boolean;
-  /** Undefined without `--api-addr`. */
-  readonly remoteApi: RemoteApiConfig | undefined;
+  readonly remoteApi: RemoteApiConfig;
   /** Undefined without `--nats-url`. */
   readonly nats: NatsSettings | undefined;
   readonly logLevel: LogLevel;
 }
 
 /** The TLS listener of the API. */
-interface RemoteApiConfig extends TcpAddress {
+interface RemoteApiConfig {
+  /** Undefined without `--api-addr`. */
+  readonly address: TcpAddress | undefined;
   /** Further host names and IP addresses for its certificate. */
   readonly names: readonly string[];
   /** Absolute paths of the operator's own certificate chain and key. */
@@ -402,14 +403,9 @@ function parseAddress({ text, name }: Given): TcpAddress {
   return Object.freeze({ host, port });
 }
 
-function parseRemoteApi(give: (flag: FlagName) => Given): RemoteApiConfig | undefined {
+function parseRemoteApi(give: (flag: FlagName) => Given): RemoteApiConfig {
   const [address, names] = [give('--api-addr'), give('--api-names')];
   const [cert, key] = [give('--api-cert'), give('--api-key')];
-  if (address.text === '') {
-    const stray = [names, cert, key].find(({ text }) => text !== '');
-    if (stray !== undefined) throw refusal(stray.name, `${stray.name} needs --api-addr`);
-    return undefined;
-  }
   if ((cert.text === '') !== (key.text === ''))
     throw refusal(cert.name, 'give both --api-cert and --api-key, or neither');
   const list = names.text === '' ? [] : names.text.split(',').map((name) => name.trim());
@@ -417,7 +413,8 @@ function parseRemoteApi(give: (flag: FlagName) => Given): RemoteApiConfig | unde
   if (wrong !== undefined)
     throw refusal(names.name, `${names.name} "${wrong}" is not a host name or an IP address`);
   const files = cert.text === '' ? undefined : { cert: resolve(cert.text), key: resolve(key.text) };
-  return Object.freeze({ ...parseAddress(address), names: list, files });
+  const given = address.text === '' ? undefined : parseAddress(address);
+  return Object.freeze({ address: given, names: list, files });
 }
 
 const logLevels: readonly string[] = ['error', 'warn', 'info', 'debug'] satisfies LogLevel[];

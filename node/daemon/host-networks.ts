@@ -4,6 +4,7 @@ import { isShoalDevice } from '../../common/pure/data-plane.ts';
 import { formatIpv4, parseIpv4 } from '../../common/pure/ipv4.ts';
 import { newHostNetwork, type HostNetwork } from '../../proto/gen/objects.ts';
 import type { Interfaces } from './addresses.ts';
+import { addressDescription } from '../../common/pure/host-formats.ts';
 
 /**
  * Files that list the host's DNS servers. The second names those behind systemd-resolved's loopback
@@ -65,7 +66,7 @@ function addressesOf(interfaces: Interfaces): HostNetwork[] {
   return Object.entries(interfaces)
     .filter(([device]) => !isShoalDevice(device))
     .flatMap(([device, addresses = []]) =>
-      addresses.flatMap(({ address }) => single(address, `address ${address} of ${device}`)),
+      addresses.flatMap(({ address }) => single(address, addressDescription(address, device))),
     );
 }
 

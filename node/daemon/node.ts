@@ -71,6 +71,8 @@ export interface NodeParts extends Omit<
 
 /** The local node: its lifecycle state, its identity, and its worker and manager roles. */
 export class Node implements NodeControl, AsyncDisposable {
+  /** Why the remote API that the cluster asks for is not served. */
+  readonly apiWarnings: string[] = [];
   readonly #parts: NodeParts;
   readonly #identityFile: IdentityFile;
   readonly #unfinished: UnfinishedMark;
@@ -178,7 +180,7 @@ export class Node implements NodeControl, AsyncDisposable {
 
   /** The warnings that the managers get. That of a missing manager would reach them only once it is over. */
   #sharedWarnings(): readonly string[] {
-    return [...this.#shortage(), ...(this.#roles?.warnings ?? [])];
+    return [...this.#shortage(), ...this.apiWarnings, ...(this.#roles?.warnings ?? [])];
   }
 
   /** The cluster's networks as the worker last received them. */

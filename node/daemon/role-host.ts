@@ -183,6 +183,7 @@ export async function startHostWorker(
       levelMax: newestLevel,
       shoalVersion: parts.version,
       warnings: warnings.reported,
+      taskWarnings: warnings.onlyReported(description.taskWarnings),
     }),
   });
   const changed = (): void => {

@@ -19,6 +19,11 @@ export class WarningWatch {
     return this.#state.reported;
   }
 
+  /** Applies the delay and the limit of `reported` to warnings that have keys. */
+  onlyReported(warnings: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+    return new Map([...warnings].filter(([, text]) => this.reported.includes(text)));
+  }
+
   /** @throws the signal's reason once `signal` aborts */
   async run(changed: () => void, signal: AbortSignal): Promise<void> {
     for (;;) {

@@ -27,8 +27,9 @@ const multiplexedSinceMinor = 42;
 
 /**
  * Stream ids in log frame headers. `system` carries a daemon error, and clients stop reading at it.
+ * `gap` is not Docker's, and goes only to a client that asks with `gaps`.
  */
-const frameSources = { stdout: 1, stderr: 2, system: 3 } as const;
+const frameSources = { stdout: 1, stderr: 2, system: 3, gap: 4 } as const;
 const frameHeaderBytes = 8;
 
 /** The output format of log lines. */
@@ -63,7 +64,8 @@ export async function logReply(
   const { selector, tty } = await withStallLimit(deadline, (signal) =>
     find({ ...context, signal }),
   );
-  const options = { ...streams, ...rangeParameters(request.query), filter };
+  const gaps = !tty && flagParameter(request.query, 'gaps') && { namesGaps: true };
+  const options = { ...streams, ...rangeParameters(request.query), ...gaps, filter };
   if (options.follow && filter?.until)
     throw new ShoalError('invalidArgument', 'logs cannot be followed until a time');
   const form = {
@@ -157,6 +159,7 @@ class LogWriter {
 
   #message(message: LogMessage): readonly Uint8Array[] {
     if (message.kind === 'line') return this.#line(message);
+    if (message.kind === 'gap') return this.#frame('gap', noBytes, encodeText(message.reason));
     if (this.#options.follow) return this.#notice(message);
     if (this.#missing.length < limits.logNotices) this.#missing.push(missingText(message));
     return [];

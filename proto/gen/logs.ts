@@ -208,6 +208,11 @@ export interface LogRead {
    */
   readonly text: string;
   readonly until: string;
+  /**
+   * Return only the log's first line, and only if it is after `since` and the log has filled its
+   * files. `tail` is 0, so older nodes return nothing.
+   */
+  readonly findsRotation: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -226,6 +231,7 @@ export function newLogRead(fields: Partial<LogRead> = {}): LogRead {
     sequence: fields.sequence ?? 0,
     text: fields.text ?? '',
     until: fields.until ?? '',
+    findsRotation: fields.findsRotation ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -254,10 +260,11 @@ export function writeLogRead(writer: Writer, value: LogRead): void {
   if (value.sequence !== 0) writer.uint64(72, value.sequence, 'LogRead.sequence');
   if (value.text !== '') writer.string(1042, value.text);
   if (value.until !== '') writer.string(1050, value.until);
+  if (value.findsRotation) writer.bool(6960, value.findsRotation);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const logReadFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 130, 131];
+const logReadFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 130, 131, 870];
 
 export function readLogRead(reader: Reader): LogRead {
   const value: Draft<LogRead> = {
@@ -272,6 +279,7 @@ export function readLogRead(reader: Reader): LogRead {
     sequence: 0,
     text: '',
     until: '',
+    findsRotation: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -309,6 +317,9 @@ export function readLogRead(reader: Reader): LogRead {
         break;
       case 1050:
         value.until = reader.string('until');
+        break;
+      case 6960:
+        value.findsRotation = reader.bool('findsRotation');
         break;
       default:
         unknown = reader.skip(tag, logReadFields, unknown);

@@ -1891,6 +1891,8 @@ export interface NodeDescription {
   readonly listeners: HostListeners | undefined;
   /** Level 5. */
   readonly impairment: Impairment;
+  /** The warnings about tasks that take no connections, by task id. They need the feature `taskWarnings`. */
+  readonly taskWarnings: ReadonlyMap<string, string>;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1931,6 +1933,7 @@ export function newNodeDescription(fields: Partial<NodeDescription> = {}): NodeD
     standby: fields.standby,
     listeners: fields.listeners,
     impairment: fields.impairment ?? Impairment.unimpaired,
+    taskWarnings: fields.taskWarnings ?? noEntries,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2029,10 +2032,11 @@ export function writeNodeDescription(writer: Writer, value: NodeDescription): vo
     writer.finish(mark);
   }
   if (value.impairment !== Impairment.unimpaired) writer.int32(4640, value.impairment, 'NodeDescription.impairment');
+  writer.stringMap(6962, value.taskWarnings);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 48, 70, 80, 95, 140, 300, 430, 580];
+const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 48, 70, 80, 95, 140, 300, 430, 580, 870];
 
 export function readNodeDescription(reader: Reader): NodeDescription {
   const value: Draft<NodeDescription> = {
@@ -2069,6 +2073,7 @@ export function readNodeDescription(reader: Reader): NodeDescription {
     standby: undefined,
     listeners: undefined,
     impairment: Impairment.unimpaired,
+    taskWarnings: noEntries,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2208,6 +2213,9 @@ export function readNodeDescription(reader: Reader): NodeDescription {
       }
       case 4640:
         value.impairment = reader.int32('impairment') as Impairment;
+        break;
+      case 6962:
+        value.taskWarnings = reader.stringEntry('taskWarnings', value.taskWarnings);
         break;
       default:
         unknown = reader.skip(tag, nodeDescriptionFields, unknown);
@@ -3229,7 +3237,7 @@ export function readNodeCertificate(reader: Reader): NodeCertificate {
 export interface HostNetwork {
   /** CIDR; an address or a resolver is a /32. */
   readonly subnet: string;
-  /** For messages: `route 10.0.0.0/24 dev eth0`, `address 10.0.0.11 of eth0`, `resolver 10.0.0.2`. */
+  /** A stored format: `route 10.0.0.0/24 dev eth0`, `address 10.0.0.11 of eth0`, `resolver 10.0.0.2`. */
   readonly description: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -7845,6 +7853,8 @@ export interface StackMemory {
   readonly data: StackData | undefined;
   /** Present if the stack began on a copy of another's data. It ends with the volumes. Needs the feature `checkpoints`. */
   readonly copy: StackCopy | undefined;
+  /** Digests of the client's notes on the last deploy. They need the feature `deployNotes`. */
+  readonly noteDigests: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -7859,6 +7869,7 @@ export function newStackMemory(fields: Partial<StackMemory> = {}): StackMemory {
     pathStates: fields.pathStates ?? noEntries,
     data: fields.data,
     copy: fields.copy,
+    noteDigests: fields.noteDigests ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -7895,10 +7906,11 @@ export function writeStackMemory(writer: Writer, value: StackMemory): void {
     writeStackCopy(writer, value.copy);
     writer.finish(mark);
   }
+  for (const item of value.noteDigests) writer.string(6962, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const stackMemoryFields: readonly number[] = [1, 2, 3, 150, 151, 740, 840];
+const stackMemoryFields: readonly number[] = [1, 2, 3, 150, 151, 740, 840, 870];
 
 export function readStackMemory(reader: Reader): StackMemory {
   const value: Draft<StackMemory> = {
@@ -7909,6 +7921,7 @@ export function readStackMemory(reader: Reader): StackMemory {
     pathStates: noEntries,
     data: undefined,
     copy: undefined,
+    noteDigests: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -7944,6 +7957,9 @@ export function readStackMemory(reader: Reader): StackMemory {
         reader.leave(outerEnd);
         break;
       }
+      case 6962:
+        value.noteDigests = reader.added('noteDigests', value.noteDigests, reader.string('noteDigests'));
+        break;
       default:
         unknown = reader.skip(tag, stackMemoryFields, unknown);
     }
@@ -13839,6 +13855,8 @@ export interface StackOrigin {
   /** The project's directory within the repository. Empty for its root. */
   readonly path: string;
   readonly commit: string;
+  /** The project had uncommitted changes. It needs the feature `deployNotes`. */
+  readonly isDirty: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -13849,6 +13867,7 @@ export function newStackOrigin(fields: Partial<StackOrigin> = {}): StackOrigin {
     remote: fields.remote ?? '',
     path: fields.path ?? '',
     commit: fields.commit ?? '',
+    isDirty: fields.isDirty ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -13869,16 +13888,18 @@ export function writeStackOrigin(writer: Writer, value: StackOrigin): void {
   if (value.remote !== '') writer.string(10, value.remote);
   if (value.path !== '') writer.string(18, value.path);
   if (value.commit !== '') writer.string(26, value.commit);
+  if (value.isDirty) writer.bool(6960, value.isDirty);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const stackOriginFields: readonly number[] = [1, 2, 3];
+const stackOriginFields: readonly number[] = [1, 2, 3, 870];
 
 export function readStackOrigin(reader: Reader): StackOrigin {
   const value: Draft<StackOrigin> = {
     remote: '',
     path: '',
     commit: '',
+    isDirty: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -13892,6 +13913,9 @@ export function readStackOrigin(reader: Reader): StackOrigin {
         break;
       case 26:
         value.commit = reader.string('commit');
+        break;
+      case 6960:
+        value.isDirty = reader.bool('isDirty');
         break;
       default:
         unknown = reader.skip(tag, stackOriginFields, unknown);

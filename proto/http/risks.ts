@@ -17,6 +17,10 @@ export const riskKinds = {
     when: "A route has `allow` and no password, and another stack has a token. That list, or a list of load balancers, covers the addresses of the token's containers or of a node.",
     until: 'the service is removed, or such a list changes',
   },
+  'database-exposed': {
+    when: "A service runs the image of a known database, and publishes a port on every address. Published ports bypass the host's firewall.",
+    until: 'the service is removed, or those ports change',
+  },
   'database-no-volume': {
     when: 'A node has found the files of a database in a container, or a service runs the image of a known database, and no volume holds its data directory. A tmpfs or a disposable path counts as intended.',
     until: 'the service is removed',

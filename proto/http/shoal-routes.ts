@@ -68,7 +68,9 @@ type OfServices = { query: { services?: string | undefined } };
 type OfPort = { query: { target: string; port: number } };
 type SearchQuery = Partial<Record<'services' | 'grep' | 'since' | 'until', string>>;
 type LogsQuery = SearchQuery &
-  Partial<Record<'stdout' | 'stderr' | 'follow' | 'tail' | 'timestamps' | 'details', string>>;
+  Partial<
+    Record<'stdout' | 'stderr' | 'follow' | 'tail' | 'timestamps' | 'details' | 'gaps', string>
+  >;
 type RestoreQuery = Partial<
   Record<'listenAddr' | 'advertiseAddr' | 'dataPathAddr' | 'availability', string>
 >;
@@ -161,7 +163,7 @@ export const shoalRoutes = {
   'GET /shoal/stacks': reader as Route<readonly stacks.StackSummary[]>,
   /** One stack with its releases. A removed stack is found for as long as its volumes were kept. */
   'GET /shoal/stacks/:name': reader as Route<stacks.Stack>,
-  /** The logs of a stack's services, or of the comma-separated `services`, merged by time. `grep` keeps the lines that contain a text, in any case, and `until` those up to a time. Otherwise like `/services/{id}/logs`, but always with frame headers. */
+  /** The logs of a stack's services, or of the comma-separated `services`, merged by time. `grep` keeps the lines that contain a text, in any case, and `until` those up to a time. Otherwise like `/services/{id}/logs`, but always with frame headers. With `gaps`, frames of stream 4 say which lines are gone. */
   'GET /shoal/stacks/:name/logs': { role: 'read-only' } as Route<Uint8Array, { query: LogsQuery }>,
   /** The newest 1,000 of those lines as JSON, with the count of all and the nodes that did not respond. A search ends after 30 s. */
   'GET /shoal/stacks/:name/logs/search': { role: 'read-only' } as Route<
@@ -179,6 +181,11 @@ export const shoalRoutes = {
   'POST /shoal/stacks/:name/releases': operator as Post<stacks.DeployRequest, stacks.ReleaseStart>,
   /** The progress or verdict of the release with that number. It is cheap enough to poll. */
   'GET /shoal/stacks/:name/releases/:number': reader as Route<stacks.ReleaseStatus>,
+  /** The stack's logs, of only that release's tasks and time. */
+  'GET /shoal/stacks/:name/releases/:number/logs': { role: 'read-only' } as Route<
+    Uint8Array,
+    { query: LogsQuery }
+  >,
   /** Returns to an earlier release. Without `To`, it makes a running release fail, and returns that one's number. */
   'POST /shoal/stacks/:name/rollback': operator as Post<
     stacks.RollbackRequest,

@@ -26,6 +26,8 @@ export interface StackOrigin {
   /** The project's directory within the repository. Empty for its root. */
   readonly Path: string;
   readonly Commit?: string | undefined;
+  /** True if the project's directory had uncommitted changes or untracked files. */
+  readonly Dirty?: boolean | undefined;
 }
 
 /** An absolute path that a release begins to mount. */
@@ -50,6 +52,8 @@ export interface DeployRequest extends ReleaseRequest, ReleaseOptions {
   /** For a one-off and its plan, whose request has exactly one service. It needs the admin role. */
   readonly OneOff?: OneOffOptions | undefined;
   readonly Origin?: StackOrigin | undefined;
+  /** Identifies the notes that the client has shown. The stack keeps 200 of at most 16 characters. */
+  readonly NoteDigests?: readonly string[] | undefined;
   /** True if only the project's folder names the stack. The plan then asks if the stack has another origin. */
   readonly NamedByFolder?: boolean | undefined;
   /** The class of each project path. The stack adds them to those that it remembers. */
@@ -158,6 +162,8 @@ export interface PlanNote {
   readonly Message: string;
   /** In a note about an image that its registry has not confirmed: the image, or empty if some nodes have it. */
   readonly MissingImage?: string | undefined;
+  /** In an error about a volume's label. */
+  readonly Label?: { readonly Volume: string; readonly Name: string } | undefined;
 }
 
 /** Services that need each other on one node. Those of other stacks have their full names. */
@@ -287,6 +293,8 @@ export interface Stack extends StackSummary {
   /** The last known origin, without a commit. */
   readonly Origin?: StackOrigin | undefined;
   readonly PathClasses: Readonly<Record<string, string>>;
+  /** Those of the last deploy that made a release. */
+  readonly NoteDigests?: readonly string[] | undefined;
   /** The volumes that a removal with `volumes` deletes. */
   readonly Volumes: readonly string[];
   /** Absent before 0.4.0. */

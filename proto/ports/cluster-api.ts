@@ -177,6 +177,8 @@ export type LogSelector =
       readonly refs: readonly string[];
       /** Also follows the services that this stack gets later: those with these short or full names, or all if there are none. */
       readonly later?: { readonly stack: string; readonly names: readonly string[] };
+      /** Only the tasks and the time of this release of that stack. */
+      readonly release?: number | undefined;
     };
 
 export interface LogOptions {
@@ -191,7 +193,11 @@ export interface LogOptions {
    * in full.
    */
   readonly tail: number | undefined;
-  /** Selects among the lines that `since` and `tail` leave. */
+  /** Begins with a `gap` for each part of the requested time whose lines are gone. */
+  readonly namesGaps?: boolean;
+  /** See `LogRead.findsRotation`. */
+  readonly findsRotation?: boolean;
+  /** `tail` counts the lines that pass it. */
   readonly filter?: LogFilter | undefined;
 }
 
@@ -230,7 +236,7 @@ export interface LogLineMessage extends LogOrigin {
 export type LogMessage =
   | LogLineMessage
   | ({ readonly kind: 'nodeMissing' } & LogOrigin)
-  | ({ readonly kind: 'taskMissing'; readonly reason: string } & LogOrigin);
+  | ({ readonly kind: 'taskMissing' | 'gap'; readonly reason: string } & LogOrigin);
 
 /**
  * The cluster operations behind the Docker API, served by the manager in this process. A node

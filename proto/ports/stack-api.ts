@@ -51,6 +51,7 @@ export interface Project {
   /** Present if the only service is to run as a one-off. */
   readonly oneOff?: OneOffOptions | undefined;
   readonly origin?: StackOrigin | undefined;
+  readonly noteDigests?: readonly string[] | undefined;
   readonly isNamedByFolder?: boolean;
   readonly pathClasses: ReadonlyMap<string, string>;
   readonly pathStates: ReadonlyMap<string, string>;

@@ -54,6 +54,8 @@ export interface TokenApi {
   find(credential: Credential): TokenView | undefined;
   /** Like `find`, but linearizable: a token that was removed before the call is not found. */
   verify(credential: Credential, signal: AbortSignal): Promise<TokenView | undefined>;
+  /** True while the cluster's label turns the remote API on, by this manager's own state. */
+  isApiOn(): boolean;
   /** PEM of the root CA that `signServer` signs with now. */
   rootPem(): string;
   /** Signs a server certificate, which is no node certificate. Returns the chain as PEM. */

@@ -98,7 +98,7 @@ beforeEach(({ onTestFailed, skip }) => {
 
 describe('the package', { timeout: 600_000 }, () => {
   test('makes an encrypted cluster of three managers over ssh', async () => {
-    expect(await must(`shoal cluster up --yes ${hosts()}`)).toContain('Checks of 3 nodes');
+    expect(await must(`shoal cluster up --yes --api ${hosts()}`)).toContain('Checks of 3 nodes');
     expect((await must('shoal encryption status')).match(/^s\d .* encrypted/gm)).toHaveLength(3);
     expect(await must('shoal node ls --format {{.Hostname}}:{{.ManagerStatus}}')).toMatch(
       /^s1:\w+\ns2:\w+\ns3:\w+$/,
@@ -134,12 +134,9 @@ describe('the package', { timeout: 600_000 }, () => {
   });
 
   test('locks a manager at its restart, and unlocks it later', async () => {
-    // The same restart turns on the remote API for the next step.
     await running[0].must('docker -H unix:///run/shoal.sock swarm update --autolock=true');
     unlockKey = await must('shoal unlock-key -q');
-    await running[0].must(
-      'echo SHOAL_API_ADDR=0.0.0.0:2376 >>/etc/default/shoal; systemctl restart shoal',
-    );
+    await running[0].must('systemctl restart shoal');
     // Release 0.3.0 could be unlocked only in the daemon's first three seconds.
     await sleep(5000);
     expect((await running[0].shoal('node', 'ls')).stderr).toContain('needs to be unlocked');
@@ -152,7 +149,8 @@ describe('the package', { timeout: 600_000 }, () => {
     const token = await must(
       'shoal ca >~/ca.pem; shoal token create -q --role operator --stack shop ci',
     );
-    const shoal = `SHOAL_HOST=tcp://${running[0].address}:2376 SHOAL_CA_FILE=~/ca.pem SHOAL_TOKEN=${token} shoal`;
+    // This manager has a firewall.
+    const shoal = `SHOAL_HOST=tcp://${running[1].address}:2376 SHOAL_CA_FILE=~/ca.pem SHOAL_TOKEN=${token} shoal`;
     // A pipeline builds on an engine of its own.
     const deploy = `DOCKER_HOST=unix://${running[0].engineSocket} ${shoal} deploy`;
     expect(await must(`echo two >version; ${deploy} 2>&1`)).toContain('succeeded');

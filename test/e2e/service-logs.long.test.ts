@@ -224,6 +224,42 @@ test("a stack's logs are merged with those of a terminal, and a verdict shows th
   const times = lines.map((line) => line.slice(0, line.indexOf(' ')));
   expect(times).toEqual(times.toSorted());
   expect(lines.map((line) => /talk_(.).*\| tick/.exec(line)?.[1]).join('')).toMatch(/(a+b+){10}/);
+  const failed = outputOf(await node.shoal('stack', 'logs', '--release', '2', 'talk'));
+  expect(new Set(failed.match(/^talk_./gm))).toEqual(new Set(['talk_a']));
+}, 180_000);
+
+test('logs are selected by matches and by release, and name what rotation has deleted', async () => {
+  await loadBusyboxImage(engine.socketPath);
+  await using node = await ShoalNode.start(engine);
+  outputOf(await node.shoal('init'));
+  const file = join(node.directory, 'compose.yaml');
+  const service = (script) => ({
+    image: busyboxImage,
+    pull_policy: 'never',
+    stop_signal: 'KILL',
+    command: ['sh', '-c', `${script}; sleep 600`],
+    logging: { driver: 'json-file', options: { 'max-size': '10k', 'max-file': '2' } },
+  });
+  for (const word of ['one', 'two']) {
+    const web = service(`seq 20 | sed "s/^/${word} denied /"; seq 5`);
+    const services = {
+      web,
+      loud: service('echo; sleep 5; seq 1000'),
+      late: service('sleep 5; echo'),
+    };
+    await writeFile(file, JSON.stringify({ name: 'ask', services }));
+    outputOf(await node.shoal('deploy', '-f', file));
+  }
+  const logs = (line) => node.shoal('stack', 'logs', '--raw', 'ask', ...line.split(' '));
+  for (const [index, word] of ['one', 'two'].entries())
+    expect(await logs(`web --release ${index + 1} --grep denied -n 2`)).toMatchObject({
+      stdout: `${word} denied 19\n${word} denied 20`,
+      stderr: '',
+    });
+  const stderr = expect.stringMatching(/^Warning: logs of ask_loud before .* rotated them$/);
+  await expect
+    .poll(() => logs('--since 1h'), { timeout: 20_000 })
+    .toMatchObject({ code: 0, stderr });
 }, 180_000);
 
 async function say(how: 'say' | 'complain', word: string): Promise<void> {

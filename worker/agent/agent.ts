@@ -91,7 +91,7 @@ export interface AgentParts extends ManagerWatchParts {
   /** Removes dead containers and the tasks of unresponsive nodes from load balancing. */
   readonly deadBackends?: DeadBackends;
   readonly listeners?: Pick<ListenerWatch, 'report' | 'run'> | undefined;
-  readonly portWatch?: Pick<PortWatch, 'warnings' | 'run'> | undefined;
+  readonly portWatch?: Pick<PortWatch, 'warnings' | 'byTask' | 'run'> | undefined;
   readonly standbys?: NodeStandbys | undefined;
   readonly floating?: FloatingAddresses | undefined;
   readonly volumes?: NodeVolumes | undefined;
@@ -442,6 +442,7 @@ export class Agent implements AsyncDisposable {
       floating: floating?.reports ?? [],
       standby: standbys?.report,
       impairment: this.impairment,
+      taskWarnings: this.#parts.portWatch?.byTask ?? new Map(),
     });
   }
 

@@ -2,7 +2,6 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { TaskSockets } from '../../common/ports/task-sockets.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import type { Listener } from '../../common/pure/listeners.ts';
-import { taskWarning } from '../../common/pure/node-warnings.ts';
 import { pollDelayMs } from '../../common/run/poll-delay.ts';
 import type { Assignment, EndpointSet } from '../../proto/gen/dispatcher.ts';
 import { PortProtocol } from '../../proto/gen/specs.ts';
@@ -59,9 +58,14 @@ export class PortWatch {
   }
 
   get warnings(): readonly string[] {
-    return [...this.#checks].flatMap(([id, { warning }]) =>
-      warning !== undefined && this.#portsOf(id).length > 0 ? [warning] : [],
+    return [...this.byTask.values()];
+  }
+
+  get byTask(): ReadonlyMap<string, string> {
+    const all = [...this.#checks].flatMap(([id, { warning }]) =>
+      warning !== undefined && this.#portsOf(id).length > 0 ? [[id, warning] as const] : [],
     );
+    return new Map(all);
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -107,7 +111,9 @@ export class PortWatch {
     const sinceMs = before?.fault === fault ? before.sinceMs : clock.nowMs();
     const { serviceName = '', slot = 0 } = state().assignments.get(taskId) ?? {};
     const isLasting = fault !== '' && clock.nowMs() - sinceMs >= lastingMs;
-    const warning = isLasting ? taskWarning(serviceName, slot, fault) : undefined;
+    const warning = isLasting
+      ? `task ${serviceName}${slot > 0 ? `.${slot}` : ''} ${fault}`
+      : undefined;
     this.#checks.set(taskId, { pid, reading, isVisible, queued, fault, sinceMs, warning });
   }
 

@@ -13,6 +13,7 @@ import { withStallLimit } from '../../common/run/deadline.ts';
 import { isPastEnd, passesFilter } from '../../proto/streams/log-filter.ts';
 import { LogSource, newLogLine } from '../../proto/gen/logs.ts';
 import type { LogLine, LogRead } from '../../proto/gen/logs.ts';
+import { rotatedStart } from './rotated-start.ts';
 
 const retryBackoff = { firstMs: limits.logRetryMs, maxMs: limits.logRetryMsMax };
 
@@ -23,7 +24,7 @@ export interface TaskContainer {
 }
 
 export interface TaskLogParts {
-  readonly engine: Pick<EngineApi, 'containerLogs'>;
+  readonly engine: Pick<EngineApi, 'containerLogs' | 'inspectContainer'>;
   /** The container of this node's task; undefined when there is none. */
   readonly inspect: (taskId: string, signal: AbortSignal) => Promise<TaskContainer | undefined>;
   /** True while the task's container may run again after an exit. */
@@ -98,6 +99,11 @@ async function* linesAfter(
   after: string,
   signal: AbortSignal,
 ): AsyncGenerator<readonly LogLine[], void> {
+  if (read.findsRotation) {
+    const first = await rotatedStart(engine, containerId, read, signal);
+    if (first !== undefined && after === '') yield [asLogLine(first)];
+    return;
+  }
   const options = optionsFor(read, after);
   for await (const lines of await engine.containerLogs(containerId, options, signal)) {
     const fresh = after === '' ? lines : lines.filter(({ timestamp }) => timestamp > after);

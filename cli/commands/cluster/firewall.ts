@@ -1,6 +1,7 @@
 /** The rules that admit the other nodes to the cluster's ports in an active ufw or firewalld. */
 import { formatIpv4, parseCidr, parseIpv4, subnetContains } from '../../../common/pure/ipv4.ts';
 import { shellWord } from '../ssh-port.ts';
+import { defaultApiPort } from '../../../common/pure/node-address.ts';
 
 interface Zone {
   readonly name: string;
@@ -76,6 +77,15 @@ export function openingCommands(firewall: HostFirewall, opening: Opening): reado
         .map((rule) => `--add-rich-rule=${shellWord(rule)}`);
       return firewallCmd(scope, zone, options);
     }),
+  );
+}
+
+/** The commands that admit everyone to the remote API. None if the firewall has a rule for its port, which may be narrower. */
+export function apiCommands(firewall: HostFirewall, device: string): readonly string[] {
+  if (new RegExp(`\\b${defaultApiPort}\\b`).test(JSON.stringify(firewall))) return [];
+  if (firewall.kind === 'ufw') return [`ufw allow ${defaultApiPort}/tcp comment Shoal`];
+  return (['permanent', 'runtime'] as const).flatMap((scope) =>
+    firewallCmd(scope, zoneOf(firewall, 0, device), [`--add-port=${defaultApiPort}/tcp`]),
   );
 }
 

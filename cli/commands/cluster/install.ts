@@ -16,6 +16,9 @@ export interface Installation {
 
 export const logPath = '/var/log/shoal-install.log';
 
+/** A failure whose details are in `logPath`. */
+export class InstallError extends CliError {}
+
 /** What the package recommends, besides `tools.ts`. apt is told to ignore recommendations, or it would add a second engine to one that it does not know. */
 const recommended = 'kmod restic';
 /** Debian 13 has the client in a package of its own. Without `apparmor`, containers do not start on a kernel that enables it. */
@@ -77,7 +80,7 @@ export async function installShoal(
   const script = installScript(input.length, withEngine, withRestic);
   const { code, stderr } = await ssh.run(destination, { script, input }, signal);
   if (code === 0) return;
-  throw new CliError(`${printable(destination)}: cannot install Shoal: ${lastLine(stderr)}`);
+  throw new InstallError(`${printable(destination)}: cannot install Shoal: ${lastLine(stderr)}`);
 }
 
 function installScript(bytes: number, withEngine: boolean, withRestic: boolean): string {

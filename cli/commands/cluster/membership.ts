@@ -5,6 +5,7 @@ import type { Sparse } from '../../../proto/http/sparse.ts';
 import { type NodeView, readNode } from '../../render/views.ts';
 import type { DaemonApi } from '../context.ts';
 import { getDocker } from '../resources.ts';
+import { apiLabel } from '../../../common/pure/labels.ts';
 
 export interface Member extends NodeView {
   /** Undefined unless the node uses IPv4. */
@@ -17,6 +18,7 @@ export interface RunningCluster {
   readonly api: DaemonApi;
   readonly members: readonly Member[];
   readonly dataPathPort: number;
+  readonly hasApi: boolean;
   readonly tokens: { readonly manager: string; readonly worker: string };
 }
 
@@ -29,6 +31,7 @@ export async function readCluster(api: DaemonApi, signal: AbortSignal): Promise<
     api,
     members: (nodes ?? []).map(readMember),
     dataPathPort: swarm?.DataPathPort || defaultDataPathPort,
+    hasApi: swarm?.Spec?.Labels?.[apiLabel] === 'on',
     tokens: { manager: swarm?.JoinTokens?.Manager ?? '', worker: swarm?.JoinTokens?.Worker ?? '' },
   };
 }

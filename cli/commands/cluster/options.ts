@@ -80,6 +80,8 @@ function addUp(cluster: Command, run: RunBody): void {
       collect,
     )
     .option('--no-address-test', 'use the addresses without testing them between the hosts')
+    .option('--api', 'serve the remote API on port 2376 of all managers, also of later ones')
+    .option('--no-api', 'turn that off again')
     .option('--no-encrypt', 'do not encrypt the traffic between the nodes of a new cluster')
     .addOption(packageOption())
     .option('--restore <location>', 'bring back a lost cluster from its backup location');

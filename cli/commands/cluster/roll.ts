@@ -15,6 +15,7 @@ import { askReplicaCounts, type ReplicaCounts } from '../conditions.ts';
 import { reasonOf } from '../outage.ts';
 import { waitUntil } from '../waiter.ts';
 import { hasCopyOn, listPairs, untilInSync } from '../node/standbys.ts';
+import { logEnd } from './host-log.ts';
 
 export interface RollFlags {
   readonly node?: readonly string[];
@@ -196,7 +197,8 @@ export class Roll {
       const { aborted } = this.signal;
       const cause = aborted ? 'interrupted' : error instanceof CliError && reasonOf(error);
       if (cause === false) throw error;
-      const text = `Stopped at ${printable(node.name)}: ${cause}\n${printable(await advice())}`;
+      const log = await logEnd(this.ports.ssh, this.hosts.known(node), error, this.signal);
+      const text = `Stopped at ${printable(node.name)}: ${cause}${log}\n${printable(await advice())}`;
       throw new CliError(text, aborted ? exitCodes.interrupted : exitCodes.failed, error);
     }
   }

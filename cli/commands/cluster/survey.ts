@@ -27,7 +27,7 @@ export interface Survey {
 }
 
 /** The results of work on several hosts, and a line for each host on which it failed. */
-interface Outcomes<Result> {
+export interface Outcomes<Result> {
   readonly results: readonly Result[];
   readonly failures: readonly string[];
 }

@@ -1,26 +1,33 @@
 /** The third phase of `cluster up`: carries out the plan. A later run finds out from the hosts what is left to do. */
-import { rotateLogsLabel } from '../../../common/pure/labels.ts';
-import { defaultListenAddress } from '../../../common/pure/node-address.ts';
+import { rotateLogsLabel, apiLabel } from '../../../common/pure/labels.ts';
+import { defaultListenAddress, defaultApiPort } from '../../../common/pure/node-address.ts';
 import { printable } from '../../render/text.ts';
 import type { InfoView } from '../../render/views.ts';
 import { CliError, type CommandContext, DaemonError } from '../context.ts';
 import { lastLine } from '../ssh-port.ts';
 import { waitUntil } from '../waiter.ts';
-import { installShoal, installTools, logPath } from './install.ts';
+import { installShoal, installTools, logPath, InstallError } from './install.ts';
 import { type Member, readCluster, type RunningCluster } from './membership.ts';
-import { askInfo } from './node-hosts.ts';
+import { askInfo, orFailure } from './node-hosts.ts';
 import type { ClusterPorts } from './ports.ts';
 import { grantScript, isGrantable } from './socket-access.ts';
-import { onEach, type Survey } from './survey.ts';
+import { onEach, type Survey, type Outcomes } from './survey.ts';
 import { isClusterEncrypted, missingTunnel } from './up-encryption.ts';
 import { isWireGuard, toolList } from './tools.ts';
 import type { ContextPlan, HostPlan, Plan } from './up-plan.ts';
 import { deadlines } from '../../deadlines.ts';
+import { logEnd } from './host-log.ts';
+import { reasonOf } from '../outage.ts';
+import { getDocker } from '../resources.ts';
 
 const joinHint =
   "If the nodes cannot reach each other at the addresses in the plan, check your provider's firewall, or choose others with --advertise-addr.";
 
 const hostWait = { timeoutMs: deadlines.hostStallMs, isStallLimit: true, expectsRestart: true };
+
+/** Succeeds if the daemon listens on the remote API's port, or has an address of its own for it. */
+const servesApiScript = `grep -q '^ *SHOAL_API_ADDR=.' /etc/default/shoal ||
+ss -Hltnp 'sport = :${defaultApiPort}' | grep -q "pid=$(systemctl show -p MainPID --value shoal),"`;
 
 interface Decisions {
   readonly survey: Survey;
@@ -44,13 +51,12 @@ export class ClusterBuilder {
     // A package that cannot be built must not leave some hosts changed.
     for (const { host } of hosts.filter(({ installs }) => installs))
       await this.#ports.packages.read(host.architecture);
-    const { failures } = await onEach(hosts, (plan) => this.#prepareHost(plan));
-    if (failures.length > 0) stop(failures);
+    await this.#onAll(hosts, (plan) => this.#prepareHost(plan));
   }
 
   /** Makes the first host the manager of a new cluster. */
   async create(hosts: readonly HostPlan[]): Promise<RunningCluster> {
-    const { results, failures } = await onEach(hosts.slice(0, 1), async (first) => {
+    const { results, failures } = await this.#step(hosts.slice(0, 1), async (first) => {
       const api = this.#ports.ssh.api(first.destination);
       const body = {
         ...addressesOf(first),
@@ -101,6 +107,7 @@ export class ClusterBuilder {
     } finally {
       if (fresh.length > 0 && !this.#signal.aborted) await record();
     }
+    await this.#switchApi(cluster, plan);
     if (!(plan.isEncrypted ?? (await isClusterEncrypted(cluster.api, this.#signal)))) return;
     const planned = new Map(
       [...destinations].filter(([, one]) => plan.hosts.some((host) => host.destination === one)),
@@ -111,8 +118,7 @@ export class ClusterBuilder {
   }
 
   async openFirewalls(hosts: readonly HostPlan[]): Promise<void> {
-    const { failures } = await onEach(hosts, (plan) => this.#openFirewall(plan));
-    if (failures.length > 0) stop(failures);
+    await this.#onAll(hosts, (plan) => this.#openFirewall(plan));
   }
 
   /** Joins the managers one at a time, then the workers in parallel. The token travels in the API request, on ssh's standard input. */
@@ -141,8 +147,45 @@ export class ClusterBuilder {
     const managers = hosts.filter(({ role }) => role === 'manager').map((plan) => [plan]);
     const failures: string[] = [];
     for (const batch of [...managers, hosts.filter(({ role }) => role === 'worker')])
-      failures.push(...(await onEach(batch, joinHost)).failures);
+      failures.push(...(await this.#step(batch, joinHost)).failures);
     if (failures.length > 0) stop([...failures, joinHint]);
+  }
+
+  /** Sets the cluster's label, which every manager follows without a restart. */
+  async #switchApi({ api, hasApi }: RunningCluster, plan: Plan): Promise<void> {
+    if (plan.api === !hasApi) {
+      const { Spec, Version } = (await getDocker(api, '/swarm', this.#signal)) ?? {};
+      const body = { ...Spec, Labels: { ...Spec?.Labels, [apiLabel]: plan.api ? 'on' : 'off' } };
+      const query = { version: String(Version?.Index) };
+      await api.call({ method: 'POST', path: '/swarm/update', query, body }, this.#signal);
+    }
+    const managers = plan.hosts.filter(({ role }) => role === 'manager' && (plan.api ?? hasApi));
+    const why = `it does not serve the remote API, which needs Shoal 0.5.0 and port ${defaultApiPort}`;
+    await this.#onAll(managers, (host) =>
+      this.#until(host, async () => {
+        const check = { script: servesApiScript };
+        const { code } = await this.#ports.ssh.run(host.destination, check, this.#signal);
+        return code === 0 ? undefined : why;
+      }),
+    );
+  }
+
+  /** Like `onEach`, and adds the end of the host's log to a failure. */
+  #step<Result>(
+    hosts: readonly HostPlan[],
+    work: (plan: HostPlan) => Promise<Result>,
+  ): Promise<Outcomes<Result>> {
+    return onEach(hosts, async (plan) => {
+      const result = await orFailure(work(plan));
+      if (!(result instanceof CliError)) return result;
+      const log = await logEnd(this.#ports.ssh, plan.destination, result, this.#signal);
+      throw new CliError(reasonOf(result) + log);
+    });
+  }
+
+  async #onAll(hosts: readonly HostPlan[], work: (plan: HostPlan) => Promise<void>): Promise<void> {
+    const { failures } = await this.#step(hosts, work);
+    if (failures.length > 0) stop(failures);
   }
 
   #info({ destination }: HostPlan): Promise<InfoView> {
@@ -160,6 +203,7 @@ export class ClusterBuilder {
     }
     if (plan.tools.length > 0) await this.#installTools(plan);
     await this.#openFirewall(plan);
+    for (const line of plan.apiCommands) await this.#run(plan, 'cannot open the firewall', line);
     await this.#grantSocket(plan);
     if (!plan.isNew) return;
     // The unit also starts the engine.
@@ -188,7 +232,7 @@ export class ClusterBuilder {
     if (lacking.length === 0) return;
     const failure = `cannot install ${toolList(lacking)}; see ${logPath} there`;
     if (plan.isEncrypted && lacking.some(isWireGuard))
-      throw new CliError(
+      throw new InstallError(
         `${failure}. A new cluster does without WireGuard if you give --no-encrypt`,
       );
     this.#report(plan, `WARNING: ${failure}`);

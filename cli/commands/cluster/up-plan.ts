@@ -1,7 +1,7 @@
 /** The second phase of `cluster up`: decides what to do on each host. */
 import { defaultDataPathPort } from '../../../common/pure/data-plane.ts';
 import { formatIpv4, parseIpv4 } from '../../../common/pure/ipv4.ts';
-import { defaultManagerPort } from '../../../common/pure/node-address.ts';
+import { defaultManagerPort, defaultApiPort } from '../../../common/pure/node-address.ts';
 import { renderTable } from '../../render/table.ts';
 import { printable } from '../../render/text.ts';
 import { CliError } from '../context.ts';
@@ -9,7 +9,7 @@ import type { Ssh } from '../ssh-port.ts';
 import { type AddressInput, type AddressPlan, planAddresses } from './address-plan.ts';
 import { AddressTest } from './address-test.ts';
 import { isPrivate } from './addresses.ts';
-import { type Opening, openingCommands, type PortPair } from './firewall.ts';
+import { type Opening, openingCommands, type PortPair, apiCommands } from './firewall.ts';
 import {
   hostProblems,
   isFailedJoin,
@@ -44,6 +44,8 @@ export interface HostPlan {
   readonly isEncrypted: boolean;
   readonly admitted: Omit<Opening, 'ports'>;
   readonly firewallCommands: readonly string[];
+  /** Workers open the remote API's port too, so that they can be promoted. */
+  readonly apiCommands: readonly string[];
 }
 
 /** The cluster's context. `host` is the address to save, if there is no such context yet. */
@@ -61,6 +63,7 @@ export interface Plan {
   readonly hosts: readonly HostPlan[];
   /** Undefined if a backup decides. */
   readonly isEncrypted: boolean | undefined;
+  readonly api: Wishes['api'];
   readonly warnings: readonly string[];
 }
 
@@ -106,6 +109,7 @@ export async function planCluster(
       .map((host) => planHost(host, input, chosen, packages))
       .filter((each) => survey.hosts.includes(each.host) || stepsOf(each).length > 0),
     isEncrypted,
+    api: wishes.api,
     warnings: fresh.length === 0 ? [] : warnings,
   };
 }
@@ -156,6 +160,7 @@ function planHost(
   const admitted = { device, peers };
   // A new host's package lists may be empty. A node gets only what apt offers, so that a second run changes nothing.
   const tools = isNew ? host.lackingTools : host.offeredTools;
+  const opensApi = input.wishes.api ?? (isNew && survey.cluster?.hasApi);
   return {
     destination: host.destination,
     host,
@@ -167,6 +172,7 @@ function planHost(
     tools: host.architecture !== '' && survey.hosts.includes(host) ? tools : [],
     isEncrypted: isEncrypted === true,
     admitted,
+    apiCommands: opensApi && host.firewall ? apiCommands(host.firewall, device) : [],
     firewallCommands: firewallCommandsOf({ host, admitted }, survey.cluster),
   };
 }
@@ -214,6 +220,7 @@ export function stepsOf(plan: HostPlan): readonly string[] {
       `install ${host.hasEngine ? '' : 'docker.io and '}Shoal${shoal}${installsRestic ? ' with restic' : ''}`,
     tools.length > 0 && 'install tools',
     firewallCommands.length > 0 && `admit the other nodes in ${host.firewall?.kind ?? ''}`,
+    plan.apiCommands.length > 0 && `open ${defaultApiPort}/tcp to everyone`,
     isGrantable(host.grant) && `add ${host.grant.user} to the group ${host.grant.group}`,
     isNew && 'join',
   ].filter((step) => step !== false);
@@ -235,7 +242,7 @@ export function withoutOptionalTools(plan: Plan): Plan {
   return { ...plan, hosts, warnings: [...plan.warnings, ...notes] };
 }
 
-export function renderPlan({ hosts, isEncrypted, warnings }: Plan): string {
+export function renderPlan({ hosts, isEncrypted, api, warnings }: Plan): string {
   const rows = hosts.map((each) => [
     each.destination,
     each.host.hostname,
@@ -248,6 +255,9 @@ export function renderPlan({ hosts, isEncrypted, warnings }: Plan): string {
   const grants = new Set(hosts.flatMap(({ host }) => (host.grant ? grantWarning(host.grant) : [])));
   const lines = [
     encryptionLine(isEncrypted),
+    ...(api === undefined
+      ? []
+      : [`Remote API: ${api ? `on port ${defaultApiPort} of every manager` : 'off'}`]),
     ...(tools.length === 0 ? [] : [`Tools: ${tools.join(', ')}`]),
     ...[...grants, ...warnings].map((warning) => `WARNING: ${printable(warning)}`),
   ];

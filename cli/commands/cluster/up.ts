@@ -75,7 +75,8 @@ async function setUp(
   const plan = canConfirm || flags.dryRun === true ? whole : withoutOptionalTools(whole);
   const saved = planContext(ports, survey, plan, name);
   if (survey.cluster === undefined) await checkContextFree(ports, saved.name, signal);
-  const changes = plan.hosts.some((host) => stepsOf(host).length > 0);
+  const switchesApi = plan.api === !survey.cluster?.hasApi;
+  const changes = switchesApi || plan.hosts.some((host) => stepsOf(host).length > 0);
   context.out(`${headline(ports, survey, saved, changes)}\n\n${renderPlan(plan)}\n`);
   if (flags.dryRun === true) return;
   if (changes)

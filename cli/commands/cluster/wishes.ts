@@ -10,6 +10,7 @@ export interface WishFlags {
   readonly advertiseAddr?: readonly string[];
   readonly addressTest?: boolean;
   readonly encrypt?: boolean;
+  readonly api?: boolean;
   readonly restore?: string;
 }
 
@@ -20,6 +21,8 @@ export interface Wishes {
   /** `--advertise-addr`, by destination. */
   readonly addresses: ReadonlyMap<string, number>;
   readonly testsAddresses: boolean;
+  /** Undefined leaves the remote API as it is. */
+  readonly api: boolean | undefined;
   /** Whether a new cluster is encrypted. Undefined if a backup decides. */
   readonly encrypts: boolean | undefined;
 }
@@ -44,6 +47,7 @@ export function parseWishes(flags: WishFlags, hosts: readonly string[]): Wishes 
   return {
     managers,
     subnets,
+    api: flags.api,
     addresses: parseAddresses(flags.advertiseAddr ?? [], hosts),
     testsAddresses: flags.addressTest !== false,
     encrypts: flags.restore === undefined ? flags.encrypt !== false : undefined,

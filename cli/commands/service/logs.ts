@@ -21,7 +21,8 @@ const resumePauseMs = 500;
 export interface ServiceLogsFlags {
   readonly follow?: boolean;
   readonly since?: string;
-  /** Only `stack logs` has `until` and `grep`. */
+  /** Only `stack logs` has `release`, `until` and `grep`. */
+  readonly release?: string;
   readonly until?: string;
   readonly grep?: string;
   readonly tail?: string;
@@ -68,7 +69,11 @@ export async function runStackLogs(
   { name, services, flags }: StackLogsArgs,
   signal: AbortSignal,
 ): Promise<void> {
-  const path = `/shoal${apiPath('stacks', name)}`;
+  const release =
+    flags.release === undefined
+      ? ''
+      : `/releases/${parseCount('--release', flags.release, Number.MAX_SAFE_INTEGER)}`;
+  const path = `/shoal${apiPath('stacks', name)}${release}`;
   const target = { path, hasTerminal: false, query: { services: services.join(',') } };
   await printLogs(context, () => Promise.resolve(target), flags, signal);
 }
@@ -151,6 +156,7 @@ function logsQuery(flags: ServiceLogsFlags, nowMs: number): Readonly<Record<stri
     ...(flags.since === undefined ? {} : { since: sinceText(flags.since, nowMs) }),
     ...(flags.until === undefined ? {} : { until: sinceText(flags.until, nowMs, '--until') }),
     ...(flags.grep === undefined ? {} : { grep: flags.grep }),
+    ...((flags.since ?? flags.until ?? flags.release) === undefined ? {} : { gaps: '1' }),
     tail: tailText(flags.tail ?? 'all'),
   };
 }
@@ -205,14 +211,15 @@ async function printFrames(
   printer: LogPrinter,
   signal: AbortSignal,
 ): Promise<void> {
-  const frames = new LogFrames(maxClientLogFrameBytes);
+  const frames = new LogFrames(maxClientLogFrameBytes, { hasGaps: true });
   for await (const piece of pieces) {
     const found = frames.push(piece);
     if (found === undefined) throw new LogStreamError('the daemon sent something else than logs');
     for (const frame of found) {
       if (frame.source === 'failure') throw new LogStreamError(failureText(frame));
       const sink = frame.source === 'stderr' ? context.sinks.err : context.sinks.out;
-      await printer.print(frame, sink, signal);
+      if (frame.source === 'gap') context.err(`Warning: ${printable(failureText(frame))}\n`);
+      else await printer.print(frame, sink, signal);
     }
   }
   if (!frames.isWhole) throw new LogStreamError('the logs ended in the middle of a line');

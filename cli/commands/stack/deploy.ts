@@ -14,7 +14,7 @@ import { type CommandContext, usageError, isRefusal } from '../context.ts';
 import { adviseOnOutage } from '../outage.ts';
 import { printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
-import { warnOfMissingCertificates } from './certificates.ts';
+import { printUrls, warnOfMissingCertificates } from './sites.ts';
 import { followRelease } from './follow.ts';
 import { ProjectImages } from './images.ts';
 import { withLabelLines } from './label-errors.ts';
@@ -23,7 +23,7 @@ import { dependenciesOf, namedIn } from '../compose/selection.ts';
 import { onlyServices } from './partial.ts';
 import { checkMeantAsStack } from './service-hint.ts';
 import { acceptPlan, timeoutSeconds } from './plan.ts';
-import { pathQuestions, pathText, prepareProject, type PreparedProject } from './project.ts';
+import { pathQuestions, prepareProject, type PreparedProject } from './project.ts';
 import { getStackPaths } from './stack-paths.ts';
 import { uploadTrees, withLostData } from './upload-trees.ts';
 import { SnapshotOffer, type OfferFlags } from './snapshot-offer.ts';
@@ -32,6 +32,7 @@ import { withLogins } from './registry-auth.ts';
 import { preferredNodes } from './preferred-nodes.ts';
 import { checkNotExpired, expiresSeconds } from './previews.ts';
 import { nameWaitingVariables, withStoredVariables } from '../env/stored.ts';
+import { projectNotes } from './notes.ts';
 
 export interface DeployFlags extends ComposeOptions, OfferFlags {
   readonly checkpoint?: boolean;
@@ -79,6 +80,8 @@ export async function runDeploy(
   const prepared = chosenPart(project, args, whole);
   const part = { name, part: prepared, whole: (): PreparedProject => whole, stack: known };
   const { request, paths } = prepared;
+  const isQuiet = context.sinks.out.isTerminal && flags.json !== true && flags.plan !== true;
+  const { lines, digests } = projectNotes(prepared, disk, isQuiet ? known.NoteDigests : []);
   const body: DeployRequest = {
     ...request,
     Services: await servicesOf(args, prepared, signal),
@@ -88,6 +91,7 @@ export async function runDeploy(
     DataFrom: flags.dataFrom,
     Allow: flags.allow,
     Origin: disk.origin(project.directory),
+    NoteDigests: digests,
     NamedByFolder: project.isNamedByFolder,
     PathClasses: prepared.classes,
     PathStates: prepared.states,
@@ -100,7 +104,7 @@ export async function runDeploy(
   const planning = { name, body, prepared, images, isPlanOnly: flags.plan === true };
   const plan = withoutLeftOut(await buildAndPlan(context, planning, signal), project);
   const offer = new SnapshotOffer(context, { plan, paths, flags });
-  printPlan(context, plan, { ...prepared, offers: await offer.find(signal) }, flags);
+  printPlan(context, plan, { ...prepared, lines, offers: await offer.find(signal) }, flags);
   const consent = await acceptAndUpload(
     context,
     { plan: withLabelLines(plan, project), paths, flags, locate, archives, images, offer },
@@ -120,6 +124,7 @@ export async function runDeploy(
     flags,
     signal,
   ).catch(nameWaitingVariables(context, host, signal));
+  if (isQuiet && flags.detach !== true) await printUrls(context, started.Plan, signal);
   await offer.afterRelease(known.Volumes, signal);
   if (flags.detach !== true) await warnOfMissingCertificates(context, started.Plan, signal);
   return plan;
@@ -233,7 +238,7 @@ async function remembered(
   context: CommandContext,
   name: string,
   signal: AbortSignal,
-): Promise<Pick<Stack, 'PathClasses' | 'Volumes' | 'Services' | 'Preview'>> {
+): Promise<Pick<Stack, 'PathClasses' | 'Volumes' | 'Services' | 'Preview' | 'NoteDigests'>> {
   const stack = await getStack(context, name, signal);
   if (stack === undefined) return { PathClasses: {}, Volumes: [], Services: [] };
   const PathClasses = await withLostData(context, name, stack.PathClasses, signal);
@@ -258,7 +263,7 @@ async function sourceClasses(
 function printPlan(
   context: CommandContext,
   plan: StackPlan,
-  { paths, notes, foldedNotes, offers }: PreparedProject & { readonly offers: readonly string[] },
+  { paths, notes, lines, offers }: PreparedProject & Record<'lines' | 'offers', readonly string[]>,
   flags: DeployFlags,
 ): void {
   if (flags.json === true && flags.plan === true) {
@@ -270,10 +275,7 @@ function printPlan(
     printJson(context, { ...plan, Paths, Notes: [...notes, ...offers] });
     return;
   }
-  const lines = [
-    ...paths.map((path) => `  ${printable(pathText(path))}`),
-    ...[...foldedNotes, ...offers].map((note) => `! ${note}`),
-  ];
+  const all = [...lines, ...offers.map((note) => `! ${note}`)];
   const write = flags.json === true ? context.err : context.out;
-  write(renderPlan(plan) + lines.map((line) => `${line}\n`).join(''));
+  write(renderPlan(plan) + all.map((line) => `${line}\n`).join(''));
 }

@@ -9,6 +9,7 @@ import { runServiceLogs } from '../service/logs.ts';
 import { callRoute } from '../shoal-api.ts';
 import { type Observation, waitFor } from '../waiter.ts';
 import { checkpointText } from './render/checkpoints.ts';
+import { progressLine, releaseScreen } from './render/progress.ts';
 
 const pollMs = 100;
 /** A release whose services have been up for this long waits for its routes. */
@@ -89,15 +90,26 @@ function verdictText({
 }
 
 function awaitEnd(
-  context: CommandContext,
+  plain: CommandContext,
   name: string,
   number: number,
   signal: AbortSignal,
 ): Promise<ReleaseStatus> {
+  const screen = plain.openScreen();
+  // Other text takes the place of the live lines, which the next poll draws below it.
+  const err = (text: string): void => {
+    screen?.draw([]);
+    plain.err(text);
+  };
+  const context = { ...plain, err };
   const shown = new Set<string>();
+  const sayOnce = (line: string): void => {
+    if (!shown.has(line)) err(`${printable(line)}\n`);
+    shown.add(line);
+  };
   const explained = new Set<string>();
   const input = { name, number: String(number) };
-  const noteUnchanged = unchangedNotes(context);
+  const noteUnchanged = unchangedNotes(context, sayOnce);
   let upSinceMs: number | undefined;
   const observe = async (): Promise<Observation<ReleaseStatus>> => {
     const status = await callRoute(
@@ -106,23 +118,14 @@ function awaitEnd(
       input,
       signal,
     );
-    for (const { Name, Changed, State, Message } of status.Services) {
-      const line = `${Name}: ${State}${Message ? ` (${Message})` : ''}`;
-      if ((Changed || State === 'failed') && !shown.has(line)) context.err(`${printable(line)}\n`);
-      shown.add(line);
-    }
+    const changed = status.Services.filter(({ Changed, State }) => Changed || State === 'failed');
+    if (screen === undefined) for (const one of changed) sayOnce(progressLine(one));
     noteUnchanged(status);
     const isUp = status.Services.every(({ State }) => State === 'ready' || State === 'done');
     upSinceMs =
       isUp && status.State === 'running' ? (upSinceMs ?? context.clock.nowMs()) : undefined;
-    if (
-      upSinceMs !== undefined &&
-      context.clock.nowMs() - upSinceMs >= silenceMs &&
-      !shown.has(routesLine)
-    ) {
-      context.err(`${routesLine}\n`);
-      shown.add(routesLine);
-    }
+    if (upSinceMs !== undefined && context.clock.nowMs() - upSinceMs >= silenceMs)
+      sayOnce(routesLine);
     // A rollback soon removes the tasks of a new service, so their logs are read at once.
     for (const failure of [status.Failure, status.RollbackFailure]) {
       const taskId = failure?.TaskIDs[0];
@@ -130,6 +133,7 @@ function awaitEnd(
       explained.add(taskId);
       await printTask(context, failure.Service, taskId, signal);
     }
+    screen?.draw(releaseScreen(changed, screen.columns(), screen.rows()));
     const isRunning = status.State === 'running' || status.State === 'rolling-back';
     return { result: isRunning ? undefined : status };
   };
@@ -139,8 +143,10 @@ function awaitEnd(
 }
 
 /** Returns a function that names the unchanged services that stay unready, and says once what to do. */
-function unchangedNotes(context: CommandContext): (status: ReleaseStatus) => void {
-  const shown = new Set<string>();
+function unchangedNotes(
+  context: CommandContext,
+  sayOnce: (line: string) => void,
+): (status: ReleaseStatus) => void {
   let sinceMs: number | undefined;
   return ({ State, Services }) => {
     // A service with a warning is excused.
@@ -149,10 +155,7 @@ function unchangedNotes(context: CommandContext): (status: ReleaseStatus) => voi
       State === 'running' && open.length > 0 ? (sinceMs ?? context.clock.nowMs()) : undefined;
     if (sinceMs === undefined || context.clock.nowMs() - sinceMs < silenceMs) return;
     const lines = open.map(({ Name, Message }) => `${Name}: unchanged, but not ready (${Message})`);
-    for (const line of [...lines, unchangedLine]) {
-      if (!shown.has(line)) context.err(`${printable(line)}\n`);
-      shown.add(line);
-    }
+    for (const line of [...lines, unchangedLine]) sayOnce(line);
   };
 }
 

@@ -4,7 +4,7 @@ import type { ComposeProject } from '../../compose/load/load.ts';
 /** The manager reports a volume's bad label for the service that mounts it. This cites the label's own line instead. */
 export function withLabelLines(plan: StackPlan, { model, locate }: ComposeProject): StackPlan {
   const located = (note: PlanNote): PlanNote => {
-    const [, label = '', volume] = /\blabel "?([^"]+?)"? of volume (\S+):/.exec(note.Message) ?? [];
+    const { Name: label = '', Volume: volume } = note.Label ?? {};
     const [key] =
       Object.entries(model.volumes ?? {}).find(
         ([, { name, labels }]) => name === volume && labels?.[label] !== undefined,

@@ -101,6 +101,7 @@ function addReadVerbs(stack: Command, run: RunBody): void {
     .argument('[service...]', 'names of its services; else all')
     .option('--until <time>', 'only lines up to this time, in the form of --since')
     .option('--grep <text>', 'only lines that contain this plain text, in any case')
+    .option('--release <number>', 'only lines of this release, as "stack history" numbers them')
     .action(async (name: string, services: string[], flags: ServiceLogsFlags) => {
       const { runStackLogs } = await import('../service/logs.ts');
       await run((context, signal) => runStackLogs(context, { name, services, flags }, signal));

@@ -32,8 +32,8 @@ export interface PreparedProject extends Pick<Translation, 'request'> {
   readonly isInProject: (service: string, mount: ComposeMount) => boolean;
   /** The keys that are changed or ignored, as `FILE:LINE: KEY: MESSAGE`. */
   readonly notes: readonly string[];
-  /** The same, with one line for all notes that say the same about the same key. */
-  readonly foldedNotes: readonly string[];
+  /** The same, with one line for all notes that say the same about the same key. A note's `topic` leaves out its line number. */
+  readonly foldedNotes: readonly { readonly text: string; readonly topic?: string }[];
   /** The notes about the project paths that a service mounts. */
   readonly pathNotes: (service: string) => readonly string[];
 }
@@ -77,9 +77,10 @@ export function prepareProject(
   const modeOf = (path: string): number | undefined =>
     disk.status(disk.realPath(absolute(path)) ?? absolute(path))?.mode;
   all.push(...runtimeDifferences(project.model, request, modeOf));
-  const foldedNotes = [...Map.groupBy(all, topicOf).values()].flatMap(([first, ...rest]) =>
-    first === undefined ? [] : text(first) + printable(repeatsText(rest)),
-  );
+  const foldedNotes = [...Map.groupBy(all, topicOf).values()].flatMap((same) => {
+    const [[first, ...rest], topic] = [same, JSON.stringify(same)];
+    return first ? { text: text(first) + printable(repeatsText(rest)), topic } : [];
+  });
   const isInProject: PreparedProject['isInProject'] = (service, mount) =>
     mount.type === 'bind' && projectMount(service, mount) !== undefined;
   // A path's note stands at the mount of only one of its services.
@@ -101,7 +102,7 @@ export function prepareProject(
     states,
     isInProject,
     notes: [...project.conflicts, ...all.map(text)],
-    foldedNotes: [...project.conflicts, ...foldedNotes],
+    foldedNotes: [...project.conflicts.map((one) => ({ text: one })), ...foldedNotes],
     pathNotes,
   };
 }

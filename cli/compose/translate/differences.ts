@@ -28,12 +28,10 @@ export function runtimeDifferences(
 }
 
 function noteLifecycle(
-  { restart, scale, pre_stop, deploy = {} }: ComposeService,
+  { scale, pre_stop, deploy = {} }: ComposeService,
   place: Place,
   hasPeers: boolean,
 ): void {
-  if (restart === undefined && deploy.restart_policy === undefined)
-    place.changed('without "restart", it restarts after a failure');
   if (pre_stop?.length) place.at('pre_stop').changed('it also runs before an update');
   if (hasPeers && (deploy.replicas ?? scale ?? 1) > 1 && deploy.endpoint_mode === undefined)
     place.changed('its name has one load-balanced address; tasks.NAME lists the replicas');

@@ -53,6 +53,7 @@ function Verdict({ release }: { readonly release: ReleaseSummary }): VNode {
       <div class="detail">
         {what} · by {Actor.replace(/^user:/, '')} · <TimeAgo time={release.StartedAt} />
         {release.Origin?.Commit && ` · commit ${release.Origin.Commit.slice(0, 8)}`}
+        {release.Origin?.Dirty && ' with uncommitted changes'}
       </div>
       {release.Checkpoint && <Checkpoint checkpoint={release.Checkpoint} />}
     </div>

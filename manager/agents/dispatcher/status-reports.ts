@@ -158,6 +158,7 @@ export function nodeStatusOp(view: StoreView, nodeId: NodeId, seen: SeenStatus):
         listeners: storedListeners(view, before, seen.description.listeners),
         standby: storedStandby(view, seen.description.standby),
         memoryPressure: storedPressure(view, seen.description),
+        taskWarnings: hasFeature(view, 'taskWarnings') ? seen.description.taskWarnings : new Map(),
         impairment: hasFeature(view, 'nodeHealth')
           ? seen.description.impairment
           : Impairment.unimpaired,

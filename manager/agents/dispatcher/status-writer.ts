@@ -87,6 +87,7 @@ export class StatusWriter {
     const { view } = this.#parts.proposer;
     const {
       warnings = [],
+      taskWarnings = new Map(),
       diskNearlyFull = false,
       impairment = Impairment.unimpaired,
       paths,
@@ -96,6 +97,7 @@ export class StatusWriter {
     const description = status.description && {
       ...status.description,
       warnings,
+      taskWarnings,
       diskNearlyFull,
       impairment,
       paths,

@@ -6,7 +6,7 @@ import { passesFilter } from '../../../proto/streams/log-filter.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { LogVerdict, newLogRead } from '../../../proto/gen/logs.ts';
-import type { PublishLogsRequest } from '../../../proto/gen/logs.ts';
+import type { LogLine, LogRead, PublishLogsRequest } from '../../../proto/gen/logs.ts';
 import { NodeState, Table, TaskState } from '../../../proto/gen/objects.ts';
 import { taskOf, type StoreEvent } from '../../store/events.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
@@ -20,6 +20,8 @@ import { logNodeMs, maxLogReads } from './limits.ts';
 
 /** While this many bytes wait to be merged, a reader opens no further task's log. */
 const maxMergeBytes = 8_388_608;
+/** With a filter, a larger `tail` means all matches. */
+const maxCountedLines = 10_000;
 
 /** The services or the task whose logs are read. */
 export type LogTarget =
@@ -28,14 +30,17 @@ export type LogTarget =
       readonly ids: readonly ServiceId[];
       /** Chooses among the services that appear while the logs are followed. */
       readonly admits?: (service: ServiceRow) => boolean;
+      readonly includes?: (task: TaskRow) => boolean;
     }
   | { readonly kind: 'task'; readonly id: TaskId };
 
-/** A read of a task's last line. It precedes a followed log, which does not mark the end of its history. */
+/** A read that precedes the client's. It finds the end of a followed log's history, or the last matches of a filter. */
 interface Probe {
-  readonly next: TaskRead;
-  /** The time of that line; empty until one arrives. */
-  time: string;
+  readonly next: LogRead;
+  /** The number of matches that the client wants; 0 unless the probe counts them. */
+  readonly count: number;
+  /** The times of the last `count + 1` lines. The pieces of a long line share one. */
+  readonly times: string[];
 }
 
 export interface LogReaderParts {
@@ -127,10 +132,10 @@ export class LogReader implements LogSink {
     if (!read.hasTaken(sequence)) {
       if (lines.length > 0 && isFull()) return LogVerdict.later;
       if (probe === undefined) this.#lines.push(read.taskId, lines, clock.nowMs());
-      else probe.time = lines.at(-1)?.timestamp ?? probe.time;
+      else this.#noteTimes(probe, lines);
       read.take(sequence, lines);
     }
-    if (end && probe !== undefined) this.#endProbe(read, probe);
+    if (end && probe !== undefined) this.#endProbe(read, probe, error);
     else if (end) this.#end(read, error);
     this.#changed.notify();
     return LogVerdict.accepted;
@@ -216,14 +221,17 @@ export class LogReader implements LogSink {
   #tasks(): readonly TaskRow[] {
     const view = this.#parts.view();
     if (this.#target.kind === 'services')
-      return [...this.#serviceIds].flatMap((id) => view.tasksOfService(id));
+      return [...this.#serviceIds]
+        .flatMap((id) => view.tasksOfService(id))
+        .filter((task) => this.#concerns(task));
     const task = view.task(this.#target.id);
     return task === undefined ? [] : [task];
   }
 
   #concerns(task: TaskRow): boolean {
     const target = this.#target;
-    return target.kind === 'task' ? task.id === target.id : this.#isTarget(task.serviceId);
+    if (target.kind === 'task') return task.id === target.id;
+    return this.#isTarget(task.serviceId) && target.includes?.(task) !== false;
   }
 
   #isTarget(serviceId: string): boolean {
@@ -273,7 +281,10 @@ export class LogReader implements LogSink {
     const isFirst = this.#first.has(taskId);
     const tail = isFirst ? this.#options.tail : undefined;
     const tty = task.revision.spec.task?.container?.tty === true;
-    const { stdout, stderr, follow, since, filter } = this.#options;
+    const { stdout, stderr, follow, since, filter, findsRotation = false } = this.#options;
+    // The engine would count the last lines, not the last matches.
+    const matches = filter?.text || filter?.until ? (tail ?? 0) : 0;
+    const count = matches > maxCountedLines ? 0 : matches;
     const order = newLogRead({
       // The merge finds the end of a followed log's history by its last line, so it needs all lines.
       ...(follow ? {} : filter),
@@ -283,15 +294,16 @@ export class LogReader implements LogSink {
       stderr,
       follow,
       since,
-      tail: tail ?? -1,
+      findsRotation,
+      tail: matches > 0 ? -1 : (tail ?? -1),
       sequence: 1,
     });
     const read = new TaskRead({ id: this.#parts.newReadId(), serviceId, nodeId, order });
     this.#lines.open(read, this.#parts.clock.nowMs());
-    if (follow && isFirst && this.#first.size > 1 && tail !== 0) {
-      const last = { ...order, follow: false, tail: 1 };
+    if (count > 0 || (follow && isFirst && this.#first.size > 1 && tail !== 0)) {
+      const last = { ...order, follow: false, ...(count > 0 ? filter : { tail: 1 }) };
       const probe = new TaskRead({ id: this.#parts.newReadId(), serviceId, nodeId, order: last });
-      this.#probes.set(probe, { next: read, time: '' });
+      this.#probes.set(probe, { next: order, count, times: [] });
       this.#subscribe(probe);
       return;
     }
@@ -305,12 +317,25 @@ export class LogReader implements LogSink {
     if (!this.#parts.isListening(read.nodeId)) this.nodeWent(read.nodeId);
   }
 
-  /** Follows the log that was probed. If the probe has failed, that read reports the error. */
-  #endProbe(read: TaskRead, { next, time }: Probe): void {
-    if (this.#reads.get(read.taskId) !== read) return;
-    this.#lines.endHistory(read.taskId, time);
+  #noteTimes({ times, count }: Probe, lines: readonly LogLine[]): void {
+    const filter = count > 0 ? this.#options.filter : undefined;
+    for (const line of lines)
+      if (line.timestamp !== times.at(-1) && (!filter || passesFilter(filter, line)))
+        times.push(line.timestamp);
+    times.splice(0, times.length - count - 1);
+  }
+
+  /** Reads the log that was probed. A followed read reports the probe's error itself. */
+  #endProbe(read: TaskRead, { next, count, times }: Probe, error: string): void {
+    const { taskId, serviceId, nodeId } = read;
+    if (this.#reads.get(taskId) !== read) return;
+    const last = times.at(-1) ?? '';
+    if (next.follow) this.#lines.endHistory(taskId, last);
+    else if (last === '' || error !== '') return this.#end(read, error);
+    const after = count > 0 ? (times.at(-count - 1) ?? '') : '';
+    const order = { ...next, after, until: next.follow ? '' : last };
     // The next read begins first, so that a stream from another manager keeps track of the node.
-    this.#subscribe(next);
+    this.#subscribe(new TaskRead({ id: this.#parts.newReadId(), serviceId, nodeId, order }));
     this.#parts.forget(read);
   }
 

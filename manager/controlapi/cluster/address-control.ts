@@ -35,6 +35,7 @@ import { nodeName } from '../../volumes/rules/copies.ts';
 import { checkFeatureLevel } from '../validate/labels.ts';
 import { requireCluster } from './cluster.ts';
 import { deadlines } from '../../deadlines.ts';
+import { hasAddress } from '../../specs/paths.ts';
 
 /** Each address costs every node one keepalived. */
 const addressesMax = 8;
@@ -149,7 +150,9 @@ function admit(
   const range = reservedRanges.find((one) => contains(one));
   if (range !== undefined) throw refusal(`${address} lies in the reserved range ${range}`);
   checkFeatureLevel(view, 'floatingAddresses', 'a floating address needs');
-  const owner = view.nodes().find((node) => hasAddress(node, address));
+  const owner = view
+    .nodes()
+    .find((node) => node.status.address === address || hasAddress(node, address));
   if (owner !== undefined)
     throw refusal(
       `${address} is an address of node ${nodeName(owner)}: give one that no machine has`,
@@ -173,14 +176,6 @@ function admit(
   if (known.provider === provider) return known;
   throw refusal(
     `${address} was added ${provider ? 'without' : 'with'} --provider: remove it first`,
-  );
-}
-
-function hasAddress({ status }: NodeRow, address: string): boolean {
-  const { dataPathAddress, hostNetworks = [] } = status.description ?? {};
-  return (
-    [status.address, dataPathAddress].includes(address) ||
-    hostNetworks.some(({ description }) => description.startsWith(`address ${address} `))
   );
 }
 

@@ -3,7 +3,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { ComposeLabel, labelValueError } from '../../../common/pure/labels.ts';
 import { parsePortAddress, type PortAddress } from '../../../common/pure/port-addresses.ts';
 import { portProtocolName, type PortConfig, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { hasAddress } from '../../scheduler/filters/port-addresses.ts';
+import { hasAddress } from '../../specs/paths.ts';
 import { behaviourEntries } from '../../specs/behaviours.ts';
 import { hostModeAddresses, hostModeRefusal, isFloating } from '../../specs/floating.ts';
 import type { StoreView } from '../../store/view.ts';

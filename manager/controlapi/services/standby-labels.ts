@@ -13,6 +13,7 @@ import {
   type LabelSet,
 } from '../validate/dormant-labels.ts';
 import { checkFeatureLevel } from '../validate/labels.ts';
+import type { ShoalError } from '../../../common/pure/errors.ts';
 
 /** Its keys are the names of the volumes. */
 const standbyLabels: LabelSet = {
@@ -34,9 +35,9 @@ export function withStandbys(
   spec: ServiceSpec,
   current: ServiceSpec | undefined,
 ): ServiceSpec {
-  const known = current === undefined ? [] : mistakesIn(current);
-  const mistake = mistakesIn(spec).find((one) => !known.includes(one));
-  if (mistake !== undefined) throw labelError(mistake);
+  const known = current === undefined ? [] : mistakesIn(current).map(({ message }) => message);
+  const mistake = mistakesIn(spec).find(({ message }) => !known.includes(message));
+  if (mistake !== undefined) throw mistake;
   const standbys = new Map<string, string>();
   for (const [name, value] of labelsInEffect(standbyLabels, spec, current)) {
     checkFeatureLevel(view, 'standbys', `label ${standbyLabel} needs`);
@@ -46,6 +47,7 @@ export function withStandbys(
     if (bytes === undefined)
       throw labelError(
         `invalid value ${JSON.stringify(value.slice(0, 100))} for label ${standbyLabel} of volume ${name}: must be ${standbySizeRule}`,
+        { volume: name, volumeLabel: standbyLabel },
       );
     standbys.set(name, String(bytes));
   }
@@ -64,19 +66,22 @@ function mountsOf({ task }: ServiceSpec): readonly Mount[] {
 }
 
 /** A misplaced or misspelt label would leave the user trusting a standby that does not exist. */
-function mistakesIn(spec: ServiceSpec): readonly string[] {
+function mistakesIn(spec: ServiceSpec): readonly ShoalError[] {
   const misplaced = [...spec.labels.keys(), ...(spec.task?.container?.labels.keys() ?? [])]
     .filter(resemblesLabel)
-    .map(
-      (name) =>
+    .map((name) =>
+      labelError(
         `label ${name} has no effect on a service: set ${standbyLabel} on the volume (volumes.NAME.labels in a Compose file, or volume-label in --mount)`,
+      ),
     );
   const misspelt = mountsOf(spec).flatMap(({ source, volumeLabels }) =>
     [...volumeLabels.keys()]
       .filter((name) => name !== standbyLabel && resemblesLabel(name))
-      .map(
-        (name) =>
+      .map((name) =>
+        labelError(
           `unknown label ${JSON.stringify(name)} of volume ${source}: did you mean ${standbyLabel}?`,
+          { volume: source, volumeLabel: name },
+        ),
       ),
   );
   return [...misplaced, ...misspelt];

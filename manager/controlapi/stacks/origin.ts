@@ -34,7 +34,7 @@ export function nextOrigin(
 ): StackOrigin | undefined {
   if (given === undefined || (given.remote === '' && known?.remote)) return known;
   const isSame = known?.remote === given.remote && known.path === given.path;
-  return isSame ? known : { ...given, commit: '' };
+  return isSame ? known : { ...given, commit: '', isDirty: false };
 }
 
 function differ(one: StackOrigin, other: StackOrigin): boolean {

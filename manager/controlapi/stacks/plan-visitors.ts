@@ -1,4 +1,4 @@
-import { NodeState } from '../../../proto/gen/objects.ts';
+import { NodeState, Table } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { nodeList } from '../../specs/path-warning.ts';
 import { isPublished } from '../../specs/paths.ts';
@@ -7,6 +7,8 @@ import type { StoreView } from '../../store/view.ts';
 import type { PlanDraft } from './draft.ts';
 import type { ServicePlan } from './plan-service.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
+import { openDatabase } from '../../specs/open-database.ts';
+import { riskId } from '../../../proto/http/risks.ts';
 
 /** Warns about requests that will fail although the deploy succeeds. */
 export function warnOfFailingVisits(
@@ -32,12 +34,24 @@ export function warnOfFailingVisits(
   draft.warnings.push({ Message });
 }
 
-/** The verdict itself prunes, so no probe sees the stack without those services. */
+/** The verdict itself prunes, so no probe sees the stack without those services. One that makes way for a successor is gone by then. */
 export function warnOfUntriedRemovals(draft: PlanDraft, services: readonly ServicePlan[]): void {
-  const removed = services.filter(({ action, before }) => action === 'remove' && !before?.job);
+  const removed = services.filter(
+    (one) => one.action === 'remove' && !one.leavesFirst && !one.before?.job,
+  );
   const sites = services.filter(({ action, spec }) => action !== 'remove' && spec.route);
   if (removed.length === 0 || sites.length === 0) return;
   const [gone, left] = [removed, sites].map((some) => shortList(some.map(({ name }) => name)));
   const Message = `the release removes ${gone} after it has tried the routes, and succeeds even if that breaks one: check ${left} afterwards`;
   draft.warnings.push({ Message });
+}
+
+export function warnOfOpenDatabases(draft: PlanDraft, members: readonly ServicePlan[]): void {
+  for (const { id, name, spec } of members) {
+    const open = openDatabase(id, spec);
+    const accepted = draft.view.row(Table.acceptedRisks, riskId('database-exposed', spec.name));
+    if (open === undefined || accepted?.spec.instance === open.instance) continue;
+    const Message = `it ${open.cause}: remove "ports", which other services do not need, or publish ${open.loopback}`;
+    draft.warnings.push({ Service: name, Message });
+  }
 }

@@ -38,7 +38,11 @@ import {
 } from './plan-service.ts';
 import { askEmptyStarts, type Losses } from '../volumes/empty-start.ts';
 import { warnOfSleepers } from './plan-sleep.ts';
-import { warnOfFailingVisits, warnOfUntriedRemovals } from './plan-visitors.ts';
+import {
+  warnOfFailingVisits,
+  warnOfUntriedRemovals,
+  warnOfOpenDatabases,
+} from './plan-visitors.ts';
 import { emptyVolumes } from './plan-empty-volumes.ts';
 import { withLinks } from './plan-links.ts';
 import { planGroups, type GroupPlan } from './plan-groups.ts';
@@ -176,6 +180,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   }
   askEmptyStarts(draft, stored, members, context.losses);
   warnOfSleepers(draft, members);
+  warnOfOpenDatabases(draft, members);
   checkVariableChanges(context, members);
   warnOfFailingVisits(draft, stored, members);
   warnOfUntriedRemovals(draft, services);
@@ -304,7 +309,9 @@ function planMembers(
     if (error === undefined) continue;
     const Message =
       errorText(error) + adviceFor(error, service, { wanted, others: handovers.others });
-    context.draft.errors.push({ Service: service.name, Message });
+    const { volume, volumeLabel } = error.fields;
+    const Label = volumeLabel ? { Volume: String(volume), Name: String(volumeLabel) } : undefined;
+    context.draft.errors.push({ Service: service.name, Message, Label });
   }
   return wanted.flatMap(({ name }) => planned.get(name) ?? []);
 }

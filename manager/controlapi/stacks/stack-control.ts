@@ -168,11 +168,14 @@ export class StackControl implements StackApi {
       { ...project, ...nothingPending, oneOff: undefined },
     );
     const { pathClasses, pathStates } = project;
-    const origin = hasFeature(staging.proposer.view, 'stackOrigins') ? project.origin : undefined;
+    const given = hasFeature(staging.proposer.view, 'stackOrigins') ? project.origin : undefined;
+    const hasNotes = hasFeature(staging.proposer.view, 'deployNotes');
+    const origin = given && { ...given, isDirty: hasNotes && given.isDirty };
+    const noteDigests = hasNotes ? project.noteDigests : undefined;
     return await this.#start(
       staging,
       caller,
-      { ...checked, pathClasses, pathStates, origin, rollbackTo: 0 },
+      { ...checked, pathClasses, pathStates, origin, noteDigests, rollbackTo: 0 },
       options,
     );
   }

@@ -82,6 +82,7 @@ export interface Staged extends Planned {
   readonly rollbackTo: number;
   readonly data?: DataRollback | undefined;
   readonly origin: StackOrigin | undefined;
+  readonly noteDigests?: readonly string[] | undefined;
   readonly pathClasses: ReadonlyMap<string, string>;
   readonly pathStates: ReadonlyMap<string, string>;
 }
@@ -352,13 +353,15 @@ function startChange(
   // The user has agreed to start on the data as it is. A service that changes still waits for its spec.
   const { hold } = stack.releases;
   const serviceIds = changed.map(({ id }) => id).filter((id) => hold?.serviceIds.includes(id));
+  const { noteDigests = stack.memory.noteDigests } = staged;
+  const memory = { nameKey: key, volumes, data, pathClasses, pathStates, origin, noteDigests };
   const back = rollbackTo === 0 ? '' : ` as a rollback to release ${rollbackTo}`;
   return {
     reason: reasonAs('releaseStart', release.number, stack.id, back, release.summary),
     reads: present.map((row) => readServiceSpec(row.id, row)),
     claims: [],
     ops: [
-      putMemory(stack, { nameKey: key, volumes, data, pathClasses, pathStates, origin, copy }),
+      putMemory(stack, { ...memory, copy }),
       putReleases(stack, {
         history,
         removed: [],

@@ -20,6 +20,7 @@ import { createTokenChange, removeTokenChange, tokenView } from './api-token.ts'
 import type { CaParts } from '../cluster/ca-update.ts';
 import { submitAnyway, submitChange, type SubmitParts } from '../../proposer/submit.ts';
 import { checkScope } from './token-scope.ts';
+import { apiLabel } from '../../../common/pure/labels.ts';
 
 /** Lets secret scanners recognise a bearer token. */
 const secretPrefix = 'shoal_';
@@ -91,6 +92,10 @@ export class TokenControl implements TokenApi {
   async verify(credential: Credential, signal: AbortSignal): Promise<TokenView | undefined> {
     await this.#parts.proposer.barrier(signal);
     return this.find(credential);
+  }
+
+  isApiOn(): boolean {
+    return this.#parts.proposer.view.cluster()?.spec.labels.get(apiLabel) === 'on';
   }
 
   rootPem(): string {

@@ -1,6 +1,6 @@
 import { certificateValidityMs } from '../../../common/pure/certificate-policy.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { renewExpiredLabel, rotateLogsLabel } from '../../../common/pure/labels.ts';
+import { renewExpiredLabel, rotateLogsLabel, apiLabel } from '../../../common/pure/labels.ts';
 import { encodeClusterSpec } from '../../../proto/gen/specs.ts';
 import type { ClusterSpec } from '../../../proto/gen/specs.ts';
 import { checkSpecSize } from './spec-size.ts';
@@ -26,6 +26,8 @@ export function checkClusterSpec(spec: ClusterSpec): void {
     refuse('Labels', `label ${renewExpiredLabel} must be "true" or "false"`);
   if (!['stacks', 'all', 'none'].includes(spec.labels.get(rotateLogsLabel) ?? 'stacks'))
     refuse('Labels', `label ${rotateLogsLabel} must be "stacks", "all" or "none"`);
+  if (!['on', 'off'].includes(spec.labels.get(apiLabel) ?? 'off'))
+    refuse('Labels', `label ${apiLabel} must be "on" or "off"`);
   if (spec.heartbeatPeriodNs < 0)
     refuse('Dispatcher.HeartbeatPeriod', 'heartbeat time period cannot be a negative duration');
   if (

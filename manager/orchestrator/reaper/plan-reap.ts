@@ -84,7 +84,7 @@ function countedRows({ tasks }: Slot): ReadonlySet<TaskRow> {
  * Returns how many tasks to keep per slot, including live ones; negative means unlimited. The limit
  * is raised when restart attempts or an update's failures are counted from the history.
  */
-export function historyLimit(view: StoreView, slot: Slot): number {
+export function historyLimit(view: StoreView, slot: Pick<Slot, 'tasks'>): number {
   const newest = slot.tasks.at(-1);
   const attemptsMax = newest?.revision.spec.task?.restart?.maxAttempts ?? 0;
   if (attemptsMax > 0) return attemptsMax + 1;

@@ -11,6 +11,7 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { clusterSubject, type Finding, type ProblemSources } from './finding.ts';
+import { missingPackage } from '../../../common/pure/host-formats.ts';
 
 /** The last report of a dead holder stands until the node is marked down, so for this long a newer claim replaces it. */
 const takeoverMs = 45_000;
@@ -156,7 +157,7 @@ function closedPorts(
 
 function missingPackages(nodes: readonly Candidate[], subject: string): Trouble[] {
   return inState(nodes, 'excluded')
-    .filter(({ Reason }) => Reason.includes(' is not installed'))
+    .filter(({ Reason }) => Object.values<string>(missingPackage).includes(Reason))
     .map(({ Name, Reason }) => ({
       cause: `${Name} cannot take over ${subject}: ${Reason}`,
       remedy: `run "shoal cluster up HOST" with the ssh destination of ${Name}, or install the package there`,

@@ -10,13 +10,15 @@ import { isJobSpec } from '../../store/job.ts';
 import { isUp } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
-import { inComposeFile } from './remedies.ts';
+import { inComposeFile, labelRemedy } from './remedies.ts';
 import {
   containerCause,
   containerDatabases,
   walRemedy,
 } from '../../volumes/rules/seen-databases.ts';
 import type { ServiceRow } from '../../store/rows.ts';
+import { openDatabase } from '../../specs/open-database.ts';
+import { ComposeLabel } from '../../../common/pure/labels.ts';
 
 /** Programs for which people use a database's image without its server. */
 const clientProgram =
@@ -42,6 +44,24 @@ export function databaseRisks({ view }: RiskSources): readonly RiskFinding[] {
       instance: service.id,
       cause: `service ${spec.name} keeps its ${database} data in no volume, so a new task starts without it`,
       remedy: `dump the data first, because this starts the database empty: ${mountRemedy(view, spec, directory)}`,
+    };
+  });
+}
+
+export function exposedDatabaseRisks({ view }: RiskSources): readonly RiskFinding[] {
+  return view.services().flatMap((service) => {
+    const { spec } = service.current;
+    const open = openDatabase(service.id, spec);
+    if (open === undefined) return [];
+    const place = inComposeFile(view, spec);
+    return {
+      kind: 'database-exposed',
+      subject: serviceSubject(service),
+      instance: open.instance,
+      cause: `service ${spec.name} ${open.cause}`,
+      remedy: place
+        ? `remove "ports" or publish ${open.loopback} for ${place}, and deploy it`
+        : labelRemedy(view, spec, { [ComposeLabel.portAddresses]: open.loopback }),
     };
   });
 }

@@ -8,7 +8,7 @@ import { compareText } from '../../store/order.ts';
 import type { StoreView } from '../../store/view.ts';
 import { clusterBackupRisks, volumeBackupRisks } from './backups.ts';
 import { clearTrafficRisks } from './clear-traffic.ts';
-import { databaseRisks } from './databases.ts';
+import { databaseRisks, exposedDatabaseRisks } from './databases.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 import { homelessRisks } from './homeless.ts';
 import { copiedManagerRisks, managerRisks } from './managers.ts';
@@ -26,6 +26,7 @@ const checks: readonly ((sources: RiskSources) => readonly RiskFinding[])[] = [
   sharedHostRisks,
   openAllowRisks,
   databaseRisks,
+  exposedDatabaseRisks,
   volumeBackupRisks,
   homelessRisks,
   repositoryRisks,

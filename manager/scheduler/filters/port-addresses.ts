@@ -1,17 +1,7 @@
 import { PublishMode, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { countNodes, type Filter } from './filter.ts';
-
-/** True when the node reports the address as one of its own. Nodes report no loopback and no IPv6 address. */
-export function hasAddress({ status: { description } }: NodeRow, address: string): boolean {
-  return (
-    description?.dataPathAddress === address ||
-    description?.hostNetworks.some((one) =>
-      one.description.startsWith(`address ${address} of `),
-    ) === true
-  );
-}
+import { hasAddress } from '../../specs/paths.ts';
 
 /** The addresses of the spec's host-mode ports that some node reports. The engine judges the others. */
 export function neededAddresses(view: StoreView, spec: ServiceSpec): readonly string[] {

@@ -59,11 +59,12 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
       property: 'memory',
       versionProperty: 'specVersion',
       empty: newStackMemory,
-      levelOf: ({ origin, data, pathStates, copy }: StackMemory) =>
+      levelOf: ({ origin, data, pathStates, copy, noteDigests }: StackMemory) =>
         levelNeeded({
           stackOrigins: origin !== undefined,
           dataRecords: data !== undefined,
           checkpoints: copy !== undefined,
+          deployNotes: noteDigests.length > 0,
           composeMounts: pathStates.size > 0,
         }),
     },
@@ -84,6 +85,7 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
           stackCommands: commands.length > 0 || isForCommands,
           patientReleases: history.some((one) => one.isExtensible || one.isWithdrawn),
           stackOrigins: history.some(({ origin }) => origin !== undefined),
+          deployNotes: history.some(({ origin }) => origin?.isDirty),
           routeProbes: history.some(({ probed }) => probed.length > 0),
           clientVerdicts: history.some(
             ({ tally }) => tally && tally.unanswered + tally.clientErrors > 0,

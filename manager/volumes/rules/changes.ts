@@ -158,5 +158,5 @@ export function failureOf({ kind, snapshot }: VolumeOperation, thrown: ShoalErro
   const readsSnapshot = kind === VolumeOperationKind.operationRestore && snapshot !== '';
   if (thrown.code === 'corrupt' && readsSnapshot) return { code: 'damaged', error };
   const isLasting = thrown.code === 'diskFull' || thrown.fields['isLasting'] === true;
-  return { code: isLasting ? 'lasting' : operationErrorCode(error), error };
+  return { code: isLasting ? 'lasting' : 'failed', error };
 }

@@ -7,6 +7,7 @@ import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { backupRepository, type Taken } from './backups.ts';
 import { nodeName } from './copies.ts';
+import { hasAddress } from '../../specs/paths.ts';
 
 const hostLengthMax = 253;
 
@@ -33,12 +34,9 @@ export function isLoopbackHost(host: string): boolean {
 /** The node that has this host name or address. */
 export function nodeAtHost(view: StoreView, host: string): NodeRow | undefined {
   if (host === '') return undefined;
-  return view.nodes().find(({ status: { address, description } }) => {
-    const { hostname, dataPathAddress, hostNetworks = [] } = description ?? {};
-    return (
-      [address, dataPathAddress, hostname?.toLowerCase()].includes(host) ||
-      hostNetworks.some((one) => one.description.startsWith(`address ${host} `))
-    );
+  return view.nodes().find((node) => {
+    const { address, description } = node.status;
+    return [address, description?.hostname.toLowerCase()].includes(host) || hasAddress(node, host);
   });
 }
 

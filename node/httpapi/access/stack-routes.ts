@@ -92,6 +92,7 @@ export const stackRules: Readonly<Record<string, StackRule>> = {
   'GET /shoal/stacks': inView,
   'GET /shoal/stacks/:name': ofStack,
   'GET /shoal/stacks/:name/logs': ofStack,
+  'GET /shoal/stacks/:name/releases/:number/logs': ofStack,
   'GET /shoal/stacks/:name/logs/search': ofStack,
   'GET /shoal/stacks/:name/releases/:number': ofStack,
   'GET /shoal/variables': { limit: 'handler' },

@@ -8,6 +8,7 @@ import type { Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
 import { shoalRoute } from '../shoal-route.ts';
 import { deadlines } from '../../deadlines.ts';
+import { deviceWith } from '../../../common/pure/host-formats.ts';
 
 const unroutedBlocks = [
   '10.0.0.0/8',
@@ -61,8 +62,8 @@ async function listManagers(
   );
 }
 
-/** Only the stored description tells an address from a route or a resolver. */
-function isPublicAddress({ subnet, description }: HostNetwork): boolean {
-  const address = description.startsWith('address ') ? parseCidr(subnet) : undefined;
+function isPublicAddress(network: HostNetwork): boolean {
+  const device = deviceWith([network], network.subnet.replace('/32', ''));
+  const address = device === undefined ? undefined : parseCidr(network.subnet);
   return address !== undefined && !unroutedBlocks.some((block) => subnetsOverlap(block, address));
 }

@@ -54,7 +54,8 @@ export function stackRoutes(parts: ApiParts, registries: RegistryLookups): reado
     shoalRoute('GET /shoal/stacks/:name', ({ context, params }) =>
       stacks().get(context, params.name),
     ),
-    logsRoute(parts),
+    logsRoute(parts, 'GET /shoal/stacks/:name/logs'),
+    logsRoute(parts, 'GET /shoal/stacks/:name/releases/:number/logs'),
     searchRoute(parts),
     changesRoute(parts),
     shoalRoute('GET /shoal/stacks/:name/releases/:number', ({ context, params }) => {
@@ -150,9 +151,12 @@ function removalRoutes(
   ];
 }
 
-function logsRoute(parts: ApiParts): Route {
+function logsRoute(
+  parts: ApiParts,
+  key: `GET /shoal/stacks/:name${'' | '/releases/:number'}/logs`,
+): Route {
   return rawShoalRoute(
-    'GET /shoal/stacks/:name/logs',
+    key,
     (call) =>
       logReply(
         parts,
@@ -162,7 +166,8 @@ function logsRoute(parts: ApiParts): Route {
           const names = call.query.get('services') ?? '';
           const refs = serviceIds(stack, names);
           const later = { stack: stack.Name, names: names.split(',').filter(Boolean) };
-          return { selector: { kind: 'services', refs, later }, tty: false };
+          const release = 'number' in call.params ? Number(call.params.number) : undefined;
+          return { selector: { kind: 'services', refs, later, release }, tty: false };
         },
         filterParameters(call.request.query),
       ),

@@ -22,6 +22,8 @@ const checkpointModes = { required: 'required', auto: 'auto', off: 'off' } as co
 const nameLengthMax = 255;
 const pathClassesLengthMax = 16_384;
 const originLengthMax = 1024;
+const noteDigestsMax = 200;
+const noteDigestLengthMax = 16;
 const loginLengthMax = 16_384;
 const timeoutSecondsMax = 86_400;
 
@@ -60,6 +62,7 @@ export function readProject(body: JsonFields, describe: (error: ShoalError) => s
     'Spec.Name',
     services.map(({ spec }) => spec.name.toLowerCase()),
   );
+  const digests = body.texts('NoteDigests').filter(({ length }) => length <= noteDigestLengthMax);
   const pending = body.children('PendingImages');
   return {
     services,
@@ -79,6 +82,7 @@ export function readProject(body: JsonFields, describe: (error: ShoalError) => s
     allow: body.texts('Allow'),
     oneOff: readOneOff(body.child('OneOff'), names.size),
     origin: readOrigin(body.child('Origin')),
+    noteDigests: digests.slice(0, noteDigestsMax),
     isNamedByFolder: body.flag('NamedByFolder'),
     pathClasses: readPathMap(body, 'PathClasses', pathClassesLengthMax),
     pathStates: readPathMap(body, 'PathStates', 8 * pathClassesLengthMax),
@@ -215,7 +219,8 @@ function readOrigin(fields: JsonFields | undefined): StackOrigin | undefined {
     throw new ShoalError('limitExceeded', `Origin may have at most ${originLengthMax} characters`);
   if (!/^[\da-f]{0,64}$/.test(commit))
     throw new ShoalError('invalidArgument', 'Origin.Commit must be the hash of a commit');
-  return newStackOrigin({ remote: plainRemote(remote), path, commit });
+  const isDirty = fields.flag('Dirty');
+  return newStackOrigin({ remote: plainRemote(remote), path, commit, isDirty });
 }
 
 function readPathMap(

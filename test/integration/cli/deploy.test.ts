@@ -5,7 +5,8 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { pathVolumeName } from '../../../cli/compose/translate/names.ts';
 import { FakeDaemon } from '../../lib/fakes/fake-daemon.ts';
-import { runShoal } from './lib/run.ts';
+import { runShoal, launcher } from './lib/run.ts';
+import { runCommand } from '../../e2e/lib/clients.ts';
 
 let daemon: FakeDaemon;
 
@@ -83,7 +84,6 @@ test('prints the plan and the verdict, and outlasts a manager without a leader',
     ",
       "out": "~ web  update: environment KEY; on n2; shares a node with db; down until the new task has started
     ! compose.yaml:5: services.web.cpu_shares: ignored: it has no effect on a cluster
-    ! compose.yaml:2: services.web: without "restart", it restarts after a failure
     release 2 of shop succeeded in 4.2 s
     ",
     }
@@ -113,10 +113,9 @@ test('folds repeated notes and warnings, but not in JSON', async () => {
       "! web, db: it is slow",
       "! compose.yaml:6: services.web.pull_policy: a registry is asked unless the image is built or pushed (and 1 more in db)",
       "! compose.yaml:5: services.web.volumes[0].bind.selinux: ignored: it has no effect on a cluster (and 2 more in web, db)",
-      "! compose.yaml:2: services.web: without "restart", it restarts after a failure (and 1 more in db)",
     ]
   `);
-  expect(JSON.parse((await deploy(keys, '--plan', '--json')).out).Notes).toHaveLength(7);
+  expect(JSON.parse((await deploy(keys, '--plan', '--json')).out).Notes).toHaveLength(5);
 });
 
 test('a rolled-back release exits with 3 and shows the log', async () => {
@@ -142,7 +141,6 @@ test('a rolled-back release exits with 3 and shows the log', async () => {
     release 2 of shop was rolled back (data is not): migrate exited with 1
     ",
       "out": "~ web  update: environment KEY; on n2; shares a node with db; down until the new task has started
-    ! compose.yaml:2: services.web: without "restart", it restarts after a failure
     ",
     }
   `);
@@ -304,4 +302,30 @@ test('ends with the hosts that lack a certificate, and still succeeds', async ()
   daemon.answer('GET /shoal/routes', { json: [{ Service: 'shop_web', Certificates }] });
   const err = expect.stringMatching(/no valid certificate for a.test.*no CA\n$/);
   expect(await deploy('')).toMatchObject({ code: 0, err });
+});
+
+test('only a terminal gets live lines, URLs, and a count in place of known notes', async () => {
+  await deploy('    cpu_shares: 5\n');
+  const { NoteDigests } = daemon.seen(releaseRoute)[0].body;
+  const route = (Service) => ({ Service, URLs: [`http://${Service}.test/`], Certificates: [] });
+  daemon
+    .answer('GET /shoal/stacks/shop', {
+      json: { PathClasses: {}, Volumes: [], Services: [], NoteDigests },
+    })
+    .answer('GET /shoal/routes', { json: [route('shop_web'), route('other_web')] });
+  const piped = await deploy('    pull_policy: never\n    cpu_shares: 5\n');
+  expect(piped.out).toMatch(/cpu_shares[^]*4.2 s\n$/);
+  const env = {
+    PATH: '/usr/bin:/bin',
+    SHOAL_HOST: daemon.host,
+    TERM: 'xterm',
+    DOCKER_HOST: 'unix:///nonexistent',
+  };
+  const line = `${launcher} deploy shop -f ${daemon.folder}/compose.yaml`;
+  const { stdout } = await runCommand(['script', '-qec', line, '/dev/null'], env);
+  expect(stdout).toMatch(
+    /pull_policy.*\s+1 note as in the last[^]*4.2 s\s+http:..shop_web.test.\s*$/,
+  );
+  expect(stdout).toContain('web: ready\u001b[K');
+  expect(stdout).not.toContain('cpu_shares');
 });

@@ -226,6 +226,7 @@ test('the origin has the remote without its credentials, and the folder', () => 
   expect(projectDisk.origin(join(directory, 'docker'))).toEqual({
     Remote: 'git.test/wiki',
     Path: 'docker',
+    Dirty: true,
   });
   expect(projectDisk.origin(project({}).directory)).toBeUndefined();
 });
@@ -271,4 +272,15 @@ test("the plan says that a global service's data reaches only its first nodes", 
   const note = 'uploaded only to the nodes that start first';
   expect(read(['redis'], { deploy: { mode: 'global' } }).messages.join()).toContain(note);
   expect(read(['redis']).messages.join()).not.toContain(note);
+});
+
+test("only a change in the project's folder makes it dirty, and git runs no filter", () => {
+  const { directory } = project({ 'app/x': 'x', '.gitattributes': '* filter=f' }, ['app/x']);
+  const sh = (line) => execFileSync('sh', ['-ec', line], { cwd: directory });
+  sh(`git -c user.name=a -c user.email=a@b.test commit -qm one; touch -d yesterday app/x
+    git config filter.f.clean 'touch ran; cat'; git config filter.f.required true`);
+  expect(projectDisk.origin(join(directory, 'app')).Dirty).toBeUndefined();
+  sh('printf y >app/x');
+  expect(projectDisk.origin(join(directory, 'app')).Dirty).toBe(true);
+  expect(projectDisk.list(directory)).not.toContain('ran');
 });

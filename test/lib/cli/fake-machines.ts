@@ -11,6 +11,7 @@ interface FakeCluster {
   readonly isEncrypted?: boolean;
   /** The request that has restored the cluster. */
   restore?: Record<string, unknown>;
+  spec?: unknown;
   readonly nodes: { id: string; host: string; address: string; role: string; state: string }[];
 }
 
@@ -133,6 +134,9 @@ export class FakeMachines {
       return result(true, `key\t${this.failing.has(`${host} handshake`) ? 0 : 1}\n`.repeat(5));
     if (script.endsWith('lacking'))
       return result(this.#succeeds(host, 'tools'), own.offered ? '' : own.lacking);
+    if (/journalctl|^tail/.test(script))
+      return result(true, script.startsWith('tail') ? own.aptLog : own.journal);
+    if (script.includes('ss -H')) return result(!this.failing.has(`${host} api`));
     if (script.includes('usermod')) return result(this.#succeeds(host, 'group'));
     const step = input ? 'install' : script.startsWith('ufw') ? 'firewall' : 'start';
     if (!this.#succeeds(host, step)) return result(false);
@@ -192,10 +196,12 @@ export class FakeMachines {
     };
     if (path === '/info') return { ServerVersion: '26.1', Swarm };
     if (self?.role !== 'manager') throw new DaemonError(503, 'not a manager');
+    if (path === '/swarm/update') return (cluster.spec = body);
     const token = (role) => `SWMTKN-${cluster.id}-${role}`;
     return {
       '/swarm': {
         ID: cluster.id,
+        Spec: cluster.spec,
         DataPathPort: this.dataPathPort,
         JoinTokens: { Manager: token('manager'), Worker: token('worker') },
       },

@@ -61,7 +61,10 @@ export class RollRig {
     const ports = {
       ssh: {
         api: (host) => this.#api(host),
-        run: async (host, { script }) => this.#script(this.#at(host), script),
+        run: async (host, { script }) =>
+          script.includes('journalctl') || script.startsWith('tail')
+            ? { code: 0, stdout: this.journal }
+            : this.#script(this.#at(host), script),
         addressOf: async () => '',
         needsPassword: () => false,
         disconnect: () => {},
@@ -81,6 +84,9 @@ export class RollRig {
       return error.message;
     }
   }
+
+  /** The end of every host's log. */
+  journal = '';
 
   /** The pauses between polls advance the time. The lock's longer timers wait for that. */
   readonly #sleep = async (durationMs, signal) => {

@@ -8,6 +8,7 @@ import type { FloatingHost, VrrpInstance } from '../port.ts';
 import { runAddressProgram } from './address-program.ts';
 import { Keepalived, readText } from './keepalived.ts';
 import { deadlines } from '../../deadlines.ts';
+import { missingPackage } from '../../../common/pure/host-formats.ts';
 
 const probeMs = 2000;
 const foreignConfig = '/etc/keepalived';
@@ -49,9 +50,9 @@ export class NodeFloatingHost implements FloatingHost {
     const has = (name: string): boolean =>
       this.#path.split(':').some((folder) => existsSync(`${folder}/${name}`));
     if (process.getuid?.() !== 0) return 'its daemon does not run as root';
-    if (!has('keepalived')) return 'keepalived is not installed';
+    if (!has('keepalived')) return missingPackage.keepalived;
     if (isProvider) return this.#program ? '' : 'its daemon has no --address-program';
-    return has('arping') ? '' : 'arping is not installed (package iputils-arping)';
+    return has('arping') ? '' : missingPackage.arping;
   }
 
   instance(address: string): VrrpInstance {

@@ -56,7 +56,16 @@ function gitOrigin(directory: string): StackOrigin | undefined {
     Remote: plainRemote(urlOf('origin') ?? urlOf(ask('remote')?.split('\n')[0]) ?? ''),
     Path: prefix.replace(/\/$/, ''),
     Commit: ask('rev-parse', '--verify', 'HEAD'),
+    Dirty: isDirty(directory) || undefined,
   };
+}
+
+function isDirty(directory: string): boolean {
+  // `git status` would start the programs of the repository's filters. `-c` cannot unset a key with `=`.
+  const filters = git(directory, ['config', '--name-only', '--get-regexp', '^filter[.]']) ?? '';
+  const unset = filters.split('\n').flatMap((key) => (key ? ['-c', `${key}=`] : []));
+  const status = ['--no-optional-locks', 'status', '--porcelain', '--ignore-submodules=dirty', '.'];
+  return !filters.includes('=') && Boolean(git(directory, [...unset, ...status]));
 }
 
 /** Undefined if git fails or is not installed. */

@@ -148,7 +148,8 @@ export function renderReleases(
     release.Current ? 'current' : keptText(release),
     humanAgo(parseRfc3339(release.StartedAt) ?? 0, nowMs),
     release.Actor,
-    release.Origin?.Commit?.slice(0, 8) ?? '',
+    // Scripts pass `{{.Commit}}` to git.
+    `${release.Origin?.Commit?.slice(0, 8) ?? ''}${release.Origin?.Dirty && !format ? '-dirty' : ''}`,
     release.Summary,
     ...column(checkpointCell(release.Checkpoint)),
     release.Failure?.Cause ?? '',

@@ -18,7 +18,8 @@ export const lifecycle: Projects = {
   'restart-absent': {
     services: { app: { restart: undefined } },
     shows: ['app state=exited (3)'],
-    differences: [{ facts: /state/, after: ['crash'], plan: 'it restarts after a failure' }],
+    // Users expect a restart, so the plan does not mention it.
+    differences: [{ facts: /state/, after: ['crash'], plan: '' }],
   },
   'restart-no': {
     services: { app: { restart: 'no' } },

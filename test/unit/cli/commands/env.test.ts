@@ -45,6 +45,7 @@ async function shoal(
     err: print,
     clock: { wallMs: () => 0, nowMs: () => rig.cluster.nowMs, sleep: async () => rig.settle(1000) },
     openScreen: () => undefined,
+    sinks: { out: {}, err: {} },
     terminal: { isInteractive: () => false },
     readFile: async () => Buffer.from(input),
   };

@@ -1,12 +1,14 @@
 import { expect, test } from 'vitest';
 
 import { followRelease } from '../../../../cli/commands/stack/follow.ts';
+import { DaemonError } from '../../../../cli/commands/context.ts';
 
 test("a release's warnings are printed, also for an unchanged service", async () => {
   const Services = [{ Name: 'worker', Changed: false, State: 'ready', Warning: 'worker exits' }];
   const errors = [];
   const context = {
     api: { call: async () => ({ State: 'succeeded', StartedAt: '', Services }) },
+    openScreen: () => undefined,
     out: () => undefined,
     err: (text) => errors.push(text),
   };
@@ -30,6 +32,7 @@ test('an unchanged service that holds the release up is named once', async () =>
       }),
     },
     clock: { nowMs: () => nowMs, sleep: async () => void (nowMs += 1000) },
+    openScreen: () => undefined,
     out: () => undefined,
     err: (text) => errors.push(text),
   };
@@ -43,4 +46,34 @@ test('an unchanged service that holds the release up is named once', async () =>
     'redis: unchanged, but not ready (its node is down)\n',
     expect.stringContaining('the release waits for unchanged services'),
   ]);
+});
+
+test('a small terminal keeps the services that are not ready, below other text', async () => {
+  const Services = ['ready', 'ready', 'starting', 'ready'].map((State, index) => ({
+    Name: `s${index}`,
+    Changed: true,
+    State,
+    Message: State === 'ready' ? '' : '0 of 1 tasks running',
+  }));
+  const answers = [
+    { State: 'running', Services },
+    undefined,
+    { State: 'succeeded', StartedAt: '', Services },
+  ];
+  const seen = [];
+  const context = {
+    api: { call: async () => answers.shift() ?? Promise.reject(new DaemonError(503, 'no leader')) },
+    clock: { nowMs: () => 0, sleep: async () => {} },
+    openScreen: () => ({ columns: () => 20, rows: () => 4, draw: (lines) => seen.push(lines) }),
+    out: () => undefined,
+    err: (text) => seen.push(text),
+  };
+  await followRelease(
+    context,
+    { plan: { Stack: 'shop' }, number: 1 },
+    {},
+    new AbortController().signal,
+  );
+  const lines = ['s0: ready', 's2: starting (0 of…', 'and 2 more'];
+  expect(seen).toEqual([lines, [], 'waiting for the daemon to answer again\n', lines]);
 });

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { isSameRemote, plainRemote } from '../../../../common/pure/git-remote.ts';
 import { context } from '../../../lib/manager/control-rig.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+import { renderReleases } from '../../../../cli/commands/stack/render/stacks.ts';
 
 const services = { db: { volumes: [{ type: 'volume', source: 'data', target: '/data' }] } };
 const wiki = { Remote: 'https://me:token@git.test/acme/wiki.git', Path: 'docker', Commit: 'abc1' };
@@ -69,4 +70,17 @@ it('records the origin in an unchanged deploy, and keeps it when a deploy has no
     Remote: 'git.test/acme/wiki',
     Path: 'docker',
   });
+});
+
+it('remembers uncommitted changes for a release, and the notes of the last deploy', async () => {
+  const rig = new ReleasesRig();
+  await rig.deploy(
+    { web: {} },
+    { options: { Origin: { ...wiki, Dirty: true }, NoteDigests: ['a'] } },
+  );
+  await rig.deploy({ app: {} }, { options: { Origin: wiki, NoteDigests: ['b', 'c'.repeat(17)] } });
+  const { Releases, NoteDigests, Origin } = await rig.api.stacks.get(context, 'shop');
+  expect([NoteDigests, Origin.Dirty]).toEqual([['b'], undefined]);
+  expect(renderReleases(Releases, { nowMs: 0 }).match(/abc1\S*/g)).toEqual(['abc1', 'abc1-dirty']);
+  expect(renderReleases(Releases, { nowMs: 0, format: '{{.Commit}}' })).toBe('abc1\nabc1\n');
 });

@@ -5,15 +5,21 @@ import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
 const site = (image) => ({ web: { image, ports: [{ target: 80, published: '8080' }] }, we: {} });
 
-test('the plan and explain name a task that takes no connections', async () => {
-  const rig = new ReleasesRig();
-  await rig.deploy(site('web:1'));
-  rig.nodeDescription('n1', { warnings: ['task shop_web.1 does not listen on port 80'] });
-  const Message = expect.stringMatching(/does not listen on port 80.*--force shop_web"/);
-  expect((await rig.plan(site('web:1'))).Warnings).toEqual([{ Service: 'web', Message }]);
-  expect(explainService(rig.view, rig.named('web'), 0).Notes).toEqual([Message]);
-  expect((await rig.plan(site('web:2'))).Warnings).toEqual([]);
-});
+test.each([4, 5])(
+  'the plan and explain name a deaf task on a node of level %i',
+  async (levelMax) => {
+    const rig = new ReleasesRig();
+    await rig.deploy(site('web:1'));
+    const [{ id }] = rig.view.tasksOfService(rig.named('web').id);
+    const text = `${levelMax === 4 ? 'task shop_web.1' : 'it'} does not listen on port 80`;
+    const taskWarnings = new Map(levelMax === 4 ? [] : [[id, text]]);
+    rig.nodeDescription('n1', { levelMax, warnings: [text], taskWarnings });
+    const Message = expect.stringMatching(/does not listen on port 80.*--force shop_web"/);
+    expect((await rig.plan(site('web:1'))).Warnings).toEqual([{ Service: 'web', Message }]);
+    expect(explainService(rig.view, rig.named('web'), 0).Notes).toEqual([Message]);
+    expect((await rig.plan(site('web:2'))).Warnings).toEqual([]);
+  },
+);
 
 test("a site's update warns about requests through a node that is down", async () => {
   const rig = new ReleasesRig();
@@ -23,4 +29,26 @@ test("a site's update warns about requests through a node that is down", async (
   const Message = expect.stringContaining('requests that still reach');
   expect((await rig.plan(site('web:2'))).Warnings).toEqual([{ Message }]);
   expect((await rig.plan(site('web:1'))).Warnings).toEqual([]);
+});
+
+test('a database on every address is a warning and a risk, until that is accepted', async () => {
+  const rig = new ReleasesRig();
+  const db = (host_ip, published = '5433') => ({
+    db: { image: 'postgres:17', ports: [{ target: 5432, published, host_ip }] },
+  });
+  const warned = async (services) =>
+    (await rig.plan(services)).Warnings.filter(({ Message }) => Message.includes('firewall'));
+  const risks = async () =>
+    (await rig.api.risks.list(rig.caller.context)).filter(
+      ({ Kind }) => Kind === 'database-exposed',
+    );
+  await rig.deploy({ ...db('127.0.0.1'), ...site('web:1') });
+  expect([await warned(db('127.0.0.1')), await risks()]).toEqual([[], []]);
+  expect(await warned(db('0.0.0.0'))).toMatchObject([{ Service: 'db' }]);
+  await rig.deploy(db(''));
+  const [{ ID, Remedy }] = await risks();
+  expect(Remedy).toContain('publish 127.0.0.1:5433:5432 for service db');
+  await rig.api.risks.accept(rig.caller.context, [ID]);
+  expect(await warned(db(''))).toEqual([]);
+  expect(await warned(db('', '5434'))).toHaveLength(1);
 });

@@ -149,6 +149,12 @@ test('the plan says that no probe follows a removal', async () => {
   await rig.release(site(200));
   const { Warnings } = await rig.plan({ web: site(200).web }, { options: { Prune: true } });
   expect(JSON.stringify(Warnings)).toMatch(/removes app after .* check web/);
+  const { web, app } = site(200);
+  const renamed = await rig.plan({ site: web, app }, { options: { Prune: true } });
+  expect([renamed.Errors, JSON.stringify(renamed.Warnings)]).toEqual([
+    [],
+    expect.not.stringContaining('removes'),
+  ]);
 });
 
 test.each([0, 60])(

@@ -7,7 +7,7 @@ test.each([
   ['corrupt', 'abc', 'other words', 'damaged'],
   ['corrupt', '', 'other words', 'failed'],
   ['diskFull', 'abc', 'other words', 'lasting'],
-  ['failedPrecondition', 'abc', 'restic is not installed', 'lasting'],
+  ['failedPrecondition', 'abc', 'volume shop_cancelled_orders is busy', 'failed'],
   ['unavailable', 'abc', 'other words', 'failed'],
 ] as const)('%s in a restore of "%s" with "%s" is %s', (thrown, snapshot, error, code) => {
   const operation = newVolumeOperation({ kind: VolumeOperationKind.operationRestore, snapshot });

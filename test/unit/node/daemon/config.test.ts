@@ -19,6 +19,7 @@ describe('parseDaemonConfig', () => {
     expect(parseDaemonConfig([], {}, 'box')).toEqual({
       dataRoot: '/var/lib/shoal',
       warnings: [],
+      remoteApi: { names: [] },
       hostSocket: '/var/run/shoal.sock',
       engineSocket: '/var/run/docker.sock',
       hostname: 'box',
@@ -61,6 +62,7 @@ describe('parseDaemonConfig', () => {
     const expected = {
       dataRoot: '/d',
       warnings: [],
+      remoteApi: { names: [] },
       hostSocket: '/h.sock',
       engineSocket: '/e.sock',
       hostname: 'n1',

@@ -64,7 +64,10 @@ describe('cluster upgrade', () => {
   test('stops at a node that does not return, and does not pass it the next time', async () => {
     const rig = old();
     rig.onLog = () => (rig.node('m2').upAtMs = Infinity);
-    expect(await rig.run(upgrade)).toMatch(/^Stopped at m2: after 5m[^]*journalctl -u shoal/);
+    rig.journal = 'bad option';
+    expect(await rig.run(upgrade)).toMatch(
+      /^Stopped at m2: after 5m.*\n {2}\| bad option\n.*journalctl -u shoal/,
+    );
     expect(await rig.run(upgrade)).toContain('m2 is down');
     expect(rig.log).toEqual(['install m2']);
   });

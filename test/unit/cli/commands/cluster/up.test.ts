@@ -312,3 +312,30 @@ test.each([
   const { out, changes } = await machines.up('h1');
   expect([out, changes.includes('h1 group')]).toEqual([expect.stringMatching(plan), isAdded]);
 });
+
+test('--api sets the label and opens the port, also on later hosts, and --no-api ends it', async () => {
+  const machines = new FakeMachines();
+  Object.assign(machines.facts, { h1: ufw(), h2: ufw() });
+  await machines.up('h1');
+  expect(machines.facts.h1.ufw).not.toContain('2376');
+  expect((await machines.up('h1', { api: true })).out).toContain('open 2376/tcp to everyone');
+  expect((await machines.up('h1', { api: true })).out).toContain('needs no change');
+  await machines.up('h1 h2');
+  expect(machines.facts.h2.ufw).toContain('ufw allow 2376/tcp');
+  expect(machines.clusters[0].spec.Labels).toEqual({ 'shoal.api': 'on' });
+  expect((await machines.up('h1', { api: false, yes: false })).error).toContain('--yes');
+  await machines.up('h1', { api: false });
+  expect(machines.clusters[0].spec.Labels).toEqual({ 'shoal.api': 'off' });
+});
+
+test.each(['h1 install', 'h1 start', 'h1 init', 'h1 api', 'h2 join'])(
+  "a failure of %s shows the end of that host's log",
+  async (step) => {
+    const machines = new FakeMachines();
+    machines.facts[step.slice(0, 2)] = { aptLog: 'apt\n', journal: 'daemon\u001b\n' };
+    machines.failing.add(step);
+    expect((await machines.up('h1 h2', { api: true })).error).toContain(
+      step === 'h1 install' ? '\n  | apt\n' : '\n  | daemon\\u001b\n',
+    );
+  },
+);

@@ -73,3 +73,20 @@ test('a followed log is filtered at once, also if its last line does not match',
   await rig.clock.advance(2 * liveDelayMs);
   expect(client.texts).toEqual(['new hit 1', 'old hit 1', 'new hit 2', 'old hit 2']);
 });
+
+test.each([
+  [2, false, [2, 3]],
+  [5, false, [1, 2, 3]],
+  [1, true, [3, 4]],
+  [0, true, [4]],
+])('a tail of %i counts matches (follow: %s)', async (tail, follow, hits) => {
+  await write('hit 1', 'hit 2', 'miss', 'hit 3', 'miss', 'miss');
+  const client = await rig.read({ tail, follow, filter: { text: 'hit', until: '' } });
+  await write('hit 4');
+  await rig.clock.advance(2 * liveDelayMs);
+  expect(client.texts).toEqual(hits.flatMap((hit) => [`new hit ${hit}`, `old hit ${hit}`]));
+  expect(await rig.read({ tail, filter: { text: 'none', until: '' } })).toMatchObject({
+    texts: [],
+    ended: 'end',
+  });
+});

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { logTarget } from '../../../../../manager/controlapi/services/log-target.ts';
+import { logRequest } from '../../../../../manager/controlapi/services/log-target.ts';
 import { newTaskPlacement, TaskState } from '../../../../../proto/gen/objects.ts';
 import { newServiceSpec } from '../../../../../proto/gen/specs.ts';
 import { containerOf, LogRig } from '../../../../lib/worker/log-rig.ts';
@@ -12,7 +12,7 @@ test.each([
   await using rig = new LogRig();
   const { fixture } = rig.proposer;
   const selector = { kind: 'services', refs: ['web'], later: { stack: 'shop', names } };
-  const client = await rig.read({ follow: true }, logTarget(fixture.view, selector));
+  const client = await rig.read({ follow: true }, logRequest(fixture.view, selector, {}).target);
   for (const name of ['shop_api', 'shop_db', 'blog_db']) {
     const labels = new Map([['com.docker.stack.namespace', name.split('_')[0]]]);
     fixture.service(name, { spec: newServiceSpec({ name, labels }) });

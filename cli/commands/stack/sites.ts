@@ -1,5 +1,5 @@
-// Names the TLS hosts of a deployed stack that lack a certificate. A release does not wait for one.
-import type { RouteCertificate } from '../../../proto/http/routes.ts';
+// Names the URLs of a deployed stack, and its TLS hosts that lack a certificate. A release does not wait for one.
+import type { RouteCertificate, RouteSummary } from '../../../proto/http/routes.ts';
 import type { StackPlan } from '../../../proto/http/stacks.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext } from '../context.ts';
@@ -10,6 +10,16 @@ import { callRoute } from '../shoal-api.ts';
 const orderWaitMs = 5000;
 const pollMs = 250;
 
+export async function printUrls(
+  context: CommandContext,
+  plan: StackPlan,
+  signal: AbortSignal,
+): Promise<void> {
+  // The check of the certificates reports a failure to read the routes.
+  const routes = await routesOf(context, plan, signal).catch(() => []);
+  for (const url of routes.flatMap(({ URLs = [] }) => URLs)) context.out(`  ${printable(url)}\n`);
+}
+
 /** Prints only warnings, also if the routes cannot be read: the release has succeeded. */
 export async function warnOfMissingCertificates(
   context: CommandContext,
@@ -19,10 +29,10 @@ export async function warnOfMissingCertificates(
   const { clock } = context;
   const endsAtMs = clock.nowMs() + (plan.Unchanged ? 0 : orderWaitMs);
   try {
-    let missing = await missingCertificates(context, plan, signal);
+    let missing = missingCertificates(await routesOf(context, plan, signal));
     while (missing.some(isOrdered) && clock.nowMs() < endsAtMs) {
       await clock.sleep(pollMs, signal);
-      missing = await missingCertificates(context, plan, signal);
+      missing = missingCertificates(await routesOf(context, plan, signal));
     }
     for (const [advice, same] of Map.groupBy(missing, adviceOn)) {
       const hosts = [...new Set(same.map(({ Host }) => Host))].join(', ');
@@ -36,15 +46,19 @@ export async function warnOfMissingCertificates(
   }
 }
 
-async function missingCertificates(
+async function routesOf(
   context: CommandContext,
   { Stack, Services }: StackPlan,
   signal: AbortSignal,
-): Promise<readonly RouteCertificate[]> {
+): Promise<readonly RouteSummary[]> {
   const names = new Set(Services.map(({ Name }) => `${Stack}_${Name}`));
   const routes = await callRoute(context, 'GET /shoal/routes', {}, signal);
+  return routes.filter(({ Service }) => names.has(Service));
+}
+
+function missingCertificates(routes: readonly RouteSummary[]): readonly RouteCertificate[] {
   return routes
-    .flatMap(({ Service, Certificates }) => (names.has(Service) ? Certificates : []))
+    .flatMap(({ Certificates }) => Certificates)
     .filter((one) => one.State !== 'valid' || (isFromSecret(one) && one.Error !== undefined));
 }
 

@@ -1,0 +1,25 @@
+import { encodeUtf8 } from '../../../common/pure/utf8.ts';
+import type { ProjectDisk } from '../../compose/paths/disk.ts';
+import { printable } from '../../render/text.ts';
+import { pathText, type PreparedProject } from './project.ts';
+import { counted } from '../node/render/moves.ts';
+
+/** The plan's lines about the project, and their digests. Those whose digest is `known` are only counted. */
+export function projectNotes(
+  { paths, foldedNotes }: PreparedProject,
+  disk: ProjectDisk,
+  known: readonly string[] = [],
+): Record<'lines' | 'digests', readonly string[]> {
+  const notes = [
+    ...paths.map((one) => [`  ${printable(pathText(one))}`, one.path + one.pathClass + one.reason]),
+    ...foldedNotes.map(({ text, topic }) => [`! ${text}`, topic]),
+  ].map(([line = '', topic]) => ({
+    line,
+    digest: topic && disk.sha256(encodeUtf8(topic)).slice(0, 12),
+  }));
+  const lines = notes.flatMap(({ line, digest }) => (digest && known.includes(digest) ? [] : line));
+  const count = notes.length - lines.length;
+  if (count > 0)
+    lines.push(`  ${counted(count, 'note')} as in the last release: see "shoal deploy --plan"`);
+  return { lines, digests: notes.flatMap(({ digest }) => digest ?? []) };
+}

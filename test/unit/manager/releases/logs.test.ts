@@ -1,0 +1,44 @@
+import { expect, test } from 'vitest';
+import { logGaps } from '../../../../manager/controlapi/services/log-gaps.ts';
+import { logRequest } from '../../../../manager/controlapi/services/log-target.ts';
+import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+
+async function deployed(...tags) {
+  const rig = new ReleasesRig();
+  for (const tag of tags) {
+    await rig.deploy({ web: { image: `web:${tag}` }, db: {} });
+    rig.run(60_000);
+  }
+  const refs = ['shop_web', 'shop_db'];
+  const selector = { kind: 'services', refs, later: { stack: 'shop', names: [] } };
+  const request = (release) =>
+    logRequest(rig.view, { ...selector, release }, { since: '', follow: true });
+  return { rig, view: rig.view, request };
+}
+
+test("a release's logs are those of the tasks that it started or kept, while it ran", async () => {
+  const { view, request } = await deployed(1, 'hang', 3);
+  const images = (number) => {
+    const tasks = view.tasks().filter(request(number).target.includes);
+    const all = tasks.map(({ revision }) => revision.spec.task.container.image.split('@')[0]);
+    return [...new Set(all)].toSorted((one, other) => one.localeCompare(other)).join();
+  };
+  expect([1, 2, 3].map(images)).toEqual(['db:1,web:1', 'web:hang', 'db:1,web:3']);
+  expect([1, 2, 3].map((number) => request(number).options.follow)).toEqual([false, false, true]);
+  expect(Date.parse(request(2).options.filter.until)).toBeLessThan(1000 * request(3).options.since);
+  expect(() => request(4)).toThrow('has no release 4');
+});
+
+test('only a time from before the remaining tasks has a gap', async () => {
+  const { view, request } = await deployed(1, 2, 3, 4, 5, 6, 7);
+  const reason = expect.stringMatching(/^logs of shop_web before .* tasks were removed/);
+  expect(await logGaps(view, request(1), () => [])).toMatchObject([{ reason }]);
+  expect(await logGaps(view, request(6), () => [])).toEqual([]);
+});
+
+test('a service that a rollback has removed is named', async () => {
+  const { rig, request } = await deployed(1);
+  await rig.deploy({ web: {}, db: {}, api: { image: 'api:crash' } });
+  const reason = 'logs of api are gone: the service was removed';
+  expect(await logGaps(rig.view, request(2), () => [])).toMatchObject([{ reason }]);
+});

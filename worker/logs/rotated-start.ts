@@ -1,0 +1,33 @@
+import type { ContainerLogLine, EngineApi } from '../../common/ports/engine-api.ts';
+import { parseByteSize } from '../../common/pure/byte-size.ts';
+import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
+import type { LogRead } from '../../proto/gen/logs.ts';
+
+/** What `json-file` stores beside a line's text. */
+const lineOverheadBytes = 70;
+/** Allows for escapes, which make a stored line longer. */
+const fullShare = 0.7;
+const localDefaults = { 'max-size': '20m', 'max-file': '5' };
+
+/** The first line of a log that begins after `since` and has reached its last file. The engine does not report what it has rotated away. */
+export async function rotatedStart(
+  engine: Pick<EngineApi, 'containerLogs' | 'inspectContainer'>,
+  containerId: string,
+  { since, tty }: LogRead,
+  signal: AbortSignal,
+): Promise<ContainerLogLine | undefined> {
+  const { Type, Config } = (await engine.inspectContainer(containerId, signal)).LogConfig ?? {};
+  const limit = { ...(Type === 'local' && localDefaults), ...Config };
+  const fileBytes = parseByteSize(limit['max-size'] ?? '');
+  if (fileBytes === undefined) return undefined;
+  let restBytes = fullShare * fileBytes * (Number(limit['max-file'] ?? 1) - 1);
+  let first: ContainerLogLine | undefined;
+  const all = { stdout: true, stderr: true, follow: false, since: '', tail: undefined, tty };
+  for await (const lines of await engine.containerLogs(containerId, all, signal)) {
+    first ??= lines[0];
+    if (first && (parseRfc3339(first.timestamp) ?? 0) <= 1000 * Number(since)) break;
+    for (const { text } of lines) restBytes -= text.length + lineOverheadBytes;
+    if (restBytes < 0) return first;
+  }
+  return undefined;
+}
