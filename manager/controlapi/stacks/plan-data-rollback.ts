@@ -6,12 +6,12 @@ import {
   DataPhase,
   newDataRollback,
   PartAction,
-  ReleaseState,
   Table,
   type DataRollback,
   type Release,
 } from '../../../proto/gen/objects.ts';
 import type { RollbackRequest } from '../../../proto/http/stacks.ts';
+import { defaultCheckpoint } from '../../releases/checkpoints/retention.ts';
 import { dataObstacles } from '../../releases/data-rollback.ts';
 import { volumesOf } from '../../releases/missed-jobs.ts';
 import { keptCheckpoints, keptReleases, partsOf, serviceOfPart } from '../../releases/stack.ts';
@@ -70,13 +70,7 @@ function releaseAfterInstant(
   const all = keptCheckpoints(releases).filter(
     ({ checkpoint }) => !To || checkpoint.release === To,
   );
-  if (Before) return all.find(({ number }) => number === Before);
-  const last = all.at(-1);
-  // A repeated deploy has copied what the first failure had already damaged.
-  const since = all.slice(
-    all.findLastIndex(({ state }) => state === ReleaseState.releaseSucceeded) + 1,
-  );
-  return since.find(({ checkpoint }) => checkpoint.release === last?.checkpoint.release) ?? last;
+  return Before ? all.find(({ number }) => number === Before) : defaultCheckpoint(all);
 }
 
 /** Every service that runs gets new tasks, so the release starts them in order and judges them. */
@@ -94,6 +88,8 @@ export function goalWithData(
     ID: `data/${data.before}`,
     Text: `All services stop, and everything written to ${names.join(', ')} since ${formatRfc3339(data.atMs).slice(0, 19)}Z is set aside until "shoal volume prune".`,
   });
+  if (data.formerRelease === 0)
+    draft.warnings.push({ Message: '--undo will not work: the current data fits no release' });
   if (target.number >= data.before)
     ask(
       'older-data',

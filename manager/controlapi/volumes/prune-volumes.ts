@@ -102,6 +102,8 @@ function planPrune(view: StoreView, survey: Survey): CopyRemoval {
 function whyKept(view: StoreView, survey: Survey, copy: ListedCopy): string | undefined {
   if (activeOperation(survey.row) !== undefined || isLeaving(survey.row))
     return 'a move, restore or backup is running';
+  if (view.rows(Table.stacks).some((one) => one.releases.hold?.mixedVolumes.includes(copy.Volume)))
+    return "the rollback of its stack's data is unfinished";
   if (survey.row?.home.standby !== undefined && !isInSync(view, survey.row))
     return 'the standby is not in sync';
   const flaw = flawOfHome(survey, copy);

@@ -6,13 +6,14 @@ import {
   type Checkpoint,
   type CheckpointCopy,
 } from '../../../proto/gen/objects.ts';
+import { stopsStack } from '../../specs/data-hold.ts';
 import type { Draft } from '../../store/decider.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { homeName, nodeName } from '../../volumes/rules/copies.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
-import { withCopies, keptCheckpoints, type Checkpointed } from '../stack.ts';
+import { withCopies, keptCheckpoints, latestRelease, type Checkpointed } from '../stack.ts';
 import { checkpointDraft } from './steps.ts';
 
 export const checkpointKeptMs = 604_800_000;
@@ -22,12 +23,23 @@ export function copiesOn(node: NodeRow | undefined): readonly CheckpointCopy[] {
   return node?.status.description?.volumes?.checkpoints ?? [];
 }
 
+/** The last one or, after failed deploys, the first: the later ones have copied the damage. */
+export function defaultCheckpoint(all: readonly Checkpointed[]): Checkpointed | undefined {
+  const last = all.at(-1);
+  const since = all.slice(
+    all.findLastIndex(({ state }) => state === ReleaseState.releaseSucceeded) + 1,
+  );
+  return since.find(({ checkpoint }) => checkpoint.release === last?.checkpoint.release) ?? last;
+}
+
 /** Deletes the record of one checkpoint, or returns the time of the next expiry. No release may be in progress. */
 export function nextExpiry(
   view: StoreView,
   stack: StackRow,
   nowMs: number,
 ): Draft | number | undefined {
+  // A repeated rollback is what starts the stack again.
+  if (stopsStack(stack)) return undefined;
   const all = withCopies(stack.releases);
   const state = CheckpointState.checkpointDeleted;
   for (const release of all) {
@@ -51,10 +63,13 @@ function whyExpired(
     ({ state, number, checkpoint }) =>
       state === ReleaseState.releaseSucceeded && checkpoint && number < (kept.at(-1)?.number ?? 0),
   );
-  // Later attempts have copied what the first failure left behind.
+  // A fix that has succeeded may run on what the first failure has damaged.
   const firstAttempt = kept.find(({ number }) => number > (succeeded?.number ?? -1));
-  if (![firstAttempt, ...kept.slice(-checkpointsKept)].includes(release))
+  if (![firstAttempt, defaultCheckpoint(kept), ...kept.slice(-checkpointsKept)].includes(release))
     return 'newer ones replaced it';
+  // The rollback's own copies may have filled the disk, and the user will repeat it.
+  const latest = latestRelease(stack);
+  if (latest?.failure && latest.data?.checkpointId === id) return undefined;
   const full = view
     .nodes()
     .find((node) => copiesOn(node).some((one) => one.id === id && one.isDiskLow));

@@ -124,7 +124,11 @@ export class CheckpointKeeper {
         sourceStack || stack,
         next,
       );
-      if (obstacle !== undefined) throw new ShoalError('failedPrecondition', obstacle);
+      if (obstacle !== undefined || volumes.length === 0)
+        throw new ShoalError(
+          'failedPrecondition',
+          obstacle ?? 'the stack has no volume of its own',
+        );
       const id = `${release.id}_${this.#term}_${attempt}`;
       try {
         const taken = await takeCheckpoint(this.#parts, { id, volumes, isDemanded }, signal);

@@ -103,15 +103,16 @@ function removal(
     return { reason, reads: [...reads, readReleases(stack)], claims, ops };
   }
   const error = rest.withVolumes ? 'it was interrupted, so the volumes were kept' : '';
-  return stored(
-    { ...stack, releases: { ...stack.releases, history: [] } },
-    { ...rest, error },
-    change,
-  );
+  return stored(stack, { ...rest, error }, change, []);
 }
 
-function stored(stack: StackRow, next: StackCommand, { reason, reads, claims, ops }: Draft): Draft {
+function stored(
+  stack: StackRow,
+  next: StackCommand,
+  { reason, reads, claims, ops }: Draft,
+  history = stack.releases.history,
+): Draft {
   const commands = stack.releases.commands.map((one) => (one.id === next.id ? next : one));
-  const progress = putReleases(stack, { commands: commands.filter(isKept) });
+  const progress = putReleases(stack, { history, commands: commands.filter(isKept) });
   return { reason, reads: [...reads, readReleases(stack)], claims, ops: [...ops, progress] };
 }

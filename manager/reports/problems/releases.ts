@@ -51,7 +51,8 @@ function findingOf({ view, nowMs }: ProblemSources, stack: StackRow): Finding | 
     const remedy = `wait for its deadline, or stop it with "shoal stack rollback ${id}"`;
     return { kind: 'release-stuck', subject, cause, remedy, sinceMs };
   }
-  const [held, withData] = [heldText(view, stack), `"shoal stack rollback ${id} --data"`];
+  const before = release.data?.checkpointId ? ` --before ${release.data.before}` : '';
+  const [held, withData] = [heldText(view, stack), `"shoal stack rollback ${id} --data${before}"`];
   if (held !== undefined) {
     const undo = stopsStack(stack) ? '' : ', with --undo for the replaced data';
     const remedy = `fix what "shoal stack history ${id}" names, and run ${withData}${undo}; or deploy with --accept mixed-data`;

@@ -298,3 +298,31 @@ test('a removal keeps the checkpoints, unless it takes the volumes', async () =>
   await remove(true);
   expect(await rig.history()).toEqual([]);
 });
+
+test('compose down keeps the checkpoints', async () => {
+  const rig = await deployed();
+  await rig.deploy(app(2), mode());
+  const Waves = [rig.view.services().map(({ id }) => id)];
+  await rig.api.stacks.command(rig.caller, 'shop', { Verb: 'down', Waves });
+  rig.run(5000);
+  expect([rig.view.services(), await rig.kept()]).toEqual([[], [2]]);
+});
+
+test('failures after a rollback keep the checkpoint from before the first of them', async () => {
+  const rig = await deployed();
+  for (const tag of [2, 'crash']) await rig.deploy(app(tag), mode());
+  await rig.rollBack({ To: 1 });
+  for (const tag of ['crash', 'crash', 'crash']) await rig.deploy(app(tag), mode());
+  expect(await rig.kept()).toEqual([7, 6, 5, 3]);
+});
+
+test('a checkpoint whose volumes have become shared since the plan does not count', async () => {
+  const rig = await deployed();
+  rig.checkpointOutcome = undefined;
+  const started = await rig.start(app(2), mode('required'));
+  const reader = { volumes: [{ ...mount('data'), read_only: true }] };
+  const data = { name: 'shop_data', external: true };
+  await rig.deploy({ reader }, { name: 'other', volumes: { data } });
+  rig.lead();
+  expect((await rig.verdict(started)).Failure.Cause).toContain('no volume of its own');
+});

@@ -11,7 +11,9 @@ import {
   CheckpointState,
   newCheckpoint,
   newCheckpointVolume,
+  newCheckpointCopy,
   newOmittedData,
+  newVolumeInventory,
   NodeState,
   Table,
   VolumeOperationKind,
@@ -185,13 +187,17 @@ test('a service may exit while its database starts', async () => {
   expect([(await rig.work()).State, rig.started.length]).toEqual(['succeeded', 4]);
 });
 
-test('a full disk stops nothing, and the other staged copy goes', async () => {
+test('a full disk stops nothing, the other staged copy goes, and the checkpoint stays', async () => {
   const rig = await Rig.after(2);
   rig.faults = { 'stage shop_uploads': 'diskFull' };
   await rig.back();
   expect((await rig.work()).Failure.Cause).toMatch(/^nothing was changed.*n2.*diskFull/);
   expect([rig.started, rig.running()]).toEqual([[], second]);
   expect(rig.jobs.map(({ kind }) => kind)).toEqual(['stage', 'discard', 'discard']);
+  const checkpoints = [newCheckpointCopy({ id: 'c2', name: 'shop_data', isDiskLow: true })];
+  rig.nodeDescription('n1', { volumes: newVolumeInventory({ checkpoints }) });
+  rig.run();
+  expect((await rig.planned()).Data.Before).toBe(2);
 });
 
 test('a swap waits for its node, and can be neither stopped nor removed', async () => {
@@ -222,6 +228,10 @@ test.for([
   await rig.back();
   expect([(await rig.work()).State, rig.started]).toEqual(['failed', []]);
   expect(releaseFindings(rig)[0].cause).toContain('stays stopped');
+  expect(releaseFindings(rig)[0].remedy).toContain('--data --before 2"');
+  rig.advance(8 * 86_400_000);
+  rig.run();
+  expect(JSON.stringify((await rig.planned()).Warnings)).toContain('--undo will not work');
   await expect(rig.start(project(2), more)).rejects.toThrow('only some of shop_data');
   rig.faults = {};
   await repair(rig);

@@ -2,7 +2,15 @@
 import { describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../../common/pure/errors.ts';
-import { CopyState, newVolumeCopy, NodeState } from '../../../../../proto/gen/objects.ts';
+import { createOp } from '../../../../../manager/store/ops.ts';
+import {
+  CopyState,
+  newDataHold,
+  newStack,
+  newStackReleases,
+  newVolumeCopy,
+  NodeState,
+} from '../../../../../proto/gen/objects.ts';
 import { admin, BackupsRig } from '../../../../lib/manager/backups-rig.ts';
 
 const [first, second] = ['20260101-080000', '20260101-090000'];
@@ -76,6 +84,16 @@ test("a prune removes the home's replaced contents, and not its copy", async () 
   expect(Removed).toMatchObject([{ State: 'replaced', Size: 14 }]);
   expect(removals).toEqual([{ node: 'n2', name: 'data', ids: [first, second] }]);
   expect(rig.volume().home.generation).toBe(1);
+});
+
+test('a prune keeps what half a data rollback has replaced', async () => {
+  const { rig, removals } = await setUp();
+  const releases = newStackReleases({ hold: newDataHold({ mixedVolumes: ['data'] }) });
+  rig.fixture.change({
+    ops: [createOp({ kind: 'stack', value: newStack({ id: 'a', releases }) })],
+  });
+  const { Kept } = await rig.api.volumes.prune(admin, { names: [], dryRun: false });
+  expect([Kept[0].Reason, removals]).toEqual([expect.stringContaining('unfinished'), []]);
 });
 
 describe('a restore', () => {
