@@ -9,6 +9,8 @@ export interface TaskNetworks {
    * @throws ShoalError `engineRefused` when it cannot be set up, as when another network has its name or its subnet
    */
   ensure(network: NodeNetwork, signal: AbortSignal): Promise<void>;
+  /** Blocks the outbound traffic of the node's isolated tasks, whose endpoints may not have arrived yet. */
+  isolate(signal: AbortSignal): Promise<void>;
   /** Called after every start of a container on these networks. */
   containerStarted(networks: readonly NodeNetwork[], signal: AbortSignal): Promise<void>;
   /**

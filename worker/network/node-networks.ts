@@ -394,6 +394,10 @@ export class NodeNetworks implements NetworkSink {
     await this.#making.run(network.id, (shared) => this.#setUp(network, shared), signal);
   }
 
+  isolate(signal: AbortSignal): Promise<void> {
+    return this.#kernel.update([], signal);
+  }
+
   /**
    * Enables hairpin mode for a container's bridge ports. Call it after every container start, and
    * after connecting a running container. A failure is repaired later.

@@ -31,7 +31,8 @@ export async function buildAndPlan(
     checkStandbySupport(body, plan);
     checkPreviewSupport(body, plan);
     checkLoginSupport(body, plan);
-    if (body.Checkpoint === 'required' && !body.OneOff && !plan.Checkpoint && !plan.Denied)
+    const isAnswered = plan.Checkpoint ?? plan.Copy ?? plan.Denied;
+    if (body.Checkpoint === 'required' && !body.OneOff && !isAnswered)
       throw new CliError('checkpoints need a newer version of Shoal on every manager');
     return await withImageHints(images, { plan, body }, signal);
   };

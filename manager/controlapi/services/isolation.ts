@@ -4,7 +4,7 @@ import { isOverlay } from '../../../common/pure/network-kinds.ts';
 import type { Mount, ServiceSpec } from '../../../proto/gen/specs.ts';
 import { overlaps } from '../../releases/host-paths.ts';
 import { volumesOfStack } from '../../releases/stack-volumes.ts';
-import { servicesOfStack, stackOf } from '../../releases/stack.ts';
+import { servicesOfStack, shortName, stackOf } from '../../releases/stack.ts';
 import { sharedServices, sharesOf } from '../../specs/shares.ts';
 import { copyOf, isBarred } from '../../specs/stack-copy.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -24,7 +24,11 @@ export function withIsolation(view: StoreView, spec: ServiceSpec): ServiceSpec {
   if (refusal !== undefined)
     throw new ShoalError('invalidSpec', `${stack} is a copy of ${copy.sources[0]}, and ${refusal}`);
   const isIsolated = isBarred(view, stack, 'outbound');
-  return { ...spec, task: spec.task && { ...spec.task, isIsolated } };
+  // Under its source's aliases, it would get some of the source's connections.
+  const networks = (spec.task?.networks ?? []).map((one) =>
+    stackOf(findNetwork(view, one.target).spec) === stack ? one : { ...one, aliases: [] },
+  );
+  return { ...spec, task: spec.task && { ...spec.task, isIsolated, networks } };
 }
 
 /** No allowance lifts these. */
@@ -41,6 +45,23 @@ function* sharedWith(view: StoreView, spec: ServiceSpec, source: string): Genera
     if (port > 0 && ports.some((one) => one.publishedPort === port)) yield shared(`port ${port}`);
   for (const host of spec.route?.hosts ?? [])
     if (others.some(({ route }) => route?.hosts.includes(host))) yield shared(`the host ${host}`);
+  if (isBarred(view, stackOf(spec), 'networks')) return;
+  for (const rule of proxyRulesOf(spec))
+    if (others.flatMap(proxyRulesOf).includes(rule)) yield shared(`the proxy rule ${rule}`);
+  // There, a name such as `db` would lead to the source.
+  const peers = others.filter((one) => shortName(source, one) !== shortName(stackOf(spec), spec));
+  const theirs = peers.flatMap(({ task }) => task?.networks ?? []);
+  for (const network of (spec.task?.networks ?? []).map(({ target }) => findNetwork(view, target)))
+    if (isOverlay(network.spec) && theirs.some(({ target }) => target === network.id))
+      yield shared(`the network ${network.spec.name}`);
+}
+
+/** What Traefik, Caddy and nginx-proxy send to the service. */
+function proxyRulesOf({ labels, task }: ServiceSpec): readonly string[] {
+  const entries = [...labels, ...(task?.container?.labels ?? [])].map((one) => one.join('='));
+  return [...entries, ...(task?.container?.env ?? [])].flatMap(
+    (one) => /^(?:traefik\.[^=]+\.rule|caddy(?:_\d+)?|VIRTUAL_HOST)=(.+)/.exec(one)?.[1] ?? [],
+  );
 }
 
 function* waysOut(view: StoreView, spec: ServiceSpec, stack: string): Generator<string> {

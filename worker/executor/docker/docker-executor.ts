@@ -452,6 +452,7 @@ export class DockerExecutor implements Executor {
 
   async #startOnce(assignment: Assignment, name: string, signal: AbortSignal): Promise<void> {
     try {
+      if (assignment.spec?.isIsolated) await this.#networks.isolate(signal);
       await this.#joinNetworks(assignment, name, signal);
       await this.#parts.engine.startContainer(name, signal);
     } finally {

@@ -299,12 +299,12 @@ test('a removal keeps the checkpoints, unless it takes the volumes', async () =>
   expect(await rig.history()).toEqual([]);
 });
 
-test('compose down keeps the checkpoints', async () => {
+test('an interrupted compose down keeps the checkpoints', async () => {
   const rig = await deployed();
   await rig.deploy(app(2), mode());
   const Waves = [rig.view.services().map(({ id }) => id)];
   await rig.api.stacks.command(rig.caller, 'shop', { Verb: 'down', Waves });
-  rig.run(5000);
+  rig.run(35_000);
   expect([rig.view.services(), await rig.kept()]).toEqual([[], [2]]);
 });
 

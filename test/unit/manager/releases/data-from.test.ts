@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 
+import { buildAndPlan } from '../../../../cli/commands/stack/build-and-plan.ts';
 import { checkPreviewSupport } from '../../../../cli/commands/stack/previews.ts';
 import { systemCalendar } from '../../../../common/platform/calendar.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
@@ -204,4 +205,30 @@ it("needs a token's grant for the source, and an operator's right to its volumes
 
 it('does not let an older manager deploy an ordinary stack instead', () => {
   expect(() => checkPreviewSupport(copying, { Errors: [] })).toThrow('--data-from needs');
+});
+
+it('copies for a project that requires checkpoints', async () => {
+  const body = { ...copying, Checkpoint: 'required' };
+  const plan = await (await production()).plan({ app }, staging(body));
+  const images = { decide: () => undefined, withPending: (one) => one };
+  const planning = {
+    name: 'staging',
+    body: { ...body, Services: [] },
+    prepared: { paths: [] },
+    images,
+    isPlanOnly: true,
+  };
+  expect((await buildAndPlan({ api: { call: () => plan } }, planning)).Errors).toEqual([]);
+});
+
+it("neither takes its source's traffic nor reaches its services on an allowed network", async () => {
+  const labels = { 'traefik.http.routers.a.rule': 'Host(`shop.test`)' };
+  const rig = await production({ app: { ...app, labels } });
+  const networks = { default: { name: 'shop_default', external: true } };
+  const deploy = (services) =>
+    rig.deploy(services, staging({ ...copying, Allow: ['networks'] }, { networks }));
+  await expect(deploy({ app, migrate: {} })).rejects.toThrow('share the network shop_default');
+  await expect(deploy({ app: { ...app, labels } })).rejects.toThrow('share the proxy rule Host');
+  await deploy({ app });
+  expect(rig.own('app').current.spec.task.networks).toMatchObject([{ aliases: [] }]);
 });

@@ -58,3 +58,10 @@ it('isolates a local task until it has ended, also after the managers have given
   await apply({ put: [web] });
   expect(changes()).toEqual(['delete element ip shoal isolated { 10.49.0.11, 10.50.0.11 }']);
 });
+
+it('isolates a task whose endpoints have not arrived yet', async () => {
+  const { networks, run, writes, isolated } = await serving();
+  isolated.push(local);
+  await run(networks.isolate(signal));
+  expect(writes()).toContain('add element ip shoal isolated { 10.49.0.11, 10.50.0.11 }');
+});

@@ -18,6 +18,16 @@ import { plainNetworks } from '../../../../lib/worker/plain-networks.ts';
 import { engineSettleMs } from '../../../../../worker/executor/docker/disconnect-watch.ts';
 
 describe('networks', () => {
+  it('that cannot isolate a task keep it from starting', async () => {
+    const { executor, networks, run, launch } = makeWorld();
+    const task = onIngress('t1', '10.0.0.7');
+    networks.isolate = () => Promise.reject(new ShoalError('internal', 'nft failed'));
+    await expect(launch({ ...task, spec: { ...task.spec, isIsolated: true } })).rejects.toThrow(
+      'nft failed',
+    );
+    expect(await run(executor.inspect('t1', signal))).toMatchObject({ state: 'created' });
+  });
+
   it('that vanished are made again when a container is to start', async () => {
     const { executor, engine, run } = makeWorld();
     const task = onIngress('t1', '10.0.0.7');
