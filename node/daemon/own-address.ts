@@ -56,6 +56,7 @@ export class OwnAddress implements AddressTracker {
   /** This node's addresses in the cluster's record, from the last session message. */
   #recorded: { readonly address: string; readonly managerAddress: string } | undefined;
   #isReported = true;
+  #polled: Interfaces | undefined;
   readonly #changed = new Wakeup();
   readonly #monitor = new KernelMonitor(addressEvents, () => this.#changed.notify());
 
@@ -66,7 +67,8 @@ export class OwnAddress implements AddressTracker {
   /** An address problem that the operator must fix, if any. */
   get warning(): string | undefined {
     const { identity, interfaces } = this.#parts;
-    if (!isLost(identity.current, interfaces())) return undefined;
+    const known = this.#monitor.isRunning ? this.#polled : undefined;
+    if (!isLost(identity.current, known ?? interfaces())) return undefined;
     const { advertiseAddress, advertiseInterface = '' } = identity.current;
     const { host } = readHostPort(advertiseAddress);
     return `this node advertises ${host}, but interface ${advertiseInterface} does not have that address any more: start the daemon with --advertise-addr set to a current address of this machine`;
@@ -83,7 +85,8 @@ export class OwnAddress implements AddressTracker {
   async poll(): Promise<void> {
     const { identity, advertise, interfaces, log } = this.#parts;
     const { current } = identity;
-    const place = currentPlace(current, advertise, interfaces());
+    this.#polled = interfaces();
+    const place = currentPlace(current, advertise, this.#polled);
     if (place === undefined) return;
     const saved = identity.change(place);
     if (place.advertiseAddress !== current.advertiseAddress) {

@@ -99,6 +99,8 @@ export class KernelState {
   #boundPorts: ReadonlySet<string> | undefined;
   /** True while the kernel is known to hold nothing of this node. */
   #isRemoved = false;
+  /** How many passes have begun. */
+  #syncs = 0;
 
   constructor(parts: KernelStateParts) {
     this.#parts = parts;
@@ -162,9 +164,13 @@ export class KernelState {
     return !isUsed && links.some(({ name }) => own.has(name));
   }
 
-  /** Reads the kernel's state and writes what differs. */
+  /** Reads the kernel's state and writes what differs. Callers that wait together share one pass. */
   async sync(signal: AbortSignal): Promise<void> {
-    await this.#exclusive((plan) => this.#sync(plan, signal), signal);
+    const syncs = this.#syncs;
+    await this.#exclusive(
+      async (plan) => (plan && this.#syncs > syncs ? plan : await this.#sync(plan, signal)),
+      signal,
+    );
   }
 
   /**
@@ -245,6 +251,7 @@ export class KernelState {
 
   async #sync(previous: NodePlan | undefined, signal: AbortSignal): Promise<NodePlan> {
     const { nodeId, tools } = this.#parts;
+    this.#syncs += 1;
     const links = await tools.links(signal);
     const desired = this.#parts.desired();
     const plan = planKernelState({ nodeId, ...desired, links });

@@ -26,13 +26,12 @@ interface ReversePathParts {
 /** Undoes strict `rp_filter` on Shoal's devices as soon as it is written. Starts no process unless it repairs. */
 export class ReversePathWatch {
   readonly #changed = new Wakeup();
-  #devices: readonly string[] = [];
+  #plan: NodePlan | undefined;
 
   /** Call this with each plan that is applied to the kernel. */
   planned(plan: NodePlan): void {
-    const devices = routedDevices(plan);
-    if (devices.join() !== this.#devices.join()) this.#changed.notify();
-    this.#devices = devices;
+    if (plan !== this.#plan) this.#changed.notify();
+    this.#plan = plan;
   }
 
   async run(
@@ -43,11 +42,13 @@ export class ReversePathWatch {
     const pathOf = (device: string): string => `/proc/sys/net/ipv4/conf/${device}/rp_filter`;
     let nextRepairMs = -Infinity;
     while (!signal.aborted) {
-      // A device that was created again has a new file, so each round watches again.
-      using _watch = files.watch(this.#devices.map(pathOf), () => {
+      const devices = this.#plan ? routedDevices(this.#plan) : [];
+      const isStrict = (device: string): boolean => /^[01]$/m.test(files.read(pathOf(device)));
+      // A device that was created again has a new file, so each plan is watched again.
+      using _watch = files.watch(devices.map(pathOf), () => {
         this.#changed.notify();
       });
-      const strict = this.#devices.filter((device) => /^[01]$/m.test(files.read(pathOf(device))));
+      const strict = devices.filter(isStrict);
       if (strict.length > 0) {
         const settings = strict.map((device) => `net.ipv4.conf.${device}.rp_filter=2`);
         try {
@@ -61,11 +62,12 @@ export class ReversePathWatch {
         nextRepairMs = Math.max(nextRepairMs, nowMs - repairBurst * repairGapMs) + repairGapMs;
         if (nextRepairMs > nowMs) await clock.sleep(nextRepairMs - nowMs, signal);
       }
-      await this.#changed.waitUpTo({
-        clock,
-        durationMs: pollDelayMs(clock, networkRulesCheckMs),
-        signal,
-      });
+      // The watch misses a write through another mount of /proc.
+      for (let isDue = false; !isDue;) {
+        const durationMs = pollDelayMs(clock, networkRulesCheckMs);
+        isDue =
+          (await this.#changed.waitUpTo({ clock, durationMs, signal })) || devices.some(isStrict);
+      }
     }
   }
 }

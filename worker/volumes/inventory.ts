@@ -91,7 +91,8 @@ export class Inventory {
         const startedMs = clock.nowMs();
         await this.#list(inner);
         await clock.sleep(Math.max(pauseMs, Math.min(clock.nowMs() - startedMs, 1000)), inner);
-        const durationMs = this.#pollMs;
+        // An event announces the first volume.
+        const durationMs = this.#current && this.#volumes.length === 0 ? poll.maxMs : this.#pollMs;
         this.#pollMs = Math.min(2 * durationMs, this.#current ? poll.maxMs : poll.failingMs);
         await this.#due.waitUpTo({ clock, durationMs, signal: inner });
       }

@@ -56,6 +56,13 @@ describe('the audit for shoal doctor', () => {
 });
 
 describe('kernel state', () => {
+  it('is read once for the callers that wait together', async () => {
+    const { networks, run, ran, stop } = await serving();
+    await stop();
+    await run(Promise.all([1, 2, 3].map(() => networks.apply(newNetworkUpdate(state), signal))));
+    expect(ran.filter(({ args }) => args.includes('fdb'))).toHaveLength(1);
+  });
+
   it('keeps a new bridge while a slow host sets it up', async () => {
     const { kernel, networks, clock, bridges } = await serving();
     const run = kernel.run.bind(kernel);
