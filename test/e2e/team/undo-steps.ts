@@ -34,7 +34,7 @@ function composeFile({ bed }: Cluster, migration: keyof typeof migrations): stri
       command: [
         'sh',
         '-c',
-        'trap "sleep $$(cat /tmp/linger || echo 0); exit 0" TERM; sleep 99999 & wait',
+        'trap "[ -e /tmp/linger ] && sleep 8; exit 0" TERM; sleep 99999 & wait',
       ],
       depends_on: { migrate: { condition: 'service_completed_successfully' } },
     },
@@ -102,17 +102,17 @@ export function undoSteps(cluster: Cluster): void {
   test('one command brings back every row and upload, although the leader is killed half-way', async () => {
     const leader = await cluster.swarm.agreedLeader();
     const other = cluster.bed.hosts.find((host) => host !== leader);
-    await cluster.exec('forum_web', 'echo 6 >/tmp/linger');
+    await cluster.exec('forum_web', 'touch /tmp/linger');
     const rollback = run(
       `SHOAL_HOST=unix://${other.node.socketPath} shoal stack rollback forum --data --yes`,
     );
-    await expect
-      .poll(async () => (await other.api('GET', '/shoal/stacks/forum/releases/3')).text, patience)
-      .toContain('stopping all tasks');
+    const status = async () => (await other.api('GET', '/shoal/stacks/forum/releases/3')).text;
+    await expect.poll(() => status(), patience).toContain('stopping all tasks');
     await leader.kill();
     await expect
       .poll(async () => ((await cluster.swarm.leader(other)) ?? leader).name, patience)
       .not.toBe(leader.name);
+    expect(await status()).not.toContain('DataBefore');
     await leader.startDaemon();
     await cluster.swarm.settled();
     expect((await rollback).code).toBe(0);
