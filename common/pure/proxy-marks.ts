@@ -23,7 +23,7 @@ export function isHiddenFromTraefik(labels: ReadonlyMap<string, string>): boolea
 }
 
 /** True for a variable, as `NAME` or `NAME=value`, that makes nginx-proxy route to its container. */
-export function isProxyVariable(entry: string): boolean {
+function isProxyVariable(entry: string): boolean {
   return /^VIRTUAL_HOST(?:_MULTIPORTS)?(?:=|$)/.test(entry);
 }
 

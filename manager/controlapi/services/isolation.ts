@@ -23,7 +23,7 @@ export function withIsolation(view: StoreView, spec: ServiceSpec): ServiceSpec {
   ];
   if (refusal !== undefined)
     throw new ShoalError('invalidSpec', `${stack} is a copy of ${copy.sources[0]}, and ${refusal}`);
-  const isIsolated = isBarred(view, stack, 'outbound');
+  const isIsolated = isBarred(view, spec, 'outbound');
   // Under its source's aliases, it would get some of the source's connections.
   const networks = (spec.task?.networks ?? []).map((one) =>
     stackOf(findNetwork(view, one.target).spec) === stack ? one : { ...one, aliases: [] },
@@ -45,7 +45,7 @@ function* sharedWith(view: StoreView, spec: ServiceSpec, source: string): Genera
     if (port > 0 && ports.some((one) => one.publishedPort === port)) yield shared(`port ${port}`);
   for (const host of spec.route?.hosts ?? [])
     if (others.some(({ route }) => route?.hosts.includes(host))) yield shared(`the host ${host}`);
-  if (isBarred(view, stackOf(spec), 'networks')) return;
+  if (isBarred(view, spec, 'networks')) return;
   for (const rule of proxyRulesOf(spec))
     if (others.flatMap(proxyRulesOf).includes(rule)) yield shared(`the proxy rule ${rule}`);
   // There, a name such as `db` would lead to the source.
@@ -71,9 +71,9 @@ function* waysOut(view: StoreView, spec: ServiceSpec, stack: string): Generator<
   if (own.length < sharesOf(spec).length) yield 'may share only with its own containers';
   const networks = (spec.task?.networks ?? []).map(({ target }) => findNetwork(view, target).spec);
   const external = networks.find((one) => isOverlay(one) && stackOf(one) !== stack);
-  if (external && isBarred(view, stack, 'networks'))
+  if (external && isBarred(view, spec, 'networks'))
     yield `the network ${external.name} is external: deploy with --allow networks`;
-  if (!isBarred(view, stack, 'outbound')) return;
+  if (!isBarred(view, spec, 'outbound')) return;
   const joins = spec.task?.container?.shares.some(({ kind }) => kind === 'network');
   if (networks.length === 0 ? joins !== true : !networks.every(isOverlay))
     yield "only overlay networks can be isolated: use one of the stack's, or deploy with --allow outbound";

@@ -14,7 +14,6 @@ import type { Calendar } from '../../../common/pure/calendar.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
 import { putJob, readJob, withNewRun, withRunsReplaced } from './runs.ts';
 import { isBarred } from '../../specs/stack-copy.ts';
-import { stackOf } from '../../releases/stack.ts';
 
 /** A run that is this late was missed, because no manager was the leader at its time. */
 const missedAfterMs = 10_000;
@@ -64,7 +63,7 @@ export class CronDecider implements Decider {
       return decisionOf(service, 'cron schedule set', { ...job, nextRunAtMs });
     }
     const isNewSchedule = job.nextRunAtMs === 0;
-    const due = isBarred(view, stackOf(service.current.spec), 'cron')
+    const due = isBarred(view, service.current.spec, 'cron')
       ? skipRun(job, 'its stack is a copy without --allow cron')
       : planDueRun(job, cron.overlap, lateMs);
     const step = isNewSchedule ? { reason: 'cron schedule set', job } : due;
