@@ -3,7 +3,7 @@ rule_files:
   - alerts.yml
 
 tests:
-  - name: a dead node is one alert, and maintenance is none until it overruns
+  - name: maintenance raises no alert until it overruns
     interval: 15s
     input_series:
       - series: shoal_cluster_node_info{host="m1", node="n2", state="down"}
@@ -34,9 +34,13 @@ tests:
           eval_time: 9m,
           exp_samples: [],
         }
-      - expr: count by (alertname, cause) (ALERTS{alertname!="ShoalNoLeader", alertstate="firing"})
+      - expr: count by (alertname) (ALERTS{alertname!="ShoalNoLeader", alertstate="firing"})
         eval_time: 19m
-        exp_samples: [{ labels: '{alertname="ShoalOutage", cause="n2"}', value: 1 }]
+        exp_samples:
+          - { labels: '{alertname="ShoalDaemonUnreachable"}', value: 1 }
+          - { labels: '{alertname="ShoalNodeDown"}', value: 1 }
+          - { labels: '{alertname="ShoalServiceDown"}', value: 1 }
+          - { labels: '{alertname="ShoalVolumeUnavailable"}', value: 1 }
 
   - name: a service without replicas alerts once, also while the leader changes
     interval: 1m

@@ -5,16 +5,9 @@
 groups:
   - name: shoal
     rules:
-      # The problems that raise no alert of their own: maintenance, and those that ShoalOutage covers.
-      - record: shoal:explained
-        expr: max without (instance, host) (last_over_time(shoal_problem_cause_info{level!="warning"}[45s]))
-
-      - alert: ShoalOutage
-        expr: count without (kind, service, stack, node, network, volume, domain, level) (shoal:explained{level="critical"})
-        for: 2m
-        labels: { severity: critical }
-        annotations:
-          summary: '{{ $labels.cause }} ({{ $labels.cause_kind }}) causes an outage. Run shoal status.'
+      # The effects of a reboot or an upgrade that goes to plan. They raise no alert.
+      - record: shoal:maintenance
+        expr: max without (instance, host) (last_over_time(shoal_problem_cause_info{level="maintenance"}[45s]))
 
       - alert: ShoalNoTargets
         expr: absent(up{job=~"shoal.*"})
@@ -26,7 +19,7 @@ groups:
       - alert: ShoalDaemonUnreachable
         expr: >-
           up{job=~"shoal.*"} == 0
-          unless on (host) label_replace(shoal:explained{node!=""}, "host", "$1", "node", "(.*)")
+          unless on (host) label_replace(shoal:maintenance{node!=""}, "host", "$1", "node", "(.*)")
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -35,7 +28,7 @@ groups:
       - alert: ShoalNodeDown
         expr: >-
           max without (instance, host) (last_over_time(shoal_cluster_node_info{state!="ready", availability!="drain"}[45s]))
-          unless on (node) shoal:explained
+          unless on (node) shoal:maintenance
         for: 3m
         labels: { severity: warning }
         annotations:
@@ -58,7 +51,7 @@ groups:
       - alert: ShoalNodeWarning
         expr: >-
           max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"node-warning|node-impaired"}[45s]))
-          unless on (kind, node) shoal:explained
+          unless on (kind, node) shoal:maintenance
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -74,7 +67,7 @@ groups:
       - alert: ShoalPathBroken
         expr: >-
           max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"node-unreachable|path-mtu"}[45s]))
-          unless on (kind, node) shoal:explained
+          unless on (kind, node) shoal:maintenance
         for: 2m
         labels: { severity: warning }
         annotations:
@@ -90,7 +83,7 @@ groups:
       - alert: ShoalRebootUnfinished
         expr: >-
           max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="reboot-unfinished"}[45s]))
-          unless on (kind, node) shoal:explained
+          unless on (kind, node) shoal:maintenance
         for: 30m
         labels: { severity: warning }
         annotations:
@@ -107,7 +100,7 @@ groups:
         expr: >-
           max without (instance, host) (last_over_time(shoal_service_replicas_running[45s])) == 0
           and max without (instance, host) (last_over_time(shoal_service_replicas_desired[45s])) > 0
-          unless on (service) shoal:explained{kind=~"service-down|service-degraded|global-service-empty"}
+          unless on (service) shoal:maintenance{kind=~"service-down|service-degraded|global-service-empty"}
         for: 2m
         labels: { severity: critical }
         annotations:
@@ -119,7 +112,7 @@ groups:
           min without (instance, host) (min_over_time(shoal_service_replicas_running[2m]))
           < min without (instance, host) (min_over_time(shoal_service_replicas_desired[2m]))
           and max without (instance, host) (max_over_time(shoal_service_replicas_running[2m])) > 0
-          unless on (service) shoal:explained{kind=~"service-down|service-degraded|global-service-empty"}
+          unless on (service) shoal:maintenance{kind=~"service-down|service-degraded|global-service-empty"}
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -129,7 +122,7 @@ groups:
         # A global service wants no task on a node that is down, or after its last restart attempt.
         expr: >-
           max without (instance, host) (last_over_time(shoal_service_replicas_desired{mode="global"}[45s])) == 0
-          unless on (service) shoal:explained{kind=~"service-down|service-degraded|global-service-empty"}
+          unless on (service) shoal:maintenance{kind=~"service-down|service-degraded|global-service-empty"}
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -189,7 +182,7 @@ groups:
         expr: >-
           shoal_raft_reachable_voters < shoal_raft_voters
           and shoal_raft_leader == 1
-          unless on () shoal:explained{kind="quorum-at-risk"}
+          unless on () shoal:maintenance{kind="quorum-at-risk"}
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -277,7 +270,7 @@ groups:
       - alert: ShoalAddressAtRisk
         expr: >-
           max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="address-at-risk"}[45s]))
-          unless on (kind) shoal:explained
+          unless on (kind) shoal:maintenance
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -286,7 +279,7 @@ groups:
       - alert: ShoalRouteFailing
         expr: >-
           max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="route-failing"}[45s]))
-          unless on (kind, service) shoal:explained
+          unless on (kind, service) shoal:maintenance
         for: 2m
         labels: { severity: critical }
         annotations:
@@ -295,7 +288,7 @@ groups:
       - alert: ShoalServiceCrashing
         expr: >-
           max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="service-crashing"}[45s]))
-          unless on (kind, service) shoal:explained
+          unless on (kind, service) shoal:maintenance
         for: 2m
         labels: { severity: warning }
         annotations:
@@ -332,7 +325,7 @@ groups:
       - alert: ShoalRolloutHeld
         expr: >-
           max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="update-held"}[45s]))
-          unless on (kind, service) shoal:explained
+          unless on (kind, service) shoal:maintenance
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -347,7 +340,7 @@ groups:
       - alert: ShoalJobBlocked
         expr: >-
           max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="job-stuck"}[45s]))
-          unless on (kind, service) shoal:explained
+          unless on (kind, service) shoal:maintenance
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -363,7 +356,7 @@ groups:
       - alert: ShoalVolumeUnavailable
         expr: >-
           max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"volume-home-unavailable|volume-needs-adoption|volume-vanished|volume-waiting"}[45s]))
-          unless on (kind, volume) shoal:explained
+          unless on (kind, volume) shoal:maintenance
         for: 2m
         labels: { severity: critical }
         annotations:
@@ -379,7 +372,7 @@ groups:
       - alert: ShoalVolumeNotWritable
         expr: >-
           max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"volume-writes-held|volume-read-only"}[45s]))
-          unless on (kind, volume) shoal:explained
+          unless on (kind, volume) shoal:maintenance
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -402,7 +395,7 @@ groups:
       - alert: ShoalStandbyNotReady
         expr: >-
           max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"standby-behind|standby-failing|standby-unfit|standby-missing"}[45s]))
-          unless on (kind, volume) shoal:explained
+          unless on (kind, volume) shoal:maintenance
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -432,7 +425,7 @@ groups:
       - alert: ShoalBackupProblem
         expr: >-
           max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"backup-failed|backup-overdue|backup-unverified"}[45s]))
-          unless on (kind, service, volume) shoal:explained
+          unless on (kind, service, volume) shoal:maintenance
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -462,7 +455,7 @@ groups:
       - alert: ShoalImageMissing
         expr: >-
           max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="image-missing"}[45s]))
-          unless on (kind, service) shoal:explained
+          unless on (kind, service) shoal:maintenance
         for: 2m
         labels: { severity: critical }
         annotations:
@@ -471,7 +464,7 @@ groups:
       - alert: ShoalRollbackImageMissing
         expr: >-
           max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="rollback-image-missing"}[45s]))
-          unless on (kind, service) shoal:explained
+          unless on (kind, service) shoal:maintenance
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -480,7 +473,7 @@ groups:
       - alert: ShoalShippedFiles
         expr: >-
           max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"files-missing|files-conflict"}[45s]))
-          unless on (kind, service, volume) shoal:explained
+          unless on (kind, service, volume) shoal:maintenance
         for: 5m
         labels: { severity: warning }
         annotations:

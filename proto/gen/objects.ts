@@ -13569,6 +13569,8 @@ export interface AnnouncedProblem {
   readonly returns: number;
   /** The id of the problem that caused it. Level 5. */
   readonly causedBy: string;
+  /** It was announced as maintenance. Level 5. */
+  readonly isMaintenance: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -13583,6 +13585,7 @@ export function newAnnouncedProblem(fields: Partial<AnnouncedProblem> = {}): Ann
     endedAtMs: fields.endedAtMs ?? 0,
     returns: fields.returns ?? 0,
     causedBy: fields.causedBy ?? '',
+    isMaintenance: fields.isMaintenance ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -13607,10 +13610,11 @@ export function writeAnnouncedProblem(writer: Writer, value: AnnouncedProblem): 
   if (value.endedAtMs !== 0) writer.uint64(40, value.endedAtMs, 'AnnouncedProblem.endedAtMs');
   if (value.returns !== 0) writer.uint32(48, value.returns, 'AnnouncedProblem.returns');
   if (value.causedBy !== '') writer.string(6882, value.causedBy);
+  if (value.isMaintenance) writer.bool(6888, value.isMaintenance);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const announcedProblemFields: readonly number[] = [1, 2, 3, 4, 5, 6, 860];
+const announcedProblemFields: readonly number[] = [1, 2, 3, 4, 5, 6, 860, 861];
 
 export function readAnnouncedProblem(reader: Reader): AnnouncedProblem {
   const value: Draft<AnnouncedProblem> = {
@@ -13621,6 +13625,7 @@ export function readAnnouncedProblem(reader: Reader): AnnouncedProblem {
     endedAtMs: 0,
     returns: 0,
     causedBy: '',
+    isMaintenance: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -13646,6 +13651,9 @@ export function readAnnouncedProblem(reader: Reader): AnnouncedProblem {
         break;
       case 6882:
         value.causedBy = reader.string('causedBy');
+        break;
+      case 6888:
+        value.isMaintenance = reader.bool('isMaintenance');
         break;
       default:
         unknown = reader.skip(tag, announcedProblemFields, unknown);

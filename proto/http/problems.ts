@@ -104,6 +104,8 @@ export interface Problem {
   readonly Since: string;
   /** What to do, with its commands. May be empty. */
   readonly Remedy: string;
+  /** The single warnings of a `node-warning` that a manager lists. */
+  readonly Warnings?: readonly string[] | undefined;
   /** The ID of the problem that causes this one. That problem may have a cause too. */
   readonly CausedBy?: string | undefined;
   /** True for a reboot or an upgrade that goes to plan, and for its effects. They need no action, whatever their severity. */

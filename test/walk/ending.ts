@@ -93,10 +93,10 @@ async function followRemedies(cluster: WalkCluster, user: User): Promise<void> {
   }
 }
 
-/** The first repair that a remedy names. Three remedies have only words. */
+/** The first repair that a remedy names. */
 function commandOf({ Remedy, Cause }: Problem): string | undefined {
   const volume = /\bvolume ([^\s,]+)/.exec(Cause)?.[1];
-  if (Remedy === 'repeat the restore') return `volume restore ${volume}`;
+  if (Remedy.startsWith('repeat the restore')) return /"shoal (.+)"/.exec(Remedy)?.[1];
   if (Remedy.startsWith('repeat the move')) return `volume move ${volume} NODE`;
   if (Remedy.includes('remove the volume')) return `volume rm ${volume}`;
   const commands = [...Remedy.matchAll(/"shoal ([^"]+)"/g)].map(([, command]) => command);

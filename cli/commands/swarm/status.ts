@@ -129,6 +129,7 @@ function check(info: InfoView, problems: readonly Problem[], isOld: boolean): vo
   if (isOld) throw new CliError(tooOld);
   const length = countCauses(problems);
   if (length > 0) throw new CliError(`${String(length)} ${length === 1 ? 'problem' : 'problems'}`);
+  if (problems.length > 0) throw new CliError('maintenance is in progress');
   if (info.swarmState !== 'active') throw new CliError(`the swarm state is ${info.swarmState}`);
 }
 

@@ -157,7 +157,7 @@ function firstHome(view: StoreView, { name, node, defaultNode }: ImportQuery): N
     if (!node || findNode(view, node).id === adoption.node.id) return adoption.node;
     throw refused(`volume ${name} is on ${nodeName(adoption.node)}: leave out --node`);
   }
-  const hold = adoptionHold(name, adoption);
+  const hold = adoptionHold(view, name, adoption);
   if (hold !== undefined) throw refused(holdText(hold));
   const chosen = node || defaultNode;
   return chosen ? findNode(view, chosen) : suitableNode(view, name);

@@ -35,8 +35,9 @@ export class FurtherWarnings {
       nodes.set(problem.ID, { told, sinceMs });
       const due = [...sinceMs].filter(([, atMs]) => nowMs - atMs >= row.spec.holdMs);
       if (due.length === 0 || told.size >= toldMax) continue;
-      const Cause = prefixOf(problem) + due.map(([key]) => warnings.get(key) ?? '').join('; ');
-      further.push({ ...problem, Cause });
+      const Warnings = due.flatMap(([key]) => warnings.get(key) ?? []);
+      const Cause = `node ${problem.Subject.Name}: ${Warnings.join('; ')}`;
+      further.push({ ...problem, Cause, Warnings });
     }
     this.#nodes = nodes;
     return further;
@@ -49,12 +50,7 @@ export class FurtherWarnings {
   }
 }
 
-function prefixOf({ Subject }: Problem): string {
-  return `node ${Subject.Name}: `;
-}
-
 /** The key of a warning leaves out its figures, which change while it lasts. */
-function warningsOf(problem: Problem): ReadonlyMap<string, string> {
-  const texts = problem.Cause.replace(prefixOf(problem), '').split('; ');
-  return new Map(texts.map((text) => [text.replaceAll(/\b\d[\w.]*/g, ''), text]));
+function warningsOf({ Warnings = [] }: Problem): ReadonlyMap<string, string> {
+  return new Map(Warnings.map((text) => [text.replaceAll(/\b\d[\w.]*/g, ''), text]));
 }

@@ -50,6 +50,7 @@ export function changesMessage(envelope: Envelope, changes: Changes): Notificati
     .map((one) => ({
       ...one,
       Output: undefined,
+      Warnings: undefined,
       Cause: sentence(one.Cause),
       Remedy: sentence(one.Remedy),
     }))
@@ -86,10 +87,10 @@ function titleOf({ began, ended, verdicts, failovers, lost }: Changes): string {
     [failed, 'release', 'failed'],
     [verdicts.length - failed, 'release', 'succeeded'],
   ] as const;
-  return counts
+  const parts = counts
     .filter(([count]) => count > 0)
-    .map(([count, noun, verb]) => `${counted(count, noun)} ${verb}`)
-    .join(', ');
+    .map(([count, noun, verb]) => `${counted(count, noun)} ${verb}`);
+  return parts.join(', ') || 'maintenance';
 }
 
 /** Reads the kind and the subject from the id, which `problemId` has made of them. */
@@ -104,6 +105,7 @@ function storedProblem(problem: AnnouncedProblem): NotificationData['Ended'][num
     Cause: cause || `${Kind} of ${Type} ${name}`.trim(),
     Since: formatRfc3339(sinceMs),
     CausedBy: causedBy || undefined,
+    Maintenance: problem.isMaintenance || undefined,
   };
 }
 

@@ -112,11 +112,16 @@ export class Notifications {
     }
   }
 
-  async #queue(served: Served, problems: readonly Problem[], signal: AbortSignal): Promise<void> {
+  async #queue(served: Served, listed: readonly Problem[], signal: AbortSignal): Promise<void> {
     const { proposer, clock, newSetId } = this.#parts;
     const { notifier, tracker, warnings } = served;
     const before = currentRow(proposer.view, notifier);
     if (before === undefined) return;
+    // Below that level, the state cannot record which entries must begin again if they overrun.
+    const isUnmarked = before.spec.type === 'json' && !hasFeature(proposer.view, 'problemCauses');
+    const problems = isUnmarked
+      ? listed.map((one) => ({ ...one, Maintenance: undefined }))
+      : listed;
     const time = { nowMs: clock.nowMs(), wallMs: this.#writer.nowMs };
     const due = tracker.observe(before, problems, time);
     const further = warnings.observe(before, problems, time.nowMs);

@@ -20,6 +20,8 @@ const gatherMs = 60_000;
 const flapWindowMs = 3_600_000;
 /** How long a flapping problem must stay away. Each return doubles it, up to `flapWindowMs`. */
 const flapHoldMs = 300_000;
+/** An effect that begins this long after its cause may have another one. */
+const lateEffectMs = 600_000;
 /** Bounds the stored problems, so that the state fits a change set. */
 const storedBytesMax = 131_072;
 /** Only this many problems are stored with their cause. */
@@ -106,13 +108,13 @@ export function problemChanges(
   for (const problem of problems) {
     const { ID: id, Cause, Since, CausedBy: causedBy = '' } = problem;
     const earlier = next.get(id);
-    if (!due.has(id) || earlier?.endedAtMs === 0) continue;
-    const returns = earlier === undefined ? 0 : earlier.returns + 1;
+    if (!due.has(id) || isAnnounced(problem, earlier)) continue;
+    const returns = (earlier?.returns ?? 0) + (earlier?.endedAtMs ? 1 : 0);
     causes += 1;
     const cause = causes <= causesMax ? clipped(Cause, 160) : '';
     const sinceMs = Math.max(0, parseRfc3339(Since) ?? 0);
-    const name = nameOf(problem);
-    next.set(id, newAnnouncedProblem({ id, name, cause, causedBy, sinceMs, returns }));
+    const about = { id, name: nameOf(problem), isMaintenance: problem.Maintenance === true };
+    next.set(id, newAnnouncedProblem({ ...about, cause, causedBy, sinceMs, returns }));
     began.push({ ...problem, Flapping: returns > 0 });
   }
   const all = [...next.values()];
@@ -128,24 +130,34 @@ export function stillOpen(
   announced: readonly AnnouncedProblem[],
   problems: readonly Problem[],
 ): ProblemChanges['began'] {
-  const returns = new Map(openProblems(announced).map((one) => [one.id, one.returns]));
+  const open = new Map(openProblems(announced).map((one) => [one.id, one]));
   return problems
-    .filter(({ ID, Maintenance }) => returns.has(ID) && !Maintenance)
-    .map((problem) => ({ ...problem, Flapping: returns.get(problem.ID) !== 0 }));
+    .filter(({ ID, Maintenance }) => (Maintenance ? open.get(ID)?.isMaintenance : open.has(ID)))
+    .map((problem) => ({ ...problem, Flapping: open.get(problem.ID)?.returns !== 0 }));
 }
 
-/** Maintenance is no news. A chat learns of a cause once, and again only if it becomes critical. */
+/** Maintenance that has become a problem begins again. */
+function isAnnounced({ Maintenance = false }: Problem, stored?: AnnouncedProblem): boolean {
+  return stored?.endedAtMs === 0 && (Maintenance || !stored.isMaintenance);
+}
+
+/** A program gets every entry. A chat gets no maintenance, and a cause again only if it becomes critical or has a late critical effect. */
 function newsOf(
   row: NotifierRow,
   group: ProblemGroup,
-  open: ReadonlyMap<string, unknown>,
+  open: ReadonlyMap<string, AnnouncedProblem>,
 ): Problem[] {
   const { cause, effects, level } = group;
   const all = [cause, ...effects];
+  const news = all.filter((one) => !isAnnounced(one, open.get(one.ID)) && isNews(row, one));
+  if (row.spec.type === 'json') return news;
+  if (level === 'maintenance') return [];
   const isTold =
     open.has(cause.ID) && all.some((one) => one.Severity === level && open.has(one.ID));
-  if (level === 'maintenance' || (isTold && row.spec.type !== 'json')) return [];
-  return all.filter((one) => !open.has(one.ID) && isNews(row, one));
+  const lateMs = startOf(row, cause, 0) + lateEffectMs;
+  return news.filter(
+    (one) => !isTold || (one.Severity === 'critical' && startOf(row, one, 0) > lateMs),
+  );
 }
 
 /** A failed release has its verdict, and a failing notifier cannot be told that it fails. */

@@ -50,6 +50,7 @@ export interface Finding {
   readonly subject: ProblemSubject;
   readonly cause: string;
   readonly remedy: string;
+  readonly warnings?: readonly string[];
   /** Computes a better remedy. It is expensive, so only the first problems of a list get it. */
   readonly suggest?: (() => string | undefined) | undefined;
   /** When the problem began, if the store records that. */

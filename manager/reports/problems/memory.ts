@@ -38,7 +38,10 @@ function findingOf(view: StoreView, node: NodeRow, pressure: MemoryPressure): Fi
     cause: `node ${nodeName(node)} ${what}${pressure.outsideTasks ? outsideUse(pressure) : use}`,
     remedy: pressure.outsideTasks
       ? outsideRemedy
-      : remedyOf([victim, largest].find((one) => one && !hasLimit(one))),
+      : remedyOf(
+          [victim, largest].find((one) => one && !hasLimit(one)),
+          totalBytes,
+        ),
   };
 }
 
@@ -51,9 +54,9 @@ function hasLimit({ current }: ServiceRow): boolean {
   return (current.spec.task?.limits?.memoryBytes ?? 0) > 0;
 }
 
-function remedyOf(unlimited: ServiceRow | undefined): string {
+function remedyOf(unlimited: ServiceRow | undefined, totalBytes: number): string {
   if (unlimited === undefined)
     return 'if it lasts, see what uses the memory with "shoal top", and with "ps aux --sort=-rss" on the node; then set or lower memory limits, or add memory';
   const { name } = unlimited.current.spec;
-  return `give ${name} a memory limit, with "mem_limit" in its Compose file or "shoal service update --limit-memory SIZE ${name}", or add memory to the node`;
+  return `give ${name} a memory limit, such as half of the node's, with "mem_limit" in its Compose file or "shoal service update --limit-memory ${Math.floor(totalBytes / 2 / 2 ** 20)}M ${name}", or add memory to the node`;
 }

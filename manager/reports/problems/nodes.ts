@@ -31,10 +31,11 @@ export function nodeFindings(sources: ProblemSources): readonly Finding[] {
   ]);
 }
 
-function warned(node: NodeRow, warnings: readonly string[]): readonly Finding[] {
+function warned(node: NodeRow, all: readonly string[]): readonly Finding[] {
+  const warnings = boundedWarnings(all);
   if (warnings.length === 0) return [];
-  const cause = `node ${nodeName(node)}: ${boundedWarnings(warnings).join('; ')}`;
-  return [{ kind: 'node-warning', subject: nodeSubject(node), cause, remedy: '' }];
+  const cause = `node ${nodeName(node)}: ${warnings.join('; ')}`;
+  return [{ kind: 'node-warning', subject: nodeSubject(node), cause, warnings, remedy: '' }];
 }
 
 /** The last report of a node that is not ready may be out of date. */

@@ -123,6 +123,7 @@ export class ProblemList {
         ...(Output === '' ? {} : { Output }),
         Since: formatRfc3339(first.sinceMs),
         Remedy: joined(same.map(remedyOf)),
+        ...(first.warnings && { Warnings: first.warnings }),
         ...(links.has(ID) && { CausedBy: links.get(ID) }),
       });
       yield;

@@ -4,6 +4,7 @@ import {
   Table,
   VolumeOperationKind,
   VolumeOperationState,
+  type VolumeOperation,
 } from '../../../proto/gen/objects.ts';
 import { VolumePolicy } from '../../../proto/gen/specs.ts';
 import type { VolumeProblem } from '../../../proto/http/volume-problem.ts';
@@ -98,7 +99,7 @@ function findingsOfService(view: StoreView, service: ServiceRow): readonly Findi
     .tasksOfService(service.id)
     .filter((task) => isLive(task) && !isOfStopped(view, task));
   return [
-    ...homeless.flatMap(({ name }) => ofHold(adoptionHold(name, adoptionOf(view, name)))),
+    ...homeless.flatMap(({ name }) => ofHold(adoptionHold(view, name, adoptionOf(view, name)))),
     ...tasks.flatMap((task) => ofHold(volumeHoldOf(view, task) ?? refusedAtHome(view, task))),
   ];
 }
@@ -131,7 +132,7 @@ function failedOperation(
   if (operation.conversion !== Conversion.conversionNone) {
     const isAdd = operation.conversion === Conversion.conversionToPair;
     const Message = `the standby of volume ${id} could not be ${isAdd ? 'added' : 'removed'}: ${error}`;
-    const Remedy = `the data is unchanged; remove the cause, and repeat "shoal volume ${isAdd ? 'standby add' : 'standby rm'}"`;
+    const Remedy = `the data is unchanged; remove the cause, and repeat "shoal volume standby ${isAdd ? 'add' : 'rm'} ${shellQuote(id)}${isAdd ? ' --size SIZE' : ''}"`;
     return [{ Kind: 'operation-failed', Volume: id, Message, Remedy }];
   }
   const refill = operation.importSource === '' ? 'restore' : 'import';
@@ -140,8 +141,20 @@ function failedOperation(
   const Remedy =
     failureCode(operation) === 'damaged'
       ? `run "shoal volume verify ${shellQuote(id)}" to find the damage, and restore a snapshot that "shoal volume snapshots ${shellQuote(id)}" does not mark as damaged; if there is none, "shoal volume repair ${shellQuote(id)}" backs up the present data. The failed restore changed no data, and this problem ends an hour after it, or with the next restore`
-      : `repeat the ${verb}${verb === 'move' ? ` with "shoal volume move ${shellQuote(id)} ${nodeRefOf(view, operation.toNodeId)}"` : ''}`;
+      : `repeat the ${verb} with ${operation.source ? 'the same deploy' : `"shoal volume ${repeatCommand(view, id, operation)}"`}`;
   return [{ Kind: 'operation-failed', Volume: id, Message, Remedy }];
+}
+
+/** Only the client knows the path of an import. */
+function repeatCommand(view: StoreView, id: string, operation: VolumeOperation): string {
+  const { kind, importSource, replacedId, snapshot, toNodeId } = operation;
+  const [name, node] = [shellQuote(id), nodeRefOf(view, toNodeId)];
+  if (kind === VolumeOperationKind.operationMove) return `move ${name} ${node}`;
+  if (importSource !== '') return `import ${name} PATH`;
+  if (replacedId !== '') return `restore --undo ${name} ${replacedId}`;
+  return volumeRow(view, id)?.home.nodeId === toNodeId
+    ? `restore ${name} ${snapshot}`
+    : `recover ${name} --to ${node} --from backup --snapshot ${snapshot}`;
 }
 
 /** Copies beside the home that hold data of their own, except those of `per-node` services. */

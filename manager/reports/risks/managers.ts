@@ -36,7 +36,7 @@ export function managerRisks({ view }: RiskSources): readonly RiskFinding[] {
       instance: String(managers.length),
       cause: `${loss}, the cluster accepts no change and replaces no task`,
       remedy: lacksNodes
-        ? 'join a third manager with "shoal cluster up NEW-HOST", or run "shoal node demote NODE" for one of the two, so that the cluster survives the loss of that one'
+        ? `join a third manager with "shoal cluster up NEW-HOST", or run ${managers.map((node) => `"shoal node demote ${nodeRef(view, node)}"`).join(' or ')}, so that the cluster survives the loss of that one`
         : promote,
     },
   ];

@@ -61,7 +61,7 @@ export function gateOf(view: StoreView, task: TaskRow): Gate {
     .filter((use) => needsHome(use) && volumeRow(view, use.name) === undefined)
     .map(({ name }) => ({ name, adoption: adoptionOf(view, name) }));
   const hold =
-    firstOf(homeless, ({ name, adoption }) => adoptionHold(name, adoption)) ??
+    firstOf(homeless, ({ name, adoption }) => adoptionHold(view, name, adoption)) ??
     firstOf(homedRows(view, uses), (row) => stoppedHold(view, row, task)) ??
     firstOf(rows, (row) => lostHomeHold(view, row) ?? vanishedHold(view, row)) ??
     firstOf(uses.filter(needsHome), ({ name }) => unreportedPairHold(view, name)) ??

@@ -45,7 +45,14 @@ import { isDifferent } from './standby/trust.ts';
 import type { VolumeHold } from './volume-hold.ts';
 import { isDisputed } from '../../store/node-machines.ts';
 import { isDown } from '../../store/node-status.ts';
-import { orMove, recoverCommands, spareNode, backupNote, hasSnapshot } from './remedies.ts';
+import {
+  chooseCopy,
+  orMove,
+  recoverCommands,
+  spareNode,
+  backupNote,
+  hasSnapshot,
+} from './remedies.ts';
 
 const moveRetries = 5;
 
@@ -60,7 +67,11 @@ export function transientHold(volume: string, predicate: string): VolumeHold {
 }
 
 /** Returns why a volume without a home cannot get one from the scheduler. */
-export function adoptionHold(volume: string, adoption: Adoption): VolumeHold | undefined {
+export function adoptionHold(
+  view: StoreView,
+  volume: string,
+  adoption: Adoption,
+): VolumeHold | undefined {
   const subject = describeVolume(volume);
   switch (adoption.kind) {
     case 'new':
@@ -68,7 +79,7 @@ export function adoptionHold(volume: string, adoption: Adoption): VolumeHold | u
     case 'adopt':
       return transientHold(volume, `is being adopted on ${nodeName(adoption.node)}`);
     case 'choose': {
-      const remedy = `choose the copy to use with "shoal volume adopt ${shellQuote(volume)} NODE"`;
+      const remedy = chooseCopy(view, volume);
       return { volume, kind: 'needs-adoption', reason: `${subject} ${adoption.why}`, remedy };
     }
     case 'busy':

@@ -4,8 +4,9 @@ import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { nodeMatcher } from '../../specs/constraint.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { copiesOf, isReporting, nodeRefOf, standingOf } from './copies.ts';
+import { bringBack, copiesOf, isReporting, nodeName, nodeRefOf, standingOf } from './copies.ts';
 import { isHostPath } from './policy.ts';
+import { strayImages } from './standby/stray.ts';
 import { slotsBoundTo } from './users.ts';
 import { isLatestDamaged } from './backup-checks.ts';
 import { successAtLocation } from './backup-coverage.ts';
@@ -30,6 +31,20 @@ export function orMove(view: StoreView, row: VolumeRow): string {
   return isHostPath(row.id)
     ? `, or copy the directory yourself and run "shoal volume adopt ${shellQuote(row.id)} ${spare}"`
     : `, or "shoal volume move ${shellQuote(row.id)} ${spare}"`;
+}
+
+/** The remedy for a volume without a home, with a command for each copy that has data and can be reached. */
+export function chooseCopy(view: StoreView, volume: string): string {
+  const filled = copiesOf(view, volume).filter(({ copy }) => !copy.empty);
+  const nodes = new Set([...strayImages(view, volume), ...filled].map(({ node }) => node));
+  const { up = [undefined], away } = Object.groupBy(nodes, (one) =>
+    isReporting(one) ? 'up' : 'away',
+  );
+  const commands = up.map(
+    (one) => `"shoal volume adopt ${shellQuote(volume)} ${nodeRefOf(view, one?.id)}"`,
+  );
+  const first = away ? `${bringBack(away.map(nodeName).join(', '))}, or ` : '';
+  return `${first}choose the copy to use with ${commands.join(' or ')}`;
 }
 
 /** The quoted commands that replace a lost home. An empty volume is offered only if no backup or older copy is known. */

@@ -221,7 +221,9 @@ test('every metric that an alert reads exists', async () => {
     secret: 1,
   });
   await shoal('service create -d --name client --label shoal.depends-on=stuck web:1');
-  await expectValues('ALERTS{alertname="ShoalOutage"}', 'cause', { stuck: 1 });
+  await expectValues('shoal_problem_cause_info{service="client", kind="service-down"}', 'cause', {
+    stuck: 1,
+  });
   await shoal('service rm client');
   const rules = await readFile(join(shipped, 'alerts.yml'), 'utf8');
   const names = [...new Set(rules.match(/shoal_\w+/g))];

@@ -282,6 +282,18 @@ test('status lists the problems of volumes with their copies and remedies', asyn
   expect(JSON.parse(json.out).VolumeProblems).toEqual(problems);
 });
 
+test('status --check fails while maintenance takes a service down', async () => {
+  const down = { Kind: 'service-down', Subject: {}, Cause: '', Since: '', Remedy: '' };
+  const { error } = await run((context) => runStatus(context, { check: true }, signal), {
+    '/info': [infoJson()],
+    '/nodes': [[]],
+    '/services': [[]],
+    '/tasks': [[]],
+    '/shoal/problems': [[{ ...down, Maintenance: true }]],
+  });
+  expect(error).toBe('maintenance is in progress');
+});
+
 test('status does not count the task of a node without its engine', async () => {
   const ServiceStatus = { RunningTasks: 1, DesiredTasks: 1 };
   const { out } = await run((context) => runStatus(context, {}, signal), {

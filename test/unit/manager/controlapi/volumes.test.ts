@@ -452,7 +452,7 @@ test('a problem that needs a choice lists the copies with their sizes', async ()
   const { control, service, nodes } = start({ a: { pg: {} }, b: { pg: {} } });
   service('db', ['pg']);
   expect(await control.problems(context, { measure: false })).toMatchObject([
-    { Kind: 'needs-adoption' },
+    { Kind: 'needs-adoption', Remedy: expect.stringMatching(/adopt pg a" or .* pg b"$/) },
   ]);
   expect(nodes.asked).toEqual([]);
   const [{ Copies }] = await control.problems(context, { measure: true });

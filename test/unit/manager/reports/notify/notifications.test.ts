@@ -63,13 +63,15 @@ describe('problems', () => {
 
   test("begin again for a node's further warning, but not for a new figure or a brief one", async () => {
     const rig = await started();
-    const warned = (text) => [{ ...problem('node-warning', 'n1'), Cause: `node n1: ${text}` }];
-    await show(rig, warned('port 22 is taken'), 100);
+    const warned = (...Warnings) => [{ ...problem('node-warning', 'n1'), Warnings }];
+    await show(rig, warned('port 22 is taken; prune'), 100);
     expect(rig.take()).toHaveLength(1);
-    await show(rig, warned('port 22 is taken; a task is frozen'), 30);
-    await show(rig, warned('only 1.2GiB are free; port 22 is taken'), 100);
-    await show(rig, warned('only 900MiB are free; port 22 is taken'), 300);
-    expect(rig.take()).toMatchObject([{ Began: warned('only 1.2GiB are free'), Open: 1 }]);
+    await show(rig, warned('port 22 is taken; prune', 'a task is frozen'), 30);
+    await show(rig, warned('only 1.2GiB are free; prune', 'port 22 is taken; prune'), 100);
+    await show(rig, warned('only 900MiB are free; prune', 'port 22 is taken; prune'), 300);
+    expect(rig.take()).toMatchObject([
+      { Began: [{ Cause: 'node n1: only 1.2GiB are free; prune' }], Open: 1 },
+    ]);
   });
 
   test('of a lost node become one message, and so does their end', async () => {
@@ -400,9 +402,38 @@ describe('causes', () => {
     expect(bodies.map((body) => JSON.parse(body).data.Ended.length)).toEqual([0, 2]);
   });
 
-  test('maintenance is sent only once it has become a problem', async () => {
-    const planned = [db, node].map((one) => ({ ...one, Maintenance: true }));
-    expect(await told('json', planned, [])).toEqual([]);
-    expect(await told('json', planned, [db, node])).toHaveLength(1);
+  test('a chat is told of an outage that begins long after its supposed cause', async () => {
+    const next = { ...late, Since: '2100-01-01T00:00:00Z' };
+    expect((await told('ntfy', [db, node], [db, next, node]))[1]).toContain('late');
+  });
+
+  const planned = [db, node].map((one) => ({ ...one, Maintenance: true }));
+
+  test('a chat is told of maintenance only once it has become a problem', async () => {
+    expect(await told('ntfy', planned, [])).toEqual([]);
+    expect(await told('ntfy', planned, [db, node])).toHaveLength(1);
+  });
+
+  test('a JSON webhook gets maintenance with its mark, and again without when it overruns', async () => {
+    const marks = async (...lists) =>
+      (await told('json', ...lists))
+        .map((body) => JSON.parse(body).data)
+        .map(({ Title, Began, Ended }) => [
+          Title,
+          ...[...Began, ...Ended].map((one) => !!one.Maintenance),
+        ]);
+    const marked = ['maintenance', true, true];
+    expect(await marks(planned, [])).toEqual([marked, marked]);
+    expect(await marks(planned, [db, node], [])).toEqual([
+      marked,
+      ['1 problem began', false, false],
+      ['1 problem ended', false, false],
+    ]);
+  });
+
+  test('until all managers are upgraded, a JSON webhook gets maintenance as problems', async () => {
+    const rig = await started();
+    await show(rig, planned, 200);
+    expect(rig.titles()).toEqual(['1 problem began']);
   });
 });

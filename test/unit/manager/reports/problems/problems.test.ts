@@ -357,7 +357,11 @@ describe('the cluster', () => {
     const rig = new Rig();
     rig.nodeDescription('n2', { warnings: ['disk\n\u001B[2Jfull', 'port 80'] });
     expect(rig.all()).toMatchObject([
-      { Kind: 'node-warning', Cause: 'node n2: disk  [2Jfull; port 80' },
+      {
+        Kind: 'node-warning',
+        Cause: 'node n2: disk  [2Jfull; port 80',
+        Warnings: ['disk  [2Jfull', 'port 80'],
+      },
     ]);
     rig.nodeDescription('n2', { warnings: Array.from({ length: 30 }, () => 'x'.repeat(2000)) });
     expect(rig.all()[0].Cause).toMatch(/^node n2: (x{499}…; ){9}21 more: /);
@@ -407,7 +411,7 @@ describe('the cluster', () => {
       return `${Cause}: ${Remedy}`;
     };
     expect(shown({ killed: true, killedServiceId: id })).toMatch(
-      /killed a task of service leak: give leak a memory limit/,
+      /killed a task of service leak: give leak a memory limit.* 512M leak/,
     );
     expect(shown({ largestServiceId: id, largestBytes: 2 ** 29 })).toMatch(
       /is short of memory; service leak used the most, 512.*mem_limit/,

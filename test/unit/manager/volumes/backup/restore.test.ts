@@ -195,7 +195,12 @@ describe('a restore', () => {
     const rig = await setUp();
     rig.hooks.stage = fails('failedPrecondition', 'container cancelled-orders uses volume data');
     await rig.restore();
-    expect(rig.problems()).toMatchObject([{ Kind: 'operation-failed' }]);
+    expect(rig.problems()).toMatchObject([
+      {
+        Kind: 'operation-failed',
+        Remedy: expect.stringMatching(/"shoal volume restore data \w+"/),
+      },
+    ]);
   });
 
   test('of a damaged snapshot is a problem that names the checks, and its own end', async () => {
