@@ -25,9 +25,11 @@ const joinHint =
 
 const hostWait = { timeoutMs: deadlines.hostStallMs, isStallLimit: true, expectsRestart: true };
 
+const apiListeners = `ss -Hltnp 'sport = :${defaultApiPort}'`;
+const ownProcess = '"pid=$(systemctl show -p MainPID --value shoal),"';
 /** Succeeds if the daemon listens on the remote API's port, or has an address of its own for it. */
 const servesApiScript = `grep -q '^ *SHOAL_API_ADDR=.' /etc/default/shoal ||
-ss -Hltnp 'sport = :${defaultApiPort}' | grep -q "pid=$(systemctl show -p MainPID --value shoal),"`;
+${apiListeners} | grep -q ${ownProcess}`;
 
 interface Decisions {
   readonly survey: Survey;
@@ -203,6 +205,10 @@ export class ClusterBuilder {
     }
     if (plan.tools.length > 0) await this.#installTools(plan);
     await this.#openFirewall(plan);
+    // The engine's own API has the same port, and may rely on the firewall.
+    const taken = `opening port ${defaultApiPort} would expose another program`;
+    if (plan.apiCommands.length > 0)
+      await this.#run(plan, taken, `! ${apiListeners} | grep -v ${ownProcess} >&2`);
     for (const line of plan.apiCommands) await this.#run(plan, 'cannot open the firewall', line);
     await this.#grantSocket(plan);
     if (!plan.isNew) return;

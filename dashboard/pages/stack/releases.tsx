@@ -48,6 +48,9 @@ function Verdict({ release }: { readonly release: ReleaseSummary }): VNode {
     <div>
       <strong>Release {number}</strong> <Badge health={releaseHealth(release)} />{' '}
       {Current && <span class="tag">current</span>}
+      {release.DataBefore !== undefined && (
+        <div>The data is back to before release {release.DataBefore}.</div>
+      )}
       {Failure && <div>{Failure.Cause}</div>}
       {RollbackFailure && <div>The rollback failed too: {RollbackFailure.Cause}</div>}
       <div class="detail">

@@ -132,7 +132,7 @@ function failedOperation(
   if (operation.conversion !== Conversion.conversionNone) {
     const isAdd = operation.conversion === Conversion.conversionToPair;
     const Message = `the standby of volume ${id} could not be ${isAdd ? 'added' : 'removed'}: ${error}`;
-    const Remedy = `the data is unchanged; remove the cause, and repeat "shoal volume standby ${isAdd ? 'add' : 'rm'} ${shellQuote(id)}${isAdd ? ' --size SIZE' : ''}"`;
+    const Remedy = `the data is unchanged; remove the cause, and repeat "shoal volume ${isAdd ? 'standby add' : 'standby rm'} ${shellQuote(id)}${isAdd ? ' --size SIZE' : ''}"`;
     return [{ Kind: 'operation-failed', Volume: id, Message, Remedy }];
   }
   const refill = operation.importSource === '' ? 'restore' : 'import';

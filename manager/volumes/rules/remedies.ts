@@ -1,10 +1,19 @@
 // The commands that the remedies of volumes name, with their arguments filled in.
+import { asId } from '../../../common/pure/ids.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { nodeMatcher } from '../../specs/constraint.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { bringBack, copiesOf, isReporting, nodeName, nodeRefOf, standingOf } from './copies.ts';
+import {
+  bringBack,
+  copiesOf,
+  isReporting,
+  nodeName,
+  nodeRefOf,
+  nodesNamed,
+  standingOf,
+} from './copies.ts';
 import { isHostPath } from './policy.ts';
 import { strayImages } from './standby/stray.ts';
 import { slotsBoundTo } from './users.ts';
@@ -14,23 +23,33 @@ import { backupRepository } from './backups.ts';
 import { lostBackupNote } from './lost-backup.ts';
 
 /** Names a node that could become the volume's home, if possible one that the constraints of its services allow. */
-export function spareNode(view: StoreView, { id, home }: VolumeRow): string {
-  const constraints = slotsBoundTo(view, id).flatMap(
-    ({ service }) => service.current.spec.task?.placement?.constraints ?? [],
-  );
+export function spareNode(view: StoreView, row: VolumeRow): string {
   const open = view
     .nodes()
-    .filter((node) => node.id !== home.nodeId && isReporting(node))
+    .filter((node) => node.id !== row.home.nodeId && isReporting(node))
     .filter(({ spec }) => spec.availability === NodeAvailability.active);
-  return nodeRefOf(view, (open.find(nodeMatcher(constraints)) ?? open[0])?.id);
+  return nodeRefOf(view, (open.find(nodeMatcher(constraintsOf(view, row))) ?? open[0])?.id);
+}
+
+function constraintsOf(view: StoreView, { id }: VolumeRow): readonly string[] {
+  return slotsBoundTo(view, id).flatMap(
+    ({ service }) => service.current.spec.task?.placement?.constraints ?? [],
+  );
+}
+
+/** Follows a command that names a new home on which the volume's services could not run. */
+function constraintNote(view: StoreView, row: VolumeRow, ref: string): string {
+  const node = view.node(asId<'node'>(ref)) ?? nodesNamed(view, ref)[0];
+  if (node === undefined || nodeMatcher(constraintsOf(view, row))(node)) return '';
+  return ` (first change the constraints of its services, which exclude ${ref})`;
 }
 
 /** The way out that takes the volume to another node. */
 export function orMove(view: StoreView, row: VolumeRow): string {
   const spare = spareNode(view, row);
   return isHostPath(row.id)
-    ? `, or copy the directory yourself and run "shoal volume adopt ${shellQuote(row.id)} ${spare}"`
-    : `, or "shoal volume move ${shellQuote(row.id)} ${spare}"`;
+    ? `, or copy the directory yourself and run "shoal volume adopt ${shellQuote(row.id)} ${spare}"${constraintNote(view, row, spare)}`
+    : `, or "shoal volume move ${shellQuote(row.id)} ${spare}"${constraintNote(view, row, spare)}`;
 }
 
 /** The remedy for a volume without a home, with a command for each copy that has data and can be reached. */
@@ -51,11 +70,15 @@ export function chooseCopy(view: StoreView, volume: string): string {
 export function recoverCommands(view: StoreView, row: VolumeRow): string {
   const spare = spareNode(view, row);
   const recover = (node: string, from: string): string =>
-    `"shoal volume recover ${shellQuote(row.id)} --to ${node} --from ${from}"`;
+    `"shoal volume recover ${shellQuote(row.id)} --to ${node} --from ${from}"${constraintNote(view, row, node)}`;
   const backup = hasSnapshot(view, row) && recover(spare, 'backup');
   const note = backupNote(view, row);
   if (isHostPath(row.id))
-    return (backup || `"shoal volume adopt ${shellQuote(row.id)} ${spare}"`) + note;
+    return (
+      (backup ||
+        `"shoal volume adopt ${shellQuote(row.id)} ${spare}"${constraintNote(view, row, spare)}`) +
+      note
+    );
   const older = copiesOf(view, row.id).find(
     ({ node, copy }) => isReporting(node) && !copy.empty && standingOf(row, copy) === 'stale',
   );

@@ -88,9 +88,8 @@ export function outageSteps(servers: SharedServers): void {
         expect.soft(downSeconds).toBeGreaterThan(rebootSeconds);
         expect.soft(downSeconds).toBeLessThanOrEqual(rebootSeconds + 20);
       }
-      expect(messages().flatMap(({ Began }) => Began.filter((one) => !one.Maintenance))).toEqual(
-        [],
-      );
+      const began = messages().flatMap(({ Began }) => Began);
+      expect(began.filter((one) => !one.Maintenance)).toEqual([]);
     });
 
     test('a dead server is one problem of at most twelve lines, and one notification', async () => {

@@ -339,3 +339,11 @@ test.each(['h1 install', 'h1 start', 'h1 init', 'h1 api', 'h2 join'])(
     );
   },
 );
+
+test('--api opens no port on which another program listens', async () => {
+  const machines = new FakeMachines();
+  machines.facts.h1 = ufw();
+  machines.failing.add('h1 api');
+  expect((await machines.up('h1', { api: true })).error).toContain('expose another program');
+  expect(machines.facts.h1.ufw).not.toContain('2376');
+});

@@ -149,6 +149,16 @@ describe('a new single replica', () => {
     expect(rig.running('db')).toEqual(['1@n4']);
   });
 
+  test.each([
+    ['node.hostname==n1', /--to n2 --from empty" \(first change the constraints/],
+    ['node.hostname!=n2', /--to n3 --from empty"$/],
+  ])('has a remedy that respects %s', (constraint, remedy) => {
+    const rig = withDatabase({ constraints: [constraint] });
+    rig.nodeState('n1', NodeState.nodeDown);
+    rig.run(60_000);
+    expect(rig.problems()[0].Remedy).toMatch(remedy);
+  });
+
   test('does not fail over to a node that was cloned from its home', () => {
     const rig = withDatabase();
     rig.copy('n3', 'data', { record: { ...rig.volume().home, state: CopyState.copyLive } });
