@@ -67,8 +67,10 @@ function awaitsStop({ view, stack, nowMs }: Moment, part: PartRow): boolean {
   const waiting = own.filter((task) => isWanted(task) && !isUp(task));
   if (waiting.length === 0) return false;
   const removed = tasksOfRemoved(view, stack.id);
+  // Newer tasks can stop again and again, as for backups, and the release would never end.
+  const older = own.filter(({ createdAtMs }) => createdAtMs <= part.updatedAtMs);
   const awaited = waiting.some(({ reportedState }) => reportedState < TaskState.starting)
-    ? [...own, ...removed]
+    ? [...older, ...removed]
     : removed.filter(({ revision }) => revision.spec.name === part.spec.service?.name);
   return awaited.some(
     (task) =>

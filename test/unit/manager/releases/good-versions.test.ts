@@ -2,9 +2,11 @@
 import { expect, test } from 'vitest';
 import { readinessChecksOf } from '../../../../manager/agents/dispatcher/readiness.ts';
 import { releaseFindings } from '../../../../manager/reports/problems/releases.ts';
-import { Impairment, newTaskStatus, TaskState } from '../../../../proto/gen/objects.ts';
+import { Impairment, newTaskStatus, Table, TaskState } from '../../../../proto/gen/objects.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 import { putValue } from '../../../lib/manager/store-fixture.ts';
+import { extensionFor } from '../../../../manager/releases/extensions.ts';
+import { partsOf } from '../../../../manager/releases/stack.ts';
 
 const worker = (tag) => ({
   image: `worker:${tag}`,
@@ -62,6 +64,30 @@ test('an updated service may restart late in the grace period of another', async
   rig.run(1000);
   rig.playsNodes = true;
   expect((await rig.finish(started)).State).toBe('succeeded');
+});
+
+test('the stop of a task that the release has started does not move its deadline', async () => {
+  const { rig } = await silent({ web: {} }, { web: {}, worker: worker(1) });
+  const { id } = rig.named('worker');
+  const [first] = rig.view.tasksOfService(id);
+  const stack = rig.view.rows(Table.stacks)[0];
+  const release = stack.releases.history.at(-1);
+  const part = partsOf(rig.view, release).find(({ spec }) => spec.name === 'worker');
+  const extension = (ageMs) => {
+    const stopping = {
+      ...first,
+      desiredState: TaskState.shutdown,
+      reportedState: TaskState.running,
+      createdAtMs: part.updatedAtMs - ageMs,
+    };
+    const view = new Proxy(rig.view, {
+      get: (real, key) =>
+        key === 'tasksOfService' ? () => [first, stopping] : (real[key].bind?.(real) ?? real[key]),
+    });
+    return extensionFor({ view, stack, release, nowMs: part.updatedAtMs + 60_000 }, part);
+  };
+  expect(extension(1000)).toBeDefined();
+  expect(extension(-1000)).toBeUndefined();
 });
 
 test('an explicit timeout holds, and the plan warns', async () => {
