@@ -24,6 +24,7 @@ import { NodePairs } from './node-pairs.ts';
 import type { PairVolumes } from '../../proto/ports/pair-volumes.ts';
 import type { StandbyHost } from '../../proto/ports/standby-host.ts';
 import { TaskDatabases } from './task-databases.ts';
+import { retryingHost } from './retrying-host.ts';
 
 /** How long `docker volume rm` waits for the managers. */
 const reportMs = 5_000;
@@ -85,7 +86,7 @@ export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
     host.databases && new TaskDatabases({ host: host.databases, clock, log, changed: refresh });
   const shadows = backupPorts?.shadows;
   const inventory = new Inventory({ databases, shadows, nodeId, host, clock, log, changed });
-  const copies = new LocalCopies({ nodeId, host, changed: refresh });
+  const copies = new LocalCopies({ nodeId, host: retryingHost(host, clock), changed: refresh });
   const pairs =
     standbyHost && host.pairs && new NodePairs({ ...parts, host: host.pairs, standbyHost, copies });
   const repair = backupPorts && swapRepair(backupPorts.files);

@@ -24,7 +24,11 @@ import { checkpointDraft, takingRelease } from '../checkpoints/steps.ts';
 import { withCopies, keptReleases, partsOf } from '../stack.ts';
 
 /** For a demanded checkpoint that a restarting container or a lost connection has spoilt. */
-const retry = { attempts: 3, afterMs: 2000, codes: ['conflict', 'unavailable', 'cancelled'] };
+const retry = {
+  attempts: 3,
+  afterMs: 2000,
+  codes: ['conflict', 'unavailable', 'engineUnavailable', 'cancelled'],
+};
 const removalRetryMs = 10_000;
 
 type Parts = NodeJobParts &
