@@ -1,6 +1,6 @@
 // What stands in the way of `stack rollback --data`, and what it waits for.
 import { asId } from '../../common/pure/ids.ts';
-import { DataPhase, type DataRollback } from '../../proto/gen/objects.ts';
+import { DataPhase, type DataRollback, type Release } from '../../proto/gen/objects.ts';
 import { shortList } from '../../proto/http/doctor-report.ts';
 import { isStalled, healthOf } from '../lifecycle/node-health.ts';
 import { mustStop } from '../lifecycle/overlap.ts';
@@ -11,10 +11,14 @@ import type { StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 import { nodeRefOf } from '../volumes/rules/copies.ts';
 import { slotsUsing, volumeRow } from '../volumes/rules/users.ts';
-import { activeRelease, stackOf } from './stack.ts';
+import { activeRelease, partsOf, stackOf } from './stack.ts';
 import { whyIncomplete } from './checkpoints/retention.ts';
 import { isPlaced, isTerminal } from '../store/task-state.ts';
 import { shellQuote } from '../../common/pure/shell-quote.ts';
+import { countsFromMs } from './extensions.ts';
+
+/** After the swap, a rollback that takes no step for this long is stuck. */
+const stuckAfterMs = 120_000;
 
 /** The stack's tasks that may have a running container, with those of one-offs and of removed services. */
 export function unstoppedTasks(view: StoreView, stack: string): readonly TaskRow[] {
@@ -74,4 +78,36 @@ export function heldText(view: StoreView, stack: StackRow | undefined): string |
   );
   if (names.length === 0) return undefined;
   return `Shoal keeps ${shortList(names)} stopped, because the data was rolled back and the code was not`;
+}
+
+/** Why nothing may stop the release in progress: that would leave services stopped. */
+export function whyUnstoppable(
+  view: StoreView,
+  stack: StackRow | undefined,
+  nowMs: number,
+): string | undefined {
+  const release = activeRelease(stack);
+  if (stack && release?.data?.phase === DataPhase.dataSwapping)
+    return `is ${dataProgress(view, stack)}: wait for it, or remove a node that is lost for good with "shoal node rm"`;
+  if (release?.data?.phase !== DataPhase.dataSwapped) return undefined;
+  const steps = partsOf(view, release).map(({ updatedAtMs }) => updatedAtMs);
+  if (nowMs >= Math.max(countsFromMs(release), ...steps) + stuckAfterMs) return undefined;
+  return `is starting the services on the data that it has rolled back: wait for it. It can be stopped only after ${stuckAfterMs / 1000} s without progress`;
+}
+
+/** The last rollback that may have swapped a volume. */
+export function lastCommitted({ releases }: StackRow): Release | undefined {
+  return releases.history.findLast(({ data }) => data && data.phase >= DataPhase.dataSwapping);
+}
+
+/** The failed rollback that `data` repeats, if that one has set all the data aside. An undo returns to before it. */
+export function firstAttempt({ releases }: StackRow, data: DataRollback): Release | undefined {
+  if (data.formerRelease > 0) return undefined;
+  const first = releases.history.findLast((one) => one.data?.formerRelease && one.data.stoppedAtMs);
+  const isWhole = first?.data?.phase === DataPhase.dataSwapped && first.data.before === data.before;
+  return isWhole && first.failure ? first : undefined;
+}
+
+export function isUndoable(stack: StackRow, data: DataRollback): boolean {
+  return data.formerRelease > 0 || firstAttempt(stack, data) !== undefined;
 }

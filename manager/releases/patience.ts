@@ -82,9 +82,11 @@ export function isFailedOneShot(view: StoreView, part: PartRow, startedAtMs: num
 /** A release runs a service that has ended again, with a forced update. */
 function keepsSpec({ before, spec: { action, service } }: PartRow): boolean {
   if (action === PartAction.partUnchanged) return true;
-  return (
-    before !== undefined && service !== undefined && isSameSpec(unforced(before), unforced(service))
-  );
+  return before !== undefined && service !== undefined && isSameUnforced(before, service);
+}
+
+export function isSameUnforced(one: ServiceSpec, other: ServiceSpec): boolean {
+  return isSameSpec(unforced(one), unforced(other));
 }
 
 function unforced(spec: ServiceSpec): ServiceSpec {

@@ -39,7 +39,7 @@ import { pathWarning } from '../specs/path-warning.ts';
 import { isVisiblePreview, previewView } from './previews.ts';
 import { probedOf, probeWarning } from './route-probes.ts';
 import { checkpointView } from './checkpoints/views.ts';
-import { dataProgress } from './data-rollback.ts';
+import { dataProgress, isUndoable } from './data-rollback.ts';
 
 const stateNames: Readonly<Record<ReleaseState, http.ReleaseStateName>> = {
   [ReleaseState.releaseRunning]: 'running',
@@ -110,6 +110,7 @@ function stackSummary(
 }
 
 function releaseSummary(view: StoreView, stack: StackRow, release: Release): http.ReleaseSummary {
+  const swapped = release.data?.phase === DataPhase.dataSwapped ? release.data : undefined;
   return {
     Number: release.number,
     State: stateNames[release.state],
@@ -119,7 +120,8 @@ function releaseSummary(view: StoreView, stack: StackRow, release: Release): htt
     StartedAt: formatRfc3339(release.startedAtMs),
     EndedAt: release.endedAtMs === 0 ? undefined : formatRfc3339(release.endedAtMs),
     RollbackTo: release.rollbackTo || undefined,
-    DataBefore: release.data?.phase === DataPhase.dataSwapped ? release.data.before : undefined,
+    DataBefore: swapped?.before,
+    DataUndoable: swapped && isUndoable(stack, swapped),
     Current: release === currentRelease(stack),
     Kept: keptReleases(stack.releases).includes(release),
     Checkpoint: checkpointView(view, release.checkpoint, release.failure !== undefined),

@@ -14,9 +14,9 @@ export function openDatabase(
     (one) =>
       `${one.publishedPort || ''}:${one.targetPort}${one.protocol === PortProtocol.udp ? '/udp' : ''}`,
   );
-  const targets = open.map(({ targetPort }) => targetPort).join(', ');
+  const numbers = open.map((one) => one.publishedPort || one.targetPort).join(', ');
   return {
-    cause: `publishes port ${targets} of ${database} on every address, which bypasses the host's firewall`,
+    cause: `publishes port ${numbers} of ${database} on every address, which bypasses the host's firewall`,
     instance: [serviceId, ...ports].join(),
     loopback: ports.map((port) => `127.0.0.1:${port}`).join(),
   };

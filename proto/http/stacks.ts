@@ -229,6 +229,8 @@ export interface ReleaseSummary {
   readonly RollbackTo?: number | undefined;
   /** Set once a rollback has returned the data to the instant before this release. */
   readonly DataBefore?: number | undefined;
+  /** With `DataBefore`: whether the replaced data fits a release, which an undo needs. */
+  readonly DataUndoable?: boolean | undefined;
   /** True for the release that the stack runs. */
   readonly Current: boolean;
   /** True if a rollback can return to it. */

@@ -67,6 +67,10 @@ export async function followRelease(
     context.err(
       `if the release has damaged the data, run "shoal stack rollback ${printable(Stack)} --data"\n`,
     );
+  if (status.DataUndoable)
+    context.err(
+      `to bring back the replaced data, run "shoal stack rollback ${printable(Stack)} --data --undo"\n`,
+    );
   const isSuccess = status.State === (isRollbackWanted ? 'rolled-back' : 'succeeded');
   const exitCode = isSuccess ? exitCodes.ok : (failureCodes[status.State] ?? exitCodes.failed);
   conclude(status.State, `${release} ${verdictText(status)}`, exitCode);
@@ -118,6 +122,8 @@ function awaitEnd(
       input,
       signal,
     );
+    if (status.State === 'running' && status.Checkpoint?.State === 'skipped')
+      sayOnce(checkpointText(status.Checkpoint));
     const changed = status.Services.filter(({ Changed, State }) => Changed || State === 'failed');
     if (screen === undefined) for (const one of changed) sayOnce(progressLine(one));
     noteUnchanged(status);

@@ -24,9 +24,11 @@ export async function logGaps(
     gaps.set(serviceId, { kind: 'gap', serviceId, taskId: '', nodeId: '', reason, endMs });
   };
   for (const name of removed) note(name, Infinity, 'the service was removed');
+  const untilMs = parseRfc3339(options.filter?.until ?? '') ?? Infinity;
   for (const id of target.kind === 'services' ? target.ids : []) {
     const service = view.service(id);
-    if (service) note(id, removedUntilMs(view, service), 'its earlier tasks were removed');
+    if (service && service.createdAtMs <= untilMs)
+      note(id, removedUntilMs(view, service), 'its earlier tasks were removed');
   }
   const starts = { ...options, follow: false, tail: 0, filter: undefined, findsRotation: true };
   for await (const messages of read(starts))

@@ -17,7 +17,7 @@ import type { ReleaseCaller } from '../../../proto/ports/stack-api.ts';
 import { submitChange } from '../../proposer/submit.ts';
 import { isKept, withoutServices } from '../../releases/commands.ts';
 import { serviceCondition } from '../../releases/current-condition.ts';
-import { putReleases, servicesOfStack, stackOf } from '../../releases/stack.ts';
+import { activeRelease, putReleases, servicesOfStack, stackOf } from '../../releases/stack.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { createOp, homeOf, readOf } from '../../store/ops.ts';
 import { isStopped } from '../../store/replicas.ts';
@@ -25,6 +25,9 @@ import type { ServiceRow } from '../../store/rows.ts';
 import { submitInScope } from '../limits/service-request.ts';
 import type { Nodes } from './local-images.ts';
 import { stagingChange, type StagingParts } from './staging.ts';
+import { heldText } from '../../releases/data-rollback.ts';
+import { isHeldByData } from '../../specs/data-hold.ts';
+import type { StoreView } from '../../store/view.ts';
 
 const stopSecondsMax = 999_999;
 
@@ -53,6 +56,7 @@ export async function storeCommand(
   const waves = Waves.map((ids) => ids.map(take));
   if (waves.flat().length === 0)
     throw new ShoalError('invalidArgument', 'a command needs a service');
+  if (verb === 'start' || verb === 'restart') checkNotHeld(view, stack, waves.flat());
   const steps: CommandStep[] = [];
   for (const [wave, row] of waves.flatMap((rows, at) => rows.map((one) => [at, one] as const))) {
     const actions = actionsOf(parts, row, request, wave === waves.length - 1);
@@ -84,6 +88,13 @@ export async function storeCommand(
     return { ...stagingChange([op]), reads, reason: reasonAs('stackCommand', stack, verb) };
   });
   return command.id;
+}
+
+/** Only a release starts what a failed data rollback keeps stopped. */
+function checkNotHeld(view: StoreView, name: string, rows: readonly ServiceRow[]): void {
+  const stack = view.row(Table.stacks, name);
+  if (!activeRelease(stack) && rows.some((row) => isHeldByData(view, row, row.current)))
+    throw new ShoalError('conflict', `${heldText(view, stack)}: see "shoal status"`);
 }
 
 /** Leaves jobs alone, because a new spec would run them. */

@@ -15,6 +15,8 @@ import { conditionOf } from '../../releases/condition.ts';
 import { hasHealthCheck } from '../../specs/serving.ts';
 import { localMountsOf } from '../../volumes/rules/mounts.ts';
 import { proxiesAskedFor } from '../../../common/pure/proxy-marks.ts';
+import { defaultCheckpoint } from '../../releases/checkpoints/retention.ts';
+import { keptCheckpoints } from '../../releases/stack.ts';
 
 const needsUpgrade = 'checkpoints need a newer version of Shoal on every manager';
 const olderStack = 'the stack is from before Shoal 0.5.0: set x-shoal.checkpoint to auto';
@@ -59,6 +61,21 @@ export function planCheckpoint(view: StoreView, planned: Planned, mode?: Checkpo
     checkpoint,
     plan: { ...plan, Checkpoint: checkpointView(view, checkpoint) },
   };
+}
+
+/** Warns before a job runs on what a failed release has left, while a checkpoint can undo that. */
+export function withRerunWarning(view: StoreView, planned: Planned): Planned {
+  const { plan, services } = planned;
+  const releases = view.row(Table.stacks, plan.Stack)?.releases;
+  const failed = releases && defaultCheckpoint(keptCheckpoints(releases));
+  const since = releases?.history.filter(({ number }) => number > (failed?.number ?? 0));
+  if (!failed?.failure || since?.some(({ failure, data }) => !failure || data?.stoppedAtMs))
+    return planned;
+  const Message = `it runs on the data that the failed release ${failed.number} has left. To undo a partial migration, first run "shoal stack rollback ${plan.Stack} --data"`;
+  const notes = services
+    .filter((one) => isJobSpec(one.spec) && !isScheduled(one.spec) && mayMigrate(view, one))
+    .map(({ name }) => ({ Service: name, Message }));
+  return { ...planned, plan: { ...plan, Warnings: [...plan.Warnings, ...notes] } };
 }
 
 /** The engine shows a container as unhealthy from a pause until its next health check. */

@@ -136,7 +136,8 @@ function counterpart(
 
 /** Takes a copy's services off the external networks, and hides them from the proxies there. */
 export function withoutExternal(view: StoreView, stack: string, project: Project): Project {
-  const allowed = copyOf(view, stack)?.allowed ?? (project.dataFrom ? [] : ['networks']);
+  const isNewCopy = project.dataFrom && project.dataFrom !== stack;
+  const allowed = copyOf(view, stack)?.allowed ?? (isNewCopy ? [] : ['networks']);
   if ([...allowed, ...(project.allow ?? [])].includes('networks')) return project;
   const external = new Set(project.networks.flatMap(({ name, spec }) => (spec ? [] : name)));
   const services = project.services.map(({ spec, groupFacts: facts, ...rest }): ProjectService => {

@@ -6,21 +6,35 @@ import {
   DataPhase,
   newDataRollback,
   PartAction,
+  ReleaseState,
   Table,
   type DataRollback,
   type Release,
 } from '../../../proto/gen/objects.ts';
 import type { RollbackRequest } from '../../../proto/http/stacks.ts';
 import { defaultCheckpoint } from '../../releases/checkpoints/retention.ts';
-import { dataObstacles } from '../../releases/data-rollback.ts';
+import {
+  dataObstacles,
+  firstAttempt,
+  isUndoable,
+  lastCommitted,
+} from '../../releases/data-rollback.ts';
 import { volumesOf } from '../../releases/missed-jobs.ts';
-import { keptCheckpoints, keptReleases, partsOf, serviceOfPart } from '../../releases/stack.ts';
+import {
+  currentRelease,
+  keptCheckpoints,
+  keptReleases,
+  partsOf,
+  serviceOfPart,
+} from '../../releases/stack.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import { isLive } from '../../store/task-state.ts';
 import { serviceNamed } from '../services/service.ts';
 import type { Goal, PlanContext } from './plan.ts';
 import { goalOfRelease } from './rollback.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
+import { isSameUnforced } from '../../releases/patience.ts';
+import { stopsStack } from '../../specs/data-hold.ts';
 
 /** Chooses a checkpoint, or the data that an earlier rollback has replaced. @throws ShoalError `notFound` */
 export function chooseInstant(
@@ -30,12 +44,16 @@ export function chooseInstant(
   nowMs: number,
 ): { readonly to: number; readonly data: DataRollback } {
   const { history = [], hold } = stack?.releases ?? {};
-  const chosen = stack && releaseAfterInstant(stack, request);
+  const found = stack && releaseAfterInstant(stack, request);
+  const chosen = (stack && found?.data && firstAttempt(stack, found.data)) ?? found;
   const { checkpoint, data: undone } = chosen ?? {};
   if (!stack || !chosen || undone?.formerRelease === 0) {
     const which = request.To || request.Before ? 'such checkpoint' : 'checkpoint';
     const what = request.Undo ? 'data rollback that can be undone' : which;
-    const message = `stack ${name} has no ${what}: see "shoal stack history ${name}"`;
+    const hint = request.To
+      ? `. For the one in the row of release ${request.To}, pass --before ${request.To} instead`
+      : '';
+    const message = `stack ${name} has no ${what}: see "shoal stack history ${name}"${hint}`;
     throw new ShoalError('notFound', message);
   }
   const latest = keptReleases(stack.releases).at(-1)?.number ?? 0;
@@ -46,6 +64,10 @@ export function chooseInstant(
       `stack ${name} keeps no release for that data: first deploy the version of that time`,
     );
   const { volumes = [], omitted = [] } = undone ?? checkpoint ?? {};
+  // An undo uses up its source. A node recognises a volume that it has swapped by the same `keepAs`.
+  const half = stopsStack(stack) ? lastCommitted(stack)?.data : undefined;
+  if (undone && half?.replacedId === undone.keepAs)
+    return { to, data: { ...half, phase: DataPhase.dataWanted, stoppedAtMs: 0 } };
   const data = newDataRollback({
     ...(undone
       ? { replacedId: undone.keepAs, atMs: undone.stoppedAtMs }
@@ -78,6 +100,7 @@ export function goalWithData(
   { stored: view, draft }: PlanContext,
   target: Release,
   data: DataRollback,
+  { To, Before, Undo }: RollbackRequest,
 ): Goal {
   const goal = goalOfRelease(view, target);
   const names = data.volumes.map(({ name }) => name);
@@ -88,7 +111,11 @@ export function goalWithData(
     ID: `data/${data.before}`,
     Text: `All services stop, and everything written to ${names.join(', ')} since ${formatRfc3339(data.atMs).slice(0, 19)}Z is set aside until "shoal volume prune".`,
   });
-  if (data.formerRelease === 0)
+  const stack = view.row(Table.stacks, draft.stack);
+  const later = stack && !To && !Before && !Undo && laterRelease(stack, data);
+  if (later)
+    ask('older-checkpoint', `${later}. This checkpoint is from before release ${data.before}.`);
+  if (stack && !isUndoable(stack, data))
     draft.warnings.push({ Message: '--undo will not work: the current data fits no release' });
   if (target.number >= data.before)
     ask(
@@ -98,6 +125,19 @@ export function goalWithData(
   const written = new Set(data.omitted.map(({ name }) => name));
   const services = goal.services.map((one) => {
     const row = serviceNamed(view, one.spec.name);
+    // A failed release has put back the spec that it found.
+    const then =
+      [row?.current, row?.previous].find((old) => old && old.writtenAtMs <= data.atMs) ??
+      (currentRelease(stack) === target ? row?.current : undefined);
+    if (
+      then &&
+      !row?.job &&
+      then.writtenAtMs > target.endedAtMs &&
+      !isSameUnforced(then.spec, one.spec)
+    ) {
+      const Message = `it was changed after release ${target.number}, as by "service update": the data may need that change, which is not restored`;
+      draft.warnings.push({ Service: one.name, Message });
+    }
     // A volume that no task had created by then is in no checkpoint.
     for (const name of volumesOf(
       view,
@@ -120,6 +160,18 @@ export function goalWithData(
         `${part.spec.name} was not part of release ${target.number} and has changed since, so its current version would run on that data.`,
       );
   return { ...goal, services, data };
+}
+
+/** Names a release after the default checkpoint's, which the user may have meant instead. */
+function laterRelease({ releases }: StackRow, { before }: DataRollback): string | undefined {
+  const later = releases.history.filter(({ number }) => number > before);
+  const good = later.findLast(({ state }) => state === ReleaseState.releaseSucceeded);
+  if (good?.data)
+    return `Release ${good.number} has already rolled the data back, and --undo will no longer return to what it replaced`;
+  if (good) return `Release ${good.number} has succeeded since, and is undone too`;
+  const failed = later.findLast(({ data }) => !data);
+  if (!failed || failed === keptCheckpoints(releases).at(-1)) return undefined;
+  return `The failed release ${failed.number} has no checkpoint`;
 }
 
 /** Asks before a plain rollback brings back the code whose data was set aside. */

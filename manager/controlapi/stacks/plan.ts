@@ -55,6 +55,7 @@ import {
 import { admitVariables, checkVariableChanges } from '../variables/plan-variables.ts';
 import { nodeHold } from '../../lifecycle/update-hold.ts';
 import { copyOf } from '../../specs/stack-copy.ts';
+import { openDatabase } from '../../specs/open-database.ts';
 
 /** The change set of a release's verdict also prunes. */
 const removalsMax = 200;
@@ -170,7 +171,8 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   const { others } = handovers;
   const services = [...members, ...others];
   const kind = context.runsJobs ? 'deploy' : 'rollback';
-  planData(draft, { kind, view: stored, stack: draft.stack, services, expires: goal.expires });
+  const [{ expires }, copied] = [goal, draft.copy?.unfilled];
+  planData(draft, { kind, view: stored, stack: draft.stack, services, expires, copied });
   checkGuards(draft, services);
   if (!goal.isAlone) askAboutHold(draft, stored, goal.data);
   checkReplaced(context, services);
@@ -328,6 +330,7 @@ function adviceFor(
     service.spec.name === fields['service'];
   if (stack.others.some(holds)) return ', which is not in the project: pass --prune';
   if (stack.wanted.some(holds) || fields['protocol'] === 'udp') return '';
+  if (openDatabase('', spec)) return '. Publish another port, or none: other services need none';
   const published = Number(routedPort ?? fields['port']);
   const port = spec.endpoint?.ports.find(({ publishedPort }) => publishedPort === published);
   return `. To share an HTTP port, publish none and set the labels ${RouteLabel.host}=NAME and ${RouteLabel.port}=${port?.targetPort}`;

@@ -1,6 +1,12 @@
 // A rollback that a user asks for is a new release with the specs of an earlier one.
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { PartAction, type Release, type DataRollback } from '../../../proto/gen/objects.ts';
+import {
+  DataPhase,
+  PartAction,
+  Table,
+  type Release,
+  type DataRollback,
+} from '../../../proto/gen/objects.ts';
 import type { ReleaseDependency } from '../../../proto/http/release-request.ts';
 import type { StackPlan } from '../../../proto/http/stacks.ts';
 import { currentRelease, isMember, keptReleases, partsOf } from '../../releases/stack.ts';
@@ -30,8 +36,11 @@ export function rollbackTarget(
 /** Names the release that a rollback returns to. */
 export function withTarget(plan: StackPlan, target: Release, data?: DataRollback): StackPlan {
   const Message = `${plan.Stack} returns to release ${target.number}`;
-  const Data = data && { Before: data.before, Time: formatRfc3339(data.atMs) };
-  return { ...plan, Data, Warnings: [...plan.Warnings, { Message }] };
+  return { ...plan, Data: data && instantOf(data), Warnings: [...plan.Warnings, { Message }] };
+}
+
+function instantOf({ before, atMs }: DataRollback): StackPlan['Data'] {
+  return { Before: before, Time: formatRfc3339(atMs) };
 }
 
 export function goalOfRelease(view: StoreView, release: Release): Goal {
@@ -54,7 +63,18 @@ export function goalOfRelease(view: StoreView, release: Release): Goal {
 }
 
 /** Says what a rollback does to the release in progress. */
-export function stopText(stack: StackRow | undefined, active: Release): string {
+export function stopPlan(view: StoreView, stack: string, active: Release): StackPlan {
+  const Data = active.data?.phase === DataPhase.dataSwapped ? instantOf(active.data) : undefined;
+  const held = Data
+    ? '; the services that it has not started stay STOPPED: see "shoal status"'
+    : '';
+  const Warnings = [{ Message: stopText(view.row(Table.stacks, stack), active) + held }];
+  const lists = { Services: [], Creates: [], Errors: [], Warnings };
+  const Questions = stopQuestions(view, stack, active);
+  return { Stack: stack, Basis: active.id, Unchanged: false, ...lists, Questions, Data };
+}
+
+function stopText(stack: StackRow | undefined, active: Release): string {
   const stopped = `release ${active.number} is in progress, and is stopped`;
   if (!active.hasFallback) return stopped;
   const current = currentRelease(stack);
@@ -62,11 +82,7 @@ export function stopText(stack: StackRow | undefined, active: Release): string {
 }
 
 /** Asks about the data that the rollback of the release in progress would hide. No question keeps a script from stopping it. */
-export function stopQuestions(
-  view: StoreView,
-  stack: string,
-  active: Release,
-): StackPlan['Questions'] {
+function stopQuestions(view: StoreView, stack: string, active: Release): StackPlan['Questions'] {
   if (!active.hasFallback || active.failure) return [];
   return checkTransition(backwardTransition(view, stack, active)).flatMap((one) =>
     one.effect === 'ask' && one.hidesData

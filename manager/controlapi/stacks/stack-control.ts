@@ -12,12 +12,12 @@ import type {
 import type { Calendar } from '../../../common/pure/calendar.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
-import { ReleaseState, Table, DataPhase } from '../../../proto/gen/objects.ts';
+import { ReleaseState, Table } from '../../../proto/gen/objects.ts';
 import type { OneOffCreated, OneOffStatus } from '../../../proto/http/one-offs.ts';
 import type * as http from '../../../proto/http/stacks.ts';
 import type { RouteCertificates } from '../../https/route-certificates.ts';
 import { afterFailure, faultWith } from '../../releases/progress.ts';
-import { activeRelease, checkStackName, readReleases } from '../../releases/stack.ts';
+import { activeRelease, checkStackName, readReleases, releaseTitle } from '../../releases/stack.ts';
 import { verdictDraft } from '../../releases/verdict.ts';
 import { listStacks, releaseStatus, stackDetails } from '../../releases/views.ts';
 import { hasFeature } from '../../store/levels.ts';
@@ -51,7 +51,7 @@ import {
 } from './plan.ts';
 import { withPulls } from './pulls.ts';
 import { removeStack, withoutClient } from './removal.ts';
-import { rollbackTarget, stopQuestions, stopText, withTarget } from './rollback.ts';
+import { rollbackTarget, stopPlan, withTarget } from './rollback.ts';
 import {
   busyText,
   knowsPaths,
@@ -76,9 +76,10 @@ import { commandStatus } from '../../releases/commands.ts';
 import type { CommandRequest } from '../../../proto/http/stack-commands.ts';
 import { recordOps } from '../variables/plan-variables.ts';
 import { isEnforced } from '../../../proto/http/stacks.ts';
-import { planCheckpoint } from './plan-checkpoint.ts';
+import { planCheckpoint, withRerunWarning } from './plan-checkpoint.ts';
 import { chooseInstant, goalWithData, goalWithoutData } from './plan-data-rollback.ts';
 import { planCopy, withoutExternal } from './plan-copy.ts';
+import { whyUnstoppable } from '../../releases/data-rollback.ts';
 
 const keyBytes = 32;
 const nothingPending: Pick<Project, 'pendingImages' | 'pendingTrees'> = {
@@ -232,7 +233,7 @@ export class StackControl implements StackApi {
       : {};
     const target = rollbackTarget(stack, row, to);
     const goalOf = (context: PlanContext): Goal =>
-      data ? goalWithData(context, target, data) : goalWithoutData(context, target);
+      data ? goalWithData(context, target, data, request) : goalWithoutData(context, target);
     const checked = await this.#plan(
       staging,
       caller,
@@ -421,7 +422,12 @@ export class StackControl implements StackApi {
     if (project?.oneOff === undefined) {
       const deploy = { ...planned, lifetimeMs: project?.lifetimeMs };
       planned = { ...deploy, plan: planWithPreview(proposer.view, deploy, this.#nowMs()) };
-      if (project) planned = planCheckpoint(proposer.view, planned, project.checkpoint);
+      if (project)
+        planned = planCheckpoint(
+          proposer.view,
+          withRerunWarning(proposer.view, planned),
+          project.checkpoint,
+        );
     }
     const nodes = this.#nodes(caller.context);
     const oversized = await oversizedVolumes(nodes, convertedSizes(planned.plan));
@@ -498,20 +504,12 @@ export class StackControl implements StackApi {
     const active = activeRelease(view.row(Table.stacks, name));
     if (active === undefined) throw stalePlan(name);
     await authorizeStop(view, caller, active);
-    const Message = stopText(view.row(Table.stacks, name), active);
-    const lists = {
-      Services: [],
-      Creates: [],
-      Questions: stopQuestions(view, name, active),
-      Errors: [],
+    const checkStoppable = (now: StoreView): void => {
+      const why = whyUnstoppable(now, now.row(Table.stacks, name), this.#nowMs());
+      if (why) throw new ShoalError('conflict', `${releaseTitle(name, active)} ${why}`);
     };
-    const Plan = {
-      Stack: name,
-      Basis: active.id,
-      Unchanged: false,
-      ...lists,
-      Warnings: [{ Message }],
-    };
+    checkStoppable(view);
+    const Plan = stopPlan(view, name, active);
     if (request.PlanOnly === true) return { Plan };
     if (request.Basis && request.Basis !== active.id) throw stalePlan(name);
     if (active.state !== ReleaseState.releaseRunning) return { Plan, Release: active.number };
@@ -520,8 +518,7 @@ export class StackControl implements StackApi {
       const stack = now.row(Table.stacks, name);
       const release = activeRelease(stack);
       if (stack === undefined || release?.id !== active.id) throw stalePlan(name);
-      if (release.data?.phase === DataPhase.dataSwapping)
-        throw new ShoalError('conflict', this.#busyText(name) ?? '');
+      checkStoppable(now);
       const stopped = release.failure ? release : afterFailure(release, fault, this.#nowMs());
       return { ...verdictDraft(stack, stopped), result: undefined };
     });

@@ -22,7 +22,6 @@ import {
   type StackCommand,
   type DataRollback,
   newDataHold,
-  DataPhase,
 } from '../../../proto/gen/objects.ts';
 import { newServiceSpec } from '../../../proto/gen/specs.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
@@ -62,7 +61,7 @@ import { putRecord } from '../variables/plan-variables.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { currentData } from '../../releases/data-record.ts';
 import { objectIdsOf, objectsOfStack } from './cleanup.ts';
-import { dataProgress } from '../../releases/data-rollback.ts';
+import { whyUnstoppable } from '../../releases/data-rollback.ts';
 
 /** The reason of the change sets that the timeline leaves out. */
 const stagingReason = 'release staging';
@@ -111,8 +110,8 @@ export function busyText(
   if (stack === undefined || active === undefined) return undefined;
   const busy = `${releaseTitle(stack.id, active)} is in progress`;
   if (active.failure) return `${busy}: wait for its rollback`;
-  if (active.data?.phase === DataPhase.dataSwapping)
-    return `${busy}, and is ${dataProgress(view, stack)}: wait for it, or remove a node that is lost for good with "shoal node rm"`;
+  const committed = whyUnstoppable(view, stack, nowMs);
+  if (committed) return `${busy}, and ${committed}`;
   const awaited = awaitedText(view, active, nowMs);
   const undoes = active.hasFallback ? ', which undoes all its changes, also the healthy ones' : '';
   return `${busy}${awaited && ` and waits for ${awaited}`}: wait for it, fix what "shoal status" names, or stop it with "shoal stack rollback ${stack.id}"${undoes}`;

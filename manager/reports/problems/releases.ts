@@ -10,7 +10,13 @@ import { releaseSentence } from '../../releases/verdict.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { Finding, ProblemSources } from './finding.ts';
 import { commandStatus } from '../../releases/commands.ts';
-import { dataProgress, heldText } from '../../releases/data-rollback.ts';
+import {
+  dataProgress,
+  heldText,
+  isUndoable,
+  lastCommitted,
+  whyUnstoppable,
+} from '../../releases/data-rollback.ts';
 import { countsFromMs } from '../../releases/extensions.ts';
 import { stopsStack } from '../../specs/data-hold.ts';
 
@@ -48,14 +54,14 @@ function findingOf({ view, nowMs }: ProblemSources, stack: StackRow): Finding | 
       nowMs < sinceMs ? undefined : progressOf(view, release, nowMs).find((one) => !isSettled(one));
     if (open === undefined) return undefined;
     const cause = `${releaseTitle(id, release)} still waits for ${open.part.spec.name}: ${messageOf(open)}`;
-    const remedy = `wait for its deadline, or stop it with "shoal stack rollback ${id}"`;
+    const remedy = whyUnstoppable(view, stack, nowMs)
+      ? 'wait: it has rolled the data back, and is starting the services'
+      : `wait for its deadline, or stop it with "shoal stack rollback ${id}"`;
     return { kind: 'release-stuck', subject, cause, remedy, sinceMs };
   }
-  const before = release.data?.checkpointId ? ` --before ${release.data.before}` : '';
-  const [held, withData] = [heldText(view, stack), `"shoal stack rollback ${id} --data${before}"`];
+  const [held, withData] = [heldText(view, stack), `"shoal stack rollback ${id} --data"`];
   if (held !== undefined) {
-    const undo = stopsStack(stack) ? '' : ', with --undo for the replaced data';
-    const remedy = `fix what "shoal stack history ${id}" names, and run ${withData}${undo}; or deploy with --accept mixed-data`;
+    const remedy = `fix what "shoal stack history ${id}" names, and run ${repairOf(stack)}; or deploy with --accept mixed-data`;
     return { kind: 'release-failed', subject, cause: held, remedy, sinceMs: release.failedAtMs };
   }
   const isOld =
@@ -66,6 +72,17 @@ function findingOf({ view, nowMs }: ProblemSources, stack: StackRow): Finding | 
   const remedy = `read "shoal stack logs ${id}", fix the cause, and deploy again${back}`;
   const cause = releaseSentence(id, release);
   return { kind: 'release-failed', subject, cause, remedy, sinceMs: release.failedAtMs };
+}
+
+/** The command that completes a failed data rollback, and the one that undoes it. */
+function repairOf(stack: StackRow): string {
+  const { data, rollbackTo } = lastCommitted(stack) ?? {};
+  const command = (flags: string): string => `"shoal stack rollback ${stack.id} ${flags}"`;
+  const undo = command('--data --undo');
+  const again = data?.checkpointId && command(`--data --before ${data.before}`);
+  if (stopsStack(stack) || !data) return again || undo;
+  const back = isUndoable(stack, data) ? `, or ${undo} for the replaced data` : '';
+  return (again || command(`${rollbackTo} --accept mixed-data`)) + back;
 }
 
 function commandFindings({ view, nowMs }: ProblemSources, { id, releases }: StackRow): Finding[] {

@@ -32,6 +32,8 @@ import { isParked } from '../../lifecycle/course.ts';
 import { deadlines } from '../../deadlines.ts';
 import { drainObstacle } from '../explain/drain-wait.ts';
 import { nodeNameOf } from '../timeline/names.ts';
+import { isScheduled } from '../../specs/cron-labels.ts';
+import { deployedStack } from '../../specs/deployed.ts';
 
 const hourMs = 3_600_000;
 const slowUpdateMs = hourMs;
@@ -284,7 +286,7 @@ function heldUpdate(scope: StuckScope, what: string): ServiceFinding | undefined
   );
 }
 
-/** A job stays failed until a later run completes. */
+/** A job stays failed until a later run completes, or a data rollback undoes the run. */
 function failedJob(scope: StuckScope): ServiceFinding | undefined {
   const { job, current } = scope.service;
   const runs = job?.runs ?? [];
@@ -293,6 +295,10 @@ function failedJob(scope: StuckScope): ServiceFinding | undefined {
     .filter(({ state }) => state === JobRunState.runFailed);
   const last = failed.at(-1);
   if (last === undefined) return undefined;
+  const isUndone = deployedStack(scope.view, current.spec)?.releases.history.some(
+    ({ data }) => data && data.atMs <= last.endedAtMs && last.endedAtMs <= data.stoppedAtMs,
+  );
+  if (isUndone && !isScheduled(current.spec)) return undefined;
   const { name } = current.spec;
   const { text } = lastFailure(scope, ({ jobIteration }) => jobIteration === last.iteration);
   return {

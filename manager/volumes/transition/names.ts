@@ -24,7 +24,7 @@ export function* formerNames(transition: Transition): Iterable<Finding> {
     (old) => !members.some(({ spec }) => spec.name === old.service) && !isMountedBy(members, old),
   );
   for (const change of members.filter(({ restarts }) => restarts)) {
-    yield* askAboutHostname(transition.view, change);
+    yield* askAboutHostname(transition, change);
     const isNew =
       change.action === 'create' && !former.some((old) => old.service === change.spec.name);
     for (const old of isNew ? left : []) yield* askAboutRename(transition, change, old);
@@ -73,7 +73,10 @@ function* askAboutUnrecorded({ view, stack, kind, services }: Transition): Itera
   }
 }
 
-function* askAboutHostname(view: StoreView, service: ServiceChange): Iterable<Finding> {
+function* askAboutHostname(
+  { view, copied }: Transition,
+  service: ServiceChange,
+): Iterable<Finding> {
   const { name, spec, before } = service;
   const { env = [] } = spec.task?.container ?? {};
   const hostname = hostnameOf(view, spec);
@@ -82,7 +85,7 @@ function* askAboutHostname(view: StoreView, service: ServiceChange): Iterable<Fi
   const known = isSame ? volumesOf(view, before.current.spec).map((one) => one.name) : [];
   for (const { target, name: volume } of volumesOf(view, spec)) {
     if (known.includes(volume) || databaseAtPath(target, env) !== 'RabbitMQ') continue;
-    const owners = copiesOf(view, volume).flatMap(
+    const owners = copiesOf(view, copied?.get(volume) ?? volume).flatMap(
       ({ copy }) => hostnameInData(copy.databaseFile) ?? [],
     );
     const isFound = owners.some(
@@ -90,7 +93,8 @@ function* askAboutHostname(view: StoreView, service: ServiceChange): Iterable<Fi
     );
     if (owners.length === 0 || isFound) continue;
     const text = `${name} will start EMPTY: RabbitMQ has filed the data in ${volume} under the host name ${owners[0]}, and gets ${hostname}. To keep the data, set hostname: "${owners[0]}".`;
-    yield { effect: 'ask', service: name, id: `hostname/${name}/${volume}`, text };
+    if (copied?.has(volume)) yield { effect: 'warn', service: name, text };
+    else yield { effect: 'ask', service: name, id: `hostname/${name}/${volume}`, text };
   }
 }
 

@@ -15,6 +15,8 @@ export interface Transition {
   readonly stack: string;
   /** True for a deploy with `--expires`, whose stack may not be stored as a preview yet. */
   readonly expires?: boolean | undefined;
+  /** The source of each volume that `--data-from` fills. */
+  readonly copied?: ReadonlyMap<string, string> | undefined;
   readonly services: readonly ServiceChange[];
   /** The volumes that are moved or restored. */
   readonly volumes?: readonly string[];

@@ -90,6 +90,7 @@ export class VolumeRestore {
     await copies.hold(name, { activity: 'restoring', preempt: true }, outer, async ({ signal }) => {
       const volume = await this.#target(job, signal);
       if (volume && (await files.staged(volume))?.operationId === operationId) return;
+      if (isUndone(volume, job)) return;
       const ids = volume?.replaced?.map(({ id }) => id) ?? [];
       if (keepAs !== '' && (replacedAtMs(keepAs) === undefined || ids.includes(keepAs)))
         throw refusal(`volume ${name} cannot keep its content as ${keepAs}: try again`);
@@ -238,6 +239,7 @@ export class VolumeRestore {
     signal: AbortSignal,
   ): Promise<{ readonly volume: HostVolume; readonly isSwapped: boolean }> {
     const volume = await this.#target(job, signal);
+    if (volume && isUndone(volume, job)) return { volume, isSwapped: true };
     const staged = volume && (await this.#parts.files.staged(volume));
     if (volume === undefined || staged?.operationId !== job.operationId)
       throw refusal(`the restored files of volume ${job.name} are no longer on the node`);
@@ -318,6 +320,15 @@ async function readSnapshot(
     ? await repository.snapshot?.(wanted, signal)
     : undefined;
   return found?.tags.includes(validTag) ? found : await findSnapshot(repository, wanted, signal);
+}
+
+/** True if an earlier attempt of a stack's undo has swapped this volume. */
+function isUndone(
+  volume: HostVolume | undefined,
+  { replacedId, keepAs }: RestoreVolumeJob,
+): boolean {
+  const ids = volume?.replaced?.map(({ id }) => id) ?? [];
+  return replacedId !== '' && ids.includes(keepAs) && !ids.includes(replacedId);
 }
 
 function refusal(message: string): ShoalError {

@@ -150,7 +150,9 @@ export function renderReleases(
     release.Actor,
     // Scripts pass `{{.Commit}}` to git.
     `${release.Origin?.Commit?.slice(0, 8) ?? ''}${release.Origin?.Dirty && !format ? '-dirty' : ''}`,
-    release.Summary,
+    release.DataBefore
+      ? `data to before ${release.DataBefore}; ${release.Summary}`
+      : release.Summary,
     ...column(checkpointCell(release.Checkpoint)),
     release.Failure?.Cause ?? '',
   ]);

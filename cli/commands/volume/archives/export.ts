@@ -27,9 +27,9 @@ export async function runVolumeExport(
   if (path === '-') return await writeWhole(archive, context.sinks.out);
   for (const warning of await host.save({ path, overwrite: flags.overwrite === true }, archive))
     context.err(`WARNING: ${warning}\n`);
-  context.out(
-    `${printable(`Exported ${humanBytes(progress.bytes)} of volume ${name} to ${path}`)}.\n`,
-  );
+  // The size of an archive says little about one small file.
+  const what = flags.path ?? humanBytes(progress.bytes);
+  context.out(`${printable(`Exported ${what} of volume ${name} to ${path}`)}.\n`);
 }
 
 /** Yields the archive, and throws at its end unless the node says that it counts. */

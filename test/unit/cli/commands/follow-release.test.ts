@@ -77,3 +77,32 @@ test('a small terminal keeps the services that are not ready, below other text',
   const lines = ['s0: ready', 's2: starting (0 of…', 'and 2 more'];
   expect(seen).toEqual([lines, [], 'waiting for the daemon to answer again\n', lines]);
 });
+
+test.for([
+  [{ Checkpoint: { State: 'skipped', Reason: 'slow', Omitted: [] } }, /^0 no checkpoint: slow/],
+  [{ DataUndoable: true }, /^1000 .*rollback shop --data --undo/],
+])('%j is printed in time', async ([{ Checkpoint, DataUndoable }, text]) => {
+  let [nowMs, errors] = [0, ''];
+  const context = {
+    api: {
+      call: async () => ({
+        State: nowMs ? 'succeeded' : 'running',
+        StartedAt: '',
+        Services: [],
+        Checkpoint,
+        DataUndoable,
+      }),
+    },
+    clock: { nowMs: () => nowMs, sleep: async () => void (nowMs += 1000) },
+    openScreen: () => undefined,
+    out: () => undefined,
+    err: (line) => (errors += `${nowMs} ${line}`),
+  };
+  await followRelease(
+    context,
+    { plan: { Stack: 'shop' }, number: 2 },
+    {},
+    new AbortController().signal,
+  );
+  expect(errors).toMatch(text);
+});

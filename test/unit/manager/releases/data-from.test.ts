@@ -11,7 +11,13 @@ import { serviceKey } from '../../../../manager/orchestrator/slot/keys.ts';
 import { neededCapabilities } from '../../../../manager/scheduler/filters/capabilities.ts';
 import { restoreJob } from '../../../../manager/volumes/backup/restore-runner.ts';
 import { activeOperation, putOperation } from '../../../../manager/volumes/rules/changes.ts';
-import { NodeState, Table, VolumeOperationState } from '../../../../proto/gen/objects.ts';
+import {
+  newVolumeCopy,
+  newVolumeInventory,
+  NodeState,
+  Table,
+  VolumeOperationState,
+} from '../../../../proto/gen/objects.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
 const data = { type: 'volume', source: 'data', target: '/files' };
@@ -231,4 +237,27 @@ it("neither takes its source's traffic nor reaches its services on an allowed ne
   await expect(deploy({ app: { ...app, labels } })).rejects.toThrow('share the proxy rule Host');
   await deploy({ app });
   expect(rig.own('app').current.spec.task.networks).toMatchObject([{ aliases: [] }]);
+});
+
+it("warns of data that is filed under the source's host name", async () => {
+  const services = { app: { volumes: [{ ...data, target: '/var/lib/rabbitmq' }] } };
+  const rig = await production(services);
+  const copies = [newVolumeCopy({ name: 'shop_data', databaseFile: 'mnesia/rabbit@shop-app-1' })];
+  rig.nodeDescription(rig.homeOf('shop_data'), { volumes: newVolumeInventory({ copies }) });
+  expect(textOf((await rig.plan(services, staging(copying))).Warnings)).toContain(
+    'set hostname: "shop-app-1"',
+  );
+});
+
+it('a refused copy gets no misleading advice or changes', async () => {
+  const services = {
+    app: { ...app, image: 'postgres:17', ports: [{ target: 5432, published: '5433' }] },
+  };
+  const rig = await production(services);
+  expect(textOf((await rig.plan(services, staging())).Errors)).toContain('Publish another port');
+  expect(
+    textOf((await rig.plan(services, { volumes: { data: { name: 'shop_data' } } })).Warnings),
+  ).toContain('publishes port 5433');
+  const itself = { volumes: { data: { name: 'shop_data' } }, options: copying };
+  expect((await rig.plan(services, itself)).Services[0].Action).toBe('unchanged');
 });

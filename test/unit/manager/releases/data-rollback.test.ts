@@ -25,6 +25,9 @@ import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 import { putValue } from '../../../lib/manager/store-fixture.ts';
 import { StacksRig } from '../../../lib/stacks-rig.ts';
 import { isUp } from '../../../../manager/store/task-state.ts';
+import { renderReleases } from '../../../../cli/commands/stack/render/stacks.ts';
+import { runSteps } from '../../../../common/pure/steps.ts';
+import { serviceFindings } from '../../../../manager/reports/problems/services.ts';
 
 const on = (node, source) => ({
   volumes: [{ type: 'volume', source, target: '/data' }],
@@ -160,6 +163,7 @@ test('an undo brings back the replaced data with its code, which a plain rollbac
   await rig.back();
   await rig.work();
   expect((await rig.planned({ Data: false })).Questions).toMatchObject([{ ID: 'older-data' }]);
+  await expect(rig.back()).rejects.toThrow('Release 3 has already rolled the data back');
   await rig.back({ Undo: true });
   expect(await rig.work()).toMatchObject({ State: 'succeeded', RollbackTo: 2 });
   expect(rig.jobs.at(-1)).toMatchObject({ kind: 'swap', replacedId: rig.jobs[0].keepAs });
@@ -229,6 +233,8 @@ test.for([
   expect([(await rig.work()).State, rig.started]).toEqual(['failed', []]);
   expect(releaseFindings(rig)[0].cause).toContain('stays stopped');
   expect(releaseFindings(rig)[0].remedy).toContain('--data --before 2"');
+  const start = { Verb: 'start', Waves: [[rig.named('web').id]] };
+  await expect(rig.api.stacks.command(rig.caller, 'shop', start)).rejects.toThrow('stays stopped');
   rig.advance(8 * 86_400_000);
   rig.run();
   expect(JSON.stringify((await rig.planned()).Warnings)).toContain('--undo will not work');
@@ -260,3 +266,96 @@ test.for([
   const answer = await new StacksRig().ask('POST', '/shoal/stacks/shop/rollback', { role, body });
   expect(answer.status).toBe(status);
 });
+
+test('after its swap, only a stuck rollback can be stopped, and its repetition can be undone', async () => {
+  const rig = await Rig.after(2);
+  await rig.back();
+  await rig.work(() => (rig.playsNodes = !rig.view.row(Table.stacks, 'shop').releases.hold));
+  await expect(rig.back({ Data: false })).rejects.toThrow('is starting the services');
+  await expect(rig.start(project(2), more)).rejects.toThrow(/without progress$/);
+  rig.run(120_000);
+  expect((await rig.back({ Data: false })).Plan).toMatchObject({
+    Data: { Before: 2 },
+    Warnings: [{ Message: expect.stringContaining('stay STOPPED') }],
+  });
+  expect(releaseFindings(rig)[0].remedy).toContain('"shoal stack rollback shop --data --undo"');
+  rig.playsNodes = true;
+  await rig.back();
+  expect((await rig.work()).DataUndoable).toBe(true);
+  await rig.back({ Undo: true });
+  await rig.work();
+  expect([rig.jobs.at(-1).replacedId, rig.running()]).toEqual([rig.jobs[0].keepAs, second]);
+});
+
+test.for([
+  [3, 'Release 3 has succeeded'],
+  ['crash', 'release 3 has no checkpoint'],
+])('an older checkpoint is no silent default after version %s', async ([version, text]) => {
+  const rig = await Rig.after(2);
+  await rig.deploy(project(version), { ...more, options: { Checkpoint: 'off' } });
+  expect((await rig.planned()).Questions[1]).toEqual({
+    ID: 'older-checkpoint',
+    Consent: 'explicit',
+    Text: expect.stringContaining(text),
+  });
+  expect((await rig.planned({ Before: 2 })).Questions).toHaveLength(1);
+  await expect(rig.back({ To: 2 })).rejects.toThrow('pass --before 2');
+});
+
+test('half an undo is repeated under the same ids, as status advises', async () => {
+  const rig = await Rig.after(2);
+  await rig.back();
+  await rig.work();
+  rig.faults = { 'swap shop_uploads': 'storageFailed' };
+  await rig.back({ Undo: true });
+  await rig.work();
+  const { keepAs, replacedId } = rig.jobs.at(-1);
+  expect(releaseFindings(rig)[0].remedy).toContain('run "shoal stack rollback shop --data --undo"');
+  rig.faults = {};
+  await rig.back({ Undo: true });
+  const release = await rig.work();
+  expect([release.DataUndoable, rig.running()]).toEqual([true, second]);
+  expect(rig.jobs.at(-1)).toMatchObject({ kind: 'swap', keepAs, replacedId });
+  expect(renderReleases([release], { nowMs: 0 })).toContain('data to before 3; ');
+});
+
+const migrating = (tag) => ({
+  ...project(1),
+  migrate: { image: `migrate:${tag}` },
+  app: { depends_on: { migrate: { condition: 'service_completed_successfully' } } },
+});
+
+test('plans and status name a failed migration until its data is rolled back', async () => {
+  const rig = await Rig.after();
+  for (const tag of [1, 'crash']) await rig.deploy(migrating(tag), more);
+  rig.checkpoint({ release: 2 });
+  const advice = async () =>
+    JSON.stringify([
+      (await rig.plan(migrating(2), more)).Warnings,
+      runSteps(serviceFindings({ view: rig.view, nowMs: rig.fixture.wallMs })),
+    ]);
+  expect(await advice()).toMatch(/rollback shop --data.*job-failed/);
+  await rig.back();
+  await rig.work();
+  expect(await advice()).not.toMatch(/--data|job-failed/);
+});
+
+test.for([2, 'crash'])(
+  'the plan names an update by hand from before version %s',
+  async (version) => {
+    const rig = await Rig.after();
+    const changed = async (one) =>
+      (await one.planned()).Warnings.filter(({ Message }) => Message.includes('service update'));
+    rig.run(1000);
+    const { id, current } = rig.named('web');
+    const value = { ...current.spec, labels: new Map([...current.spec.labels, ['by', 'hand']]) };
+    rig.fixture.change({ ops: [putValue(id, { kind: 'serviceSpec', value })] });
+    rig.run(1000);
+    await rig.deploy(project(version), more);
+    rig.checkpoint({
+      createdAtMs: latestRelease(rig.view.row(Table.stacks, 'shop')).startedAtMs - 500,
+    });
+    expect(await changed(rig)).toMatchObject([{ Service: 'web' }]);
+    expect(await changed(await Rig.after(version))).toEqual([]);
+  },
+);

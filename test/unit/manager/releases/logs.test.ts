@@ -42,3 +42,15 @@ test('a service that a rollback has removed is named', async () => {
   const reason = 'logs of api are gone: the service was removed';
   expect(await logGaps(rig.view, request(2), () => [])).toMatchObject([{ reason }]);
 });
+
+test('a service that came after a release has no gap in it', async () => {
+  const { rig, request } = await deployed();
+  for (const tag of [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]) {
+    await rig.deploy({
+      db: tag ? { image: 'db:2' } : {},
+      ...(tag > 1 && { web: { image: `web:${tag}` } }),
+    });
+    rig.run(60_000);
+  }
+  expect(await logGaps(rig.view, request(1), () => [])).toEqual([]);
+});

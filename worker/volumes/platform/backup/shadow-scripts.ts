@@ -16,8 +16,10 @@ compare() {
   sorted -o /scratch/next /scratch/next
   comm -z -23 /scratch/listing /scratch/next > /scratch/outdated
   comm -z -13 /scratch/listing /scratch/next > /scratch/missing
-  cut -z -d ' ' -f 6- /scratch/outdated > /scratch/paths
-  (cd "$target" && xargs -0r -a /scratch/paths rm -rf --)
+  if [ -s /scratch/outdated ]; then
+    cut -z -d ' ' -f 6- /scratch/outdated > /scratch/paths
+    (cd "$target" && xargs -0r -a /scratch/paths rm -rf --)
+  fi
   mv /scratch/next /scratch/listing
 }
 missing() { sed -zn "s/^$1 \([^ ]* \)\{4\}//p" /scratch/missing; }
@@ -50,10 +52,12 @@ copy || true`;
 export const finishScript: string = `${functions}
 list
 compare
-missing f > /scratch/dirty
-xargs -0r -a /scratch/dirty -P 8 -n 64 sync -d -- &
-copy
-wait $!
+if [ -s /scratch/missing ]; then
+  missing f > /scratch/dirty
+  xargs -0r -a /scratch/dirty -P 8 -n 64 sync -d -- &
+  copy
+  wait $!
+fi
 exec rsync -aHAXS --delete --numeric-ids --modify-window=-1 "$tree" "$target/"`;
 
 /** Prints something if a file has changed since /scratch/previous, but has kept its size and mtime. */
