@@ -60,6 +60,7 @@ export class CauseRule {
     // A sidecar follows its target.
     if (isDisplaced(task, this.#volumes) || task.revision.spec.task?.container?.shares.length)
       return;
+    if (after.move !== undefined && this.#isApartFromGroup(task)) return;
     if (service.job !== undefined && !isInActiveRun(service, task)) return;
     const tasks = [...this.#tasks.values()].filter(({ serviceId }) => serviceId === service.id);
     const hasCause =
@@ -71,6 +72,16 @@ export class CauseRule {
           )
         : !isSameWork(task.revision.spec, service.current.spec) || sharesSlot(task, tasks);
     if (!hasCause) this.#complain('T11', `task ${task.id} runs, and is given up without a cause`);
+  }
+
+  /** True if a task that must share its node is placed on another. */
+  #isApartFromGroup(task: TaskRow): boolean {
+    const keysOf = ({ serviceId }: TaskRow) =>
+      this.#services.get(serviceId)?.current.spec.group?.links.map(({ key }) => key) ?? [];
+    return this.#tasks
+      .values()
+      .filter((one) => isWanted(one) && one.nodeId && one.nodeId !== task.nodeId)
+      .some((one) => keysOf(one).some((key) => keysOf(task).includes(key)));
   }
 }
 
