@@ -61,7 +61,7 @@ export function chooseInstant(
   if (to === 0)
     throw new ShoalError(
       'notFound',
-      `stack ${name} keeps no release for that data: first deploy the version of that time`,
+      `stack ${name} keeps no release for that data: first deploy the version of that time, then run "shoal stack rollback ${name} --data --before ${chosen.number}"`,
     );
   const { volumes = [], omitted = [] } = undone ?? checkpoint ?? {};
   // An undo uses up its source. A node recognises a volume that it has swapped by the same `keepAs`.

@@ -62,6 +62,7 @@ import { RestoreStarter } from './begin-restore.ts';
 import type { VolumeParts } from './survey.ts';
 import { ownsVolume } from '../../releases/owners.ts';
 import { isSnapshotOf } from '../../store/tables/volumes.ts';
+import { missingBackupNote } from '../../volumes/rules/lost-backup.ts';
 
 const passwordBytes = 24;
 
@@ -250,7 +251,8 @@ export class BackupControl implements VolumeBackupApi {
     const node = this.#readerOf(name);
     const snapshots = await this.#list(node, name, signal);
     const loadSteps = (): string => '"shoal volume dump" prints it';
-    const snapshot = findSnapshot(snapshots, { name, ref, content, loadSteps });
+    const note = missingBackupNote(this.#view, volumeRow(this.#view, name), node.id);
+    const snapshot = findSnapshot(snapshots, { name, ref, content, note, loadSteps });
     refuseDamagedNewest(this.#view, { name, ref }, snapshot, snapshots);
     const jobs = NodeJobs.ofVolume(this.#jobParts, jobNodeOf(node), name);
     return { jobs, value: { snapshot: snapshot.id, path: steps.join('/'), isRecursive } };

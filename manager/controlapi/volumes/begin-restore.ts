@@ -8,7 +8,7 @@ import { nodeVolumesClient } from '../../../proto/rpc/volumes.ts';
 import { readVolume } from '../../volumes/rules/changes.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { isHostPath } from '../../volumes/rules/policy.ts';
-import { lostBackupNote } from '../../volumes/rules/lost-backup.ts';
+import { missingBackupNote } from '../../volumes/rules/lost-backup.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { NodeRow } from '../../store/rows.ts';
@@ -57,7 +57,7 @@ export class RestoreStarter {
     const target = { name, to, ownNodeId: ownNodeId() };
     const { node, consequences } = planRestore(proposer.view, target);
     const snapshots = await this.#snapshots(node, request, context.signal);
-    const note = lostBackupNote(proposer.view, volumeRow(proposer.view, name));
+    const note = missingBackupNote(proposer.view, volumeRow(proposer.view, name), node.id);
     const loadSteps = (id: string): string => manualLoadSteps(proposer.view, name, id);
     const snapshot = findSnapshot(snapshots, { name, ref, content: 'files', note, loadSteps });
     refuseDamagedNewest(proposer.view, { name, ref }, snapshot, snapshots);

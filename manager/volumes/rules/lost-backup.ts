@@ -39,3 +39,15 @@ export function lostBackupNote(view: StoreView, row: VolumeRow | undefined): str
     ? `; its last backup is ${lost.place}, so restoring that needs a copy of the repository`
     : '';
 }
+
+/** What to append when a node does not find a snapshot of the volume, or no text. */
+export function missingBackupNote(
+  view: StoreView,
+  row: VolumeRow | undefined,
+  readerId: string,
+): string {
+  const { storageNode: node, storageHost = '' } = row?.backups?.success ?? {};
+  const lost = lostBackupNote(view, row);
+  if (lost || !node || node.id === readerId || !isLoopbackHost(storageHost)) return lost;
+  return `; its last backup went to the disk of ${node.name}: move the volume there, or copy the repository from there`;
+}

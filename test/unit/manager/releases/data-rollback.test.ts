@@ -359,3 +359,12 @@ test.for([2, 'crash'])(
     expect(await changed(await Rig.after(version))).toEqual([]);
   },
 );
+
+test('after a removal, the advice names the checkpoint, because the next deploy takes another', async () => {
+  const rig = await Rig.after();
+  await rig.api.stacks.remove(rig.caller, 'shop', false);
+  rig.run();
+  const { Number: number } = await rig.deploy(project('crash'), more);
+  rig.checkpoint({ release: 0 });
+  await expect(rig.back()).rejects.toThrow(`--data --before ${number}"`);
+});

@@ -55,3 +55,11 @@ test('a remote mount is not lost with the node', async () => {
   await removeHome(rig);
   expect(problems(rig)).toEqual([]);
 });
+
+test('a restore names the former home whose disk has the backup', async () => {
+  const rig = await withDeadHome('localhost');
+  await rig.restore({ To: 'n3' });
+  rig.nodeState('n2', NodeState.nodeReady);
+  rig.repositories.clear();
+  await expect(rig.restore()).rejects.toThrow('went to the disk of n2');
+});
