@@ -25,7 +25,7 @@ import { withCopies, keptReleases, partsOf } from '../stack.ts';
 
 /** For a demanded checkpoint that a restarting container or a lost connection has spoilt. */
 const retry = {
-  attempts: 3,
+  attempts: 8,
   afterMs: 2000,
   codes: ['conflict', 'unavailable', 'engineUnavailable', 'cancelled'],
 };

@@ -27,6 +27,7 @@ import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { isSameSpec } from '../../reports/timeline/spec-changes.ts';
 import { admitService, type AdmissionParts } from '../../controlapi/services/admission.ts';
 import { removeServiceChange } from '../../controlapi/services/service.ts';
+import { VerbLabel } from '../../../common/pure/labels.ts';
 
 /** A release in progress, as the decider sees it. */
 export interface Scope {
@@ -92,13 +93,22 @@ export function restoringStep(scope: Scope, part: PartRow): Draft {
   if (row !== undefined && part.spec.action === PartAction.partReplace)
     return stepOf(scope, part, removeServiceChange(view, row.id), StepState.stepRemoved);
   const id = row?.id ?? asId<'service'>(placeholderId(0));
-  const change = admitService(view, { kind: 'restore', id, spec: before }, admissionOf(scope));
+  const spec = row ? keepingStop(before, row.current.spec) : before;
+  const change = admitService(view, { kind: 'restore', id, spec }, admissionOf(scope));
   const reason = reasonWith(
     row ? 'service rollback' : 'service create',
     reasonAs('byFailedRelease', release.number),
   );
   const ops = withoutRun(change.ops, before, row);
   return stepOf(scope, part, { ...change, reason, ops }, StepState.stepRestored);
+}
+
+/** A service that the user has stopped during the release stays stopped. */
+function keepingStop(before: ServiceSpec, { labels }: ServiceSpec): ServiceSpec {
+  const marks = [...labels].filter(
+    ([key]) => key === VerbLabel.stopped || key === VerbLabel.stopTimeout,
+  );
+  return { ...before, labels: new Map([...before.labels, ...marks]) };
 }
 
 /** Removes a service that the release has added. */

@@ -29,6 +29,7 @@ import type { TimeMap } from '../../../manager/store/time/stored-times.ts';
 import { stepAll } from './stepped.ts';
 import type { StackRow } from '../../../manager/store/tables/stacks.ts';
 import { activeRelease, stackOf } from '../../../manager/releases/stack.ts';
+import { VerbLabel } from '../../../common/pure/labels.ts';
 
 /**
  * The longest time that a new task waits for the old task of its slot to stop, in milliseconds of
@@ -244,12 +245,30 @@ export class RolloutRules {
     const target = this.#specs.get(after.id)?.get(begun);
     // If the manager started from a snapshot, the checker may not know the rollback's target spec.
     if (begun > 0 && target === undefined) return;
-    const wanted = target ?? before.previous?.spec;
+    const wanted = target ?? this.#beforeStop(before) ?? before.previous?.spec;
     const isSame =
       wanted !== undefined &&
       equalBytes(encodeServiceSpec(wanted), encodeServiceSpec(after.current.spec));
     const { name } = after.current.spec;
     if (!isSame) this.#complain('T7', `rollback of ${name} does not lead to what it was before`);
+  }
+
+  /** A stop during a release is not what its rollback undoes, and stays in force. */
+  #beforeStop({ id, current, previous }: ServiceRow) {
+    const isMark = ([key]) => key === VerbLabel.stopped || key === VerbLabel.stopTimeout;
+    const marks = [...current.spec.labels].filter(isMark);
+    if (!previous || marks.length === 0) return undefined;
+    const marked = (spec) => ({
+      ...spec,
+      labels: new Map([...[...spec.labels].filter((label) => !isMark(label)), ...marks]),
+    });
+    const differs = (spec) =>
+      !equalBytes(encodeServiceSpec(spec), encodeServiceSpec(marked(current.spec)));
+    if (differs(marked(previous.spec))) return undefined;
+    const earlier = [...(this.#specs.get(id) ?? [])].filter(
+      ([version]) => version < current.version,
+    );
+    return earlier.map(([, spec]) => marked(spec)).findLast(differs);
   }
 
   /**

@@ -8,6 +8,7 @@ import { usedBy, type LocalCopies } from '../local-copies.ts';
 import { isHostPath, mounts } from '../users.ts';
 import { deadlines } from '../../deadlines.ts';
 import type { BackupContainers } from './port.ts';
+import { retryCall } from '../retrying-host.ts';
 
 const backupAdvice = 'set shoal.backup.command, which needs no pause';
 
@@ -102,14 +103,15 @@ export class VolumeWriters {
   }
 
   async #writers(volumes: Volumes, signal: AbortSignal): Promise<readonly Writer[]> {
-    const { copies, engine } = this.#parts;
+    const { copies, engine, clock } = this.#parts;
     const writers: Writer[] = [];
     for (const user of await copies.host.users(signal)) {
       const volume = volumes.find(({ name }) => mounts(user, name))?.name;
       if (volume === undefined) continue;
       try {
         const { containerId: id, containerName } = user;
-        const { Status: status, StartedAt } = (await engine.inspectContainer(id, signal)).State;
+        const { State } = await retryCall(clock, () => engine.inspectContainer(id, signal));
+        const { Status: status, StartedAt } = State;
         if (status !== 'created' && status !== 'removing')
           writers.push({ id, name: containerName, volume, status, startedAt: StartedAt });
       } catch (error) {

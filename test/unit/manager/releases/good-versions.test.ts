@@ -90,6 +90,25 @@ test('the stop of a task that the release has started does not move its deadline
   expect(extension(-1000)).toBeUndefined();
 });
 
+test('a rollback does not start a service that was stopped during the release', async () => {
+  const more = { options: { TimeoutSeconds: 90 } };
+  const { rig } = await silent(
+    { web: { image: 'web:1' }, worker: worker(1) },
+    { web: { image: 'web:2' }, worker: worker(2) },
+    more,
+  );
+  await rig.api.stacks.command(rig.caller, 'shop', {
+    Verb: 'stop',
+    Waves: [[rig.named('web').id]],
+  });
+  rig.run(91_000);
+  const { task, labels } = rig.named('web').current.spec;
+  expect([task.container.image.split('@')[0], labels.get('shoal.stopped')]).toEqual([
+    'web:1',
+    'true',
+  ]);
+});
+
 test('an explicit timeout holds, and the plan warns', async () => {
   const more = { options: { TimeoutSeconds: 90 } };
   const { rig, Warnings } = await silent({ worker: worker(1) }, { worker: worker(2) }, more);
