@@ -53,6 +53,8 @@ export interface WalkCluster {
   /** Inserts a row through the published port; undefined if that is not acknowledged. */
   insert(stack: string, row: number): Promise<Receipt | undefined>;
   strike(fault: WalkFault): void;
+  /** True if connections between the nodes break at random, also without a fault. */
+  readonly breaksConnections?: boolean;
   /** The kinds of the faults that have been active at any time since then. */
   faultsSince(sinceMs: number): readonly string[];
   /** Ends the faults. Slowness that lasts ends only with `isTotal`. */

@@ -47,6 +47,10 @@ export function advisesStopFirst({ worker }: Project, verdict: string): boolean 
   );
 }
 
+/** A checkpoint needs unbroken streams to all its nodes at once. */
+const cutCheckpoint =
+  /nothing was changed, because the checkpoint failed: node n\d+: the (?:connection was lost|session of the node ended)/;
+
 /** Checks invariants C3 and C4. */
 export async function judgeVerdict(
   cluster: WalkCluster,
@@ -65,6 +69,7 @@ export async function judgeVerdict(
     return;
   }
   if (advisesStopFirst(deploy.project, verdict)) return;
+  if (cluster.breaksConnections && cutCheckpoint.test(verdict)) return;
   const cause = blameOf(verdict, cluster.faultsSince(deploy.beganMs - aftermathMs));
   if (cause === undefined) cluster.reached('a verdict named a machine');
   else cluster.fail('C4', cause, verdict);

@@ -75,6 +75,10 @@ export class SimWalkCluster implements WalkCluster {
     });
   }
 
+  get breaksConnections(): boolean {
+    return this.#world.options.linkBreaks > 0;
+  }
+
   faultsSince(sinceMs: number): readonly string[] {
     return this.#nemesis.faultsSince(sinceMs).map(({ kind }) => kind);
   }
