@@ -117,6 +117,14 @@ export function goalWithData(
     ask('older-checkpoint', `${later}. This checkpoint is from before release ${data.before}.`);
   if (stack && !isUndoable(stack, data))
     draft.warnings.push({ Message: '--undo will not work: the current data fits no release' });
+  const failed =
+    stack &&
+    keptCheckpoints(stack.releases).find(({ number, failure }) => failure && number < data.before);
+  if (failed && !To && !Before && !Undo && target.number >= data.before)
+    ask(
+      'newer-checkpoint',
+      `This data may have what the failed release ${failed.number} did to it. To return to before that, add --before ${failed.number}.`,
+    );
   if (target.number >= data.before)
     ask(
       'older-data',

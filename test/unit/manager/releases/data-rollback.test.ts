@@ -367,4 +367,11 @@ test('after a removal, the advice names the checkpoint, because the next deploy 
   const { Number: number } = await rig.deploy(project('crash'), more);
   rig.checkpoint({ release: 0 });
   await expect(rig.back()).rejects.toThrow(`--data --before ${number}"`);
+  await rig.deploy(project(1), more);
+  rig.checkpoint({ release: 0 });
+  expect((await rig.planned()).Questions).toContainEqual({
+    ID: 'newer-checkpoint',
+    Consent: 'explicit',
+    Text: expect.stringContaining(`--before ${number}.`),
+  });
 });
