@@ -117,14 +117,8 @@ export function goalWithData(
     ask('older-checkpoint', `${later}. This checkpoint is from before release ${data.before}.`);
   if (stack && !isUndoable(stack, data))
     draft.warnings.push({ Message: '--undo will not work: the current data fits no release' });
-  const failed =
-    stack &&
-    keptCheckpoints(stack.releases).find(({ number, failure }) => failure && number < data.before);
-  if (failed && !To && !Before && !Undo && target.number >= data.before)
-    ask(
-      'newer-checkpoint',
-      `This data may have what the failed release ${failed.number} did to it. To return to before that, add --before ${failed.number}.`,
-    );
+  const earlier = stack && !To && !Before && !Undo && earlierFailure(stack, data.before);
+  if (earlier && target.number >= data.before) ask('newer-checkpoint', earlier);
   if (target.number >= data.before)
     ask(
       'older-data',
@@ -180,6 +174,16 @@ function laterRelease({ releases }: StackRow, { before }: DataRollback): string 
   const failed = later.findLast(({ data }) => !data);
   if (!failed || failed === keptCheckpoints(releases).at(-1)) return undefined;
   return `The failed release ${failed.number} has no checkpoint`;
+}
+
+function earlierFailure({ releases }: StackRow, before: number): string | undefined {
+  const failed = keptCheckpoints(releases).find(
+    ({ number, failure }) => failure && number < before,
+  );
+  return (
+    failed &&
+    `This data may have what the failed release ${failed.number} did to it. To return to before that, add --before ${failed.number}.`
+  );
 }
 
 /** Asks before a plain rollback brings back the code whose data was set aside. */

@@ -20,6 +20,7 @@ import type { StoreView } from '../../store/view.ts';
 import { checkFindings } from './backup-check-problems.ts';
 import { errorWithOutput } from '../../volumes/rules/command-output.ts';
 import { lostBackup } from '../../volumes/rules/lost-backup.ts';
+import { backupCoverage } from '../../volumes/rules/backup-coverage.ts';
 
 /** How long after its scheduled time a backup that has not ended is overdue. */
 const overdueAfterMs = 3_600_000;
@@ -41,7 +42,7 @@ export function backupProblems(view: StoreView, nowMs: number): readonly VolumeP
     if (repository === undefined)
       return own[0]?.schedule ? [{ ...about, ...withoutRepository(id) }] : [];
     const Remedy = `remove the cause, then run "shoal volume backup ${shellQuote(id)}"`;
-    const findings = findingsOf(backups, describeVolume(id), nowMs);
+    const findings = findingsOf(backups, describeVolume(id), nowMs).filter(() => !isGone(view, id));
     return [...checkFindings(view, id), ...findings].map((finding) => ({
       ...about,
       Remedy,
@@ -61,6 +62,11 @@ export function backupProblems(view: StoreView, nowMs: number): readonly VolumeP
     Services: [],
   }));
   return [...ofVolumes, ...ofChecks, ...ofCluster, ...ofServices, ...onLostNodes(view)];
+}
+
+/** No backup can succeed for lost data that no service uses. */
+function isGone(view: StoreView, name: string): boolean {
+  return backupCoverage(view).some((one) => one.volume.id === name && one.exclusion === 'lost');
 }
 
 /** A node that is only down may return, so it counts once the volume's data was given up. */

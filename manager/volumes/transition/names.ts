@@ -25,9 +25,11 @@ export function* formerNames(transition: Transition): Iterable<Finding> {
   );
   for (const change of members.filter(({ restarts }) => restarts)) {
     yield* askAboutHostname(transition, change);
-    const isNew =
-      change.action === 'create' && !former.some((old) => old.service === change.spec.name);
-    for (const old of isNew ? left : []) yield* askAboutRename(transition, change, old);
+    const own = former.filter((old) => old.service === change.spec.name);
+    for (const old of change.action === 'create' ? left : [])
+      yield* own.length === 0
+        ? askAboutRename(transition, change, old)
+        : askAboutReturn(transition, change, old, own);
   }
   yield* askAboutUnrecorded(transition);
 }
@@ -54,6 +56,20 @@ function* askAboutRename(
   // A partial deploy leaves out services that the project still has.
   const isLikely = hasImage && (hasPath || isNamedAfterIt) && live?.action !== 'orphan';
   yield isLikely ? question : { ...question, consent: 'optional' };
+}
+
+/** A service that takes a former name again finds the data of that time. */
+function* askAboutReturn(
+  { services }: Transition,
+  { name: service, spec }: ServiceChange,
+  { service: user, target, volume, place }: DataMount,
+  own: readonly DataMount[],
+): Iterable<Finding> {
+  const live = services.find((one) => one.spec.name === user && one.action === 'remove');
+  const earlier = own.find((one) => one.target === target);
+  if (!live || !earlier || imageOf(live.spec) !== imageOf(spec)) return;
+  const text = `${service} returns to its EARLIER data in ${target}. What ${live.name} has written since stays in ${place}.`;
+  yield { effect: 'ask', service, id: `rename/${service}/${volume}`, text };
 }
 
 /** A stack that was removed before it had a record remembers only the names of its volumes. */

@@ -32,6 +32,25 @@ services:
 /** The stored rules of the server's firewall. */
 const firewallRules = 'ufw show added; cat /etc/firewalld/zones/*.xml 2>/dev/null || true';
 
+const nodes = 'shoal node ls --format {{.Hostname}}:{{.Status}}';
+
+/** Lets `up` fail on all servers but the first, and then removes the cause. */
+async function failJoins([first, ...others], up) {
+  // The managers admit such a host, which then cannot store its identity.
+  const obstacle = '/var/lib/shoal/node/identity.json.new';
+  const dropIn = '/etc/systemd/system/shoal.service.d/obstacle.conf';
+  for (const server of others)
+    await server.must(`mkdir -p $(dirname ${dropIn})
+          printf '[Service]\\nExecStartPost=mkdir -p ${obstacle}/full\\n' >${dropIn}`);
+  const failed = await up();
+  expect(failed).toMatchObject({ code: 1, stderr: expect.stringContaining('identity.json') });
+  expect((await first.must(nodes)).match(/^:/gm)).toHaveLength(2);
+
+  for (const server of others) await server.must(`rm ${dropIn}; systemctl daemon-reload`);
+  // A restart loses the key with which the next join would take over the entry.
+  await others[0].must('systemctl restart shoal');
+}
+
 /** Leaves a cluster of three managers. The laptop's `shoal` is an installed package, and its current context is the cluster. */
 export function upSteps(servers: SharedServers): void {
   const up = (...args: readonly string[]) => servers.bed.laptop('shoal', 'cluster', 'up', ...args);
@@ -62,21 +81,8 @@ export function upSteps(servers: SharedServers): void {
     });
 
     test('makes a cluster of fresh servers, with no extra node after two failed joins', async () => {
-      const [first, ...others] = servers.bed.all;
-      const nodes = 'shoal node ls --format {{.Hostname}}:{{.Status}}';
-      // The managers admit such a host, which then cannot store its identity.
-      const obstacle = '/var/lib/shoal/node/identity.json.new';
-      const dropIn = '/etc/systemd/system/shoal.service.d/obstacle.conf';
-      for (const server of others)
-        await server.must(`mkdir -p $(dirname ${dropIn})
-          printf '[Service]\\nExecStartPost=mkdir -p ${obstacle}/full\\n' >${dropIn}`);
-      const failed = await up('--yes', ...destinations());
-      expect(failed).toMatchObject({ code: 1, stderr: expect.stringContaining('identity.json') });
-      expect((await first.must(nodes)).match(/^:/gm)).toHaveLength(2);
-
-      for (const server of others) await server.must(`rm ${dropIn}; systemctl daemon-reload`);
-      // A restart loses the key with which the next join would take over the entry.
-      await others[0].must('systemctl restart shoal');
+      const first = servers.bed.server(1);
+      await failJoins(servers.bed.all, () => up('--yes', ...destinations()));
       expect(outputOf(await up('--yes', ...destinations()))).toContain('Checks of 3 nodes');
       expect(await first.must(nodes)).toBe('s1:Ready\ns2:Ready\ns3:Ready');
       await first.must('shoal status --check');
