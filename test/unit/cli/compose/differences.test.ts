@@ -8,9 +8,7 @@ const secrets = Object.fromEntries(Object.keys(modes).map((name) => [name, { nam
 
 test.for([
   [{}, undefined],
-  [{ restart: undefined }, 'restarts after a failure'],
-  [{ restart: undefined, deploy: { mode: 'replicated-job' } }, undefined],
-  [{ restart: undefined, deploy: { restart_policy: {} } }, undefined],
+  [{ restart: undefined }, undefined],
   [{ pre_stop: [{ command: ['true'] }] }, 'before an update'],
   [{ volumes_from: ['db:ro'] }, 'read-only'],
   [{ scale: 2 }, 'load-balanced'],

@@ -216,3 +216,11 @@ describe('an automatic rollback', () => {
     expect(rig.running()).toEqual(['taker_db mysql:2']);
   });
 });
+
+it('a service that takes its former name again asks about the newer data', async () => {
+  using rig = await Rig.running({ db: db('data') });
+  await rig.release({ pg: db('other') }, ['leave/pg/shop_data']);
+  rig.fill();
+  const { Questions } = await rig.plan({ db: db('data') }, { volumes, options: { Prune: true } });
+  expect(Questions).toMatchObject([{ ID: 'rename/db/shop_other' }]);
+});

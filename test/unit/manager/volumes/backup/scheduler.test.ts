@@ -4,11 +4,13 @@ import { describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { volumeSamples } from '../../../../../manager/reports/metrics/volume-samples.ts';
-import { NodeState } from '../../../../../proto/gen/objects.ts';
+import { NodeState, Table } from '../../../../../proto/gen/objects.ts';
 import { closeFrame, closeReason } from '../../../../../proto/streams/frames.ts';
 import { admit } from '../../../../lib/manager/admission.ts';
 import { admin, BackupsRig, operator } from '../../../../lib/manager/backups-rig.ts';
 import { volumeSpec } from '../../../../lib/manager/homes-rig.ts';
+import { putValue } from '../../../../lib/manager/store-fixture.ts';
+import { removeServiceChange } from '../../../../../manager/controlapi/services/service.ts';
 
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
@@ -89,6 +91,18 @@ describe('a schedule', () => {
     await rig.pass(hourMs);
     expect(messages(rig)).toEqual([]);
     expect(series()).toEqual([{ volume: 'data' }]);
+  });
+
+  test('is no problem once the data is lost and no service uses it', async () => {
+    const rig = await setUp({ schedule: '0 1 * * *' });
+    rig.hooks.pause = fails('permissionDenied', 'wrong password');
+    await rig.pass(hourMs + minuteMs);
+    const [{ home }] = rig.view.rows(Table.volumes);
+    const value = { ...home, vanishedAtMs: 1 };
+    rig.fixture.change({ ops: [putValue('data', { kind: 'volumeHome', value })] });
+    expect(messages(rig).join()).toContain('backup-failed');
+    rig.fixture.change(removeServiceChange(rig.view, rig.view.services()[0].id));
+    expect(messages(rig).join()).not.toContain('backup-failed');
   });
 
   test("stores a command's output apart from its error, until a backup succeeds", async () => {
