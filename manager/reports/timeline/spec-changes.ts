@@ -120,12 +120,9 @@ function namedOf({ labels, task, endpoint }: ServiceSpec): Readonly<Record<strin
   const { env = [], secrets = [], configs = [], mounts = [], trees = [] } = task?.container ?? {};
   const by = <Item>(items: readonly Item[], keyOf: (item: Item) => string): Pairs =>
     items.map((item) => [keyOf(item), canonical(item)]);
-  const routePrefix = 'shoal.http.';
-  const route = [...labels].filter(([key]) => key.startsWith(routePrefix));
   return {
     env: by(env, (entry) => entry.replace(/=.*/s, '')),
-    route: route.map(([key, value]) => [key.slice(routePrefix.length), value] as const),
-    labels: [...labels].filter(([key]) => !key.startsWith(routePrefix)),
+    labels,
     'container labels': [...(task?.container?.labels ?? [])].filter(([key]) => key !== filesLabel),
     files: by(trees, ({ target }) => target),
     constraints: by(task?.placement?.constraints ?? [], String),

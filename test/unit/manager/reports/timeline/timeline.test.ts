@@ -140,9 +140,4 @@ test('changed files are named by their place in the container', () => {
       trees: [{ hash, target: '/srv' }],
     });
   expect(serviceChanges(shipping('a'), shipping('b'))).toEqual(['files ~/srv']);
-  const labels = new Map(Object.entries({ 'shoal.http.host': 'a.test', team: 'a' }));
-  expect(serviceChanges(version('web'), { ...version('web'), labels })).toEqual([
-    'route +host',
-    'labels +team',
-  ]);
 });
