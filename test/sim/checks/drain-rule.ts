@@ -7,6 +7,7 @@ import { taskIdOf } from '../machines/container-hosts.ts';
 import type { SimNode } from '../machines/sim-node.ts';
 import type { World } from '../world.ts';
 import { withoutPrefix } from './holders.ts';
+import { isStopped } from '../../../manager/store/replicas.ts';
 
 /** The drain barrier is checked only after this many virtual milliseconds without a fault. */
 const calmMs = 15_000;
@@ -33,6 +34,9 @@ export function checkStop(world: World, node: SimNode, container: string, calmFo
   const task = manager.view.task(asId<'task'>(taskIdOf(found)));
   if (task === undefined || task.desiredState <= TaskState.running) return;
   if (task.reportedState !== TaskState.running) return;
+  // `compose stop` passes no barrier, because it leaves no backend to switch to.
+  const service = manager.view.service(task.serviceId);
+  if (service !== undefined && isStopped(service.current.spec)) return;
   if (!world.nodes.every((one) => isWell(world, one))) return;
   checkVips(world, manager.view, task);
   const ports = manager.view.service(task.serviceId)?.endpoint?.ports ?? [];
