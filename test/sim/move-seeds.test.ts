@@ -6,7 +6,7 @@ import { describe } from 'vitest';
 import { testFixedSeeds } from './runner/seed-tests.ts';
 
 /** These seeds give short simulations that together reach each listed rare event. */
-const seeds = [7, 61, 271, 326, 823, 978, 9498];
+const seeds = [7, 59, 61, 271, 326, 823, 978, 9498];
 
 const rareThings = [
   'drain: the replacement ran first',
