@@ -66,7 +66,7 @@ function* askAboutReturn(
   own: readonly DataMount[],
 ): Iterable<Finding> {
   const live = services.find((one) => one.spec.name === user && one.action === 'remove');
-  const earlier = own.find((one) => one.target === target);
+  const earlier = own.find((one) => one.target === target && one.volume !== volume);
   if (!live || !earlier || imageOf(live.spec) !== imageOf(spec)) return;
   const text = `${service} returns to its EARLIER data in ${target}. What ${live.name} has written since stays in ${place}.`;
   yield { effect: 'ask', service, id: `rename/${service}/${volume}`, text };
