@@ -36,13 +36,15 @@ export function backupProblems(view: StoreView, nowMs: number): readonly VolumeP
   if (owner !== '') return [withOtherOwner(owner)];
   const sources = backupSources(view);
   const repository = backupRepository(view);
+  let gone: ReadonlySet<string> | undefined;
+  const isGone = (name: string): boolean => (gone ??= goneVolumes(view)).has(name);
   const ofVolumes = view.rows(Table.volumes).flatMap(({ id, backups }) => {
     const own = sources.get(id) ?? [];
     const about = { Volume: id, Services: namesOf(own) };
     if (repository === undefined)
       return own[0]?.schedule ? [{ ...about, ...withoutRepository(id) }] : [];
     const Remedy = `remove the cause, then run "shoal volume backup ${shellQuote(id)}"`;
-    const findings = findingsOf(backups, describeVolume(id), nowMs).filter(() => !isGone(view, id));
+    const findings = findingsOf(backups, describeVolume(id), nowMs).filter(() => !isGone(id));
     return [...checkFindings(view, id), ...findings].map((finding) => ({
       ...about,
       Remedy,
@@ -65,8 +67,9 @@ export function backupProblems(view: StoreView, nowMs: number): readonly VolumeP
 }
 
 /** No backup can succeed for lost data that no service uses. */
-function isGone(view: StoreView, name: string): boolean {
-  return backupCoverage(view).some((one) => one.volume.id === name && one.exclusion === 'lost');
+function goneVolumes(view: StoreView): ReadonlySet<string> {
+  const lost = backupCoverage(view).filter(({ exclusion }) => exclusion === 'lost');
+  return new Set(lost.map(({ volume }) => volume.id));
 }
 
 /** A node that is only down may return, so it counts once the volume's data was given up. */
