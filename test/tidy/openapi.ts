@@ -93,7 +93,7 @@ const pageHead = `# The Shoal API
 <!-- Generated from proto/http/shoal-routes.ts by \`npm run generate\`. Do not edit. -->
 
 Besides the Docker Engine API, the daemon serves these routes on its socket and on the [remote API](../guides/remote-api.md), where a caller needs at least the given [role](roles.md). A stack token may call only the routes that name a role in its column.
-[openapi.json](openapi.json) describes every request and response. \`{id}\` is an id or a name. An error is a JSON object with a \`message\`. Later releases may add fields and values.
+[openapi.json](openapi.json) describes every request and response. \`{id}\` is an id or a name. An error is a JSON object with a \`message\`, and the response header \`shoal-error\` has its code. Later releases may add fields and values.
 
 | route | query | role | stack token | what it does |
 |---|---|---|---|---|

@@ -50,6 +50,15 @@ type Command = (directive: Directive) => string | undefined | void;
 /**
  * A Raft group that a script drives step by step. Messages wait in one queue until the script
  * delivers them; storage and the state machine also run only on command.
+ *
+ * Members have the ids 1, 2, 3 and so on. The commands whose arguments need explaining:
+ * - `add-nodes N voters=(1,2) learners=(3) index=10` adds N members that start from a snapshot at that index in term 1.
+ * - `deliver-msgs 1 2 drop=(3) type=MsgApp` delivers the messages for 1 and 2 and drops those for 3, optionally of one type.
+ * - `deliver-one K`, `duplicate-one K` and `drop-one K` act on the message at position K of the queue, counted from 0.
+ * - `propose-conf-change 1` takes input such as `v1 l2 r3 u4`: add a voter, add a learner, remove, do nothing. No input leaves a joint configuration.
+ * - `read-index 1 7` requests a read index, which prints as `ReadStates 7@INDEX`.
+ * - `crash-in-append 1 entries=K` crashes during the oldest write: K entries are durable, and the hard state is not.
+ * - `keep-snapshot 1 trailing=K` takes a snapshot, and keeps K entries before it.
  */
 export class Interaction {
   readonly #group = new RaftGroup();
