@@ -73,7 +73,8 @@ describe('the example project', { timeout: 600_000 }, () => {
   test('backs up to S3', async () => {
     await fs.writeFile(atHome('password'), 'the master password\n');
     await shoal(`volume repository set ${s3.location} ${access()} --schedule @daily`);
-    for (let row = 1; row <= rows; row += 1)
+    // The release's probe was the first visit.
+    for (let row = 2; row <= rows; row += 1)
       expect(await get(servers[row % 3], '/')).toBe(`visit ${row}`);
     expect(await shoal('volume backup visits_data')).toMatch(/pause/i);
     await shoal('volume verify visits_data');
