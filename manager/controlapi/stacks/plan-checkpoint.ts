@@ -10,6 +10,7 @@ import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { withErrors } from './checked-plan.ts';
 import type { ServicePlan } from './plan-service.ts';
+import { convertedSizes } from './plan-standbys.ts';
 import type { Planned } from './plan.ts';
 import { conditionOf } from '../../releases/condition.ts';
 import { hasHealthCheck } from '../../specs/serving.ts';
@@ -50,6 +51,11 @@ export function planCheckpoint(view: StoreView, planned: Planned, mode?: Checkpo
   const isNew = view.row(Table.stacks, plan.Stack)?.releases.takesCheckpoints;
   if (!mode && !(isNew ?? services.every(({ before }) => !before))) return without(olderStack);
   if (obstacle !== undefined) return without(obstacle);
+  const converted = scope.volumes.find(({ name }) => convertedSizes(plan).has(name));
+  if (converted)
+    return without(
+      `volume ${converted.name} loses its checkpoints when it gets its standby: first deploy only that label, with --no-checkpoint`,
+    );
   const watched = isDemanded ? undefined : services.find(isWatched);
   if (watched)
     return without(

@@ -78,6 +78,18 @@ describe('a deploy with shoal.standby', () => {
     expect((await rig.finish(start)).State).toBe('succeeded');
   });
 
+  it('promises no checkpoint that its conversion would lose', async () => {
+    const rig = new Rig();
+    await rig.deployPlain();
+    const next = { db: { ...db, image: 'db:2' } };
+    const demand = { ...sized('1G'), 'x-shoal': { checkpoint: 'required' } };
+    expect(await errorsOf(rig, next.db, demand)).toContain('shop_data loses its checkpoints');
+    const automatic = await rig.plan(next, sized('1G'));
+    expect([automatic.Checkpoint.State, automatic.Errors]).toEqual(['skipped', []]);
+    await rig.deployPaired();
+    expect((await rig.plan(next, demand)).Checkpoint.State).toBe('planned');
+  });
+
   it('fails with the cause of a failed conversion, and the next one tries again at once', async () => {
     const rig = new Rig();
     await rig.deployPlain();
