@@ -11,6 +11,7 @@ import { faultNames } from './standby/faults.ts';
 import { swapRoles } from './standby/swap-steps.ts';
 import { guardedLink } from './standby/link-steps.ts';
 import { backUpAndRestore } from './standby/backup-steps.ts';
+import { returnToCheckpoint } from './standby/checkpoint-steps.ts';
 import { convertAndRemove } from './standby/conversion-steps.ts';
 import { removeAddAndGrow } from './standby/command-steps.ts';
 import { cutResyncs } from './standby/resync-steps.ts';
@@ -95,6 +96,11 @@ describe(`a database with a standby (seed ${seed})`, { timeout: limitMs }, () =>
   test('swaps the roles of its nodes', async () => {
     using database = new Database(cluster);
     await swapRoles(database);
+  });
+
+  test('returns to a checkpoint', async () => {
+    using database = new Database(cluster);
+    await returnToCheckpoint(database, console.log);
   });
 
   test('writes under memory pressure', { timeout: minutes * 60_000 + limitMs }, async () => {
