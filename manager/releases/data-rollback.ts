@@ -100,6 +100,18 @@ export function lastCommitted({ releases }: StackRow): Release | undefined {
   return releases.history.findLast(({ data }) => data && data.phase >= DataPhase.dataSwapping);
 }
 
+/** The last data rollback, if it has set aside the data of the release whose specs `release` has. */
+export function setAsideBy(stack: StackRow, release: Release): Release | undefined {
+  const { history } = stack.releases;
+  const last = history.findLast(({ data }) => data?.phase === DataPhase.dataSwapped);
+  if (!last?.data?.checkpointId) return undefined;
+  const origin = history.reduceRight(
+    (number, one) => (one.number === number && number > last.number && one.rollbackTo) || number,
+    release.number,
+  );
+  return last.rollbackTo < origin && origin < last.number ? last : undefined;
+}
+
 /** The failed rollback that `data` repeats, if that one has set all the data aside. An undo returns to before it. */
 export function firstAttempt({ releases }: StackRow, data: DataRollback): Release | undefined {
   if (data.formerRelease > 0) return undefined;

@@ -6,6 +6,7 @@ import { hasFeature } from '../store/levels.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { slotUsesOf, volumeRow } from '../volumes/rules/users.ts';
+import { setAsideBy } from './data-rollback.ts';
 import {
   currentRelease,
   isMember,
@@ -88,6 +89,17 @@ export function missedJobRemedy({ current: { spec } }: ServiceRow): string {
 /** A volume that has returned to a time before the migration. */
 export function volumeWithout(view: StoreView, { runId, volumes }: Migration): string | undefined {
   return volumes.find((name) => volumeRow(view, name)?.home.missedRuns.includes(runId));
+}
+
+/** A volume from which a data rollback has removed the job's work, if a plain rollback has since brought that version of the job back. */
+export function volumeRolledBack(view: StoreView, migration: Migration): string | undefined {
+  const { job, endedAtMs, volumes } = migration;
+  const stack = view.row(Table.stacks, stackOf(job.current.spec));
+  const current = currentRelease(stack);
+  const last = stack && current && setAsideBy(stack, current);
+  if (!last?.data || endedAtMs <= last.data.atMs || endedAtMs > last.endedAtMs) return undefined;
+  if (job.current.writtenAtMs < last.endedAtMs) return undefined;
+  return last.data.volumes.find(({ name }) => volumes.includes(name))?.name;
 }
 
 /** The volumes that a service may write to. */

@@ -18,6 +18,7 @@ import {
   firstAttempt,
   isUndoable,
   lastCommitted,
+  setAsideBy,
 } from '../../releases/data-rollback.ts';
 import { volumesOf } from '../../releases/missed-jobs.ts';
 import {
@@ -189,8 +190,7 @@ function earlierFailure({ releases }: StackRow, before: number): string | undefi
 /** Asks before a plain rollback brings back the code whose data was set aside. */
 export function goalWithoutData({ stored, draft }: PlanContext, target: Release): Goal {
   const stack = stored.row(Table.stacks, draft.stack);
-  const last = stack && releaseAfterInstant(stack, { Undo: true });
-  if (last?.data?.checkpointId && last.rollbackTo < target.number && target.number < last.number) {
+  if (stack && setAsideBy(stack, target)) {
     const Text = `Release ${target.number} would run on data from before it. To bring its data back too, add --data --undo.`;
     draft.questions.push({ ID: 'older-data', Text, Consent: 'explicit' });
   }

@@ -1,6 +1,7 @@
 // Decides whether a deploy repeats a migration that has not changed, because its work is gone or will be.
 import {
   asMigration,
+  volumeRolledBack,
   volumesOf,
   volumeWithout,
   type Migration,
@@ -24,7 +25,7 @@ export function rerunCauses(
 ): readonly string[] {
   const migration = job.job && asMigration(view, job);
   if (migration === undefined) return [];
-  const volume = volumeWithout(view, migration);
+  const volume = volumeWithout(view, migration) ?? volumeRolledBack(view, migration);
   if (volume !== undefined) return [`the data of ${volume} is older than its last run`];
   const hiding = checkTransition({ kind: 'deploy', view, stack, services: dependencies })
     .filter(({ hidesData }) => hidesData)

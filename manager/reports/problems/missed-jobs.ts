@@ -1,17 +1,28 @@
 import { Table } from '../../../proto/gen/objects.ts';
-import { migrationsOf, missedJobRemedy, volumeWithout } from '../../releases/missed-jobs.ts';
+import { lastCommitted } from '../../releases/data-rollback.ts';
+import {
+  migrationsOf,
+  missedJobRemedy,
+  volumeRolledBack,
+  volumeWithout,
+} from '../../releases/missed-jobs.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
 
 /** Migrations that a restore has undone, unless the stack was rolled back as well. */
 export function missedJobFindings({ view }: ProblemSources): readonly Finding[] {
-  if (view.rows(Table.volumes).every(({ home }) => home.missedRuns.length === 0)) return [];
+  const hasMissed = view.rows(Table.volumes).some(({ home }) => home.missedRuns.length > 0);
   return view
     .rows(Table.stacks)
+    .filter((stack) => hasMissed || lastCommitted(stack))
     .flatMap(({ id }) => migrationsOf(view, id))
     .flatMap((migration) => {
-      const [{ job, endedAtMs }, volume] = [migration, volumeWithout(view, migration)];
-      if (volume === undefined || job.current.writtenAtMs > endedAtMs) return [];
+      const { job, endedAtMs } = migration;
+      const volume =
+        job.current.writtenAtMs > endedAtMs
+          ? volumeRolledBack(view, migration)
+          : volumeWithout(view, migration);
+      if (volume === undefined) return [];
       return {
         kind: 'job-undone',
         subject: serviceSubject(job),

@@ -28,6 +28,7 @@ import { isUp } from '../../../../manager/store/task-state.ts';
 import { renderReleases } from '../../../../cli/commands/stack/render/stacks.ts';
 import { runSteps } from '../../../../common/pure/steps.ts';
 import { serviceFindings } from '../../../../manager/reports/problems/services.ts';
+import { missedJobFindings } from '../../../../manager/reports/problems/missed-jobs.ts';
 
 const on = (node, source) => ({
   volumes: [{ type: 'volume', source, target: '/data' }],
@@ -323,6 +324,26 @@ const migrating = (tag) => ({
   ...project(1),
   migrate: { image: `migrate:${tag}` },
   app: { depends_on: { migrate: { condition: 'service_completed_successfully' } } },
+});
+
+test('a migration is missed while its version is back without its data, and a deploy repeats it', async () => {
+  const rig = await Rig.after();
+  await rig.deploy(migrating(1), more);
+  const createdAtMs = rig.fixture.wallMs;
+  rig.run(1000);
+  await rig.deploy(migrating(2), more);
+  rig.checkpoint({ release: 2, createdAtMs });
+  await rig.back();
+  await rig.work();
+  expect(missedJobFindings(rig)).toEqual([]);
+  for (const found of [[{ kind: 'job-undone' }], [], [{ kind: 'job-undone' }]]) {
+    await rig.back({ Data: false, Answers: ['older-data'] });
+    await rig.work();
+    expect(missedJobFindings(rig)).toMatchObject(found);
+  }
+  rig.started.length = 0;
+  await rig.deploy(migrating(2), more);
+  expect([rig.started.map(String), missedJobFindings(rig)]).toEqual([['migrate migrate:2'], []]);
 });
 
 test('plans and status name a failed migration until its data is rolled back', async () => {
