@@ -23,6 +23,8 @@ export interface VolumeRequest {
   readonly dryRun: boolean;
   /** The `Token` of the dry run that the user confirmed, or empty. The request fails with `conflict` if it no longer matches. */
   readonly token: string;
+  /** Refuses a removal that would delete the home and leave a stale or partial copy. */
+  readonly needsLeftovers?: boolean;
 }
 
 /** The local volumes of all nodes. Errors are as `ClusterApi` describes them. */

@@ -249,6 +249,7 @@ async function removeVolume(
       node,
       dryRun: false,
       token: '',
+      needsLeftovers: true,
     });
     const [left] = [...Kept, ...Failed];
     if (left !== undefined)

@@ -42,6 +42,7 @@ export async function removeVolume(
   checkNoOperation(view, name);
   checkUnchanged(view, survey);
   const plan = node === undefined ? planWhole(view, survey) : planCopy(view, survey, node);
+  if (request.needsLeftovers === true) checkLeftoversGo(plan);
   const found = { Volume: survey.volume, Token: checkToken(request, survey.volume, plan.Removed) };
   if (request.dryRun) return { ...found, ...plan };
   const { row } = survey;
@@ -112,6 +113,15 @@ function planWhole(view: StoreView, survey: Survey): CopyRemoval {
   const Removed = copies.filter(({ Reason }) => Reason === undefined);
   for (const copy of Removed) checkNoContainer(copy);
   return { Removed, Kept: copies.filter(({ Reason }) => Reason !== undefined), Failed: [] };
+}
+
+/** Without its home, such a copy would hold up the next service that mounts the volume. */
+function checkLeftoversGo({ Removed, Kept }: CopyRemoval): void {
+  const left = Kept.find(isLeftover);
+  if (left !== undefined && Removed.some(({ State }) => State === 'home'))
+    throw refused(
+      `${left.Node} has an old copy of it, and ${left.Reason}. Repeat the command when ${left.Node} is back, or delete the rest with "shoal volume rm ${shellQuote(left.Volume)}"`,
+    );
 }
 
 function whyKept(copy: ListedCopy): string | undefined {

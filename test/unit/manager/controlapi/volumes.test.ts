@@ -194,6 +194,12 @@ describe('rm', () => {
     expect([row('pg'), reasons()]).toEqual([undefined, ['volume remove: pg']]);
   });
 
+  test('removes nothing for a stack while a stale copy would be left', async () => {
+    const { remove, nodes, row } = start(copies, { pg: 'b' });
+    await expect(remove('pg', { needsLeftovers: true })).rejects.toThrow('down has an old copy');
+    expect([nodes.removals, row('pg').id]).toEqual([[], 'pg']);
+  });
+
   test('removes nothing else if the home refuses', async () => {
     const { remove, nodes, row } = start(copies, { pg: 'b' });
     nodes.refusing = 'b';
