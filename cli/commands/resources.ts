@@ -188,9 +188,9 @@ export async function findSwarmNetwork(
 }
 
 /** Prints the warnings in a daemon response, one per line. */
-export function printWarnings(context: CommandContext, answer: unknown): void {
+export function printWarnings(context: CommandContext, answer: unknown, except?: string): void {
   for (const warning of (answer as Sparse<Accepted>)?.Warnings ?? []) {
-    context.err(`WARNING: ${warning}\n`);
+    if (warning !== except) context.err(`WARNING: ${warning}\n`);
   }
 }
 

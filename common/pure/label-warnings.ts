@@ -1,6 +1,10 @@
 import { editDistance } from './edit-distance.ts';
 import { serviceLabels } from './labels.ts';
 
+/** Explains why `docker service create` does not return. */
+export const scheduledJobWarning =
+  'this job runs on its schedule: without --detach, docker waits for its first run';
+
 /** Bound the work and the response for a spec with many or long labels. */
 const warningsMax = 20;
 const nameLengthMax = 100;

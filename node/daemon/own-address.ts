@@ -67,10 +67,13 @@ export class OwnAddress implements AddressTracker {
   /** An address problem that the operator must fix, if any. */
   get warning(): string | undefined {
     const { identity, interfaces } = this.#parts;
-    const known = this.#monitor.isRunning ? this.#polled : undefined;
-    if (!isLost(identity.current, known ?? interfaces())) return undefined;
+    const known = (this.#monitor.isRunning ? this.#polled : undefined) ?? interfaces();
+    if (!isLost(identity.current, known)) return undefined;
     const { advertiseAddress, advertiseInterface = '' } = identity.current;
     const { host } = readHostPort(advertiseAddress);
+    // Node.js omits an interface that is down, has no carrier or has no address.
+    if (known[advertiseInterface] === undefined)
+      return `this node advertises ${host}, but interface ${advertiseInterface} is down or has no address: check its link and run "ip link set ${advertiseInterface} up", or start the daemon with another --advertise-addr if the interface is gone`;
     return `this node advertises ${host}, but interface ${advertiseInterface} does not have that address any more: start the daemon with --advertise-addr set to a current address of this machine`;
   }
 

@@ -1,3 +1,4 @@
+import { scheduledJobWarning } from '../../../common/pure/label-warnings.ts';
 import type { CommandContext } from '../context.ts';
 import { idOf, printWarnings } from '../resources.ts';
 import { readEnvFiles } from './spec/env-file.ts';
@@ -27,7 +28,7 @@ export async function runServiceCreate(
   const spec = buildServiceSpec({ flags, image, args, fileEnv, variable: context.variable });
   const body = applyReferences(spec, await resolveReferences(context, flags, signal));
   const answer = await context.api.call({ method: 'POST', path: '/services/create', body }, signal);
-  printWarnings(context, answer);
+  printWarnings(context, answer, scheduledJobWarning);
   if (flags.json !== true) context.out(`${idOf(answer)}\n`);
   await waitForService(context, idOf(answer), { flags }, signal);
 }

@@ -1,4 +1,5 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
+import { scheduledJobWarning } from '../../../common/pure/label-warnings.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { JobTrigger, newServiceJob, type ServiceJob } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
@@ -28,10 +29,6 @@ export function jobAfterDeploy(spec: ServiceSpec, before?: ServiceRow): ServiceJ
   const isSame = old?.pattern === cron.pattern && old.timeZone === cron.timeZone;
   return isSame ? job : { ...job, nextRunAtMs: 0 };
 }
-
-/** Explains why `docker service create` does not return. */
-export const scheduledJobWarning =
-  'this job runs on its schedule: without --detach, docker waits for its first run';
 
 export function newJobWarnings(spec: ServiceSpec): readonly string[] {
   return isScheduled(spec) ? [scheduledJobWarning] : [];

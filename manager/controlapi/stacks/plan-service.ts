@@ -20,7 +20,7 @@ import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isSameSpec, serviceChanges, serviceOutline } from '../../reports/timeline/spec-changes.ts';
 import { admitService, type AdmissionParts } from '../services/admission.ts';
-import { scheduledJobWarning } from '../services/job.ts';
+import { scheduledJobWarning } from '../../../common/pure/label-warnings.ts';
 import { removeServiceChange, serviceNamed } from '../services/service.ts';
 import type { PlanDraft } from './draft.ts';
 import { declaresPolicy, withSharedCopies } from './plan-policy.ts';

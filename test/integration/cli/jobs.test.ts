@@ -1,6 +1,7 @@
 /** Shows what the real command sends and prints for jobs: `job ls`, `history` and `run`, and `service create` and `scale`. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
+import { scheduledJobWarning } from '../../../common/pure/label-warnings.ts';
 import { serviceJson, taskJson } from '../../lib/cli/cli-objects.ts';
 import { FakeDaemon } from '../../lib/fakes/fake-daemon.ts';
 import { runShoal } from './lib/run.ts';
@@ -98,6 +99,7 @@ test('service create waits for a job to complete, but not for a schedule', async
     Mode: { ReplicatedJob: { MaxConcurrent: 2, TotalCompletions: 2 } },
   });
   daemon.answer('GET /shoal/jobs/s1', { json: { ...job(), Cron } });
+  daemon.answer('POST /services/create', { json: { ID: 's1', Warnings: [scheduledJobWarning] } });
   expect(await shoal(create)).toEqual({ code: 0, out: 's1\n', err: '' });
 });
 

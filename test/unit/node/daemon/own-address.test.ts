@@ -248,6 +248,11 @@ describe('the managers', () => {
     expect(log.lines.filter(({ level }) => level === 'warn')).toEqual([]);
   });
 
+  test('cannot be reached while the interface is down, which the warning says', () => {
+    interfaces.mockReturnValueOnce({});
+    expect(own.warning).toMatch(/eth0 is down .* "ip link set eth0 up"/);
+  });
+
   test('cannot be told where the machine has no address: people are', async () => {
     own.handleSession(said('10.0.0.1'));
     addresses = [];
