@@ -1,4 +1,5 @@
-import { parseCidr, subnetsOverlap, type Ipv4Cidr } from './ipv4.ts';
+import { tunnelDevice } from './data-plane.ts';
+import { formatIpv4, parseCidr, subnetsOverlap, type Ipv4Cidr } from './ipv4.ts';
 
 /** A route, an address or a resolver of a host. */
 export interface HostNetworkLike {
@@ -32,4 +33,21 @@ export function shadowedBy<Network extends HostNetworkLike>(
     const range = protectedRange(hostNetwork);
     return range !== undefined && subnetsOverlap(range, wanted);
   });
+}
+
+export const routeTablePath = '/proc/net/route';
+
+/** Reads the content of `routeTablePath`, without the many routes to tasks on other nodes. */
+export function readRouteTable(table: string): { subnet: string; device: string }[] {
+  return table.split('\n').flatMap((line) => {
+    const [device = '', destination = '', , , , , , mask = ''] = line.split('\t');
+    if (device === tunnelDevice || !/^[\dA-F]{16}$/.test(destination + mask)) return [];
+    const prefix = Math.clz32(~kernelAddress(mask));
+    return { subnet: `${formatIpv4(kernelAddress(destination))}/${prefix}`, device };
+  });
+}
+
+/** The kernel prints an address as one number in host byte order, which is little-endian on x64 and arm64. */
+function kernelAddress(hex: string): number {
+  return Number.parseInt(hex.replace(/(..)(..)(..)(..)/, '$4$3$2$1'), 16);
 }

@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 
 import { isShoalDevice } from '../../common/pure/data-plane.ts';
-import { formatIpv4, parseIpv4 } from '../../common/pure/ipv4.ts';
+import { readRouteTable, routeTablePath } from '../../common/pure/host-networks.ts';
+import { parseIpv4 } from '../../common/pure/ipv4.ts';
 import { newHostNetwork, type HostNetwork } from '../../proto/gen/objects.ts';
 import type { Interfaces } from './addresses.ts';
 import { addressDescription } from '../../common/pure/host-formats.ts';
@@ -24,7 +25,7 @@ export interface HostSources {
 /** Reads the host's current routes, addresses and DNS resolvers. */
 export function readHostNetworks(interfaces: Interfaces): readonly HostNetwork[] {
   const resolvers = resolverFiles.map(readIfPresent).join('\n');
-  return hostNetworksOf({ interfaces, routes: readIfPresent('/proc/net/route'), resolvers });
+  return hostNetworksOf({ interfaces, routes: readIfPresent(routeTablePath), resolvers });
 }
 
 /**
@@ -46,20 +47,11 @@ export function hostNetworksOf({
 }
 
 function routesOf(table: string): HostNetwork[] {
-  return table.split('\n').flatMap((line) => {
-    const [device = '', destination = '', , , , , , mask = ''] = line.split('\t');
-    if (isShoalDevice(device) || !/^[\dA-F]{16}$/.test(destination + mask)) return [];
-    const prefix = Math.clz32(~kernelAddress(mask));
-    const subnet = `${formatIpv4(kernelAddress(destination))}/${String(prefix)}`;
-    return prefix === 0
+  return readRouteTable(table).flatMap(({ subnet, device }) =>
+    isShoalDevice(device) || subnet.endsWith('/0')
       ? []
-      : newHostNetwork({ subnet, description: `route ${subnet} dev ${device}` });
-  });
-}
-
-/** The kernel prints an address as one number in host byte order, which is little-endian on x64 and arm64. */
-function kernelAddress(hex: string): number {
-  return Buffer.from(hex, 'hex').readUInt32LE();
+      : newHostNetwork({ subnet, description: `route ${subnet} dev ${device}` }),
+  );
 }
 
 function addressesOf(interfaces: Interfaces): HostNetwork[] {

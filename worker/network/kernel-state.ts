@@ -1,5 +1,6 @@
 import { isShoalDevice, routedBridgePrefix, tunnelDevice } from '../../common/pure/data-plane.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { routeTablePath } from '../../common/pure/host-networks.ts';
 import type { EndpointSet, NodeNetwork, Topology, Assignment } from '../../proto/gen/dispatcher.ts';
 import {
   nodeEntries,
@@ -16,6 +17,7 @@ import {
 } from '../dataplane/kernel/entries.ts';
 import type { Link } from '../dataplane/kernel/ip-listing.ts';
 import {
+  bridgeLines,
   fdbLines,
   hairpinLines,
   linkLines,
@@ -34,6 +36,7 @@ import {
   type NodePlan,
 } from '../dataplane/kernel/node-plan.ts';
 import { EngineRules, flushedRules, type EngineRulesParts } from './engine-rules.ts';
+import type { HostFiles } from './host-files.ts';
 import { removeKernelState } from './kernel-removal.ts';
 import type { KernelTools } from './kernel-tools.ts';
 import type { CountRepairs } from './metrics.ts';
@@ -60,6 +63,7 @@ export interface DesiredState {
 
 export interface KernelStateParts extends EngineRulesParts {
   readonly nodeId: string;
+  readonly hostFiles?: HostFiles | undefined;
   readonly desired: () => DesiredState;
   readonly hasOtherGateway: IngressInfo['hasOtherGateway'];
   readonly countRepairs: CountRepairs;
@@ -74,6 +78,10 @@ export interface KernelStateParts extends EngineRulesParts {
 /** The ledger's owner key for kernel entries that belong to the node rather than to a service. */
 const nodeOwner = '';
 const isolatedOwner = ':isolated';
+
+/** The engine turns this on when it starts. It affects the whole host, so the node only reports it. */
+const forwardingSetting = 'net.ipv4.ip_forward';
+const forwardingOff = `IP forwarding is off, so published ports and overlay networks do not work: run "sysctl -w ${forwardingSetting}=1" on the node, and correct any line in /etc/sysctl.conf or /etc/sysctl.d that turns it off`;
 
 /**
  * Keeps the VXLAN device, routes, nftables table and firewall rules of one node. They exist only while
@@ -99,6 +107,7 @@ export class KernelState {
   #boundPorts: ReadonlySet<string> | undefined;
   /** True while the kernel is known to hold nothing of this node. */
   #isRemoved = false;
+  #lacksForwarding = false;
   /** How many passes have begun. */
   #syncs = 0;
 
@@ -118,7 +127,9 @@ export class KernelState {
   }
 
   get warnings(): readonly string[] {
-    return this.#engineRules.areFlushed && !this.#isRemoved ? [flushedRules] : [];
+    if (this.#isRemoved) return [];
+    const flushed = this.#engineRules.areFlushed ? [flushedRules] : [];
+    return this.#lacksForwarding ? [...flushed, forwardingOff] : flushed;
   }
 
   hasRoute(address: string): boolean {
@@ -178,13 +189,14 @@ export class KernelState {
    * calls no callback.
    */
   async rehearse(tools: KernelTools, signal: AbortSignal): Promise<void> {
-    const { nodeId, log, desired, hasOtherGateway } = this.#parts;
+    const { nodeId, log, desired, hasOtherGateway, hostFiles } = this.#parts;
     const ignore = (): void => undefined;
     const parts = {
       nodeId,
       log,
       desired,
       hasOtherGateway,
+      hostFiles,
       tools,
       countRepairs: ignore,
       changed: ignore,
@@ -311,6 +323,10 @@ export class KernelState {
     );
     await tools.script('ip', lines, signal);
     count('link', lines.length);
+    const repairs = bridgeLines(plan, links, this.#parts.hostFiles?.read(routeTablePath) ?? '');
+    // This fails if the engine has removed a bridge in the meantime.
+    if (repairs.length > 0 && (await tools.bestEffort(repairs, signal)))
+      count('bridge', repairs.length);
     // This is no repair: the port of every new container starts without hairpin mode.
     await this.#hairpin(plan, links, signal);
     count('sysctl', await this.#setSysctls(plan, signal));
@@ -364,7 +380,9 @@ export class KernelState {
   async #setSysctls(plan: NodePlan, signal: AbortSignal): Promise<number> {
     const { tools } = this.#parts;
     const planned = plannedSysctls(plan);
-    const actual = await tools.sysctls([bridgeNetfilterSetting, ...planned.keys()], signal);
+    const names = [bridgeNetfilterSetting, forwardingSetting, ...planned.keys()];
+    const actual = await tools.sysctls(names, signal);
+    this.#lacksForwarding = plan.networks.size > 0 && actual.get(forwardingSetting) === '0';
     if (!actual.has(bridgeNetfilterSetting))
       await tools.output('modprobe', ['br_netfilter'], signal);
     // A kernel without IPv6 lacks its settings.

@@ -124,12 +124,13 @@ export class KernelTools {
 
   /**
    * Runs a batch of `ip` commands and ignores failures. Meant for devices that can disappear with
-   * their containers.
+   * their containers. @returns true if all succeeded
    */
-  async bestEffort(lines: readonly string[], signal: AbortSignal): Promise<void> {
-    if (lines.length === 0) return;
+  async bestEffort(lines: readonly string[], signal: AbortSignal): Promise<boolean> {
+    if (lines.length === 0) return true;
     const input = `${lines.join('\n')}\n`;
-    await this.#commands.run({ program: 'ip', args: ['-force', '-batch', '-'], input }, signal);
+    const command: Command = { program: 'ip', args: ['-force', '-batch', '-'], input };
+    return (await this.#commands.run(command, signal)).exitCode === 0;
   }
 
   async output(program: Program, args: readonly string[], signal: AbortSignal): Promise<string> {

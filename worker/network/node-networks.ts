@@ -47,6 +47,7 @@ import { Flows } from './flows.ts';
 import type { HostFiles } from './host-files.ts';
 import { KernelState, type KernelStateParts, type DesiredState } from './kernel-state.ts';
 import { KernelTools } from './kernel-tools.ts';
+import { LostBridges } from './lost-bridges.ts';
 import { repairCounter, type CountRepairs } from './metrics.ts';
 import { probeOverlay } from './probe.ts';
 import { ReversePathWatch } from './reverse-path-watch.ts';
@@ -103,6 +104,7 @@ export class NodeNetworks implements NetworkSink {
   readonly #connected = new Set<NodeNetwork>();
   readonly #kicked = new Wakeup();
   readonly #reversePath = new ReversePathWatch();
+  readonly #lost = new LostBridges((bridge) => this.#bridgeReconciler.replaceOnceEmpty(bridge));
   readonly #sets = new Map<string, EndpointSet>();
   readonly #firstUpdate = Promise.withResolvers<void>();
   #topology: Topology | undefined;
@@ -155,6 +157,7 @@ export class NodeNetworks implements NetworkSink {
     this.#kernel = new KernelState({
       nodeId,
       tools,
+      hostFiles: parts.hostFiles,
       log,
       countRepairs,
       planned: (plan) => {
@@ -220,6 +223,7 @@ export class NodeNetworks implements NetworkSink {
       ...this.#untrusting.map(untrustingWarning),
       ...this.#firewall.warnings,
       ...this.#kernel.warnings,
+      ...this.#lost.warnings,
       ...(isWanted ? this.#encryption.warnings : []),
     ];
     if (!this.#isCapable)
@@ -353,7 +357,7 @@ export class NodeNetworks implements NetworkSink {
    * @throws ShoalError when the kernel cannot be compared
    */
   async audit(signal: AbortSignal): Promise<{ failure: string; repairs: readonly string[] }> {
-    const failure = this.#failure || this.encryption.failure;
+    const failure = this.#failure || this.encryption.failure || this.#lost.warnings.join('; ');
     if (failure !== '') return { failure, repairs: [] };
     if (!this.#isCapable) throw new ShoalError('failedPrecondition', this.#overlayError);
     const reconcile = this.#kernel.rehearse.bind(this.#kernel);
@@ -632,10 +636,16 @@ export class NodeNetworks implements NetworkSink {
       if (error.code !== 'engineUnavailable') failure = error;
       return true;
     };
-    const isUnfinished = await this.#bridgeReconciler.reconcile(signal).catch(noteFailure);
+    let isUnfinished = await this.#bridgeReconciler.reconcile(signal).catch(noteFailure);
     if (this.#isCapable && (this.#isSyncDue || wasListed !== this.#bridgeReconciler.isListed)) {
       this.#isSyncDue = false;
+      const listed = [...this.#bridgeReconciler.known.values()];
       await this.#kernel.sync(signal).catch(noteFailure);
+      const { plan } = this.#kernel;
+      if (plan && this.#lost.compare(listed, plan, this.#parts.clock.nowMs())) {
+        this.#isSyncDue = true;
+        isUnfinished = true;
+      }
     }
     this.#encryption.requestPass();
     this.#noteFailure(failure);

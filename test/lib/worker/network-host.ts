@@ -38,10 +38,15 @@ export function makeHost(
   const seenRoutes: boolean[] = [];
   /** The isolated tasks in the node's journal. */
   const isolated = [];
+  const hostFiles = {
+    read: (path: string) => (path === '/proc/net/route' ? kernel.devices.routeTable() : ''),
+    stamp: () => '',
+    watch: () => new DisposableStack(),
+  };
   const startDaemon = async (nodeId = 'node1') => {
     const routesChanged = () => void seenRoutes.push(networks.hasRoute('10.49.0.12'));
     const parts = { nodeId, commands: kernel, metrics, routesChanged, isolated: () => isolated };
-    const networks = plainNetworks(engine, clock, parts);
+    const networks = plainNetworks(engine, clock, { ...parts, hostFiles });
     const executor = world.makeExecutor(networks);
     await networks.probe(signal);
     const ending = new AbortController();

@@ -1,4 +1,6 @@
 import { encryptedTunnelDevice, tunnelDevice } from '../../../common/pure/data-plane.ts';
+import { readRouteTable } from '../../../common/pure/host-networks.ts';
+import { formatCidr } from '../../../common/pure/ipv4.ts';
 import type { Change } from './entries.ts';
 import type { Link } from './ip-listing.ts';
 import { vni } from './nft-table.ts';
@@ -22,6 +24,22 @@ export function linkLines(plan: NodePlan, links: readonly Link[]): string[] {
       .filter(({ name, callsNetfilter }) => bridges.has(name) && !callsNetfilter)
       .map(({ name }) => `link set dev ${name} type bridge nf_call_iptables 1`),
   ];
+}
+
+/**
+ * Lines for `ip -batch` that bring bridges up and restore their subnets' routes. Like the kernel, they replace no other route.
+ * @param table the content of `routeTablePath`; empty if it cannot be read
+ */
+export function bridgeLines(plan: NodePlan, links: readonly Link[], table: string): string[] {
+  const routes = new Set(readRouteTable(table).map((one) => `${one.subnet} dev ${one.device}`));
+  return [...plan.networks.values()].flatMap(({ bridge, subnet, gateway }) => {
+    const link = links.find(({ name }) => name === bridge);
+    if (link?.addresses.includes(gateway) !== true) return [];
+    if (!link.isUp) return [`link set dev ${bridge} up`];
+    const route = `${formatCidr(subnet)} dev ${bridge}`;
+    if (table === '' || routes.has(route)) return [];
+    return [`route append ${route} proto kernel src ${gateway}`];
+  });
 }
 
 /** Lines for `ip -batch` that let each container reach itself through a VIP or a published port. */

@@ -69,6 +69,7 @@ function api(...serving: NetworkMember[]): EndpointSet {
 
 const dump = `ip -o link | cut -d: -f2; ip route show table all | grep -v -e fe80 -e ff00; ip rule; nft list tables | grep shoal || true; iptables -S DOCKER-USER; iptables -t raw -S`;
 const soon = { timeout: 20_000, interval: 200 };
+const withinPeriod = { timeout: 50_000, interval: 500 };
 
 let bed: Testbed;
 let one: PlaneHost;
@@ -418,6 +419,17 @@ describe('the data plane', { timeout: 90_000 }, () => {
     expect(await get(from(other), '10.51.0.202')).toBe('t31');
   });
 
+  test('repairs a bridge that is down or lacks its route, and reports that forwarding is off', async () => {
+    expect([...one.networks.warnings, ...two.networks.warnings]).toEqual([]);
+    await one.sh('ip link set shb-front000000 down');
+    await two.sh('ip route del 10.50.0.0/24; sysctl -w net.ipv4.ip_forward=0');
+    await expect.poll(() => two.networks.warnings.join(), withinPeriod).toContain('ip_forward=1');
+    expect(await two.sh('sysctl -n net.ipv4.ip_forward')).toBe('0\n');
+    await two.sh('sysctl -w net.ipv4.ip_forward=1');
+    await expect.poll(() => get(from(client), '10.50.0.200', 1), withinPeriod).toBe('moved');
+    expect(await two.networks.audit(signal)).toEqual({ failure: '', repairs: [] });
+  });
+
   test.each(['iptables -F', 'ip rule del pref 500', 'nft flush ruleset'])(
     'serves a published port again after %s',
     async (command) => {
@@ -436,6 +448,38 @@ describe('the data plane', { timeout: 90_000 }, () => {
     await expect
       .poll(() => one.sh(`${dump}; nft list ruleset`), soon)
       .not.toMatch(/shb-back|10\.51\./);
+  });
+
+  test.each([[[]], [['--live-restore']]])(
+    'reports a deleted bridge until the engine restarts with %j',
+    async (args) => {
+      const { engine } = two.host;
+      const restart = async (): Promise<void> => {
+        await engine.halt('SIGTERM');
+        await engine.start({ args });
+        await expect.poll(() => two.networks.warnings, withinPeriod).toEqual([]);
+        await two.executor.remove('t42', signal);
+        await launch(vault2);
+        await expect.poll(() => get(from(vault1), '10.52.0.42', 1), soon).toBe('t42');
+      };
+      if (args.length > 0) await restart();
+      await two.sh('ip link del shb-vault000000');
+      await expect
+        .poll(() => two.networks.warnings.join(), withinPeriod)
+        .toContain('the bridge of network vault');
+      if (args.length > 0) {
+        const ids = await two.host.dockerOfEngine('ps', '-q', '--filter=network=shoal_net_vault');
+        await two.host.dockerOfEngine('stop', ids.stdout.trim());
+      }
+      await restart();
+    },
+    180_000,
+  );
+
+  test('replaces a deleted bridge that has no containers', async () => {
+    await two.sh('ip link del shb-front000000');
+    await expect.poll(() => two.sh('ip route'), withinPeriod).toContain('dev shb-front000000');
+    await expect.poll(() => two.networks.warnings, soon).toEqual([]);
   });
 
   test('leaves no trace when the node leaves', async () => {

@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 
 import { NodeClock } from '../../../../common/platform/clock.ts';
@@ -48,10 +48,17 @@ export class PlaneHost implements AsyncDisposable {
         },
       },
     };
+    const [enter = '', ...inside] = host.engine.inside;
     this.networks = new NodeNetworks({
       ...this.#parts,
       disk: new MemoryDisk({ random: seededRandom(1) }),
       directory: '/worker',
+      hostFiles: {
+        read: (path) =>
+          path === '/proc/net/route' ? String(execFileSync(enter, [...inside, 'cat', path])) : '',
+        stamp: () => '',
+        watch: () => new DisposableStack(),
+      },
       metrics: {
         ...noMetrics,
         counter: (_, kind) => (by) => void (by > 0 && this.repairs.add(kind ?? '')),

@@ -1,4 +1,5 @@
 // A model of a host's network devices, and of the routes, neighbours and forwarding entries of the VXLAN device.
+import { parseCidr } from '../../../../common/pure/ipv4.ts';
 import type { FakeNetwork } from '../engine/networks.ts';
 import { Refusal } from './nftables.ts';
 
@@ -14,6 +15,10 @@ export interface FakeLink {
   isUp: boolean;
   callsNetfilter: boolean;
   hasHairpin: boolean;
+  /** The route to a bridge's subnet. */
+  subnetRoute?: string;
+  /** True for a device of the engine that something else has deleted. */
+  isDeleted?: boolean;
 }
 
 export function newLink(name: string, given: Partial<FakeLink> = {}): FakeLink {
@@ -77,9 +82,10 @@ export class FakeDevices {
       const ports = [...network.endpoints.values()].map((endpoint) =>
         this.#linkOf(endpoint, `veth${endpoint.address}`, { master }),
       );
-      return [this.#linkOf(network, master, { addresses: [network.gateway] }), ...ports];
+      const given = { addresses: [network.gateway], subnetRoute: network.subnet };
+      return [this.#linkOf(network, master, given), ...ports];
     });
-    return [...this.own.values(), ...ofEngine];
+    return [...this.own.values(), ...ofEngine.filter(({ isDeleted }) => !isDeleted)];
   }
 
   find(name: string): FakeLink {
@@ -99,6 +105,18 @@ export class FakeDevices {
     return JSON.stringify(links.map(jsonOf));
   }
 
+  /** Lists the bridges' routes in the format of /proc/net/route. */
+  routeTable(): string {
+    const hex = (value: number): string =>
+      Buffer.from(Uint32Array.of(value).buffer).toString('hex').toUpperCase();
+    const rows = this.all().flatMap(({ name, subnetRoute = '' }) => {
+      const cidr = parseCidr(subnetRoute);
+      if (cidr === undefined) return [];
+      return [name, hex(cidr.address), 0, 1, 0, 0, 0, hex(-1 << (32 - cidr.prefix))].join('\t');
+    });
+    return ['Iface', ...rows].join('\n');
+  }
+
   /** Runs one line of `ip -batch` or `bridge -batch` input against the fake devices. */
   run(line: string): void {
     if (line === 'route flush cache') return;
@@ -116,6 +134,7 @@ export class FakeDevices {
     const link = this.find(after('dev') ?? '');
     if (object === 'link' && verb === 'del') return this.#delete(link);
     if (object === 'link' && verb === 'set') return set(link, words, after);
+    if (object === 'route' && verb === 'append') return void (link.subnetRoute = key);
     if (object === 'address') return void link.addresses.push(key.replace('/32', ''));
     const { routes, replyRoutes, neighbours, fdb } = this.tablesOf(link);
     const route = words.includes('table') ? replyRoutes : routes;

@@ -29,6 +29,7 @@ export class FakeKernel implements Commands {
   readonly rawRules: string[] = [];
   /** The listing of the engine's own nftables table; undefined with its iptables backend. */
   engineTable: string | undefined;
+  isForwarding = true;
   /** The programs that are not installed on the fake host. */
   readonly missing: Set<Program> = new Set(['wg', 'wireguard-go']);
   readonly wireGuard: FakeWireGuard;
@@ -158,6 +159,7 @@ export class FakeKernel implements Commands {
     const links = this.devices.all();
     const lines = args.flatMap((arg) => {
       const [name = '', value] = arg.split('=');
+      if (arg === 'net.ipv4.ip_forward') return [`${name} = ${Number(this.isForwarding)}`];
       if (name.startsWith('net.bridge.')) return [`${name} = 1`];
       const link = links.find((one) => one.name === name.split('.')[3]);
       if (value !== undefined) link?.sysctls.set(name, value);
