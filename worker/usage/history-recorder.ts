@@ -6,6 +6,7 @@ import type { ServerCall } from '../../common/ports/rpc.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { historyRanges, isHistoryRange } from '../../common/pure/history-ranges.ts';
 import { limits } from '../../common/pure/limits.ts';
+import { awaitSignal } from '../../common/run/await-signal.ts';
 import { awaitWithin, withDeadline } from '../../common/run/deadline.ts';
 import type { TrafficReport } from '../../proto/gen/traffic.ts';
 import {
@@ -25,8 +26,8 @@ import { TaskGauges, type TaskGaugesParts, type Use } from './task-gauges.ts';
 const sampleMs = historyRanges['15m'].stepMs;
 /** Interval between writes of the history file. A crash loses at most this much. */
 const saveEveryMs = 1_800_000;
-/** Time that sampling, and a shutdown, wait for the history file. */
-const fileMs = 5_000;
+/** Time that sampling, and a shutdown, wait for a write of the history file. */
+const saveMs = 5_000;
 /** Time that a report waits for the figures of the engine's disk. */
 const diskMs = 500;
 const unknown = -1;
@@ -75,7 +76,8 @@ export class HistoryRecorder implements HistoryReportsServer {
   /** Samples until `signal` aborts, then saves the history. */
   async run(signal: AbortSignal): Promise<void> {
     const { clock } = this.#parts;
-    await this.#load();
+    // The read has no time limit: a recorder that began without the file would overwrite it.
+    await awaitSignal(this.#load(), signal);
     this.#measureHost();
     let [sampledAtMs, savedAtMs] = [this.#nowMs(), this.#nowMs()];
     try {
@@ -198,10 +200,11 @@ export class HistoryRecorder implements HistoryReportsServer {
   }
 
   async #save(): Promise<void> {
-    const stored = { table: this.#table, aheadMs: this.#nowMs() - this.#parts.clock.wallMs() };
+    const { clock } = this.#parts;
+    const stored = { table: this.#table, aheadMs: this.#nowMs() - clock.wallMs() };
     if (stored.table.series.size === 0) return;
     await this.#withFile('cannot save the history', (disk, path) =>
-      saveHistory(disk, path, stored),
+      awaitWithin({ clock, durationMs: saveMs }, saveHistory(disk, path, stored)),
     );
   }
 
@@ -210,9 +213,9 @@ export class HistoryRecorder implements HistoryReportsServer {
     failure: string,
     work: (disk: Disk, path: string) => Promise<T>,
   ): Promise<T | undefined> {
-    const { clock, disk, directory, log } = this.#parts;
+    const { disk, directory, log } = this.#parts;
     try {
-      return await awaitWithin({ clock, durationMs: fileMs }, work(disk, `${directory}/history`));
+      return await work(disk, `${directory}/history`);
     } catch (error) {
       if (!isShoalError(error)) throw error;
       if (error.code !== 'notFound') log.at('warn', failure, { error });

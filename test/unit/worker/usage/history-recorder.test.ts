@@ -154,3 +154,18 @@ test('a full table refuses new series until one has been idle for a while', asyn
   expect(await rig.report(last)).toMatchObject({ hadRequests: true, problem: '' });
   expect((await rig.report('s0')).hadRequests).toBe(false);
 });
+
+test('a slow read of the file loses nothing, and does not hold up a shutdown', async () => {
+  await using rig = await HistoryRig.start();
+  rig.runTask('t1', 'web');
+  await rig.clock.advance(20_000);
+  rig.tasks.clear();
+  const [read, disk] = [rig.disk.readFile.bind(rig.disk), Promise.withResolvers<void>()];
+  rig.disk.readFile = (path) => disk.promise.then(() => read(path));
+  await rig.restart(0);
+  await rig.clock.advance(minuteMs);
+  await rig.restart(0);
+  disk.resolve();
+  await rig.clock.advance(10_000);
+  expect(await rig.last(90, 'web', 'cpuPercent')).toContain(25);
+});
