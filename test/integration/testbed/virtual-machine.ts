@@ -90,6 +90,8 @@ export class VirtualMachine {
     const parameters = [
       'root=/dev/vda rw console=ttyS0 net.ifnames=0 mitigations=off init=/usr/sbin/personalize',
       'quiet damon_stat.enabled=0 cryptomgr.notests systemd.condition_needs_update=0 systemd.mask=user@0.service',
+      // On a busy host, systemd would give the console up after 90 s, and never show the login prompt.
+      `systemd.default_device_timeout_sec=${String(bootLimitMs / 1000)}`,
       `machine_name=${this.name} machine_address=${this.address} machine_gateway=${outsideAddress} machine_key=${key}`,
     ];
     return [
