@@ -1,4 +1,5 @@
 /** The second phase of `cluster up`: decides what to do on each host. */
+import type { Clock } from '../../../common/ports/clock.ts';
 import { defaultDataPathPort } from '../../../common/pure/data-plane.ts';
 import { formatIpv4, parseIpv4 } from '../../../common/pure/ipv4.ts';
 import { defaultManagerPort, defaultApiPort } from '../../../common/pure/node-address.ts';
@@ -27,6 +28,8 @@ import type { Wishes } from './wishes.ts';
 
 /** How long the address test runs. The second round tries the addresses that the first has seen, and waits for slow hosts. */
 const testRoundsSeconds = [2, 5];
+/** A slow host starts to listen late, so a round grows by twice the delay of the one before, up to this limit. */
+const maxExtraSeconds = 60;
 
 export interface HostPlan {
   readonly destination: string;
@@ -70,7 +73,7 @@ export interface Plan {
 /** Tests the addresses, and changes nothing. @throws CliError that names every cause for which a host cannot be used */
 export async function planCluster(
   survey: Survey,
-  { ssh, packages }: ClusterPorts,
+  { ssh, packages, clock }: ClusterPorts & { readonly clock: Clock },
   wishes: Wishes,
   signal: AbortSignal,
 ): Promise<Plan> {
@@ -89,7 +92,7 @@ export async function planCluster(
     return { survey, wishes, test, managers, isEncrypted };
   };
   const required = fresh.slice(0, countNewManagers(members, fresh.length, wishes.managers));
-  const { behindNat } = await testedAddresses(ssh, inputWith(required), signal);
+  const { behindNat } = await testedAddresses(ssh, clock, inputWith(required), signal);
   const reachable = fresh.filter((host) => !behindNat.includes(host));
   const replacements = reachable.slice(0, countVacancies(members, wishes.managers));
   const newManagers = [...new Set([...required, ...replacements])];
@@ -116,14 +119,19 @@ export async function planCluster(
 
 async function testedAddresses(
   ssh: Ssh,
+  clock: Clock,
   input: AddressInput,
   signal: AbortSignal,
 ): Promise<AddressPlan> {
   const { survey, wishes, test } = input;
   const guess = planAddresses(input);
   if (!wishes.testsAddresses || guess.addresses.size === 0 || test.hosts.length < 2) return guess;
-  for (const seconds of testRoundsSeconds) {
+  let delaySeconds = 0;
+  for (const least of testRoundsSeconds) {
+    const seconds = least + Math.min(maxExtraSeconds, Math.floor(2 * delaySeconds));
+    const startMs = clock.nowMs();
     await test.run(ssh, { ports: clusterPorts(survey.cluster), seconds }, signal);
+    delaySeconds = Math.max(0, (clock.nowMs() - startMs) / 1000 - seconds);
     const { problems, addresses } = planAddresses(input);
     if (
       problems.length === 0 &&

@@ -46,7 +46,9 @@ export async function restoreOnHosts(
   const source = { location, flags: { ...flags, nodes: hosts.length } };
   const given = await readRestoreRequest(context, source, signal);
   const survey = await surveyForRestore(context, ports, hosts, signal);
-  const plan = withRestic(await planCluster(survey, ports, wishes, signal));
+  const plan = withRestic(
+    await planCluster(survey, { ...ports, clock: context.clock }, wishes, signal),
+  );
   const first = plan.hosts.find(({ role }) => role === 'manager');
   if (first === undefined) throw new CliError('name a manager too');
   const wanted = { given: flags.context, isRehearsal: flags.rehearse === true, first, hosts };

@@ -70,7 +70,7 @@ async function setUp(
 ): Promise<void> {
   const { wishes, flags } = input;
   const { survey, name } = await findHosts(context, ports, input, signal);
-  const whole = await planCluster(survey, ports, wishes, signal);
+  const whole = await planCluster(survey, { ...ports, clock: context.clock }, wishes, signal);
   const canConfirm = flags.yes === true || context.terminal.isInteractive();
   const plan = canConfirm || flags.dryRun === true ? whole : withoutOptionalTools(whole);
   const saved = planContext(ports, survey, plan, name);

@@ -40,7 +40,7 @@ export class FakeMachines {
     const clock = {
       atMs: 0,
       wallMs: () => 0,
-      nowMs: () => clock.atMs,
+      nowMs: () => clock.atMs + this.network.spentMs,
       sleep: async (ms) => (clock.atMs += ms),
     };
     const context = {

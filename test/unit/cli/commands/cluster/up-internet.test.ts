@@ -34,6 +34,13 @@ describe('addresses', () => {
     expect(machines.nodes()).toEqual(['h1 manager 203.0.113.1', 'h2 worker 203.0.113.2']);
   });
 
+  test('are found although a slow host starts its test late', async () => {
+    const machines = new FakeMachines();
+    machines.network.lateSeconds.h2 = 20;
+    expect((await machines.up('h1 h2')).error).toBe('');
+    expect(machines.nodes()).toEqual(['h1 manager 10.0.0.1', 'h2 worker 10.0.0.2']);
+  });
+
   test('never include a floating one', async () => {
     const machines = new FakeMachines();
     machines.facts.h1 = {
