@@ -4,7 +4,6 @@ import { parseCidr, subnetSize } from '../../../common/pure/ipv4.ts';
 import type { ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
 import { isLive, isPlaced } from '../../../manager/store/task-state.ts';
 import type { StoreView } from '../../../manager/store/view.ts';
-import { EndpointMode } from '../../../proto/gen/specs.ts';
 
 /** For each network of the service's spec, the number of assigned tasks without an address there. */
 function missing({ current }: ServiceRow, tasks: readonly TaskRow[]): [string, number][] {
@@ -16,17 +15,9 @@ function missing({ current }: ServiceRow, tasks: readonly TaskRow[]): [string, n
   ]);
 }
 
-function lacksVip({ current, endpoint }: ServiceRow, id: string): boolean {
-  if (current.spec.endpoint?.mode === EndpointMode.dnsrr) return false;
-  return !endpoint?.virtualIps.some(({ networkId }) => networkId === id);
-}
-
-/** True if the service's endpoint is refused, or its update adds a network or a VIP, for which there may be no address. */
+/** True if the service's endpoint is refused, or its update adds a network, which may be full. */
 export function mayLackAddresses(service: ServiceRow, tasks: readonly TaskRow[]): boolean {
-  return (
-    Boolean(service.endpoint?.error) ||
-    missing(service, tasks).some(([id, count]) => count > 0 || lacksVip(service, id))
-  );
+  return Boolean(service.endpoint?.error) || missing(service, tasks).some(([, count]) => count > 0);
 }
 
 /** True if the service's endpoint is refused, or a network has fewer free addresses than its update needs. */
