@@ -33,16 +33,19 @@ function portLack(view: StoreView, { id, current }: ServiceRow): string | undefi
   return taken && `port ${taken.publishedPort} to be free`;
 }
 
+/** A service without an assigned task has nothing to lose, so its update does not wait. */
 function addressLack(view: StoreView, { id, current, endpoint }: ServiceRow): string | undefined {
   const attachments = attachmentsOf(view, current.spec);
   if (attachments.kind === 'missing' || attachments.networks.length === 0) return undefined;
   const tasks = view.tasksOfService(id);
+  const placed = tasks.filter((task) => isLive(task) && isPlaced(task));
+  if (placed.length === 0) return undefined;
   const full = attachments.networks.find((network) => {
     const free = Math.max(0, addressCapacity(network) - view.claimCount(addressSpace(network.id)));
     if (free > tasks.length) return false;
     const isOn = (networks: TaskRow['addresses']): boolean =>
       networks.some(({ networkId }) => networkId === network.id);
-    const lacking = tasks.filter((task) => isLive(task) && isPlaced(task) && !isOn(task.addresses));
+    const lacking = placed.filter((task) => !isOn(task.addresses));
     const lacksVip =
       current.spec.endpoint?.mode !== EndpointMode.dnsrr && !isOn(endpoint?.virtualIps ?? []);
     return new Set(lacking.map(slotKey)).size + Number(lacksVip) > free;
