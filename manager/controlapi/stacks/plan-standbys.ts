@@ -23,7 +23,12 @@ import {
 } from '../../volumes/rules/standby/wanted.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { isPreview } from '../services/standbys.ts';
-import { describeOffer, describePair, groupWarnings } from '../volumes/standby-plans.ts';
+import {
+  checkpointWarnings,
+  describeOffer,
+  describePair,
+  groupWarnings,
+} from '../volumes/standby-plans.ts';
 import type { PlanDraft } from './draft.ts';
 import type { ServicePlan } from './plan-service.ts';
 import { dormantStandbyWarnings } from '../services/standby-labels.ts';
@@ -80,6 +85,7 @@ export function planStandbys(
       continue;
     }
     planned.push(...describeOffer(view, offer));
+    draft.warnings.push(...checkpointWarnings(view, offer).map((Message) => ({ Message })));
     const change = beginPairs(view, offer, { id: 'plan', startedAtMs: view.clusterMs });
     draft.apply({ ...change, reason: '', claims: [], result: undefined });
   }

@@ -20,7 +20,7 @@ import { possibleUsers, volumeRow } from '../../volumes/rules/users.ts';
 import { findNode } from '../nodes/node.ts';
 import { isPreview } from '../services/standbys.ts';
 import { refused } from './checks.ts';
-import { describeOffer, describePair, groupWarnings } from './standby-plans.ts';
+import { checkpointWarnings, describeOffer, describePair, groupWarnings } from './standby-plans.ts';
 import { whyNoCopy } from '../../volumes/rules/standby/room.ts';
 
 /** An order with the rows of its volumes, and the operation that it may begin. */
@@ -80,7 +80,7 @@ function reserve(view: StoreView, order: FoundOrder): Change<StandbyChange> {
   const result = {
     Volumes: describeOffer(view, offer),
     OperationID: offer.added.size > 0 ? start.id : '',
-    Warnings: groupWarnings(view, [...offer.added.keys()]),
+    Warnings: [...groupWarnings(view, [...offer.added.keys()]), ...checkpointWarnings(view, offer)],
   };
   return { ...beginPairs(view, offer, start), reason: offerReason(offer), claims: [], result };
 }

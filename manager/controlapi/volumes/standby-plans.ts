@@ -1,5 +1,7 @@
 // Describes changes of standbys, for the plan of a release and for `shoal volume standby`.
+import { Table } from '../../../proto/gen/objects.ts';
 import type { PlannedStandby } from '../../../proto/http/standbys.ts';
+import { keptCheckpoints } from '../../releases/stack.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { homeName, nodeName } from '../../volumes/rules/copies.ts';
@@ -51,4 +53,16 @@ export function groupWarnings(view: StoreView, names: readonly string[]): readon
     if (left.length === 0) return [];
     return `volume ${name} shares a placement group with ${left.join(', ')}, whose services have no standby and stay down after a failover`;
   });
+}
+
+/** Names the checkpoints that a conversion sets aside with the plain volume. */
+export function checkpointWarnings(view: StoreView, { added }: PairOffer): readonly string[] {
+  return view.rows(Table.stacks).flatMap(({ id, releases }) =>
+    keptCheckpoints(releases)
+      .filter(({ checkpoint }) => checkpoint.volumes.some(({ name }) => added.has(name)))
+      .map(
+        ({ number }) =>
+          `with the standby, stack ${id} can no longer return to its checkpoint from before release ${number}`,
+      ),
+  );
 }

@@ -2,7 +2,14 @@ import { describe, expect, it } from 'vitest';
 import { renderPlan } from '../../../../cli/commands/stack/render/stacks.ts';
 import { withStandbys } from '../../../../manager/controlapi/services/standby-labels.ts';
 import { unmetStandbys } from '../../../../manager/volumes/placement/unmet-standbys.ts';
-import { NodeState } from '../../../../proto/gen/objects.ts';
+import { latestRelease, putRelease } from '../../../../manager/releases/stack.ts';
+import {
+  CheckpointState,
+  newCheckpoint,
+  newCheckpointVolume,
+  NodeState,
+  Table,
+} from '../../../../proto/gen/objects.ts';
 import {
   MountType,
   newContainerSpec,
@@ -88,6 +95,18 @@ describe('a deploy with shoal.standby', () => {
     expect([automatic.Checkpoint.State, automatic.Errors]).toEqual(['skipped', []]);
     await rig.deployPaired();
     expect((await rig.plan(next, demand)).Checkpoint.State).toBe('planned');
+  });
+
+  it('names the checkpoint that its conversion sets aside', async () => {
+    const rig = new Rig();
+    await rig.deployPlain();
+    const warnings = async () => JSON.stringify((await rig.plan({ db }, sized('1G'))).Warnings);
+    expect(await warnings()).not.toContain('checkpoint');
+    const stack = rig.view.row(Table.stacks, 'shop');
+    const volumes = [newCheckpointVolume({ ...rig.row().home, name: 'shop_data' })];
+    const checkpoint = newCheckpoint({ id: 'c1', state: CheckpointState.checkpointKept, volumes });
+    rig.fixture.change({ ops: [putRelease(stack, { ...latestRelease(stack), checkpoint })] });
+    expect(await warnings()).toContain('no longer return to its checkpoint from before release 1');
   });
 
   it('fails with the cause of a failed conversion, and the next one tries again at once', async () => {
