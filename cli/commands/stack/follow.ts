@@ -1,4 +1,5 @@
 import { concatBytes } from '../../../common/pure/bytes.ts';
+import { dataRollbackAdvice } from '../../../common/pure/data-advice.ts';
 import { healthNoteOf, withHealthNote } from '../../../common/pure/health-note.ts';
 import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { ReleaseStateName, ReleaseStatus, StackPlan } from '../../../proto/http/stacks.ts';
@@ -65,7 +66,7 @@ export async function followRelease(
   if (Checkpoint) context.err(`${printable(checkpointText(Checkpoint))}\n`);
   if (status.Failure && Checkpoint?.State === 'kept')
     context.err(
-      `if the release has damaged the data, run "shoal stack rollback ${printable(Stack)} --data"\n`,
+      `if the release has damaged the data, ${dataRollbackAdvice(printable(Stack), number, Checkpoint.Release !== undefined)}\n`,
     );
   if (status.DataUndoable)
     context.err(

@@ -1,4 +1,5 @@
 // Decides whether a deploy begins with a checkpoint.
+import { dataRollbackAdvice } from '../../../common/pure/data-advice.ts';
 import { CheckpointState, newCheckpoint, Table } from '../../../proto/gen/objects.ts';
 import type { CheckpointMode } from '../../../proto/http/checkpoints.ts';
 import { checkpointScope } from '../../releases/checkpoints/scope.ts';
@@ -77,7 +78,7 @@ export function withRerunWarning(view: StoreView, planned: Planned): Planned {
   const since = releases?.history.filter(({ number }) => number > (failed?.number ?? 0));
   if (!failed?.failure || since?.some(({ failure, data }) => !failure || data?.stoppedAtMs))
     return planned;
-  const Message = `it runs on the data that the failed release ${failed.number} has left. To undo a partial migration, first run "shoal stack rollback ${plan.Stack} --data"`;
+  const Message = `it runs on the data that the failed release ${failed.number} has left. To undo a partial migration, first ${dataRollbackAdvice(plan.Stack, failed.number, failed.checkpoint.release !== 0)}`;
   const notes = services
     .filter((one) => isJobSpec(one.spec) && !isScheduled(one.spec) && mayMigrate(view, one))
     .map(({ name }) => ({ Service: name, Message }));

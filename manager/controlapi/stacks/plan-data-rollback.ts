@@ -1,4 +1,5 @@
 // Plans `stack rollback --data`: the instant to return to, and what the user must agree to.
+import { dataRollbackAdvice } from '../../../common/pure/data-advice.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { nextReplacedId } from '../../../common/pure/replaced-content.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
@@ -62,7 +63,7 @@ export function chooseInstant(
   if (to === 0)
     throw new ShoalError(
       'notFound',
-      `stack ${name} keeps no release for that data: first deploy the version of that time, then run "shoal stack rollback ${name} --data --before ${chosen.number}"`,
+      `stack ${name} keeps no release for that data: first ${dataRollbackAdvice(name, chosen.number, false)}`,
     );
   const { volumes = [], omitted = [] } = undone ?? checkpoint ?? {};
   // An undo uses up its source. A node recognises a volume that it has swapped by the same `keepAs`.

@@ -1,3 +1,4 @@
+import { dataRollbackAdvice } from '../../../common/pure/data-advice.ts';
 import { ReleaseState, Table } from '../../../proto/gen/objects.ts';
 import { isSettled, messageOf, progressOf } from '../../releases/progress.ts';
 import {
@@ -59,7 +60,7 @@ function findingOf({ view, nowMs }: ProblemSources, stack: StackRow): Finding | 
       : `wait for its deadline, or stop it with "shoal stack rollback ${id}"`;
     return { kind: 'release-stuck', subject, cause, remedy, sinceMs };
   }
-  const [held, withData] = [heldText(view, stack), `"shoal stack rollback ${id} --data"`];
+  const held = heldText(view, stack);
   if (held !== undefined) {
     const remedy = `fix what "shoal stack history ${id}" names, and run ${repairOf(stack)}; or deploy with --accept mixed-data`;
     return { kind: 'release-failed', subject, cause: held, remedy, sinceMs: release.failedAtMs };
@@ -68,7 +69,8 @@ function findingOf({ view, nowMs }: ProblemSources, stack: StackRow): Finding | 
     release.state === ReleaseState.releaseRolledBack && nowMs > release.endedAtMs + rolledBackMs;
   if (isOld || release.isWithdrawn || servicesOfStack(view, id).length === 0) return undefined;
   const canReturn = keptCheckpoints(stack.releases).at(-1) === release;
-  const back = canReturn ? `; if it has damaged the data, first run ${withData}` : '';
+  const advice = dataRollbackAdvice(id, release.number, release.checkpoint?.release !== 0);
+  const back = canReturn ? `; if it has damaged the data, first ${advice}` : '';
   const remedy = `read "shoal stack logs ${id}", fix the cause, and deploy again${back}`;
   const cause = releaseSentence(id, release);
   return { kind: 'release-failed', subject, cause, remedy, sinceMs: release.failedAtMs };

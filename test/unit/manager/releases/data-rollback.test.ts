@@ -387,7 +387,9 @@ test('after a removal, the advice names the checkpoint, because the next deploy 
   rig.run();
   const { Number: number } = await rig.deploy(project('crash'), more);
   rig.checkpoint({ release: 0 });
-  await expect(rig.back()).rejects.toThrow(`--data --before ${number}"`);
+  const advice = `deploy the version of that time, then run "shoal stack rollback shop --data --before ${number}"`;
+  await expect(rig.back()).rejects.toThrow(advice);
+  expect(releaseFindings(rig)[0].remedy).toContain(advice);
   await rig.deploy(project(1), more);
   rig.checkpoint({ release: 0 });
   expect((await rig.planned()).Questions).toContainEqual({
