@@ -70,12 +70,16 @@ export function postgresLedger(cluster: Cluster, port: number): Ledger {
 /**
  * Publishes a persistent message, waits for its confirmation, and reads the durable queue without consuming it. The consumer is exclusive, so
  * that no earlier connection still holds messages.
+ *
+ * RabbitMQ 3.10 can acknowledge a new queue while Mnesia still buffers the commit record, and a kill then loses the queue with its confirmed
+ * messages. The second declaration writes that record to disk.
  */
 const rabbitClient = `
 import pika, sys
 with pika.BlockingConnection(pika.ConnectionParameters(sys.argv[1])) as connection:
     channel = connection.channel()
     channel.queue_declare('orders', durable=True)
+    channel.queue_declare('flush', durable=True)
     channel.confirm_delivery()
     channel.basic_publish('', 'orders', sys.argv[2], pika.BasicProperties(delivery_mode=2), mandatory=True)
     for _, _, body in channel.consume('orders', exclusive=True):
