@@ -1,14 +1,18 @@
 // Decides which problem causes which. Lost data and a lost quorum have no rule, so they always stand alone.
 import { asId } from '../../../common/pure/ids.ts';
 import type { Steps } from '../../../common/pure/steps.ts';
+import { TaskState } from '../../../proto/gen/objects.ts';
 import { problemId, type ProblemKind } from '../../../proto/http/problems.ts';
 import { tieOf } from '../../lifecycle/tie.ts';
 import { servicesOfStack, stackOf } from '../../releases/stack.ts';
 import { upSinceMs } from '../../specs/exits.ts';
 import { isServing } from '../../specs/serving.ts';
+import { slotTasks } from '../../specs/succession.ts';
 import { dependenciesOf } from '../../store/dependency-label.ts';
 import { isJobSpec } from '../../store/job.ts';
+import type { TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
+import { rules as routeRules } from '../../traffic/route-judge.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { idOf, type Finding } from './finding.ts';
 
@@ -117,7 +121,18 @@ export function hasEndedWithCause(view: StoreView, finding: Finding): boolean {
     .filter(({ id, current }) => id !== subject.ID && !isJobSpec(current.spec))
     .flatMap(({ id }) => view.tasksOfService(id))
     .filter((task) => isServing(view, task) && tieOf(view, task).home !== 'free')
-    .some((task) => upSinceMs(task) > Math.max(sinceMs, lastMs - reconnectMs));
+    .filter((task) => upSinceMs(task) > Math.max(sinceMs, lastMs - reconnectMs))
+    .some((task) => !wasStoppedAfter(view, task, sinceMs + routeRules.outage.lastingMs));
+}
+
+/** True if the task's slot ran until Shoal stopped it after `atMs`, as for a backup. That stop explains no older problem. */
+function wasStoppedAfter(view: StoreView, task: TaskRow, atMs: number): boolean {
+  return slotTasks(view, task).some(
+    (old) =>
+      old.runningSinceMs > 0 &&
+      old.reportedState === TaskState.shutdown &&
+      Math.min(old.updatedAtMs, task.createdAtMs) > atMs,
+  );
 }
 
 /** A failed node comes before one in maintenance. Maintenance explains nothing that is older. */

@@ -82,6 +82,17 @@ describe('causes', () => {
     expect(rig.kinds(failing(rig, 2 * minuteMs))).toEqual(['route-failing web']);
   });
 
+  test('a restart of the database hides no failures that began long before it', () => {
+    const rig = new ProblemsRig();
+    rig.create('db', { mounts: ['data'], labels });
+    rig.create('web', { labels });
+    rig.run(20 * minuteMs);
+    rig.change('db', { mounts: ['data'], labels, image: 'db:2' });
+    rig.run(5000);
+    expect(rig.kinds(failing(rig, 10_000))).toEqual([]);
+    expect(rig.kinds(failing(rig, 2 * minuteMs))).toEqual(['route-failing web']);
+  });
+
   test('maintenance lasts while there is a leader and the command renews its lock', () => {
     const rig = outage({ verb: 'reboot', node: 'n1' });
     expect(rig.all().map(({ Maintenance, Remedy }) => [Maintenance, Remedy])).toEqual(
