@@ -1,6 +1,8 @@
+import type { Clock } from '../../common/ports/clock.ts';
 import type { DialedChannel, RpcDialer } from '../../common/ports/rpc.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
+import { maxStretch, withStallLimit } from '../../common/run/deadline.ts';
 import { newReadyRequest } from '../../proto/gen/dispatcher.ts';
 import { dispatcherClient } from '../../proto/rpc/dispatcher.ts';
 import type { IdentityStore } from './identity.ts';
@@ -8,6 +10,7 @@ import type { IdentityStore } from './identity.ts';
 interface ManagerDialsParts {
   readonly identity: IdentityStore;
   readonly dialer: RpcDialer;
+  readonly clock: Clock;
 }
 
 interface Dial {
@@ -81,10 +84,13 @@ export class ManagerDials {
     this.#closing = Promise.all([this.#closing, closing]).then(() => undefined);
   }
 
+  /** A node that is short of CPU waits longer, because a new handshake would be just as slow. */
   async #ask(channel: DialedChannel, signal: AbortSignal): Promise<void> {
-    const options = { signal, deadlineMs: limits.rpcHandshakeMs };
-    const answer = await dispatcherClient(channel).ready(newReadyRequest(), options);
-    const { clusterIncarnation } = answer;
+    const limit = { clock: this.#parts.clock, durationMs: limits.rpcHandshakeMs, signal };
+    const deadlineMs = maxStretch * limit.durationMs;
+    const { clusterIncarnation } = await withStallLimit(limit, (inner) =>
+      dispatcherClient(channel).ready(newReadyRequest(), { signal: inner, deadlineMs }),
+    );
     // Older managers send no incarnation.
     if (clusterIncarnation !== 0 && clusterIncarnation < this.#parts.identity.current.incarnation)
       throw new ShoalError('unavailable', 'the swarm was recovered without this manager');
