@@ -1,5 +1,6 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { isAnonymousName } from '../../../common/pure/image-volumes.ts';
+import { olderMachineId } from '../../../common/pure/machine-verdict.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { Facet, Table, TaskState, VolumeOperationState } from '../../../proto/gen/objects.ts';
 import { adoptionOf, newerCopy } from '../rules/adoption.ts';
@@ -114,22 +115,34 @@ function adoption(view: StoreView, name: string, now: DecideTime): Draft | undef
 
 /**
  * Gives up a first home that has rejected every task before the volume was created, for example for
- * lack of the image. It has no data, so the next task may try another node.
+ * lack of the image, or that has left and joined again without it. It has no data, so the next task may try another node.
  */
 function release(view: StoreView, name: string): Draft | undefined {
   const volume = volumeRow(view, name);
   if (volume === undefined || !isUnused(volume)) return undefined;
-  const node = homeNode(view, volume);
+  const home = homeNode(view, volume);
+  const node = home ?? rejoinedHome(view, volume);
   if (!isReporting(node) || !lacksCopy(node, name)) return undefined;
   const tasks = view
     .tasksOfNode(node.id)
     .filter((task) => usesOfTask(view, task).some((use) => use.name === name));
-  if (tasks.length === 0 || tasks.some((task) => task.reportedState !== TaskState.rejected))
+  if (
+    (home && tasks.length === 0) ||
+    tasks.some((task) => task.reportedState !== TaskState.rejected)
+  )
     return undefined;
   const action = 'volume was never created, so the next task may use another node';
   const draft = draftOf(view, { action, name, node }, [deleteOp(Table.volumes, name)]);
   const bucket = nodeBucket(node.id);
   return { ...draft, reads: [...draft.reads, readBucket(bucket, view.bucketVersion(bucket))] };
+}
+
+/** The new node of a removed home's machine. A name alone could be that of another machine. */
+function rejoinedHome(view: StoreView, { home }: VolumeRow): NodeRow | undefined {
+  if (['', olderMachineId].includes(home.machineId)) return undefined;
+  return view
+    .nodes()
+    .find((one) => holderId(one) === home.machineId && nodeName(one) === home.nodeName);
 }
 
 /** True when the home is unchanged since its claim. A copy that has vanished may return with its disk. */

@@ -69,6 +69,8 @@ export class HomesRig extends DeciderRig {
   slowToStop = new Set();
   /** Nodes that reject every task, as if they could not pull its image. */
   rejecting = new Set();
+  /** Nodes that count as ready, and do nothing. */
+  silent = new Set();
   readonly #deciders = standardDeciders();
   readonly #watcher = this.fixture.store.watch(undefined, () => undefined);
   #timers = [];
@@ -236,6 +238,7 @@ export class HomesRig extends DeciderRig {
     const { revision } = this.view;
     for (const task of [...this.view.tasks()].filter((one) => isPlaced(one) && !isTerminal(one))) {
       const { nodeId, desiredState, reportedState } = task;
+      if (this.silent.has(nodeId)) continue;
       if (this.view.node(nodeId)?.status.state !== NodeState.nodeReady) continue;
       if (desiredState > TaskState.running && !this.slowToStop.has(nodeId))
         this.report(task, TaskState.shutdown);

@@ -228,6 +228,25 @@ describe('a new single replica', () => {
     expect(rig.volume().home).toMatchObject({ nodeId: 'n2', generation: 1 });
   });
 
+  test.each([
+    ['starts if its first home joins again without having created the volume', 'a', false, 1],
+    ['waits if another machine joins under the name of such a home', 'b', false, 0],
+    ['waits if a home that had created the volume joins again without it', 'a', true, 0],
+  ])('%s', (_, id, wasCreated, running) => {
+    const rig = new HomesRig();
+    const hold = (node, holder) =>
+      rig.fixture.change(machinesChange(rig.view.node(node), newNodeMachines({ holder })));
+    hold('n1', newMachine({ id: 'a' }));
+    if (!wasCreated) rig.silent.add('n1');
+    rig.create('db');
+    expect(rig.volume().home).toMatchObject({ nodeId: 'n1', established: wasCreated });
+    rig.fixture.change(removeNodeChange(rig.view, 'n1', true));
+    rig.node('n4', { description: { hostname: 'n1', volumes: newVolumeInventory() } });
+    hold('n4', newMachine({ id }));
+    rig.run(10_000);
+    expect(rig.running('db')).toHaveLength(running);
+  });
+
   test('does not run on a copy that was moved away, as after the restore of an old backup', () => {
     const rig = withDatabase();
     const { lineage } = rig.volume().home;
