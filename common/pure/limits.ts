@@ -179,7 +179,7 @@ export const limits = {
   decodeElements: 100_000,
   /** Timeout for establishing an RPC connection. */
   rpcConnectMs: 3000,
-  /** How long the handshake of an RPC connection may go on once the manager's kernel has accepted it. */
+  /** How long the handshake of an RPC or stream connection may go on once the manager's kernel has accepted it. */
   rpcHandshakeMs: 15_000,
   /** Default deadline of a unary RPC. */
   rpcUnaryMs: 30_000,

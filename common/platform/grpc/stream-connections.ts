@@ -14,6 +14,7 @@ import { ShoalError } from '../../pure/errors.ts';
 import { limits } from '../../pure/limits.ts';
 import { Wakeup } from '../../run/wakeup.ts';
 import { contextOptions, type NodeCredentials } from '../tls/credentials.ts';
+import { awakeTimer } from './awake-timer.ts';
 import { remoteOf, type PeerReader } from './peer-reader.ts';
 
 /** The TLS server name (SNI) that selects the stream endpoint. */
@@ -31,7 +32,7 @@ export class StreamEndpoint {
       ...contextOptions(credentials),
       requestCert: true,
       rejectUnauthorized: true,
-      handshakeTimeout: limits.tlsHandshakeMs,
+      handshakeTimeout: limits.rpcHandshakeMs,
       ALPNProtocols: [protocol],
     };
     this.#server = createServer(options, (socket) => {
@@ -73,7 +74,11 @@ export async function connectForStream(
     ALPNProtocols: [protocol, 'h2'],
   });
   const connection = new SocketConnection(socket);
-  const timer = setTimeout(() => socket.destroy(new Error('timed out')), limits.rpcConnectMs);
+  const giveUp = (): void => void socket.destroy(new Error('timed out'));
+  const timers = [
+    awakeTimer(limits.rpcConnectMs, () => socket.connecting && giveUp()),
+    awakeTimer(limits.rpcHandshakeMs, giveUp),
+  ];
   try {
     await once(socket, 'secureConnect', { signal });
   } catch (cause) {
@@ -81,7 +86,7 @@ export async function connectForStream(
     signal.throwIfAborted();
     throw new ShoalError('unavailable', 'the manager on the way cannot be reached', { cause });
   } finally {
-    clearTimeout(timer);
+    for (const stop of timers) stop();
   }
   socket.setNoDelay(true);
   if (socket.alpnProtocol === protocol) return connection;

@@ -6,12 +6,14 @@ import { afterEach, expect, test, vi } from 'vitest';
 import { NodeClock } from '../../../../../common/platform/clock.ts';
 import { ClusterServer } from '../../../../../common/platform/grpc/cluster-server.ts';
 import { GrpcDialer } from '../../../../../common/platform/grpc/dialer.ts';
+import { StreamEndpoint } from '../../../../../common/platform/grpc/stream-connections.ts';
 import type {
   ByteStream,
   StreamHandler,
   StreamOpener,
 } from '../../../../../common/ports/streams.ts';
 import { ShoalError } from '../../../../../common/pure/errors.ts';
+import { limits } from '../../../../../common/pure/limits.ts';
 import { FramedStream } from '../../../../../proto/streams/framed-stream.ts';
 import { frameHeader, frameOf, FrameType } from '../../../../../proto/streams/frames.ts';
 import { memoryConnection } from '../../../../../common/run/rpc/memory-connection.ts';
@@ -181,6 +183,17 @@ test('a refusal names its cause', async () => {
 test('a manager of an older release is named as the reason', async () => {
   const { far } = await rig(() => Promise.resolve(), ['manager'], { isNearOld: true });
   await expect(open(far)).rejects.toThrow('the manager on the way is of an older release');
+});
+
+test('a stream waits for a manager that is slow to shake hands', async () => {
+  const { near } = await rig((stream) => stream.write(Uint8Array.of(7)));
+  using inject = vi.spyOn(StreamEndpoint.prototype, 'inject');
+  inject.mockImplementationOnce(function (this: StreamEndpoint, socket) {
+    setTimeout(() => this.inject(socket), limits.rpcConnectMs + 500);
+  });
+  using stream = await open(near);
+  expect([...(await readAll(stream))]).toEqual([7]);
+  expect(inject).toHaveBeenCalledTimes(2);
 });
 
 test('a lost connection is an error, not the end of the bytes', async () => {
