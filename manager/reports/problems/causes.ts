@@ -14,7 +14,7 @@ import type { TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { rules as routeRules } from '../../traffic/route-judge.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
-import { idOf, type Finding } from './finding.ts';
+import { idOf, type Finding, type ProblemSources } from './finding.ts';
 
 /** An effect may be noticed this long before its cause. */
 const detectionMs = 60_000;
@@ -113,15 +113,18 @@ export function* linkCauses(
 }
 
 /** True for failures that ended with the return of a service that has the stack's data. They would outlast their cause. */
-export function hasEndedWithCause(view: StoreView, finding: Finding): boolean {
+export function hasEndedWithCause({ view, nowMs }: ProblemSources, finding: Finding): boolean {
   const { subject, sinceMs = Infinity, lastMs } = finding;
   const spec = view.service(asId(subject.ID))?.current.spec;
   if (lastMs === undefined || spec === undefined || stackOf(spec) === '') return false;
+  // Failures after the return may go on, which shows only once the clients have had time to reconnect.
+  const endedWith = (upMs: number): boolean =>
+    upMs > sinceMs && lastMs < upMs + (nowMs < upMs + reconnectMs ? 0 : reconnectMs);
   return servicesOfStack(view, stackOf(spec))
     .filter(({ id, current }) => id !== subject.ID && !isJobSpec(current.spec))
     .flatMap(({ id }) => view.tasksOfService(id))
     .filter((task) => isServing(view, task) && tieOf(view, task).home !== 'free')
-    .filter((task) => upSinceMs(task) > Math.max(sinceMs, lastMs - reconnectMs))
+    .filter((task) => endedWith(upSinceMs(task)))
     .some((task) => !wasStoppedAfter(view, task, sinceMs + routeRules.outage.lastingMs));
 }
 

@@ -96,7 +96,7 @@ export class ProblemList {
       .flat()
       .filter((one, _, all) => !isLeftToRestore(sources, one) && !repeatsServiceDown(one, all))
       .filter((one, _, all) => !repeatsMissingStandby(sources, one, all))
-      .filter((one) => !hasEndedWithCause(sources.view, one))
+      .filter((one) => !hasEndedWithCause(sources, one))
       .map((one) => ({ ...one, sinceMs: this.#startOf(one, sources.nowMs) }))
       .toSorted(compareFindings);
     yield;

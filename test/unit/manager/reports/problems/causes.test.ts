@@ -82,15 +82,18 @@ describe('causes', () => {
     expect(rig.kinds(failing(rig, 2 * minuteMs))).toEqual(['route-failing web']);
   });
 
-  test('a restart of the database hides no failures that began long before it', () => {
+  test('a restart of the database hides no failures that began long before it, or that go on', () => {
     const rig = new ProblemsRig();
     rig.create('db', { mounts: ['data'], labels });
     rig.create('web', { labels });
     rig.run(20 * minuteMs);
     rig.change('db', { mounts: ['data'], labels, image: 'db:2' });
     rig.run(5000);
-    expect(rig.kinds(failing(rig, 10_000))).toEqual([]);
-    expect(rig.kinds(failing(rig, 2 * minuteMs))).toEqual(['route-failing web']);
+    expect(rig.kinds(failing(rig, 10_000, 4000))).toEqual([]);
+    expect(rig.kinds(failing(rig, 2 * minuteMs, minuteMs))).toEqual(['route-failing web']);
+    expect(rig.kinds(failing(rig, 10_000))).toEqual(['route-failing web']);
+    rig.run(20_000);
+    expect(rig.kinds(failing(rig, 30_000, 10_000))).toEqual([]);
   });
 
   test('maintenance lasts while there is a leader and the command renews its lock', () => {
