@@ -3,6 +3,7 @@ import { Capability } from '../../../common/pure/capabilities.ts';
 import {
   newCheckpointVolume,
   newOmittedData,
+  VolumeOperationKind,
   type Checkpoint,
 } from '../../../proto/gen/objects.ts';
 import { MountType, type ServiceSpec } from '../../../proto/gen/specs.ts';
@@ -66,6 +67,14 @@ export function checkpointScope(
     omitted: [...omitted].map(([name, kind]) => newOmittedData({ name, kind })),
     obstacle: [...rows].map((row) => obstacleOf(view, row)).find(Boolean),
   };
+}
+
+/** True while a backup that stops its tasks holds one of the volumes. That obstacle passes by itself. */
+export function isInBackup(view: StoreView, { volumes }: CheckpointScope): boolean {
+  return volumes.some(
+    ({ name }) =>
+      activeOperation(volumeRow(view, name))?.kind === VolumeOperationKind.operationBackup,
+  );
 }
 
 function omissionOf(

@@ -19,7 +19,7 @@ import { jobNodeOf, NodeJobs, type NodeJobParts } from '../../volumes/backup/nod
 import { takeCheckpoint } from '../../volumes/backup/take-checkpoint.ts';
 import { isReporting } from '../../volumes/rules/copies.ts';
 import { copiesOn } from '../checkpoints/retention.ts';
-import { checkpointScope } from '../checkpoints/scope.ts';
+import { checkpointScope, isInBackup, type CheckpointScope } from '../checkpoints/scope.ts';
 import { checkpointDraft, takingRelease } from '../checkpoints/steps.ts';
 import { withCopies, keptReleases, partsOf } from '../stack.ts';
 
@@ -122,12 +122,10 @@ export class CheckpointKeeper {
     const { sourceStack = '', isDemanded = false } = release.checkpoint ?? {};
     const parts = sourceStack ? [] : partsOf(proposer.view, release);
     const next = parts.flatMap(({ spec }) => spec.service ?? []);
+    const scope = (): CheckpointScope => checkpointScope(proposer.view, sourceStack || stack, next);
     for (let attempt = 1; ; attempt += 1) {
-      const { volumes, omitted, obstacle } = checkpointScope(
-        proposer.view,
-        sourceStack || stack,
-        next,
-      );
+      while (isInBackup(proposer.view, scope())) await clock.sleep(retry.afterMs, signal);
+      const { volumes, omitted, obstacle } = scope();
       if (obstacle !== undefined || volumes.length === 0)
         throw new ShoalError(
           'failedPrecondition',

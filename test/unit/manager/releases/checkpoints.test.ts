@@ -6,7 +6,7 @@ import { translateProject } from '../../../../cli/compose/translate/translate.ts
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { CheckpointKeeper } from '../../../../manager/releases/driver/checkpoint-keeper.ts';
 import { putReleases } from '../../../../manager/releases/stack.ts';
-import { putHome } from '../../../../manager/volumes/rules/changes.ts';
+import { putHome, putOperation } from '../../../../manager/volumes/rules/changes.ts';
 import {
   decodeBackupJob,
   encodeBackupResult,
@@ -15,8 +15,11 @@ import {
 import {
   newCheckpointCopy,
   newVolumeInventory,
+  newVolumeOperation,
   NodeState,
   Table,
+  VolumeOperationKind,
+  VolumeOperationState,
 } from '../../../../proto/gen/objects.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
@@ -132,6 +135,29 @@ test.each([{ deploy: { mode: 'replicated-job' } }, { restart: 'no' }])(
     expect(plan.Checkpoint.State).toBe('planned');
   },
 );
+
+test('a backup that begins after the plan delays the checkpoint', async () => {
+  const rig = await deployed();
+  const backUp = (state) => {
+    const operation = newVolumeOperation({
+      id: 'b',
+      kind: VolumeOperationKind.operationBackup,
+      state,
+    });
+    rig.fixture.change({ ops: [putOperation('shop_data', operation)] });
+  };
+  rig.lead();
+  const started = await rig.start(app(2), mode('required'));
+  backUp(VolumeOperationState.operationCopying);
+  rig.run();
+  await sleep(20);
+  expect([(await rig.status(started.Release)).Checkpoint.State, rig.jobs]).toEqual(['taking', []]);
+  backUp(VolumeOperationState.operationDone);
+  expect(await rig.verdict(started)).toMatchObject({
+    State: 'succeeded',
+    Checkpoint: { State: 'kept' },
+  });
+});
 
 test('an older stack opts in', async () => {
   const rig = await deployed();
