@@ -148,7 +148,7 @@ test('a backup that begins after the plan delays the checkpoint', async () => {
   };
   rig.lead();
   const started = await rig.start(app(2), mode('required'));
-  backUp(VolumeOperationState.operationCopying);
+  backUp(VolumeOperationState.operationPreparing);
   rig.run();
   await sleep(20);
   expect([(await rig.status(started.Release)).Checkpoint.State, rig.jobs]).toEqual(['taking', []]);
