@@ -25,7 +25,7 @@ test.each([
   const dials = new ManagerDials({ clock, dialer: { dial: () => channel } });
   const ended = dials.whenReady('m1:2377').then(
     () => 'ready',
-    ({ code }) => code,
+    (error: unknown) => error.code,
   );
   await time.advance(60_000);
   expect(await ended).toBe(outcome);
