@@ -150,7 +150,7 @@ export class User {
         // The earlier release may have no database.
         this.giveUp(production, ['db']);
         ledger?.note('rollback');
-        return this.#noteRollback(await this.#release(['stack', 'rollback', production], manner));
+        return await this.#release(['stack', 'rollback', production], manner);
       case 'copy':
         return await this.#copy(manner);
       case 'rollbackData':
@@ -212,14 +212,8 @@ export class User {
     if (manner.saysYes) this.giveUp(production);
     const command = () =>
       this.#release(['stack', 'rollback', production, '--data', ...flags], manner);
-    const outcome = await ((await this.#isAtRest()) ? this.#instants.around(command) : command());
-    if (outcome.code !== undefined) clients?.expect('web', wasServing);
-    this.#noteRollback(outcome);
-  }
-
-  /** The release of a `compose run` has only the site's dependencies, so the plan of a rollback to it removes the site. */
-  #noteRollback({ code, text }: Outcome): void {
-    if (!code && /^- web +remove/m.test(text)) this.giveUp(production, ['web']);
+    const { code } = await ((await this.#isAtRest()) ? this.#instants.around(command) : command());
+    if (code !== undefined) clients?.expect('web', wasServing);
   }
 
   /** Checks invariant C12: a preview of `--data-from` has production's rows, and its own rows stay in it. */

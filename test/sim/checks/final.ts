@@ -5,10 +5,9 @@ import { isRebalancing } from '../../../manager/orchestrator/rebalance/movable.t
 import { isInProgress } from '../../../manager/orchestrator/slot/update-state.ts';
 import { isPaused } from '../../../manager/orchestrator/update/update-status.ts';
 import { nodeMatcher } from '../../../manager/specs/constraint.ts';
-import { slotTasks } from '../../../manager/specs/succession.ts';
 import { replicasOf } from '../../../manager/store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
-import { isOver, isPlaced, isTerminal, taskError } from '../../../manager/store/task-state.ts';
+import { isPlaced, isTerminal, taskError } from '../../../manager/store/task-state.ts';
 import type { StoreView } from '../../../manager/store/view.ts';
 import { NodeState, Table, TaskState, UpdateState } from '../../../proto/gen/objects.ts';
 import {
@@ -354,23 +353,12 @@ function unsettledContainers(world: World, view: StoreView): string[] {
   });
 }
 
-/** Counts the slots that keep an address for a replacement that waits in a full network, as N1 demands. */
-function slotsKeeping(view: StoreView, networkId: string): number {
-  const holds = ({ id }: TaskRow): boolean =>
-    view.claimsOf(id).some(({ space }) => space === `address/${networkId}`);
-  return [...view.tasks()]
-    .filter((task) => isWanted(task) && task.networkError.startsWith('no address'))
-    .filter((task) => slotTasks(view, task).some((old) => isOver(old) && holds(old))).length;
-}
-
 /** Checks invariant L5: every claimed address belongs to an existing object. */
 function leftAddresses(view: StoreView): string[] {
   if (view.services().some((service) => hasBadTask(view, service))) return [];
   const held = heldAddresses(view);
   return view.networks().flatMap((network) => {
-    const count =
-      held.filter(({ networkId }) => networkId === network.id).length +
-      slotsKeeping(view, network.id);
+    const count = held.filter(({ networkId }) => networkId === network.id).length;
     const taken = view.claimCount(`address/${network.id}`);
     if (taken === count) return [];
     return [`L5: ${taken} addresses of ${network.spec.name} are taken, ${count} are used`];

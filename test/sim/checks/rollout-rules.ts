@@ -92,8 +92,8 @@ export class RolloutRules {
   /** The tasks in each slot, keyed by service and slot, then by task id. */
   readonly #slots = new Map<string, Map<string, TaskRow>>();
   readonly #taken = new Map<string, Taken>();
-  /** The ids of the tasks created so far, for each service, slot and spec version. */
-  readonly #made = new Map<string, Set<string>>();
+  /** The number of tasks created so far, for each service, slot and spec version. */
+  readonly #made = new Map<string, number>();
   /** The cluster time until which each service's update may have been held, by service id. Infinity while it is. */
   readonly #heldUntilMs = new Map<string, number>();
   /** The cluster time since which each service's dependency has been unmet, by service id. */
@@ -425,20 +425,14 @@ export class RolloutRules {
     changes: readonly TaskChange[],
     { before, after }: TaskChange,
   ): void {
-    // A suspect's task that keeps its slot is not charged with the restarts of its stand-in.
-    const hasReturned = (one: TaskChange) =>
-      one.before?.move?.standIn && one.after && isWanted(one.after);
-    if (after?.desiredState === TaskState.remove && changes.some(hasReturned))
-      this.#made.get(`${slotKey(after)} ${after.revision.version}`)?.delete(after.id);
     if (before !== undefined || after === undefined) return;
     // A task that is created to move a replica to another node does not count as a restart.
     if (changes.some((change) => change.after?.move !== undefined && !isTerminal(change.after)))
       return;
     const { version } = after.revision;
     const made = `${slotKey(after)} ${version}`;
-    const ids = this.#made.get(made) ?? new Set<string>();
-    this.#made.set(made, ids.add(after.id));
-    const count = ids.size;
+    const count = (this.#made.get(made) ?? 0) + 1;
+    this.#made.set(made, count);
     const policy = after.revision.spec.task?.restart;
     const attempts = policy?.maxAttempts ?? 0;
     const isCounted = attempts > 0 && (policy?.windowNs ?? 0) === 0 && after.slot > 0;
