@@ -189,15 +189,17 @@ function hasJobSlotCompleted({ tasks }: Slot): boolean {
 
 /**
  * True when another desired task holds the slot: a newer one, as in a start-first update, or a live
- * one with the current spec, as when that update is rolled back.
+ * one with the current spec, as when that update is rolled back. A suspect holds it only if attempts are
+ * limited: its stand-ins leave no history when it returns, so their restarts would exceed the limit.
  */
 function isTakenOver({ view, slot, freshness }: RestartInput, task: TaskRow): boolean {
   const at = slot.tasks.indexOf(task);
   return slot.tasks.some((other, index) => {
     if (other === task || !isWanted(other)) return false;
     if (index > at) return true;
-    const isSuspect = courseOf(view, other).cause === 'suspect';
-    return !isSuspect && !needsReplacement(view, other) && !freshness.isStale(other);
+    const isLimited = (other.revision.spec.task?.restart?.maxAttempts ?? 0) > 0;
+    const yields = courseOf(view, other).cause === 'suspect' && !isLimited;
+    return !yields && !needsReplacement(view, other) && !freshness.isStale(other);
   });
 }
 

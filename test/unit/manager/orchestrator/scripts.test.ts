@@ -36,6 +36,9 @@ describe('move', () => {
   test('stand-ins serve for a suspect node, whose tasks stay if it returns', async () => {
     await runScript('move/stand-in.txt');
   });
+  test("stand-ins keep within the restart policy's attempts", async () => {
+    await runScript('move/stand-in-attempts.txt');
+  });
   test('a task that has not started leaves an impaired node', async () => {
     await runScript('move/impaired.txt');
   });
