@@ -6,7 +6,7 @@ import type { ClaimKey, StoreView } from '../store/view.ts';
 import { bareAddress } from './address-source.ts';
 import { addressSpace } from './spaces.ts';
 
-/** A task that waits for addresses, and the ended tasks of its slot that hold some. */
+/** A task that waits for addresses, and the ended tasks of its slot that hold some. It may hold some itself. */
 export interface Heir {
   readonly task: TaskRow;
   readonly ended: readonly TaskRow[];
@@ -15,6 +15,7 @@ export interface Heir {
 /**
  * Index of the tasks that ended, or will never run, and still hold addresses. A slot keeps those
  * addresses while its replacement is undecided or has none, so that no other slot can take them.
+ * A replacement that is refused an address takes over those that it needs.
  */
 export class EndedTasks {
   /** Ids of the tasks whose addresses no replacement needs. */
@@ -29,7 +30,7 @@ export class EndedTasks {
     this.#slots.clear();
   }
 
-  /** Returns the ended tasks that hold addresses in the slot of `task`. */
+  /** Returns the ended and waiting tasks that hold addresses in the slot of `task`. */
   inSlotOf(task: TaskRow): readonly TaskRow[] {
     return (this.#slots.size === 0 ? undefined : this.#slots.get(slotKey(task))) ?? [];
   }
@@ -42,16 +43,18 @@ export class EndedTasks {
 
   /** Re-indexes the slot of a task that was created, changed or deleted. */
   note(task: TaskRow, view: StoreView): void {
-    const holds = (one: TaskRow): boolean => isOver(one) && heldAddresses(view, one).length > 0;
+    const holds = (one: TaskRow): boolean =>
+      (isOver(one) || awaitsAddresses(one)) && heldAddresses(view, one).length > 0;
     const known = this.inSlotOf(task);
     if (known.length === 0 && !holds(view.task(task.id) ?? task)) return;
     for (const { id } of known) this.releasable.delete(id);
     const tasks = slotTasks(view, task);
-    const ended = tasks.filter(holds);
+    const holders = tasks.filter(holds);
+    const ended = holders.filter(isOver);
     const key = slotKey(task);
-    if (ended.length === 0) this.#slots.delete(key);
-    else this.#slots.set(key, ended);
-    const heir = ended.length === 0 ? undefined : tasks.find(awaitsAddresses);
+    if (holders.length === 0) this.#slots.delete(key);
+    else this.#slots.set(key, holders);
+    const heir = holders.length === 0 ? undefined : [...holders, ...tasks].find(awaitsAddresses);
     const heirs = this.#heirs.get(task.serviceId) ?? new Map<string, Heir>();
     if (heir === undefined) heirs.delete(key);
     else heirs.set(key, { task: heir, ended });

@@ -1,5 +1,6 @@
 import { newTaskNetwork, type TaskNetwork } from '../../proto/gen/objects.ts';
 import type { Budget, DecideTime, Draft } from '../store/decider.ts';
+import { hasFeature } from '../store/levels.ts';
 import { take, withUnknown } from '../store/ops.ts';
 import type { TaskRow } from '../store/rows.ts';
 import { taskChunks } from '../store/task-chunks.ts';
@@ -26,7 +27,7 @@ export interface TaskInput {
 interface TaskPlan {
   readonly task: TaskRow;
   readonly network: TaskNetwork;
-  /** The ended tasks of the slot whose addresses the same change set releases, because the task takes one of them. */
+  /** The ended tasks of the slot whose addresses the same change set releases. */
   readonly donors: readonly TaskRow[];
 }
 
@@ -60,16 +61,11 @@ function* newsOf(input: TaskInput, now: DecideTime): Generator<TaskPlan, undefin
   const isKnown = ({ specVersion, error }: UnallocatedGroup): boolean =>
     error !== '' && error === refusalOf(specVersion);
   const served = new Set<string>();
-  for (const { task, ended } of input.heirs) {
-    if (input.refusal(task.revision.version) !== '') continue;
-    const network = networkOf(task, grantFor(input, task, { ended, now }));
-    if (network.error !== '') continue;
-    served.add(task.id);
-    const isTaken = (old: TaskRow): boolean =>
-      network.addresses.some(
-        (own) => input.view.claimOwner(addressSpace(own.networkId), addressKey(own)) === old.id,
-      );
-    yield { task, network, donors: ended.filter(isTaken) };
+  for (const heir of input.heirs) {
+    const plan = planHeir(input, heir, now);
+    if (plan === undefined) continue;
+    served.add(heir.task.id);
+    yield plan;
   }
   for (const task of inOrder(input.waiting, isKnown)) {
     if (served.has(task.id)) continue;
@@ -86,12 +82,38 @@ function* newsOf(input: TaskInput, now: DecideTime): Generator<TaskPlan, undefin
   return undefined;
 }
 
+/** An heir that must wait takes over the addresses that it needs, and the slot releases the others. */
+function planHeir(input: TaskInput, { task, ended }: Heir, now: DecideTime): TaskPlan | undefined {
+  const { view } = input;
+  if (input.refusal(task.revision.version) !== '') return undefined;
+  const network = networkOf(task, grantFor(input, task, { ended, now }));
+  const heldBy = ({ id }: TaskRow, among: TaskRow['addresses']): TaskRow['addresses'] =>
+    among.filter((one) => view.claimOwner(addressSpace(one.networkId), addressKey(one)) === id);
+  if (network.error === '')
+    return {
+      task,
+      network,
+      donors: ended.filter((old) => heldBy(old, network.addresses).length > 0),
+    };
+  const attachments = attachmentsOf(view, task.revision.spec);
+  if (ended.length === 0 || attachments.kind === 'missing' || !hasFeature(view, 'partialAddresses'))
+    return undefined;
+  const kept = [task, ...ended].flatMap((one) => heldBy(one, one.addresses));
+  const addresses = attachments.networks.flatMap(
+    ({ id }) => kept.find(({ networkId }) => networkId === id) ?? [],
+  );
+  return { task, network: { ...network, addresses }, donors: ended };
+}
+
 function addressesOf({ network, donors }: TaskPlan): readonly unknown[] {
   return [...network.addresses, ...donors.flatMap(({ addresses }) => addresses)];
 }
 
 function networkOf(task: TaskRow, fields: Partial<TaskNetwork>): TaskNetwork {
-  return withUnknown(newTaskNetwork(fields), task.unknown?.network);
+  return withUnknown(
+    newTaskNetwork({ addresses: task.addresses, ...fields }),
+    task.unknown?.network,
+  );
 }
 
 function draftOf(view: StoreView, plans: readonly TaskPlan[]): Draft {

@@ -201,6 +201,10 @@ export const featureLevel = {
   stackCommands: 5,
   /** A release first copies its stack's data, and nodes report those copies. */
   checkpoints: 5,
+  /** A task that waits for an address holds those that its slot had in its other networks. */
+  partialAddresses: 5,
+  /** A release records that it only started the dependencies of a one-off. */
+  oneOffReleases: 5,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

@@ -4,6 +4,7 @@ import {
   newEndpointSpec,
   MountType,
   newMount,
+  newNetworkAttachmentConfig,
   newPlacement,
   newPlatform,
   newPortConfig,
@@ -85,6 +86,9 @@ export function parseServiceSpec(options: ReadonlyMap<string, string>): Partial<
         registryAuth: options.get('login') ?? '',
         stopGracePeriodNs: grace === undefined ? undefined : parseMs(grace) * 1e6,
       }),
+      networks: list(options.get('networks')).map((target) =>
+        newNetworkAttachmentConfig({ target }),
+      ),
       restart: parseRestart(options),
       reservations: newResourceReservations({
         nanoCpus: Number(options.get('cpus') ?? '0') * 1e9,

@@ -38,3 +38,7 @@ test('tasks that cannot have an address hold up no others', async () => {
 test("a replacement never loses its predecessor's address to another slot", async () => {
   await runScript('allocator/kept.txt');
 });
+
+test('a replacement that waits holds only the addresses that it needs', async () => {
+  await runScript('allocator/partial.txt');
+});
