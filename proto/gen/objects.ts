@@ -9157,6 +9157,8 @@ export interface Release {
   readonly isRemoved: boolean;
   /** Set if the rollback also returns the data. Needs the feature `checkpoints`. */
   readonly data: DataRollback | undefined;
+  /** It only started the dependencies of a one-off. Needs the feature `oneOffReleases`. */
+  readonly isForOneOff: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -9187,6 +9189,7 @@ export function newRelease(fields: Partial<Release> = {}): Release {
     checkpoint: fields.checkpoint,
     isRemoved: fields.isRemoved ?? false,
     data: fields.data,
+    isForOneOff: fields.isForOneOff ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -9259,10 +9262,11 @@ export function writeRelease(writer: Writer, value: Release): void {
     writeDataRollback(writer, value.data);
     writer.finish(mark);
   }
+  if (value.isForOneOff) writer.bool(6640, value.isForOneOff);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150, 750, 760, 761, 762, 800, 801, 820];
+const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150, 750, 760, 761, 762, 800, 801, 820, 830];
 
 export function readRelease(reader: Reader): Release {
   const value: Draft<Release> = {
@@ -9289,6 +9293,7 @@ export function readRelease(reader: Reader): Release {
     checkpoint: undefined,
     isRemoved: false,
     data: undefined,
+    isForOneOff: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -9387,6 +9392,9 @@ export function readRelease(reader: Reader): Release {
         reader.leave(outerEnd);
         break;
       }
+      case 6640:
+        value.isForOneOff = reader.bool('isForOneOff');
+        break;
       default:
         unknown = reader.skip(tag, releaseFields, unknown);
     }

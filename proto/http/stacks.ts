@@ -51,6 +51,8 @@ export interface DeployRequest extends ReleaseRequest, ReleaseOptions {
   readonly Allow?: readonly Allowance[] | undefined;
   /** For a one-off and its plan, whose request has exactly one service. It needs the admin role. */
   readonly OneOff?: OneOffOptions | undefined;
+  /** The release only starts the dependencies of a one-off, so a rollback without `To` skips it. */
+  readonly ForOneOff?: boolean | undefined;
   readonly Origin?: StackOrigin | undefined;
   /** Identifies the notes that the client has shown. The stack keeps 200 of at most 16 characters. */
   readonly NoteDigests?: readonly string[] | undefined;

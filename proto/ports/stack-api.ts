@@ -52,6 +52,7 @@ export interface Project {
   readonly oneOff?: OneOffOptions | undefined;
   readonly origin?: StackOrigin | undefined;
   readonly noteDigests?: readonly string[] | undefined;
+  readonly isForOneOff?: boolean;
   readonly isNamedByFolder?: boolean;
   readonly pathClasses: ReadonlyMap<string, string>;
   readonly pathStates: ReadonlyMap<string, string>;

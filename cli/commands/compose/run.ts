@@ -226,7 +226,7 @@ async function startDependencies(
   const { name } = project.model;
   // The flags of the one-off must not change the specs of other services.
   const prepared = onlyServices(loaded.whole(), needed);
-  const body = await shipServices(context, { ...loaded, prepared }, {}, signal);
+  const body = await shipServices(context, { ...loaded, prepared }, { ForOneOff: true }, signal);
   const { Plan, Release } = await callRoute(
     context,
     'POST /shoal/stacks/:name/releases',

@@ -17,19 +17,26 @@ import { checkTransition } from '../../volumes/transition/check.ts';
 import { backwardTransition } from '../../volumes/transition/of-release.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 
-/** @throws ShoalError `notFound` if the release is not kept */
+/**
+ * The release for a one-off is never the default: a return to it would remove or skip the application.
+ * @throws ShoalError `notFound` if the release is not kept
+ */
 export function rollbackTarget(
   name: string,
   stack: StackRow | undefined,
   to: number | undefined,
 ): Release {
   const kept = stack === undefined ? [] : keptReleases(stack.releases);
-  const target = kept.findLast((one) => (to ? one.number === to : one !== currentRelease(stack)));
+  const earlier = kept.filter((one) => one !== currentRelease(stack));
+  const target = to
+    ? kept.find((one) => one.number === to)
+    : earlier.findLast((one) => !one.isForOneOff);
   if (target !== undefined) return target;
   const numbers = kept.map(({ number }) => number).join(', ') || 'none';
+  const except = earlier.length > 0 ? ', except to start the dependencies of "compose run"' : '';
   const message = to
     ? `stack ${name} cannot return to release ${to}: the releases that succeeded and are kept are ${numbers}`
-    : `stack ${name} has no earlier release that succeeded`;
+    : `stack ${name} has no earlier release that succeeded${except}`;
   throw new ShoalError('notFound', message);
 }
 

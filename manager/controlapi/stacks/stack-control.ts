@@ -168,7 +168,7 @@ export class StackControl implements StackApi {
       { stack, accepted: options.HostPaths },
       { ...project, ...nothingPending, oneOff: undefined },
     );
-    const { pathClasses, pathStates } = project;
+    const { pathClasses, pathStates, isForOneOff } = project;
     const given = hasFeature(staging.proposer.view, 'stackOrigins') ? project.origin : undefined;
     const hasNotes = hasFeature(staging.proposer.view, 'deployNotes');
     const origin = given && { ...given, isDirty: hasNotes && given.isDirty };
@@ -176,7 +176,7 @@ export class StackControl implements StackApi {
     return await this.#start(
       staging,
       caller,
-      { ...checked, pathClasses, pathStates, origin, noteDigests, rollbackTo: 0 },
+      { ...checked, pathClasses, pathStates, origin, noteDigests, isForOneOff, rollbackTo: 0 },
       options,
     );
   }

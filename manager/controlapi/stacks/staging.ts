@@ -79,6 +79,7 @@ export interface Staged extends Planned {
   readonly timeoutMs: number;
   readonly answers: readonly string[];
   readonly rollbackTo: number;
+  readonly isForOneOff?: boolean | undefined;
   readonly data?: DataRollback | undefined;
   readonly origin: StackOrigin | undefined;
   readonly noteDigests?: readonly string[] | undefined;
@@ -331,6 +332,7 @@ function startChange(
     summary: shortList(changed.map(({ name }) => name)) || 'no changes',
     timeoutMs: timeoutMs || timeoutMsDefault,
     isExtensible: timeoutMs === 0 && hasFeature(view, 'patientReleases'),
+    isForOneOff: staged.isForOneOff === true && hasFeature(view, 'oneOffReleases'),
     origin,
     rollbackTo,
     checkpoint: staged.checkpoint,

@@ -84,6 +84,7 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
           previews: preview !== undefined,
           stackCommands: commands.length > 0 || isForCommands,
           patientReleases: history.some((one) => one.isExtensible || one.isWithdrawn),
+          oneOffReleases: history.some((one) => one.isForOneOff),
           stackOrigins: history.some(({ origin }) => origin !== undefined),
           deployNotes: history.some(({ origin }) => origin?.isDirty),
           routeProbes: history.some(({ probed }) => probed.length > 0),

@@ -83,6 +83,7 @@ export function readProject(body: JsonFields, describe: (error: ShoalError) => s
     oneOff: readOneOff(body.child('OneOff'), names.size),
     origin: readOrigin(body.child('Origin')),
     noteDigests: digests.slice(0, noteDigestsMax),
+    isForOneOff: body.flag('ForOneOff'),
     isNamedByFolder: body.flag('NamedByFolder'),
     pathClasses: readPathMap(body, 'PathClasses', pathClassesLengthMax),
     pathStates: readPathMap(body, 'PathStates', 8 * pathClassesLengthMax),

@@ -190,3 +190,16 @@ test.each(
   const elsewhere = { shop_files: node === 'n1' ? 'n2' : 'n1' };
   expect((await run(rig, { app }, {}, elsewhere)).task().nodeId).toBe(node);
 });
+
+test('a rollback skips the releases that only started dependencies', async () => {
+  const rig = new ReleasesRig();
+  const forOneOff = { volumes, options: { ForOneOff: true } };
+  await rig.deploy({ db }, forOneOff);
+  await rig.deploy({ db, web }, { volumes });
+  await expect(rig.rollBack()).rejects.toThrow(/no earlier release.*"compose run"/);
+  const changed = { ...db, image: 'db:2' };
+  await rig.deploy({ db: changed }, forOneOff);
+  await rig.deploy({ db: changed, web: { ...web, image: 'web:2' } }, { volumes });
+  expect(await rig.rollBack()).toMatchObject({ Number: 5, RollbackTo: 2 });
+  expect(await rig.rollBack({ To: 1 })).toMatchObject({ RollbackTo: 1 });
+});
