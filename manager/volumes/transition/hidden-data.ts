@@ -1,7 +1,7 @@
 // Data that a service has or had at a path, and no longer finds there.
 import { containerPathOf } from '../../../common/pure/image-volumes.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
-import type { DataMount } from '../../../proto/gen/objects.ts';
+import { Table, type DataMount } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import {
   dataOfSpec,
@@ -75,13 +75,27 @@ function lossOf(
   else if (disposablePaths(spec).includes(old.target)) return undefined;
   else if (!imageVolumesOf(transition.view, spec).some(({ name }) => name === old.volume))
     return { old, cause: next ? 'unmounted' : 'mode' };
-  else if (declaredPaths(transition, spec)?.includes(old.target) === false)
-    return { old, cause: 'undeclared' };
+  else if (isDeclared(transition, spec, old) === false) return { old, cause: 'undeclared' };
   const by = movedVolume(transition, spec, old, had);
   if (by !== undefined) return { old, cause: 'moved', by };
   const directory = leftPgdata(transition, spec, old);
   const holders = had.map(({ target }) => target).filter((one) => isAtOrBelow(directory, one));
   return holders.toSorted().at(-1) === old.target ? { old, cause: 'pgdata', directory } : undefined;
+}
+
+/** An automatic rollback does not wait to learn the old image. The stored record says what the service had before the release. */
+function isDeclared(
+  transition: Transition,
+  spec: ServiceSpec,
+  old: DataMount,
+): boolean | undefined {
+  const { view, stack, kind } = transition;
+  const record =
+    kind === 'automatic-rollback' ? view.row(Table.stacks, stack)?.memory.data : undefined;
+  return (
+    declaredPaths(transition, spec)?.includes(old.target) ??
+    record?.mounts.some(({ volume }) => volume === old.volume)
+  );
 }
 
 /** A `VOLUME` of a new image that covers a part of the mounted data, or takes the place of its path. */

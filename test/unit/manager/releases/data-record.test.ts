@@ -191,6 +191,14 @@ describe('a new image', () => {
 });
 
 describe('an automatic rollback', () => {
+  it("names the new image's volume although no release has fetched the old image", async () => {
+    using rig = new Rig();
+    await rig.deploy({ db: db('data') }, { volumes });
+    rig.lead();
+    const { Failure } = await rig.release({ db: db('other', 'db:crash') }, ['mount/db//data']);
+    expect(Failure.Cause).toContain('volume export shop_db.1_srv');
+  });
+
   it('names the volumes that it hides, once each', async () => {
     using rig = await Rig.running({ db: db('data') });
     const { State, Failure } = await rig.release({ db: db('other', 'db:crash') }, [
