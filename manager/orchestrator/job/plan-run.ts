@@ -1,6 +1,7 @@
 import { TaskState } from '../../../proto/gen/objects.ts';
-import type { ReplicatedJobMode } from '../../../proto/gen/specs.ts';
+import { NodeAvailability, type ReplicatedJobMode } from '../../../proto/gen/specs.ts';
 import { nodeMatcher } from '../../specs/constraint.ts';
+import { isScheduled } from '../../specs/cron-labels.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isPlaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -86,9 +87,15 @@ function planGlobal({ view, service, tasks }: RunInput): RunPlan {
   const stops: RunPlan['stops'][number][] = [];
   for (const slot of slots.values()) {
     const node = view.node(slot.nodeId);
-    const state = nodeSlotState(slot);
+    // A pause has no end, so a task that waits for it would hold up the schedule.
+    const isSkipped =
+      node?.spec.availability === NodeAvailability.pause && isScheduled(service.current.spec);
+    const waiting = slot.tasks.filter((task) => isSkipped && isWanted(task) && !isPlaced(task));
+    stops.push(...waiting.map((task) => ({ task, to: TaskState.shutdown })));
+    const state = nodeSlotState(slot, isSkipped);
     if (node !== undefined || state === 'active') counts[state] += 1;
     if (node !== undefined && (state === 'complete' || state === 'failed')) continue;
+    if (waiting.length > 0) continue;
     const step = planNode({ view, service, node, slot, matches, freshness });
     if (step.kind === 'create') starts.push({ slot, isWaiting: step.isWaiting });
     if (step.kind === 'stop') stops.push(...step.tasks.map((task) => ({ task, to: step.to })));
@@ -100,10 +107,14 @@ function planGlobal({ view, service, tasks }: RunInput): RunPlan {
 }
 
 /** `missing` also covers a task that was interrupted and runs again when its node returns. */
-function nodeSlotState(slot: Slot): 'active' | 'complete' | 'failed' | 'missing' {
+function nodeSlotState(
+  slot: Slot,
+  isSkipped: boolean,
+): 'active' | 'complete' | 'failed' | 'missing' {
   const outcome = Math.max(...slot.tasks.map(outcomeOf));
   if (outcome === Outcome.active) return 'active';
   if (outcome === Outcome.complete) return 'complete';
+  if (isSkipped && slot.tasks.some(isPlaced)) return 'failed';
   const newest = slot.tasks.at(-1);
   if (newest === undefined || !isPlaced(newest)) return 'missing';
   return shouldRestart(slot, newest, newest.appliedAtMs) ? 'missing' : 'failed';
