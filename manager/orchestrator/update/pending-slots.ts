@@ -2,7 +2,7 @@ import type { NodeId } from '../../../common/pure/ids.ts';
 import { UpdateOrder } from '../../../proto/gen/specs.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
-import { isPlaced, isUnplaced, taskError } from '../../store/task-state.ts';
+import { isPlaced, isTerminal, isUnplaced, taskError } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isStillStopping } from '../restart/plan-restart.ts';
 import { remainingMs } from '../slot/decision-time.ts';
@@ -61,14 +61,18 @@ export function msUntilStuck({ view, slots }: PendingInput, now: DecideTime): nu
 
 /**
  * Returns the due slots that may overtake stuck ones without costing the service a replica: all
- * idle slots, and up to `count` slots whose node has capacity for the new task.
+ * idle slots, and up to `count` slots whose node has capacity for the new task. An idle slot is
+ * among the latter while its task on a lost node may still run.
  */
 export function passingSlots(
   { view, service, hasRoom }: PendingInput,
   due: readonly SlotProgress[],
   { count, order }: { readonly count: number; readonly order: UpdateOrder },
 ): readonly SlotProgress[] {
-  const passing: SlotProgress[] = [];
+  const { vacant = [], lost = [] } = Object.groupBy(due.filter(isIdle), ({ slot }) =>
+    slot.tasks.some((task) => isPlaced(task) && !isTerminal(task)) ? 'lost' : 'vacant',
+  );
+  const passing = lost.slice(0, count);
   const full = new Set<string>();
   for (const progress of due) {
     if (passing.length >= count) break;
@@ -80,5 +84,5 @@ export function passingSlots(
     if (hasRoom(view, service, { nodeId: old.nodeId, without })) passing.push(progress);
     else full.add(key);
   }
-  return [...due.filter(isIdle), ...passing];
+  return [...vacant, ...passing];
 }
