@@ -191,10 +191,11 @@ describe('a new image', () => {
 });
 
 describe('an automatic rollback', () => {
-  it("names the new image's volume although no release has fetched the old image", async () => {
-    using rig = new Rig();
-    await rig.deploy({ db: db('data') }, { volumes });
-    rig.lead();
+  it("names the new image's volume although the old image could not be inspected", async () => {
+    using rig = await Rig.running({ db: db('data') });
+    const declared = rig.images.declaredPaths.bind(rig.images);
+    rig.images.declaredPaths = (needs) =>
+      new Map([...declared(needs)].filter(([image]) => !image.startsWith('db:1')));
     const { Failure } = await rig.release({ db: db('other', 'db:crash') }, ['mount/db//data']);
     expect(Failure.Cause).toContain('volume export shop_db.1_srv');
   });
