@@ -1,5 +1,6 @@
+import { TaskState } from '../../proto/gen/objects.ts';
 import { shortList } from '../../proto/http/doctor-report.ts';
-import { describeImpairment, healthOf } from '../lifecycle/node-health.ts';
+import { describeImpairment, healthOf, isStalled } from '../lifecycle/node-health.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import { isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
@@ -7,6 +8,8 @@ import { isWanted } from '../orchestrator/slot/slot.ts';
 import { nodeName } from '../volumes/rules/copies.ts';
 import type { Condition } from './condition.ts';
 import { nodeHold } from '../lifecycle/update-hold.ts';
+import { isDown } from '../store/node-status.ts';
+import { stackOf, tasksOfRemoved } from './stack.ts';
 
 /** Names the impaired nodes on which a service's tasks fail, start or stop, so that a verdict does not blame the version alone. */
 export function withImpairedNodes(
@@ -23,10 +26,26 @@ export function withImpairedNodes(
   const texts = [...new Set(tasks.flatMap(({ nodeId }) => view.node(nodeId) ?? []))]
     .filter((node) => healthOf(node) === 'impaired')
     .map((node) => `node ${nodeName(node)} is impaired (${describeImpairment(node)})`);
+  if (condition.state === 'failed') texts.push(...strandedTasks(view, service));
   if (texts.length === 0) return condition;
   // The message may quote a task's output, which must come last.
   return {
     ...condition,
     message: [shortList(texts), condition.message].filter(Boolean).join('; '),
   };
+}
+
+/** A container that its node could not stop may hold a lock, even if its service was removed and created again. */
+function strandedTasks(view: StoreView, { id, current: { spec } }: ServiceRow): readonly string[] {
+  const nodes = [...view.tasksOfService(id), ...tasksOfRemoved(view, stackOf(spec))]
+    .filter(
+      (task) =>
+        task.revision.spec.name === spec.name &&
+        !isWanted(task) &&
+        task.reportedState === TaskState.running,
+    )
+    .flatMap(({ nodeId }) => view.node(nodeId) ?? []);
+  return [...new Set(nodes)]
+    .filter((node) => isDown(node) || isStalled(node))
+    .map((node) => `an earlier task may still run on node ${nodeName(node)}`);
 }

@@ -79,6 +79,8 @@ export class ReleasesRig extends DeciderRig {
   losesLeaders = false;
   /** False if the test runs agents of its own. */
   playsNodes = true;
+  /** The ids of the nodes that report nothing. */
+  silentNodes = [];
   /** Is called whenever a container has started. */
   onReport = () => undefined;
   /** The paths that each image, such as `db:1`, declares as volumes. */
@@ -324,6 +326,7 @@ export class ReleasesRig extends DeciderRig {
     if (!this.playsNodes) return false;
     const { revision } = this.view;
     for (const task of [...this.view.tasks()].filter((one) => isPlaced(one) && !isTerminal(one))) {
+      if (this.silentNodes.includes(task.nodeId)) continue;
       if (task.desiredState > TaskState.running)
         this.#reportStatus(task, { state: TaskState.shutdown, appliedAtMs: this.fixture.wallMs });
       if (task.desiredState !== TaskState.running || task.reportedState >= TaskState.starting)

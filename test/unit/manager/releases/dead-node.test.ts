@@ -31,3 +31,15 @@ test('a release says that it waits for an unchanged service on a dead node', asy
   const { Plan } = await rig.rollBack({ PlanOnly: true });
   expect(Plan.Warnings).toContainEqual({ Message: 'shop returns to release 1' });
 });
+
+test('a failed release names the dead node on which an earlier task may still run', async () => {
+  const rig = new ReleasesRig();
+  await rig.deploy({ web: { image: 'web:1' } });
+  const [{ nodeId }] = rig.view.tasksOfService(rig.named('web').id);
+  rig.nodeState(nodeId, NodeState.nodeDown);
+  rig.silentNodes.push(nodeId);
+  await rig.api.stacks.remove(rig.caller, 'shop', false);
+  rig.run(120_000);
+  const { Failure } = await rig.deploy({ web: { image: 'web:crash' } });
+  expect(Failure.Cause).toContain(`an earlier task may still run on node ${nodeId}`);
+});
