@@ -9157,7 +9157,7 @@ export interface Release {
   readonly isRemoved: boolean;
   /** Set if the rollback also returns the data. Needs the feature `checkpoints`. */
   readonly data: DataRollback | undefined;
-  /** It only started the dependencies of a one-off. Needs the feature `oneOffReleases`. */
+  /** It only started the dependencies of a one-off, or returned to such a release. Needs the feature `oneOffReleases`. */
   readonly isForOneOff: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;

@@ -247,6 +247,7 @@ export class StackControl implements StackApi {
       pathClasses: new Map(),
       pathStates: new Map(),
       origin: target.origin,
+      isForOneOff: target.isForOneOff,
       rollbackTo: target.number,
       data,
     };

@@ -202,4 +202,6 @@ test('a rollback skips the releases that only started dependencies', async () =>
   await rig.deploy({ db: changed, web: { ...web, image: 'web:2' } }, { volumes });
   expect(await rig.rollBack()).toMatchObject({ Number: 5, RollbackTo: 2 });
   expect(await rig.rollBack({ To: 1 })).toMatchObject({ RollbackTo: 1 });
+  await rig.deploy({ db: changed, web }, { volumes });
+  expect(await rig.rollBack()).toMatchObject({ RollbackTo: 5 });
 });
