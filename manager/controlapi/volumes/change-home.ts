@@ -10,7 +10,7 @@ import {
   readVolume,
   withMissedRuns,
 } from '../../volumes/rules/changes.ts';
-import { nodeName, nodeRef } from '../../volumes/rules/copies.ts';
+import { copyOn, nodeName, nodeRef } from '../../volumes/rules/copies.ts';
 import { isBound } from '../../volumes/rules/mounts.ts';
 import { describeVolume, isHostPath } from '../../volumes/rules/policy.ts';
 import { getsShippedFiles, holdsOnlyShipped } from '../../volumes/rules/shipped-copies.ts';
@@ -20,7 +20,7 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { findNode } from '../nodes/node.ts';
 import { submitChange, type Change } from '../../proposer/submit.ts';
-import { checkAnswered, checkToken, checkUnchanged, refused } from './checks.ts';
+import { changedMeanwhile, checkAnswered, checkToken, checkUnchanged, refused } from './checks.ts';
 import { answeredCopy, surveyVolume, type Survey, type VolumeParts } from './survey.ts';
 import {
   isPairLost,
@@ -29,6 +29,9 @@ import {
 } from '../../volumes/rules/standby/lost.ts';
 import { adoptableImages, adoptImage } from './adopt-image.ts';
 import { runsAfter } from '../../releases/missed-jobs.ts';
+import { isLeftover } from './remove-copies.ts';
+import { hasFeature } from '../../store/levels.ts';
+import { holdsData } from '../../volumes/rules/vanished.ts';
 
 /** `from` is absent for an adoption. */
 type HomeRequest = VolumeRequest & { readonly from?: 'stale' | 'empty' };
@@ -97,6 +100,8 @@ function checkTarget({ survey, node, copy }: Target): void {
   checkAnswered(survey, { NodeID: node.id, Node });
   if (activeOperation(survey.row)?.toNodeId === node.id)
     throw refused(`a move or restore is filling ${what} on node ${Node}: wait for its end`);
+  if (copy?.Activity !== undefined && isLeftover(copy))
+    throw refused(`the copy of ${what} on node ${Node} is busy: ${copy.Activity.Text}`);
   if (copy?.Container !== undefined)
     throw refused(
       `container ${copy.Container} on node ${Node} mounts ${what} and is not a task: stop it first`,
@@ -156,12 +161,17 @@ function tiedElsewhere(view: StoreView, name: string, node: NodeRow): readonly s
 /** Ends an active operation on all of its volumes, because its runner works on them together. */
 function homeChange(
   view: StoreView,
-  { survey, node }: Target,
+  { survey, node, copy }: Target,
   { from, wallMs }: { readonly from: HomeRequest['from']; readonly wallMs: number },
 ): Change<void> {
   checkUnchanged(view, survey);
   refuseIfPairSurvives(view, survey.row);
   const name = survey.volume.Name;
+  // A prune may be about to remove a stale copy. If it does so later, the data must count as vanished.
+  const isStale = copy?.State === 'stale' && !copy.Empty;
+  if (isStale && volumeRow(view, name)?.placementVersion !== survey.row?.placementVersion)
+    throw changedMeanwhile(name);
+  const hadData = isStale && hasFeature(view, 'vanishedData') && holdsData(copyOn(node, name));
   const verb = from === undefined ? 'adopt' : 'recover';
   const nowMs = Math.max(view.clusterMs, wallMs);
   const active = activeOperation(volumeRow(view, name));
@@ -179,7 +189,7 @@ function homeChange(
   );
   const source = { stale: ', from its stale copy', empty: ', empty', adopt: '' }[from ?? 'adopt'];
   const names = new Set([name, ...cancelled.map(({ id }) => id)]);
-  const home = setPlainHome(view, name, findNode(view, node.id), nowMs);
+  const home = setPlainHome(view, name, findNode(view, node.id), { clusterMs: nowMs, hadData });
   const dataMs = from === 'stale' ? (survey.row?.home.sinceMs ?? 0) : 0;
   const series = beginSeries(view, name, nowMs);
   return {

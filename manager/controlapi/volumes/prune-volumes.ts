@@ -152,7 +152,10 @@ async function carryOut(
   return await removeLeftovers(parts, { home: { ...home, generation }, copies }, context.signal);
 }
 
-/** Records the prune, and raises the home's generation above that of the copies if a failed move has left them equal. */
+/**
+ * Raises the home's generation above that of the copies if a failed move has left them equal.
+ * It writes the home in any case, which refuses an adoption that has already seen one of the copies.
+ */
 function pruneChange(
   view: StoreView,
   survey: Survey,
@@ -161,12 +164,13 @@ function pruneChange(
   checkUnchanged(view, survey);
   const name = survey.volume.Name;
   const home = volumeRow(view, name)?.home;
-  const mustRise = home !== undefined && home.generation <= generation;
   return {
     reason: reasonWith('volume prune', `${name} on ${copies.map(({ Node }) => Node).join(', ')}`),
     reads: readVolume(view, name),
     claims: [],
-    ops: mustRise ? [putHome(name, { ...home, generation: generation + 1 })] : [],
+    ops: home
+      ? [putHome(name, { ...home, generation: Math.max(home.generation, generation + 1) })]
+      : [],
     result: undefined,
   };
 }

@@ -56,7 +56,7 @@ function start(copies, homes = {}, kept = {}, pairs = {}) {
         return {};
       }
       nodes.asked.push(id);
-      nodes.whileAsked();
+      await nodes.whileAsked();
       const { names } = request;
       return {
         copies: copiesOn(id).filter(({ copy }) => names.length === 0 || names.includes(copy.name)),
@@ -394,6 +394,24 @@ describe('adopt', () => {
       { operation, home: { nodeId: 'c', generation: 4 } },
       { operation, home: { nodeId: 'a', generation: 4 } },
     ]);
+  });
+
+  test('refuses a stale copy that a prune has taken meanwhile', async () => {
+    const { adopt, nodes, prune } = start({ a: { pg: live() }, b: { pg: sealed() } }, { pg: 'a' });
+    nodes.whileAsked = async () => {
+      nodes.whileAsked = () => {};
+      await prune();
+    };
+    await expect(adopt('pg', 'b')).rejects.toMatchObject({ code: 'conflict' });
+  });
+
+  test('records at once that a stale copy has data, so that its loss is noticed', async () => {
+    const { adopt, row, fixture } = start({ a: { pg: live() }, b: { pg: sealed() } }, { pg: 'a' });
+    const lifecycle = objects.newClusterLifecycle({ level: 5 });
+    const value = objects.newCluster({ id: 'c1', spec: specs.newClusterSpec({}), lifecycle });
+    fixture.change({ ops: [createOp({ kind: 'cluster', value })] });
+    await adopt('pg', 'b');
+    expect(row('pg').home).toMatchObject({ nodeId: 'b', hadData: true });
   });
 
   test('refuses if a move began while the nodes were asked', async () => {
