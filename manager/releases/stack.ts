@@ -120,6 +120,13 @@ export function keptReleases(releases: StackReleases): readonly Release[] {
     .filter(({ number }, at, { length }) => at >= length - releasesKept || pinned.includes(number));
 }
 
+/** The default of a rollback. The release for a one-off never is: a return to it would remove or skip the application. */
+export function previousRelease(stack: StackRow): Release | undefined {
+  return keptReleases(stack.releases).findLast(
+    (one) => one !== currentRelease(stack) && !one.isForOneOff,
+  );
+}
+
 export type Checkpointed = Release & { readonly checkpoint: Checkpoint };
 
 /** The releases for which nodes keep copies, oldest first. */

@@ -9,7 +9,13 @@ import {
 } from '../../../proto/gen/objects.ts';
 import type { ReleaseDependency } from '../../../proto/http/release-request.ts';
 import type { StackPlan } from '../../../proto/http/stacks.ts';
-import { currentRelease, isMember, keptReleases, partsOf } from '../../releases/stack.ts';
+import {
+  currentRelease,
+  isMember,
+  keptReleases,
+  partsOf,
+  previousRelease,
+} from '../../releases/stack.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Goal } from './plan.ts';
@@ -17,23 +23,19 @@ import { checkTransition } from '../../volumes/transition/check.ts';
 import { backwardTransition } from '../../volumes/transition/of-release.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 
-/**
- * The release for a one-off is never the default: a return to it would remove or skip the application.
- * @throws ShoalError `notFound` if the release is not kept
- */
+/** @throws ShoalError `notFound` if the release is not kept */
 export function rollbackTarget(
   name: string,
   stack: StackRow | undefined,
   to: number | undefined,
 ): Release {
   const kept = stack === undefined ? [] : keptReleases(stack.releases);
-  const earlier = kept.filter((one) => one !== currentRelease(stack));
-  const target = to
-    ? kept.find((one) => one.number === to)
-    : earlier.findLast((one) => !one.isForOneOff);
+  const target = to ? kept.find((one) => one.number === to) : stack && previousRelease(stack);
   if (target !== undefined) return target;
   const numbers = kept.map(({ number }) => number).join(', ') || 'none';
-  const except = earlier.length > 0 ? ', except to start the dependencies of "compose run"' : '';
+  const except = kept.some((one) => one.isForOneOff)
+    ? ', except to start the dependencies of "compose run"'
+    : '';
   const message = to
     ? `stack ${name} cannot return to release ${to}: the releases that succeeded and are kept are ${numbers}`
     : `stack ${name} has no earlier release that succeeded${except}`;

@@ -1,5 +1,5 @@
 import { Table } from '../../../proto/gen/objects.ts';
-import { currentRelease, keptReleases, servicesOfStack, stackOf } from '../../releases/stack.ts';
+import { currentRelease, previousRelease, servicesOfStack, stackOf } from '../../releases/stack.ts';
 import { upSinceMs } from '../../specs/exits.ts';
 import { servesTraffic } from '../../specs/serving.ts';
 import { isAsleep, isStopped, replicasOf } from '../../store/replicas.ts';
@@ -77,7 +77,7 @@ function withRelease(view: StoreView, service: ServiceRow, sinceMs: number, text
   const name = stackOf(service.current.spec);
   const stack = name === '' ? undefined : view.row(Table.stacks, name);
   const release = currentRelease(stack);
-  if (!stack || release?.rollbackTo !== 0 || keptReleases(stack.releases).length < 2) return text;
+  if (!stack || release?.rollbackTo !== 0 || !previousRelease(stack)) return text;
   if (sinceMs < release.startedAtMs || sinceMs > release.endedAtMs + afterReleaseMs) return text;
   return {
     cause: `${text.cause}; that began after release ${release.number} of ${stack.id}`,
