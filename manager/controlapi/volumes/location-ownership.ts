@@ -8,6 +8,8 @@ import { isRehearsal } from '../../store/cluster-restore.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { LocationGuard } from '../../volumes/backup/location-guard.ts';
+import { isDown } from '../../store/node-status.ts';
+import { asId } from '../../../common/pure/ids.ts';
 
 interface OwnershipParts {
   readonly view: StoreView;
@@ -28,6 +30,14 @@ export async function withOwner(
   signal: AbortSignal,
 ): Promise<BackupRepositorySpec> {
   const { view, guard, check } = parts;
+  const stored = backupRepository(view)?.spec;
+  // A manager whose engine hangs runs no test. A change of the schedules needs none.
+  if (
+    isDown(view.node(asId(parts.nodeId))) &&
+    stored?.otherOwner === '' &&
+    onlySchedules(stored, spec, request)
+  )
+    return { ...spec, takenOverAtMs: stored.takenOverAtMs };
   if (guard === undefined || !hasFeature(view, 'clusterRestores')) {
     await check(true);
     return spec;
@@ -37,7 +47,6 @@ export async function withOwner(
   if (request.TakeOver === true)
     return { ...spec, otherOwner: '', takenOverAtMs: await guard.takeOver(spec, signal) };
   if (!wasUsed || isRehearsal(view)) return spec;
-  const stored = backupRepository(view)?.spec;
   const takenOverAtMs = stored?.location === spec.location ? stored.takenOverAtMs : 0;
   const held = await guard.holder(spec, parts.nodeId, signal);
   // Release 0.3.0 stores no claim. Backups that the stored password opens have the stored owner, also after they were moved.
@@ -50,4 +59,16 @@ export async function withOwner(
       `the location belongs to ${owner}, and two clusters would mix up their backups: choose another location, add --take-over if that cluster is gone, or leave out the schedule to only read its backups`,
     );
   return { ...spec, takenOverAtMs, otherOwner: owner };
+}
+
+function onlySchedules(
+  stored: BackupRepositorySpec,
+  spec: BackupRepositorySpec,
+  request: SetRepositoryRequest,
+): boolean {
+  if (request.TakeOver === true || (request.Schedule ?? request.ClusterSchedule) === undefined)
+    return false;
+  return (['location', 'environment', 'masterPassword'] as const).every(
+    (key) => stored[key] === spec[key],
+  );
 }

@@ -85,6 +85,16 @@ describe('the repository', () => {
     expect([stored(rig).masterPassword, stored(rig).environment.size]).toEqual(['master', 0]);
   });
 
+  test('changes a schedule, but no location, on a manager whose node is down', async () => {
+    const rig = new BackupsRig();
+    await rig.setRepository({ ClusterSchedule: '@daily' });
+    rig.nodeState('n1', NodeState.nodeDown);
+    await rig.setRepository({ ClusterSchedule: '' });
+    expect(stored(rig).clusterSchedule).toBe('');
+    const moved = rig.setRepository({ ClusterSchedule: '', Location: 's3:host/other' });
+    await expect(moved).rejects.toThrow('is down');
+  });
+
   test('replaces the password only on request, and only if it opens the location', async () => {
     const rig = await setUp();
     await expect(rig.setRepository({ Password: 'new' })).rejects.toThrow('--replace-password');
