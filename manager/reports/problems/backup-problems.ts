@@ -55,7 +55,9 @@ export function backupProblems(view: StoreView, nowMs: number): readonly VolumeP
     ...finding,
     Volume: '',
     Services: [],
-    Remedy: 'see "shoal volume repository show", and remove the cause: Shoal tries again',
+    Remedy: repository?.spec.clusterSchedule
+      ? 'see "shoal volume repository show", and remove the cause: Shoal tries again'
+      : 'remove the cause, then run "shoal backup --now"',
   }));
   const ofServices = servicesWithMounts(view).flatMap((service) => withoutHome(view, service));
   const ofChecks = checkFindings(view, clusterTarget).map((finding) => ({

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { parseArgs } from 'node:util';
 
+import { runBackup } from '../../../cli/commands/backup/backup.ts';
 import { runComposeDown } from '../../../cli/commands/compose/down.ts';
 import * as lifecycle from '../../../cli/commands/compose/lifecycle.ts';
 import { runOneOff } from '../../../cli/commands/compose/run.ts';
@@ -28,10 +29,9 @@ const { signal } = new AbortController();
 
 const options = Object.fromEntries([
   ['projectName', { type: 'string', short: 'p' }],
-  ...['prune', 'volumes', 'rm', 'overwrite', 'detach', 'checkpoint', 'data', 'undo'].map((name) => [
-    name,
-    { type: 'boolean' },
-  ]),
+  ...['prune', 'volumes', 'rm', 'overwrite', 'detach', 'checkpoint', 'data', 'undo', 'now'].map(
+    (name) => [name, { type: 'boolean' }],
+  ),
   ...['expires', 'availability', 'schedule', 'to', 'from', 'node', 'data-from'].map((name) => [
     name,
     { type: 'string' },
@@ -41,6 +41,7 @@ const options = Object.fromEntries([
 /** Each verb gets the context, its arguments, and the flags with the ports of the project. */
 const verbs: Record<string, (context: CommandContext, words: string[], args) => Promise<unknown>> =
   {
+    backup: (context, _, args) => runBackup(context, args, signal),
     deploy: (context, [stack], args) => runDeploy(context, { ...args, stack }, signal),
     'stack rollback': (context, [name, to], args) =>
       runStackRollback(context, { ...args, name, to }, signal),
