@@ -139,7 +139,7 @@ function bestNode(
       );
   let unreached: ReadonlySet<string> | undefined;
   const scores: readonly Score[] = [
-    (node) => plannedFor(node).some(({ service }) => isBeingReleased(view, service)),
+    (node) => plannedFor(node).some(({ service }) => followsPlan(view, service)),
     (node) => allowedOn(node).filter((one) => isHub(one)).length,
     (node) => allowedOn(node).length,
     (node) => isStuck && isHealthy(node) && fits(node),
@@ -173,10 +173,20 @@ function unreachedBy(view: StoreView, members: readonly Member[]): ReadonlySet<s
   return new Set(members.flatMap(({ service }) => [...unreachedNodes(view, service.current.spec)]));
 }
 
-/** A release writes one spec at a time, so only its plan has seen the whole group. */
-function isBeingReleased(view: StoreView, { current }: ServiceRow): boolean {
+/**
+ * A release writes one spec at a time, so only its plan has seen the whole group.
+ * A member that had to start on another node does not go back when the planned one returns.
+ */
+function followsPlan(view: StoreView, { id, current }: ServiceRow): boolean {
+  const isElsewhere = (task: TaskRow): boolean =>
+    isLive(task) &&
+    isPlaced(task) &&
+    task.revision.version === current.version &&
+    task.nodeId !== current.spec.group?.nodeId;
   const release = deployedStack(view, current.spec)?.releases.history.at(-1);
   return (
-    release?.state === ReleaseState.releaseRunning && current.writtenAtMs >= release.startedAtMs
+    release?.state === ReleaseState.releaseRunning &&
+    current.writtenAtMs >= release.startedAtMs &&
+    !view.tasksOfService(id).some(isElsewhere)
   );
 }

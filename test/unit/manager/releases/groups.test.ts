@@ -473,3 +473,18 @@ describe('a shared namespace', () => {
     expect(rig.where()).toBe('n3');
   });
 });
+
+it('keeps a group where it runs when the planned node returns during the release', async () => {
+  const rig = new Rig();
+  await rig.start({ traefik, web: site, slow: { image: 'slow:hang' } });
+  rig.run(1000);
+  const [{ nodeId }] = rig.live('web');
+  rig.nodeState(nodeId, NodeState.nodeDown);
+  rig.run(10_000);
+  const tasks = () => rig.live('traefik', 'web').map((task) => `${task.id} on ${task.nodeId}`);
+  const before = tasks();
+  expect(before.filter((one) => !one.endsWith(nodeId))).toHaveLength(2);
+  rig.nodeState(nodeId, NodeState.nodeReady);
+  rig.run(10_000);
+  expect(tasks()).toEqual(before);
+});
