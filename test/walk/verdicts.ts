@@ -63,7 +63,11 @@ export async function judgeVerdict(
     await checkServes(cluster, clients, deploy);
     return;
   }
-  if (verdict.includes('was rolled back')) await checkRestored(cluster, deploy);
+  if (verdict.includes('was rolled back')) {
+    await checkRestored(cluster, deploy);
+    // As after a success, the user looks at the site. A rare visitor could miss that it served between two releases.
+    await clients.page();
+  }
   if (deploy.defect !== undefined || clients.lackedSchemaAtMs >= deploy.beganMs) {
     cluster.reached('a bad version failed');
     return;
