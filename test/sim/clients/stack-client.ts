@@ -117,7 +117,10 @@ export class StackClient {
   }
 
   async #removeStack(name: string, uses: readonly Resource[]): Promise<void> {
-    const answer = await this.#write('DELETE', `/services/${name}`);
+    // As in swarm mode, a name such as `db` also matches the start of an id. `docker stack` never relies on that.
+    const isAmbiguous = this.#world.manager?.view.services().some(({ id }) => id.startsWith(name));
+    const ref = isAmbiguous ? (await this.#inspect(name))?.ID : name;
+    const answer = ref && (await this.#write('DELETE', `/services/${ref}`));
     for (const resource of uses) {
       const isRemoved = await this.#remove(resource);
       if (isRemoved && resource.kind === 'network' && answer?.status === 200)
@@ -140,7 +143,8 @@ export class StackClient {
 
   async #inspect(name: string): Promise<ServiceJson | undefined> {
     const answer = await this.#http.ask('GET', `/services/${name}`);
-    return answer?.status === 200 ? (answer.json as ServiceJson) : undefined;
+    const found = answer?.status === 200 ? (answer.json as ServiceJson) : undefined;
+    return found?.Spec.Name === name ? found : undefined;
   }
 
   /**
@@ -167,7 +171,8 @@ export class StackClient {
 
 interface ServiceJson {
   readonly Version: { readonly Index: number };
-  readonly Spec: { readonly Mode: object };
+  readonly ID: string;
+  readonly Spec: { readonly Name: string; readonly Mode: object };
 }
 
 function idOf(answer: Answer | undefined): string | undefined {
