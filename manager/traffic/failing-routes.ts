@@ -1,5 +1,6 @@
 import { asId, type ServiceId } from '../../common/pure/ids.ts';
 import type { VersionTraffic } from '../../proto/gen/traffic.ts';
+import { deployedStack } from '../specs/deployed.ts';
 import { upSinceMs } from '../specs/exits.ts';
 import { isServing } from '../specs/serving.ts';
 import type { StoreView } from '../store/view.ts';
@@ -154,7 +155,10 @@ function extended(
   return { ...known, ...added, missing: known.missing + newlyRefused, lastMs: nowMs };
 }
 
-/** A streak is left out while a task that started after its last failure has had no request. */
+/**
+ * A streak is left out while a task that started after its last failure has had no request.
+ * If it failed during a release, that release must end first, because the new task may fail its probes.
+ */
 function outageOf(
   view: StoreView,
   { serviceId, streak }: Watched,
@@ -168,7 +172,10 @@ function outageOf(
   const hasNewTask = view
     .tasksOfService(serviceId)
     .some((task) => isServing(view, task) && clusterMs - upSinceMs(task) < nowMs - lastMs);
-  return hasNewTask ? undefined : { serviceId, forMs: nowMs - firstMs, streak };
+  const spec = view.service(serviceId)?.current.spec;
+  const release = spec && deployedStack(view, spec)?.releases.history.at(-1);
+  const isOnTrial = release?.endedAtMs === 0 && clusterMs - release.startedAtMs > nowMs - lastMs;
+  return hasNewTask && !isOnTrial ? undefined : { serviceId, forMs: nowMs - firstMs, streak };
 }
 
 function isOfTask(specVersion: number): boolean {

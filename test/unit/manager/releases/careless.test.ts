@@ -6,6 +6,8 @@ import { routeFindings } from '../../../../manager/reports/problems/routes.ts';
 import { TaskState } from '../../../../proto/gen/objects.ts';
 import { TrafficMeter } from '../../../../worker/dataplane/http/traffic-meter.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+import { FailingRoutes } from '../../../../manager/traffic/failing-routes.ts';
+import { newVersionTraffic } from '../../../../proto/gen/traffic.ts';
 
 const labels = { 'shoal.http.host': 'a.test', 'shoal.http.port': '80' };
 const site = (tag) => ({
@@ -125,4 +127,23 @@ test('a version that was rolled back can be released again', async () => {
   expect(seen).toContain('starting');
   expect(seen).not.toContain('failed');
   expect((await rig.status(Release)).State).toBe('running');
+});
+
+test('a new task hides no outage of its route before the release has ended', async () => {
+  const rig = new ReleasesRig();
+  const routes = new FailingRoutes({ read: () => ({ sum: { requests: 0, errors: 0 } }) });
+  const failing = () => routes.list(rig.view, rig.nowMs, rig.fixture.wallMs);
+  rig.playsNodes = false;
+  const started = await rig.start({ web: { deploy: { labels: { 'shoal.http.host': 'a.test' } } } });
+  rig.run(1000);
+  const failure = newVersionTraffic({ serviceId: rig.named('web').id, requests: 1, errors: 1 });
+  for (let visit = 0; visit < 3; visit += 1) {
+    routes.note(rig.view, failure, rig.nowMs);
+    rig.run(30_000);
+  }
+  rig.playsNodes = true;
+  rig.run(1000);
+  expect([rig.running(), failing()].map(({ length }) => length)).toEqual([1, 1]);
+  await rig.finish(started);
+  expect(failing()).toEqual([]);
 });

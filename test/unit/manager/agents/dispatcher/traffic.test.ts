@@ -41,6 +41,7 @@ class Rig {
     nodes: () => this.nodes,
     node: (id) => this.nodes.find((one) => one.id === id),
     service: (id) => (id === 'web' ? web : undefined),
+    row: () => undefined,
     tasksOfService: () => this.tasks,
     clusterMs: 0,
   };
