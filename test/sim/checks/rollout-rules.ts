@@ -253,11 +253,11 @@ export class RolloutRules {
     if (!isSame) this.#complain('T7', `rollback of ${name} does not lead to what it was before`);
   }
 
-  /** A stop during a release is not what its rollback undoes, and stays in force. */
+  /** A stop or a restart during a release is not what its rollback undoes. A stop stays in force. */
   #beforeStop({ id, current, previous }: ServiceRow) {
     const isMark = ([key]) => key === VerbLabel.stopped || key === VerbLabel.stopTimeout;
     const marks = [...current.spec.labels].filter(isMark);
-    if (!previous || marks.length === 0) return undefined;
+    if (!previous || ![...marks, ...previous.spec.labels].some(isMark)) return undefined;
     const marked = (spec) => ({
       ...spec,
       labels: new Map([...[...spec.labels].filter((label) => !isMark(label)), ...marks]),
