@@ -9,6 +9,7 @@ import { deployedStack } from '../specs/deployed.ts';
 import { isKeptStopped } from '../specs/stopped.ts';
 import { isDown } from '../store/node-status.ts';
 import { isStopped } from '../store/replicas.ts';
+import type { ServiceRow } from '../store/rows.ts';
 import { isLive, isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { serviceCondition } from './current-condition.ts';
@@ -23,6 +24,15 @@ export function isAction({ action }: CommandStep, ...among: readonly CommandActi
 
 export function isKept({ steps, error }: StackCommand): boolean {
   return steps.length > 0 || error !== '';
+}
+
+/** True while a `compose restart` is yet to start the service. */
+export function isBeingRestarted(view: StoreView, { id, current }: ServiceRow): boolean {
+  const commands = deployedStack(view, current.spec)?.releases.commands ?? [];
+  return commands.some(
+    ({ verb, steps }) =>
+      verb === 'restart' && steps.some((one) => one.serviceId === id && isAction(one, 'start')),
+  );
 }
 
 /** The first step of each service in the first wave. */

@@ -1,4 +1,5 @@
 import { Table } from '../../../proto/gen/objects.ts';
+import { isBeingRestarted } from '../../releases/commands.ts';
 import { currentRelease, previousRelease, servicesOfStack, stackOf } from '../../releases/stack.ts';
 import { upSinceMs } from '../../specs/exits.ts';
 import { servesTraffic } from '../../specs/serving.ts';
@@ -18,7 +19,8 @@ type Text = Pick<Finding, 'cause' | 'remedy'>;
 export function routeFindings({ view, nowMs, failingRoutes = [] }: ProblemSources): Finding[] {
   return failingRoutes.flatMap((route): Finding[] => {
     const service = view.service(route.serviceId);
-    if (service === undefined || isStopped(service.current.spec)) return [];
+    if (service === undefined) return [];
+    if (isStopped(service.current.spec) && !isBeingRestarted(view, service)) return [];
     const sinceMs = nowMs - route.forMs;
     const plain = withRelease(view, service, sinceMs, textOf(service.current.spec.name, route));
     const text = withStopped(view, service, withNewcomer(view, service, plain));
@@ -108,7 +110,7 @@ function withNewcomer(view: StoreView, service: ServiceRow, text: Text): Text {
 function withStopped(view: StoreView, service: ServiceRow, text: Text): Text {
   const stack = stackOf(service.current.spec);
   const stopped = [service, ...(stack === '' ? [] : servicesOfStack(view, stack))].find(
-    (row) => replicasOf(row) === 0 && !isAsleep(row),
+    (row) => replicasOf(row) === 0 && !isAsleep(row) && !isBeingRestarted(view, row),
   );
   if (stopped === undefined) return text;
   const { name } = stopped.current.spec;

@@ -131,6 +131,18 @@ it('reports a slow restart, and ends it although a release is rolled back meanwh
   expect(rig.running()).toEqual(['db db:1', 'web web:1']);
 });
 
+it('still reports a failing route while its service restarts', async () => {
+  const rig = await deployedPair();
+  rig.playsNodes = false;
+  await command(rig, 'restart', ['web']);
+  rig.run(1000);
+  const streak = { firstMs: 0, lastMs: 1, errors: 9, abandoned: 0, taskless: 0, missing: 0 };
+  const failingRoutes = [{ serviceId: rig.named('web').id, forMs: 60_000, streak }];
+  expect(routeFindings({ view: rig.view, nowMs: 0, failingRoutes })).toMatchObject([
+    { kind: 'route-failing', remedy: expect.not.stringContaining('compose start') },
+  ]);
+});
+
 it('restarts the remaining services after a deploy', async () => {
   const rig = await deployedPair();
   await command(rig, 'restart', ['db', 'web']);
