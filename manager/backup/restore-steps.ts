@@ -141,7 +141,7 @@ function startEmpty({ view, nowMs }: RestoreScope, { id }: VolumeRow, node: Node
   return {
     reason: reasonWith('volume recover', `${id} on ${nodeName(node)}, empty`),
     reads: [...readVolume(view, id), ...series.reads],
-    ops: [setPlainHome(view, id, node, { clusterMs: nowMs }), ...series.ops],
+    ops: [setPlainHome(view, id, node, nowMs), ...series.ops],
   };
 }
 

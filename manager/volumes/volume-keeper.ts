@@ -26,7 +26,7 @@ import {
   setHome,
   leftOutOfMove,
   stopsTasks,
-  withMissedRuns,
+  withHomeFields,
 } from './rules/changes.ts';
 import { copyOn, homeName, homeNode, isReporting } from './rules/copies.ts';
 import { isHostPath } from './rules/policy.ts';
@@ -168,7 +168,7 @@ export class VolumeKeeper {
     if (kind !== VolumeOperationKind.operationRestore)
       return [...done, setHome(view, row.id, node, nowMs)];
     const home = (row.home.nodeId === toNodeId ? setHome : setPlainHome)(view, row.id, node, nowMs);
-    return [...done, withMissedRuns(home, missedRuns)];
+    return [...done, withHomeFields(home, { missedRuns })];
   }
 
   async #stopTasks(id: string, signal: AbortSignal): Promise<void> {

@@ -8,7 +8,7 @@ import {
   activeOperation,
   failOperation,
   readVolume,
-  withMissedRuns,
+  withHomeFields,
 } from '../../volumes/rules/changes.ts';
 import { copyOn, nodeName, nodeRef } from '../../volumes/rules/copies.ts';
 import { isBound } from '../../volumes/rules/mounts.ts';
@@ -189,7 +189,7 @@ function homeChange(
   );
   const source = { stale: ', from its stale copy', empty: ', empty', adopt: '' }[from ?? 'adopt'];
   const names = new Set([name, ...cancelled.map(({ id }) => id)]);
-  const home = setPlainHome(view, name, findNode(view, node.id), { clusterMs: nowMs, hadData });
+  const home = setPlainHome(view, name, findNode(view, node.id), nowMs);
   const dataMs = from === 'stale' ? (survey.row?.home.sinceMs ?? 0) : 0;
   const series = beginSeries(view, name, nowMs);
   return {
@@ -198,7 +198,7 @@ function homeChange(
     claims: [],
     ops: [
       ...failures,
-      from === undefined ? home : withMissedRuns(home, runsAfter(view, name, dataMs)),
+      withHomeFields(home, { hadData, ...(from && { missedRuns: runsAfter(view, name, dataMs) }) }),
       ...series.ops,
     ],
     result: undefined,

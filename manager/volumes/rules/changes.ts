@@ -85,10 +85,10 @@ export function plainHome(
   });
 }
 
-/** Replaces `missedRuns` in an op that puts a home. */
-export function withMissedRuns(put: Op, missedRuns: readonly string[]): Op {
+/** Replaces fields in an op that puts a home. */
+export function withHomeFields(put: Op, fields: Partial<VolumeHome>): Op {
   const { key = '', value } = put.op?.kind === 'put' ? put.op.value : {};
-  return value?.kind === 'volumeHome' ? putHome(key, { ...value.value, missedRuns }) : put;
+  return value?.kind === 'volumeHome' ? putHome(key, { ...value.value, ...fields }) : put;
 }
 
 /** The volume's operation while it has not ended. */

@@ -209,7 +209,7 @@ export class RestoreRig extends ReleasesRig {
       ? failOperation(this.view, row, { code: operationErrorCode(error), error }, wallMs)
       : [
           putOperation(name, done),
-          setPlainHome(this.view, name, this.view.node(done.toNodeId), { clusterMs: wallMs }),
+          setPlainHome(this.view, name, this.view.node(done.toNodeId), wallMs),
         ];
     this.fixture.change({ ops });
     await this.pass();

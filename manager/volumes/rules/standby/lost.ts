@@ -41,15 +41,9 @@ export function refuseIfPairSurvives(view: StoreView, row: VolumeRow | undefined
 }
 
 /** Like `setHome`, but the volume continues as a plain one. All its images that are not stale are then diverged. */
-export function setPlainHome(
-  view: StoreView,
-  name: string,
-  node: NodeRow,
-  { clusterMs, hadData = false }: Readonly<{ clusterMs: number; hadData?: boolean }>,
-): Op {
+export function setPlainHome(view: StoreView, name: string, node: NodeRow, clusterMs: number): Op {
   const home = {
     ...plainHome(view, name, node, clusterMs),
-    hadData,
     givenUpCopyIds: allGivenUp(view, name),
   };
   if (volumeRow(view, name) !== undefined) return putHome(name, home);
