@@ -46,7 +46,7 @@ function start(copies, homes = {}, kept = {}, pairs = {}) {
     const home = objects.newVolumeHome({ nodeId, nodeName: nodeId, lineage: 'L', generation: 3 });
     fixture.change({ ops: [createOp({ kind: 'volume', value: objects.newVolume({ id, home }) })] });
   }
-  const nodes = { removals: [], asked: [], refusing: '', whileAsked: () => {} };
+  const nodes = { removals: [], asked: [], refusing: '', whileAsked: (): unknown => undefined };
   const channelTo = (id) => ({
     unary: async (_method, request) => {
       if (id === 'slow') throw new ShoalError('timeout', 'deadline passed');
