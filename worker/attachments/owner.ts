@@ -1,4 +1,5 @@
 import type { ContainerSummary } from '../../common/ports/engine-api.ts';
+import { taskLabels } from '../../common/pure/task-labels.ts';
 import type { NodeAttachment } from '../../proto/gen/attachments.ts';
 
 /**
@@ -7,6 +8,7 @@ import type { NodeAttachment } from '../../proto/gen/attachments.ts';
  *
  * Several containers on a node may have the same `--ip`, for example while Compose replaces one.
  * The engine runs only one of them at a time, and the running one is preferred.
+ * The container of an ended task still names the address that it has given back.
  */
 export function ownerOf(
   { address, spec }: NodeAttachment,
@@ -17,7 +19,7 @@ export function ownerOf(
   return (
     users.find(({ State }) => State === 'running') ??
     users.find(({ Id }) => Id === spec?.containerId) ??
-    users[0]
+    users.find(({ State, Labels }) => State !== 'exited' || Labels[taskLabels.taskId] === undefined)
   );
 }
 
