@@ -53,7 +53,10 @@ async function repair(cluster: WalkCluster, user: User): Promise<boolean> {
   const [change, beganMs] = [{ stack: production, flags: ['--prune'] }, cluster.nowMs()];
   for (let round = 1; round <= 3; round += 1) {
     if (round > 1) await followRemedies(cluster, user);
+    const { project } = user;
     await user.deploy(change, agreeing);
+    // The user has edited the project as the verdict advised.
+    if (user.project !== project) await user.deploy(change, agreeing);
     if (await until(cluster, settleMs / 3, () => serves(cluster, user))) return true;
   }
   const lacksSchema = (user.clients.get(production)?.lackedSchemaAtMs ?? -1) >= beganMs;
