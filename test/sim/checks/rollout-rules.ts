@@ -257,7 +257,11 @@ export class RolloutRules {
   #beforeStop({ id, current, previous }: ServiceRow) {
     const isMark = ([key]) => key === VerbLabel.stopped || key === VerbLabel.stopTimeout;
     const marks = [...current.spec.labels].filter(isMark);
-    if (!previous || ![...marks, ...previous.spec.labels].some(isMark)) return undefined;
+    if (!previous) return undefined;
+    const { startedAtMs = Infinity } = activeRelease(this.#stacks.get(stackOf(current.spec))) ?? {};
+    const wasRestarted =
+      previous.writtenAtMs > startedAtMs && [...previous.spec.labels].some(isMark);
+    if (marks.length === 0 && !wasRestarted) return undefined;
     const marked = (spec) => ({
       ...spec,
       labels: new Map([...[...spec.labels].filter((label) => !isMark(label)), ...marks]),
