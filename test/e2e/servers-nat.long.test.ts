@@ -60,7 +60,8 @@ describe('cluster up behind NAT', { timeout: 400_000 }, () => {
   });
 
   test('a machine that shuts down is not awaited like a restarting daemon', async () => {
-    await bed.server(4).sh('systemctl reboot');
+    // These servers reboot in about 3 s, so one could be back before any verdict.
+    await bed.server(4).sh('systemctl poweroff');
     const verdicts = async (): Promise<string> => {
       const logs = bed.all
         .slice(0, 3)
