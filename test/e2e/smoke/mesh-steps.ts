@@ -1,6 +1,7 @@
 import { beforeAll, expect, test } from 'vitest';
 
 import { outsideAddress } from '../../integration/testbed/network.ts';
+import { outputOf } from '../lib/clients.ts';
 import type { TrafficReport } from '../lib/traffic.ts';
 import { askUdp } from '../lib/udp.ts';
 import type { Cluster } from './cluster.ts';
@@ -167,9 +168,13 @@ async function pullCable({ bed, swarm }: Cluster, mesh: MeshService): Promise<vo
     'n4 has stopped its replicas',
     async () => (await mesh.replicasOn(lost)).length === 0,
   );
-  // The later steps need a replica on n4 again.
+  // The later steps need a replica on n4 again. The node may be ready before its paths have passed
+  // their test, and the scheduler avoids it until then. Its warning about the link lasts up to 20 s.
+  const status = async () => outputOf(await mesh.entry.shoal('status'));
+  await expect.poll(status, { timeout: 60_000, interval: 500 }).not.toContain('node n4');
   await mesh.change('service scale -d mesh=6', 6);
   await mesh.change('service scale -d mesh=4');
+  expect(await mesh.replicasOn(lost)).not.toEqual([]);
   await expect.poll(() => mesh.answers(), patiently).toEqual(await mesh.replicas());
 }
 
