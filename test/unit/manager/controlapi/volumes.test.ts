@@ -24,7 +24,8 @@ function start(copies, homes = {}, kept = {}, pairs = {}) {
   const rig = new ControlRig();
   const { fixture } = rig.proposer;
   const copiesOn = (id) =>
-    Object.entries(copies[id]).map(([name, { changed, ...fields }]) => ({
+    Object.entries(copies[id]).map(([name, { changed, activity, ...fields }]) => ({
+      activity,
       copy: objects.newVolumeCopy({ name, ...fields }),
       usage: { sizeBytes: 100, changedAtMs: 1000, changedSinceSeal: changed === true },
     }));
@@ -403,6 +404,13 @@ describe('adopt', () => {
       await prune();
     };
     await expect(adopt('pg', 'b')).rejects.toMatchObject({ code: 'conflict' });
+  });
+
+  test('refuses a stale copy that its node is removing', async () => {
+    const pg = { ...sealed(), activity: { text: 'removing' } };
+    const { adopt, row } = start({ a: { pg: live() }, b: { pg } }, { pg: 'a' });
+    await expect(adopt('pg', 'b')).rejects.toThrow('on node b is busy: removing');
+    expect(row('pg').home.nodeId).toBe('a');
   });
 
   test('records at once that a stale copy has data, so that its loss is noticed', async () => {

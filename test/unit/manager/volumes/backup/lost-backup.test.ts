@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 
+import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { leavingVolumes } from '../../../../../manager/controlapi/nodes/leaving-volumes.ts';
 import { backupProblems } from '../../../../../manager/reports/problems/backup-problems.ts';
 import { lostHomeHold } from '../../../../../manager/volumes/rules/holds.ts';
@@ -62,4 +63,20 @@ test('a restore names the former home whose disk has the backup', async () => {
   rig.nodeState('n2', NodeState.nodeReady);
   rig.repositories.clear();
   await expect(rig.restore()).rejects.toThrow('went to the disk of n2');
+});
+
+test.for([
+  ['@daily', 'Shoal tries again'],
+  ['', 'run "shoal backup --now"'],
+])('a failed backup of the cluster with schedule "%s" says: %s', async ([schedule, remedy]) => {
+  const rig = new BackupsRig();
+  await rig.setRepository({ ClusterSchedule: schedule });
+  rig.hooks.storeFile = () => {
+    throw new ShoalError('failedPrecondition', 'the bucket is full');
+  };
+  await rig.backups.requestCluster(admin, false);
+  await rig.pass();
+  expect(backupProblems(rig.view, rig.clock.wallMs())).toMatchObject([
+    { Kind: 'backup-failed', Remedy: expect.stringContaining(remedy) },
+  ]);
 });
