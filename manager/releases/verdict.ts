@@ -4,6 +4,7 @@ import type { Draft } from '../store/decider.ts';
 import type { StackRow } from '../store/tables/stacks.ts';
 import { tallyText } from '../traffic/rollout-words.ts';
 import { putRelease, readReleases, releaseTitle } from './stack.ts';
+import { changedNothing } from '../../common/pure/unchanged-cause.ts';
 
 /** Says where a release stands, for the timeline and the list of problems. */
 export function releaseSentence(stack: string, release: Release): string {
@@ -14,7 +15,7 @@ export function releaseSentence(stack: string, release: Release): string {
     [ReleaseState.releaseSucceeded]: tally === '' ? 'succeeded' : `succeeded (${tally})`,
     [ReleaseState.releaseRollingBack]: `failed and is being rolled back: ${cause}`,
     [ReleaseState.releaseRolledBack]: `was rolled back: ${cause}`,
-    [ReleaseState.releaseFailed]: `failed and stays in place: ${cause}`,
+    [ReleaseState.releaseFailed]: `failed${changedNothing(cause) ? '' : ' and stays in place'}: ${cause}`,
     [ReleaseState.releaseRollbackFailed]: `failed, and so did its rollback: ${secondCause}`,
   };
   return `${releaseTitle(stack, release)} ${predicates[release.state]}`;

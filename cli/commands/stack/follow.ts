@@ -11,6 +11,7 @@ import { callRoute } from '../shoal-api.ts';
 import { type Observation, waitFor } from '../waiter.ts';
 import { checkpointText } from './render/checkpoints.ts';
 import { progressLine, releaseScreen } from './render/progress.ts';
+import { changedNothing } from '../../../common/pure/unchanged-cause.ts';
 
 const pollMs = 100;
 /** A release whose services have been up for this long waits for its routes. */
@@ -90,7 +91,8 @@ function verdictText({
   if (State === 'succeeded') return `succeeded in ${time}${Traffic ? `: ${Traffic}` : ''}`;
   const cause = Failure?.Cause.replace(/\.$/, '');
   if (State === 'rolled-back') return `was rolled back (data is not): ${cause}`;
-  if (State === 'failed') return `failed, and stays in place for inspection: ${cause}`;
+  if (State === 'failed')
+    return `failed${changedNothing(cause) ? '' : ', and stays in place for inspection'}: ${cause}`;
   return `could not be rolled back: ${RollbackFailure?.Cause}. It had failed: ${cause}`;
 }
 

@@ -10,6 +10,7 @@ import type { StackRow } from '../../store/tables/stacks.ts';
 import { afterFailure, faultWith } from '../progress.ts';
 import { activeRelease, putRelease, readReleases } from '../stack.ts';
 import { verdictDraft } from '../verdict.ts';
+import { unchangedBecause } from '../../../common/pure/unchanged-cause.ts';
 
 export function checkpointDraft(
   stack: StackRow,
@@ -39,6 +40,6 @@ export function awaitCheckpoint(
     return checkpointDraft(stack, release, { state: CheckpointState.checkpointTaking });
   if (state === CheckpointState.checkpointTaking) return nowMs + release.timeoutMs;
   if (state !== CheckpointState.checkpointSkipped || !isDemanded) return undefined;
-  const fault = faultWith('', `nothing was changed, because the checkpoint failed: ${reason}`);
+  const fault = faultWith('', unchangedBecause(`the checkpoint failed: ${reason}`));
   return verdictDraft(stack, afterFailure(release, fault, nowMs));
 }

@@ -31,6 +31,7 @@ import {
 } from '../stack.ts';
 import { verdictDraft } from '../verdict.ts';
 import type { Scope } from './steps.ts';
+import { unchangedBecause } from '../../../common/pure/unchanged-cause.ts';
 
 const pollMs = 500;
 
@@ -41,12 +42,11 @@ export function awaitData(scope: Scope): Draft | number | undefined {
   if (data === undefined || data.phase === DataPhase.dataSwapped) return undefined;
   const fault = faultOf(scope, data);
   if (fault !== undefined) {
-    const what =
-      data.phase === DataPhase.dataSwapping ? `${stack.id} stays stopped` : 'nothing was changed';
-    return verdictDraft(
-      stack,
-      afterFailure(release, faultWith('', `${what}, because ${fault}`), nowMs),
-    );
+    const cause =
+      data.phase === DataPhase.dataSwapping
+        ? `${stack.id} stays stopped, because ${fault}`
+        : unchangedBecause(fault);
+    return verdictDraft(stack, afterFailure(release, faultWith('', cause), nowMs));
   }
   if (data.phase === DataPhase.dataWanted) return begin(scope, data) ?? nowMs + pollMs;
   const isUnused = ({ name, nodeId }: CheckpointVolume): boolean =>

@@ -24,6 +24,7 @@ import { putRelease, readReleases } from '../stack.ts';
 import { verdictDraft } from '../verdict.ts';
 import type { Scope } from './steps.ts';
 import { isEnforced } from '../../../proto/http/stacks.ts';
+import { unchangedBecause } from '../../../common/pure/unchanged-cause.ts';
 
 /** Bounds what a rollback of many services adds to its verdict. */
 const verdictLengthMax = 4000;
@@ -68,7 +69,7 @@ export function checkFetched(scope: Scope, fetches: ImageFetches | undefined): D
     open.effect === 'ask'
       ? `${open.text} To continue without it, repeat the command with --accept ${shellQuote(open.id)}`
       : `${open.service} cannot be released: ${open.text}`;
-  const fault = faultWith(open.service, `nothing was changed, because ${cause}`);
+  const fault = faultWith(open.service, unchangedBecause(cause));
   return verdictDraft(stack, afterFailure(release, fault, nowMs));
 }
 

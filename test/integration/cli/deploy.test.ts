@@ -248,6 +248,13 @@ test.for([
   expect(daemon.seen(route).map(({ body }) => body.Basis)).toEqual([undefined, 'b1']);
 });
 
+test('a failed release that changed nothing offers nothing to inspect', async () => {
+  const Cause = 'nothing was changed, because the checkpoint failed: the disk is full';
+  daemon.answer(statusRoute, status('failed', { Failure: { Service: '', Cause, TaskIDs: [] } }));
+  const { code, err } = await deploy('');
+  expect([code, err]).toEqual([1, expect.stringContaining(`release 2 of shop failed: ${Cause}`)]);
+});
+
 test('passes over a directory of the PATH that it cannot search', async () => {
   // A link to itself fails for root too, as another user's directory does for the others.
   const loop = join(daemon.folder, 'loop');
