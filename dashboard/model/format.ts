@@ -22,7 +22,7 @@ export function cpus(nanoCpus: number): string {
 export function bytes(value: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
   const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, value)) / 10));
-  return `${number(Math.round((value / 1024 ** power) * 10) / 10)} ${units[power]}`;
+  return `${Math.round((value / 1024 ** power) * 10) / 10} ${units[power]}`;
 }
 
 export function ago(elapsedMs: number): string {

@@ -35,11 +35,10 @@ export function dashboardSteps(cluster: Cluster): void {
       .waitFor();
 
     await expectUsage(cluster, 'kiosk', 2);
-    // The two tasks use about 1 MiB, so the figure can be 936 KiB, 1,012 KiB or 1.1 MiB.
     const memory = page.getByRole('figure').filter({ hasText: 'Memory' });
     await expect
       .poll(() => memory.innerText(), { timeout: 30_000, interval: 250 })
-      .toMatch(/^Memory\s+[1-9](,\d{3})?[\d.]* [KM]iB\s/);
+      .toMatch(/^Memory\s+[1-9][\d.]* [KM]iB\s/);
 
     // The update delay holds the rollout after its first task.
     await host.mustDocker('service', 'update', '-d', '--env-add', 'SAY=2', 'kiosk');

@@ -98,7 +98,7 @@ export function operateSteps(cluster: Cluster): void {
       const history: History = await (await loaded).json();
       expect(history.MemoryBytes.filter(Boolean)).not.toEqual([]);
       expect(history.Marks).not.toEqual([]);
-      await page.getByText(/^average [1-9](,\d{3})?[\d.]* [KM]iB, peak/).waitFor();
+      await page.getByText(/^average [1-9][\d.]* [KM]iB, peak/).waitFor();
       await expectAccessibleAndFitting();
     });
 

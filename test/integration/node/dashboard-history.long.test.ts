@@ -27,11 +27,11 @@ test("a node's charts show the time before a restart and before the page was ope
   await dashboard.logIn('monitor');
   await follow(page, 'Nodes', 'one');
   await chart('Memory')
-    .getByText(/peak [\d,.]+ [MG]iB/)
+    .getByText(/peak [\d.]+ [MG]iB/)
     .waitFor();
   await card('Resources').getByText('0.5 reserved').waitFor();
   await card('Resources')
-    .getByText(/^[\d,.]+( \w+)? of [\d,.]+ [MG]iB$/)
+    .getByText(/^[\d.]+( \w+)? of [\d.]+ [MG]iB$/)
     .first()
     .waitFor();
   await expectAccessibleAndFitting();

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { number } from '../../../dashboard/model/format.ts';
+import { bytes, number } from '../../../dashboard/model/format.ts';
 
 test('figures are rounded, but not to zero', () => {
   expect([0, 0.005_880_459_77, 0.126, 1234.567].map(number)).toEqual([
@@ -9,4 +9,9 @@ test('figures are rounded, but not to zero', () => {
     '0.13',
     '1,234.6',
   ]);
+});
+
+test('a size has at most one decimal and, as in the CLI, no thousands separator', () => {
+  const sizes = [0, 936, 1012, 1126].map((kibibytes) => bytes(kibibytes * 1024));
+  expect(sizes).toEqual(['0 B', '936 KiB', '1012 KiB', '1.1 MiB']);
 });
