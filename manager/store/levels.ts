@@ -44,6 +44,11 @@ const levels: readonly Level[] = [
     story:
       'The machine that holds a node; the ports on which hosts listen; a host process that takes the memory; what a backup holds, and whether it is read back; steps of cluster time; suspect and impaired nodes.',
   },
+  {
+    level: 6,
+    release: '0.6.0',
+    story: 'An image that is pinned after its tasks have started.',
+  },
 ];
 
 /** The level that introduced each feature. Code gates a feature by its name here, never by a number. */
