@@ -11,11 +11,22 @@ type Options = Pick<Node.SpawnOptions, 'cwd' | 'env' | 'signal' | 'timeout' | 'k
 interface RunOptions extends Options {
   /** The program is killed if it prints more bytes. The default is 1 MiB. */
   readonly maxBuffer?: number;
+  /** Lines of text. The program can open them as `/dev/stdin`, and they end with one newline. */
   readonly input?: string | undefined;
 }
 
 /** `code` is the exit code, or an errno such as `ENOENT` if the program did not start. */
 export type ProgramFailure = Node.ExecFileException;
+
+/**
+ * Node.js gives a child a socket as standard input, which `wg` cannot open as `/dev/stdin`, and nftables 1.0.9 refuses. A here-document
+ * is a pipe or a file. Unlike a pipeline, it lets the program keep the child's pid, so that a timeout kills it.
+ */
+const withInput = `command -v "$1" >/dev/null || exit 127
+shoal_input=$(command -p cat) || exit
+exec "$@" <<END
+$shoal_input
+END`;
 
 /** Runs a program to its end. @throws ProgramFailure unless it exits with 0 */
 export function runProgram(
@@ -23,8 +34,11 @@ export function runProgram(
   args: readonly string[],
   { input, ...options }: RunOptions = {},
 ): Promise<CommandResult> {
+  const file = input ? '/bin/sh' : program;
+  const words = input ? ['-c', withInput, 'sh', program, ...args] : args;
   return new Promise((resolve, reject) => {
-    const child = node().execFile(program, args, options, (error, stdout, stderr) => {
+    const child = node().execFile(file, words, options, (error, stdout, stderr) => {
+      if (input && error?.code === 127 && stderr === '') error.code = 'ENOENT';
       if (error === null) resolve({ exitCode: 0, stdout, stderr });
       else reject(Object.assign(error, { stdout, stderr }));
     });

@@ -21,10 +21,8 @@ export interface Command {
   readonly program: Program;
   /** The program's arguments, passed verbatim: no shell parses them. */
   readonly args: readonly string[];
-  /** Standard input. */
+  /** Lines for standard input, which is never a socket. */
   readonly input?: string;
-  /** Makes standard input a pipe. Otherwise it may be a socket, which the program cannot open as `/dev/stdin`. */
-  readonly needsPipe?: boolean;
 }
 
 export interface CommandResult {

@@ -141,7 +141,7 @@ export class WireGuardDevices {
   /** Ubuntu's AppArmor profile lets `wg` open no file outside /etc/wireguard, but it allows a pipe. */
   async #setKey({ privateKey }: WireGuardKey, signal: AbortSignal): Promise<void> {
     const args = ['set', this.#device, 'private-key', '/dev/stdin'];
-    const command = { program: 'wg', args, input: privateKey, needsPipe: true } as const;
+    const command = { program: 'wg', args, input: privateKey } as const;
     const { exitCode, stderr } = await this.#commands.run(command, signal);
     if (exitCode !== 0) throw commandError('wg', stderr);
   }

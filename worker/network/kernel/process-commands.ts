@@ -47,8 +47,7 @@ export class ProcessCommands implements Commands {
   }
 
   async #run(command: Command, signal: AbortSignal): Promise<CommandResult> {
-    const pipe = command.needsPipe === true ? ['sh', '-c', 'cat | "$@"', 'sh'] : [];
-    const [file = '', ...args] = [...this.#prefix, ...pipe, command.program, ...command.args];
+    const [file = '', ...args] = [...this.#prefix, command.program, ...command.args];
     const options = {
       env: this.#env,
       input: command.input ?? '',
