@@ -10,6 +10,7 @@ import { NodeFloatingHost } from '../../worker/floating/host/node-floating-host.
 import { Bridges } from '../../worker/network/bridges.ts';
 import { WireGuardDevices } from '../../worker/network/encryption/wireguard-devices.ts';
 import { FirewallTools } from '../../worker/network/firewall/firewall-tools.ts';
+import { PlainFirewall } from '../../worker/network/firewall/plain-firewall.ts';
 import { removeKernelState } from '../../worker/network/kernel-removal.ts';
 import { KernelTools } from '../../worker/network/kernel-tools.ts';
 import { probeOverlay } from '../../worker/network/probe.ts';
@@ -106,6 +107,7 @@ async function closeFirewall({ commands, log }: SweepParts, signal: AbortSignal)
   try {
     await tools.writeUfw(undefined, signal);
     await tools.writeFirewalld(undefined, signal);
+    await new PlainFirewall(commands).write(undefined, signal);
   } catch (error) {
     if (!isShoalError(error) || signal.aborted) throw error;
     log.at('warn', "cannot remove Shoal's rules from the host firewall", { error });

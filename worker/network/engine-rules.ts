@@ -39,11 +39,12 @@ export class EngineRules {
     return this.#areFlushed;
   }
 
-  /** Checks the rules that a firewall reload or the engine removes, with one command. */
+  /** Checks the rules that a firewall reload or the engine removes. */
   async areLost(signal: AbortSignal): Promise<boolean> {
     const { tools } = this.#parts;
+    // The host's firewall follows this listing, with either backend.
+    const listing = await tools.iptables(['-S'], signal);
     if (!this.#isNftables) {
-      const listing = await tools.iptables(['-S'], signal);
       if (jumpsToEngine(listing)) this.#areFlushed = false;
       return acceptRuleCalls(listing).length > 0;
     }

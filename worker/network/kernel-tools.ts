@@ -15,14 +15,20 @@ import { readCounters, readTable, type TableListing } from '../dataplane/kernel/
 import { nftTable } from '../dataplane/kernel/nft-table.ts';
 import { trustRuleListing } from '../dataplane/kernel/trust-rule.ts';
 
+/** Gets the listings that were read for another purpose. */
+export interface ListingObserver {
+  /** Called with each output of `iptables -S`. */
+  iptablesListed(listing: string): void;
+  tableListed(table: TableListing | undefined): void;
+}
+
 /** Typed calls of `ip`, `bridge`, `nft`, `iptables` and `sysctl`. Each throws a `ShoalError` with the program's message when it fails. */
 export class KernelTools {
   readonly #commands: Commands;
-  readonly #iptablesListed: ((listing: string) => void) | undefined;
+  readonly #observer: ListingObserver | undefined;
 
-  /** @param iptablesListed called with each output of `iptables -S` */
-  constructor(commands: Commands, iptablesListed?: (listing: string) => void) {
-    this.#iptablesListed = iptablesListed;
+  constructor(commands: Commands, observer?: ListingObserver) {
+    this.#observer = observer;
     this.#commands = commands;
   }
 
@@ -64,9 +70,11 @@ export class KernelTools {
   async table(signal: AbortSignal): Promise<TableListing | undefined> {
     const args = ['-j', 'list', 'table', ...nftTable.split(' ')];
     const { exitCode, stdout, stderr } = await this.#commands.run({ program: 'nft', args }, signal);
-    if (exitCode === 0) return readTable(stdout);
-    if (stderr.includes('No such file or directory')) return undefined;
-    throw commandError('nft', stderr);
+    if (exitCode !== 0 && !stderr.includes('No such file or directory'))
+      throw commandError('nft', stderr);
+    const table = exitCode === 0 ? readTable(stdout) : undefined;
+    this.#observer?.tableListed(table);
+    return table;
   }
 
   /** Lists the table of the engine's nftables backend. Returns undefined when it does not exist. */
@@ -107,7 +115,7 @@ export class KernelTools {
 
   async iptables(args: readonly string[], signal: AbortSignal): Promise<string> {
     const output = await this.output('iptables', ['-w', '5', ...args], signal);
-    if (args.join(' ') === '-S') this.#iptablesListed?.(output);
+    if (args.join(' ') === '-S') this.#observer?.iptablesListed(output);
     return output;
   }
 

@@ -120,11 +120,11 @@ export class NodeNetworks implements NetworkSink {
 
   constructor(parts: NodeNetworksParts) {
     const { nodeId, engine, commands, clock, log } = parts;
-    const tools = new KernelTools(commands, (listing) => this.#firewall.iptablesListed(listing));
     const countRepairs = repairCounter(parts.metrics ?? noMetrics);
     this.#parts = parts;
     this.#countRepairs = countRepairs;
     this.#firewall = this.#newFirewall();
+    const tools = new KernelTools(commands, this.#firewall);
     this.standbyLinks = this.#newStandbyLinks();
     this.#bridges = new Bridges(engine, nodeId, (network) => parts.guard.refusal(network));
     this.#bridgeReconciler = new BridgeReconciler({
@@ -285,7 +285,7 @@ export class NodeNetworks implements NetworkSink {
     group.spawn('tunnel test', (inner) => this.#tunnelTest.run(inner));
     group.spawn('network reconciliation', (inner) => this.#keepReconciling(inner));
     const check = { ...this.#parts, kernel: this.#kernel, failed: this.#repairLater.bind(this) };
-    group.spawn('rules check', (inner) => keepRules(check, inner));
+    group.spawn('rules check', (inner) => keepRules(check, this.#firewall, inner));
     group.spawn('host firewall', (inner) => this.#firewall.run(inner));
     const { hostFiles: files, clock, commands } = this.#parts;
     if (files !== undefined) {

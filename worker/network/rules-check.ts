@@ -1,6 +1,7 @@
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { pollDelayMs } from '../../common/run/poll-delay.ts';
 import { needsKernelState } from '../dataplane/kernel/node-plan.ts';
+import type { HostFirewall } from './firewall/host-firewall.ts';
 import type { KernelState } from './kernel-state.ts';
 import { networkRulesCheckMs } from './limits.ts';
 import { RuleMonitors, type RuleMonitorsParts } from './rule-monitors.ts';
@@ -14,7 +15,11 @@ interface RulesCheckParts extends RuleMonitorsParts {
  * Restores lost rules until `signal` aborts. A notification only leads to a check, which writes
  * nothing unless a rule is missing, so the node's own writes cause no loop.
  */
-export async function keepRules(parts: RulesCheckParts, signal: AbortSignal): Promise<void> {
+export async function keepRules(
+  parts: RulesCheckParts,
+  firewall: Pick<HostFirewall, 'rulesChanged'>,
+  signal: AbortSignal,
+): Promise<void> {
   const { clock, kernel, failed } = parts;
   const monitors = new RuleMonitors(parts);
   let isMonitoring = false;
@@ -25,7 +30,10 @@ export async function keepRules(parts: RulesCheckParts, signal: AbortSignal): Pr
     if (!isMonitoring) group.spawn('rule monitors', (inner) => monitors.run(inner));
     isMonitoring = true;
     try {
-      if (!(await kernel.hasLostRules(monitors.take(), signal))) continue;
+      const suspects = monitors.take();
+      const areLost = await kernel.hasLostRules(suspects, signal);
+      if (suspects === 'all') firewall.rulesChanged();
+      if (!areLost) continue;
       await kernel.sync(signal);
     } catch (error) {
       failed(error, signal);

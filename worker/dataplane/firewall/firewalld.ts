@@ -5,7 +5,8 @@ import {
   tunnelDevice,
   wireGuardPrefix,
 } from '../../../common/pure/data-plane.ts';
-import { listsPort, type Openings, type OpenPort } from './openings.ts';
+import { listsPort } from '../../../common/pure/input-rules.ts';
+import type { Openings, OpenPort } from './openings.ts';
 
 /** Shoal's nftables table limits what these devices may reach. */
 const devices = [tunnelDevice, routedBridgePrefix, wireGuardPrefix].map((prefix) => `${prefix}+`);

@@ -1,3 +1,12 @@
+import {
+  dnsPort,
+  peerPort,
+  routedBridgePrefix,
+  standbyPorts,
+  tunnelDevice,
+  tunnelTestPort,
+  wireGuardPrefix,
+} from '../../../common/pure/data-plane.ts';
 import type { EndpointSet } from '../../../proto/gen/dispatcher.ts';
 import type { PortFailure, ProxyHttp } from '../../../proto/gen/node.ts';
 import { httpListenPorts } from '../http/listen-ports.ts';
@@ -48,10 +57,25 @@ function isExternal(address: string): boolean {
   return /^[\d.:a-f]+$/i.test(address) && !address.startsWith('127.') && address !== '::1';
 }
 
-/** True when `list`, such as `80,8000:8010` or `8000-8010`, contains `port`. */
-export function listsPort(list: string, port: number): boolean {
-  return list.split(',').some((range) => {
-    const [first = NaN, last = first] = range.split(/[:-]/).map(Number);
-    return first <= port && port <= last;
-  });
+/** A port, or the first and last of a range, that must be open on devices of Shoal. */
+interface DevicePort {
+  /** A name, or a prefix and `*`. */
+  readonly device: string;
+  readonly protocol: 'tcp' | 'udp';
+  readonly ports: readonly number[];
+  /** Only for packets whose destination Shoal has translated. */
+  readonly isTranslated?: boolean;
+}
+
+/** DNS, the reports and echoes of peers, and VXLAN and DRBD inside WireGuard. Shoal's nftables table has checked their addresses. */
+export function devicePorts({ dataPathPort }: Openings): DevicePort[] {
+  const [bridges, wireGuard] = [`${routedBridgePrefix}*`, `${wireGuardPrefix}*`];
+  return [
+    { device: bridges, protocol: 'udp', ports: [dnsPort], isTranslated: true },
+    { device: bridges, protocol: 'tcp', ports: [dnsPort], isTranslated: true },
+    { device: tunnelDevice, protocol: 'udp', ports: [peerPort] },
+    { device: `${tunnelDevice}*`, protocol: 'udp', ports: [tunnelTestPort] },
+    { device: wireGuard, protocol: 'udp', ports: [dataPathPort] },
+    { device: wireGuard, protocol: 'tcp', ports: [standbyPorts.first, standbyPorts.last] },
+  ];
 }

@@ -1,17 +1,10 @@
 // Under ufw, Shoal keeps an iptables chain that INPUT enters after the operator's rules and before ufw's default policy. ufw leaves
 // other chains alone when it reloads. Forwarded traffic needs nothing, because DOCKER-USER comes before ufw's chains.
 import { AddressRanges } from '../../../common/pure/address-ranges.ts';
-import {
-  dnsPort,
-  peerPort,
-  routedBridgePrefix,
-  standbyPorts,
-  taskBridgePrefixes,
-  tunnelDevice,
-  tunnelTestPort,
-  wireGuardPrefix,
-} from '../../../common/pure/data-plane.ts';
-import { listsPort, type Openings, type OpenPort } from './openings.ts';
+import { taskBridgePrefixes } from '../../../common/pure/data-plane.ts';
+import { listsPort } from '../../../common/pure/input-rules.ts';
+import { chainCalls, chainRemovals, deviceRules, portMatch } from './iptables-chain.ts';
+import type { Openings, OpenPort } from './openings.ts';
 
 const chain = 'SHOAL-INPUT';
 const jump = `-A INPUT -j ${chain}`;
@@ -41,10 +34,8 @@ export function ufwCalls(
   const lines = ufwLines(listing);
   const input = lines.filter((line) => line.startsWith('-A INPUT '));
   const ufwIndex = input.findIndex((line) => /^-A INPUT -j ufw6?-before-input$/.test(line));
-  const hasChain = lines.includes(`-N ${chain}`);
   const unhook = input.includes(jump) ? [`-D INPUT -j ${chain}`] : [];
-  if (openings === undefined)
-    return hasChain ? [...unhook, `-F ${chain}`, `-X ${chain}`].map(words) : [];
+  if (openings === undefined) return chainRemovals(lines, chain);
   if (ufwIndex < 0 || !isUfwActive(listing)) return [];
   const both = [...lines, ...ufwLines(otherListing)];
   const isIpv6 = input[ufwIndex]?.includes('ufw6') === true;
@@ -57,31 +48,10 @@ export function ufwCalls(
       : [...deviceRules(openings), ...vrrpRules(openings), ...redirectRules(both, openings)]),
     ...ports.map(portRule),
   ];
-  const wanted = new Set(rules.map((rule) => `${chain} ${rule} -j ACCEPT`));
-  const own = lines.filter((line) => line.startsWith(`-A ${chain} `));
-  // iptables prints the protocol's name where /etc/protocols has it.
-  const actual = new Set(own.map((line) => line.slice('-A '.length).replace('-p vrrp', '-p 112')));
   const position = input.filter((line) => line !== jump).indexOf(input[ufwIndex] ?? '') + 2;
-  return [
-    ...(hasChain ? [] : [`-N ${chain}`]),
-    ...[...wanted.difference(actual)].map((rule) => `-A ${rule}`),
-    ...[...actual.difference(wanted)].map((rule) => `-D ${rule}`),
-    ...(input.indexOf(jump) > ufwIndex ? [] : [...unhook, `-I INPUT ${position} -j ${chain}`]),
-  ].map(words);
-}
-
-/** DNS, the reports and echoes of peers, and VXLAN and DRBD inside WireGuard. Shoal's nftables table has checked their addresses. */
-function deviceRules({ dataPathPort }: Openings): string[] {
-  return [
-    ...['udp', 'tcp'].map(
-      (protocol) =>
-        `-i ${routedBridgePrefix}+ ${match(protocol, dnsPort)} -m conntrack --ctstate DNAT`,
-    ),
-    `-i ${tunnelDevice} ${match('udp', peerPort)}`,
-    `-i ${tunnelDevice}+ ${match('udp', tunnelTestPort)}`,
-    `-i ${wireGuardPrefix}+ ${match('udp', dataPathPort)}`,
-    `-i ${wireGuardPrefix}+ ${match('tcp', `${standbyPorts.first}:${standbyPorts.last}`)}`,
-  ];
+  const hook =
+    input.indexOf(jump) > ufwIndex ? [] : [...unhook, `-I INPUT ${position} -j ${chain}`];
+  return [...chainCalls(lines, chain, rules), ...hook.map((call) => call.split(' '))];
 }
 
 /**
@@ -105,7 +75,7 @@ function redirectRules(lines: readonly string[], { ports, ownAddresses = [] }: O
     .filter((one) => one.protocol === 'tcp' && hasRule(lines, one) && admitsNode(one.port))
     .flatMap(({ port }) =>
       taskBridgePrefixes.map(
-        (prefix) => `-i ${prefix}+ ${match('tcp', port)} -m conntrack --ctstate DNAT`,
+        (prefix) => `-i ${prefix}+ ${portMatch('tcp', port)} -m conntrack --ctstate DNAT`,
       ),
     );
 }
@@ -116,11 +86,7 @@ function vrrpRules({ vrrpPeers = [] }: Openings): string[] {
 
 function portRule({ port, protocol, address }: OpenPort): string {
   const destination = address === '' ? '' : `-d ${address}/${address.includes(':') ? 128 : 32} `;
-  return `${destination}${match(protocol, port)}`;
-}
-
-function match(protocol: string, port: number | string): string {
-  return `-p ${protocol} -m ${protocol} --dport ${port}`;
+  return `${destination}${portMatch(protocol, port)}`;
 }
 
 /** True when a rule of the operator names the port. That rule may allow only some clients. */
@@ -129,8 +95,4 @@ function hasRule(lines: readonly string[], { port, protocol }: OpenPort): boolea
     const [, named, list = ''] = / -p (\w+) .*--dports? (\S+)/.exec(line) ?? [];
     return !line.startsWith(`-A ${chain} `) && named === protocol && listsPort(list, port);
   });
-}
-
-function words(line: string): string[] {
-  return line.split(' ');
 }

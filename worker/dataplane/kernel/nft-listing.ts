@@ -17,6 +17,8 @@ export interface TableListing {
   /** False when a set, chain or rule is missing or foreign: the table must be replaced. */
   readonly isIntact: boolean;
   readonly entries: readonly Entry[];
+  /** The packet count of each chain that has a counter. */
+  readonly counts: ReadonlyMap<string, number>;
 }
 
 /** Reads the output of `nft -j list table`. */
@@ -44,6 +46,7 @@ export function readTable(output: string): TableListing {
       })),
       ...collections.flatMap(elementsOf),
     ],
+    counts: new Map(ofKind('rule').flatMap(countsOf)),
   };
 }
 
@@ -55,6 +58,11 @@ export function readCounters(output: string): Map<string, number> {
   return new Map(
     elements.map((one) => [textOf(one), Number(textAt(one, 'elem', 'counter', 'packets'))]),
   );
+}
+
+function countsOf(rule: unknown): [string, number][] {
+  const packets = textAt(listAt(rule, 'expr').at(-1), 'counter', 'packets');
+  return packets === '' ? [] : [[textAt(rule, 'chain'), Number(packets)]];
 }
 
 function elementsOf(listed: unknown): Entry[] {

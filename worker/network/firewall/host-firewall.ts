@@ -4,11 +4,15 @@ import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { pollDelayMs } from '../../../common/run/poll-delay.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
+import { DnsLosses } from '../../dataplane/firewall/dns-losses.ts';
 import type { Openings } from '../../dataplane/firewall/openings.ts';
 import { isUfwActive, ufwLines } from '../../dataplane/firewall/ufw.ts';
+import type { TableListing } from '../../dataplane/kernel/nft-listing.ts';
 import type { HostFiles } from '../host-files.ts';
+import { KernelTools, type ListingObserver } from '../kernel-tools.ts';
 import { networkRulesCheckMs } from '../limits.ts';
 import { FirewallTools, strictError } from './firewall-tools.ts';
+import { PlainFirewall } from './plain-firewall.ts';
 
 /** systemd creates this link each time the unit starts, and removes it when the unit stops. */
 const firewalldUnit = '/run/systemd/units/invocation:firewalld.service';
@@ -25,6 +29,9 @@ const retryMsMax = 300_000;
 const attemptsWhileStarting = 6;
 /** Failed attempts before the node warns. One fails whenever it meets a reload. */
 const attemptsBeforeWarning = 2;
+
+const plainRules = "the host's firewall";
+type Firewall = 'ufw' | 'firewalld' | typeof plainRules;
 
 interface HostFirewallParts {
   readonly commands: Commands;
@@ -45,37 +52,58 @@ interface Written {
   readonly warning: string;
 }
 
-/** Keeps Shoal's openings in ufw and firewalld. It starts processes only when the openings or the firewall have changed, or to retry. */
-export class HostFirewall {
+/** Keeps Shoal's openings in ufw, firewalld and plain rules. It starts processes only when the openings or the firewall have changed, or to retry. */
+export class HostFirewall implements ListingObserver {
   readonly #parts: HostFirewallParts;
   readonly #tools: FirewallTools;
+  readonly #plain: PlainFirewall;
+  readonly #dns = new DnsLosses();
   readonly #changed = new Wakeup();
-  readonly #written = new Map<'ufw' | 'firewalld', Written>();
+  readonly #written = new Map<Firewall, Written>();
   #ufwStamp = '';
 
   constructor(parts: HostFirewallParts) {
     this.#parts = parts;
     this.#tools = new FirewallTools(parts.commands);
+    this.#plain = new PlainFirewall(parts.commands);
   }
 
   get warnings(): string[] {
-    return [...this.#written.values()].flatMap(({ warning }) => warning || []);
+    const failures = [...this.#written.values()].flatMap(({ warning }) => warning || []);
+    return [...this.#dns.warnings, ...failures, ...this.#plain.warnings];
   }
 
   openingsChanged(): void {
     this.#changed.notify();
   }
 
-  /** Takes the output of an `iptables -S` that ran for another purpose. */
+  /** Call this when an nftables rule may have changed. */
+  rulesChanged(): void {
+    this.#plain.mayHaveChanged();
+    this.#changed.notify();
+  }
+
+  tableListed(table: TableListing | undefined): void {
+    this.#dns.note(table?.counts ?? new Map());
+    if (!table?.entries.some(({ collection }) => collection === 'dns')) this.#dns.forget();
+    // The kernel's monitor does not report a chain's new policy.
+    if (this.#dns.warnings.length > 0) this.#plain.mayHaveChanged();
+  }
+
   iptablesListed(listing: string): void {
     const stamp = isUfwActive(listing) ? ufwLines(listing).join('\n') : '';
-    if (stamp !== this.#ufwStamp) this.#changed.notify();
+    const plainStamp = this.#plain.stamp;
+    this.#plain.iptablesListed(listing);
+    if (stamp !== this.#ufwStamp || plainStamp !== this.#plain.stamp) this.#changed.notify();
     this.#ufwStamp = stamp;
   }
 
   /** Waits until each firewall has had its first write, so that the node's first containers start with a working network. */
   async whenOpened(signal: AbortSignal): Promise<void> {
     const isDue = (): boolean =>
+      (this.#plain.stamp !== '' &&
+        this.#parts.openings() !== undefined &&
+        !this.#written.has(plainRules)) ||
       (this.#ufwStamp !== '' && !this.#written.has('ufw')) ||
       (this.#firewalldStamps().join('') !== '' && !this.#written.has('firewalld'));
     const { clock } = this.#parts;
@@ -94,6 +122,10 @@ export class HostFirewall {
       const openings = this.#parts.openings();
       if (openings === undefined) continue;
       const wanted = JSON.stringify(openings);
+      if (this.#plain.stamp !== '')
+        await this.#write(plainRules, wanted + this.#plain.stamp, signal, () =>
+          this.#writePlain(openings, signal),
+        );
       const ufwStamp = this.#ufwStamp && this.#ufwStamp + (files?.stamp(ufwIpv6Rules) ?? '');
       if (ufwStamp === '') this.#written.delete('ufw');
       else
@@ -117,13 +149,22 @@ export class HostFirewall {
     }
   }
 
+  /** While DNS packets are lost, each run reads their counts, which makes the next run due. */
+  async #writePlain(openings: Openings, signal: AbortSignal): Promise<true> {
+    const isRepaired = await this.#plain.write(openings, signal);
+    if (isRepaired || this.#dns.warnings.length > 0)
+      await new KernelTools(this.#parts.commands, this).table(signal);
+    if (isRepaired) this.#dns.forget();
+    return true;
+  }
+
   #firewalldStamps(): string[] {
     return firewalldFiles.map((path) => this.#parts.files?.stamp(path) ?? '');
   }
 
   /** @param write returns false when it should run again later */
   async #write(
-    firewall: 'ufw' | 'firewalld',
+    firewall: Firewall,
     stamp: string,
     signal: AbortSignal,
     write: () => Promise<boolean>,

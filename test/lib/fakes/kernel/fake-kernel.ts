@@ -103,7 +103,7 @@ export class FakeKernel implements Commands {
     if (program === 'sysctl') return this.#sysctl(args);
     if (program === 'wg') return this.wireGuard.run(args, input);
     if (program === 'setsid') return this.wireGuard.start(args.at(-1) ?? '');
-    if (program !== 'nft') return '';
+    if (program !== 'nft' || args.includes('chains')) return '';
     if (args.includes('docker-bridges')) {
       if (this.engineTable === undefined) throw new Refusal('No such file or directory');
       return this.engineTable;
