@@ -13,6 +13,8 @@ import { runCommand, type CommandResult, type DockerClient } from './clients.ts'
 const answerLimitMs = 120_000;
 /** Path of the `shoal` launcher in this checkout. */
 export const shoalProgram: string = resolve(import.meta.dirname, '..', '..', '..', 'cli', 'shoal');
+/** Programs that imitate the faults of other distributions' versions. */
+const wrappers = resolve(import.meta.dirname, '..', '..', 'testdata', 'programs');
 
 /** A real `shoal daemon` in the namespaces of a private engine. */
 export class ShoalNode implements AsyncDisposable {
@@ -100,7 +102,13 @@ export class ShoalNode implements AsyncDisposable {
     };
     const log = openSync(this.logPath, 'a');
     const args = [...prefix, this.program, 'daemon', ...Object.entries(flags).flat()];
-    const child = spawn(program, args, { stdio: ['ignore', log, log] });
+    // Releases before 0.6.0 fail with the wrappers, and a benchmark would measure them.
+    const isWrapped = this.program === shoalProgram && process.env['SHOAL_BENCH'] === undefined;
+    const env = {
+      ...process.env,
+      ...(isWrapped && { PATH: `${wrappers}:${process.env['PATH']}` }),
+    };
+    const child = spawn(program, args, { env, stdio: ['ignore', log, log] });
     closeSync(log);
     return child;
   }
