@@ -13,6 +13,7 @@ import { copySteps } from './smoke/copy-steps.ts';
 import { dashboardSteps } from './smoke/dashboard-steps.ts';
 import { doctorSteps } from './smoke/doctor-steps.ts';
 import { explainSteps } from './smoke/explain-steps.ts';
+import { firewallSteps } from './smoke/firewall-steps.ts';
 import { imageSteps } from './smoke/image-steps.ts';
 import { jobSteps } from './smoke/job-steps.ts';
 import { leaveSteps } from './smoke/leave-steps.ts';
@@ -45,6 +46,9 @@ describe('a stack', () => {
 });
 describe('service names', () => {
   nameSteps(cluster);
+});
+describe('a firewall of plain rules', () => {
+  firewallSteps(cluster);
 });
 describe('a release', () => {
   releaseSteps(cluster);
