@@ -11,6 +11,7 @@ export type Program =
   | 'nft'
   | 'nsenter'
   | 'setsid'
+  | 'sh'
   | 'ss'
   | 'sysctl'
   | 'unshare'

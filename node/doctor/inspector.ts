@@ -7,6 +7,7 @@ import type { ImageStore } from '../../common/ports/image-store.ts';
 import type { Net } from '../../common/ports/net.ts';
 import { routedBridgePrefix, tunnelDevice, wireGuardPrefix } from '../../common/pure/data-plane.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
+import { readVersions, versionsScript } from '../../common/pure/host-programs.ts';
 import { addressOfPlace } from '../../common/pure/node-address.ts';
 import { isSnapEngine } from '../../common/pure/snap-engine.ts';
 import {
@@ -40,6 +41,8 @@ const dialMs = 2500;
 const lateDiskMs = 500;
 
 const optionalPrograms: readonly Program[] = ['conntrack', 'nsenter'];
+/** On a slow host, starting each program must not take the time of the other parts. */
+const idleVersionsScript = `renice 19 $$ >/dev/null\n${versionsScript}`;
 
 export interface InspectorParts {
   readonly commands: Commands;
@@ -81,7 +84,7 @@ export class Inspector {
     const part = <Value>(work: (inner: AbortSignal) => Promise<Value>): Promise<Attempt<Value>> =>
       attempt({ clock, durationMs: inspectionPartMs, signal }, work);
     const asked = part((inner) => engine.info(inner));
-    const [dials, kernel, info, ownDisk, storage, firewall, dataPlane, held, conntrack] =
+    const [dials, kernel, info, ownDisk, storage, firewall, dataPlane, held, conntrack, versions] =
       await Promise.all([
         Promise.all(request.dial.map((address) => this.#dial(address, signal))),
         part((inner) => this.#kernel(inner)),
@@ -92,6 +95,7 @@ export class Inspector {
         part(auditDataPlane),
         part((inner) => this.#isHeld(request.vxlanPort, inner)),
         part((inner) => this.#conntrack(inner)),
+        part((inner) => this.#tools.output('sh', ['-c', idleVersionsScript], inner)),
       ]);
     return newHostFacts({
       ...status(),
@@ -112,6 +116,7 @@ export class Inspector {
       vxlanPortHeld: held.value === true,
       tracesTraffic: true,
       conntrack: conntrack.value,
+      versions: readVersions(versions.value ?? ''),
       unitMemory: this.#parts.memory?.units() ?? [],
       receivedAtMs,
       answeredAtMs: clock.wallMs(),

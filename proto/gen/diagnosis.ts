@@ -1,5 +1,5 @@
 // Generated from proto/diagnosis.proto by `npm run generate`: change that, not this.
-import { type Draft, noItems, Reader, Writer } from './wire.ts';
+import { type Draft, noEntries, noItems, Reader, Writer } from './wire.ts';
 
 /** In the order in which a packet passes them. */
 export const TraceStage = {
@@ -135,6 +135,8 @@ export interface HostFacts {
   /** Empty where memory cannot be protected: without systemd, or without the memory controller of cgroup v2. */
   readonly unitMemory: readonly UnitMemory[];
   readonly engineFromSnap: boolean;
+  /** The installed versions of the host's programs, by Debian package. Empty before 0.6.0, and when they were not read in time. */
+  readonly versions: ReadonlyMap<string, string>;
   /** The program or the kernel module whose absence `overlay_error` reports. */
   readonly overlayProgram: string;
   readonly overlayModule: string;
@@ -170,6 +172,7 @@ export function newHostFacts(fields: Partial<HostFacts> = {}): HostFacts {
     imageStore: fields.imageStore ?? '',
     unitMemory: fields.unitMemory ?? noItems,
     engineFromSnap: fields.engineFromSnap ?? false,
+    versions: fields.versions ?? noEntries,
     overlayProgram: fields.overlayProgram ?? '',
     overlayModule: fields.overlayModule ?? '',
     kernelWithoutDrbd: fields.kernelWithoutDrbd ?? '',
@@ -245,13 +248,14 @@ export function writeHostFacts(writer: Writer, value: HostFacts): void {
     writer.finish(mark);
   }
   if (value.engineFromSnap) writer.bool(1200, value.engineFromSnap);
+  writer.stringMap(1210, value.versions);
   if (value.overlayProgram !== '') writer.string(2242, value.overlayProgram);
   if (value.overlayModule !== '') writer.string(2250, value.overlayModule);
   if (value.kernelWithoutDrbd !== '') writer.string(2682, value.kernelWithoutDrbd);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const hostFactsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 44, 45, 46, 140, 150, 280, 281, 335];
+const hostFactsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 44, 45, 46, 140, 150, 151, 280, 281, 335];
 
 export function readHostFacts(reader: Reader): HostFacts {
   const value: Draft<HostFacts> = {
@@ -278,6 +282,7 @@ export function readHostFacts(reader: Reader): HostFacts {
     imageStore: '',
     unitMemory: noItems,
     engineFromSnap: false,
+    versions: noEntries,
     overlayProgram: '',
     overlayModule: '',
     kernelWithoutDrbd: '',
@@ -378,6 +383,9 @@ export function readHostFacts(reader: Reader): HostFacts {
       }
       case 1200:
         value.engineFromSnap = reader.bool('engineFromSnap');
+        break;
+      case 1210:
+        value.versions = reader.stringEntry('versions', value.versions);
         break;
       case 2242:
         value.overlayProgram = reader.string('overlayProgram');

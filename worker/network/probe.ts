@@ -1,6 +1,7 @@
 import type { Commands } from '../../common/ports/commands.ts';
 import { tunnelDevice } from '../../common/pure/data-plane.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { oldPackages, readVersions } from '../../common/pure/host-programs.ts';
 import { emptyTableLines, nftLines } from '../dataplane/kernel/nft-script.ts';
 import { samplePickers } from '../dataplane/kernel/nft-table.ts';
 import { commandError, KernelTools } from './kernel-tools.ts';
@@ -56,7 +57,12 @@ async function probeNftables(commands: Commands, signal: AbortSignal): Promise<v
   );
   const input = `${[...emptyTableLines('probe'), ...pickers].join('\n')}\n`;
   const result = await commands.run({ program: 'nft', args: ['-c', '-f', '-'], input }, signal);
-  if (result.exitCode !== 0) throw commandError('nft', result.stderr);
+  if (result.exitCode === 0) return;
+  const { stdout } = await commands.run({ program: 'nft', args: ['--version'] }, signal);
+  const [old] = oldPackages(readVersions(stdout));
+  throw old
+    ? new ShoalError('failedPrecondition', old.problem)
+    : commandError('nft', result.stderr);
 }
 
 async function probeBridgeNetfilter(tools: KernelTools, signal: AbortSignal): Promise<void> {

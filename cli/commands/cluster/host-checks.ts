@@ -1,4 +1,5 @@
 import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { oldPackages } from '../../../common/pure/host-programs.ts';
 import { snapEngine } from '../../../common/pure/snap-engine.ts';
 import { printable } from '../../render/text.ts';
 import type { Member } from './membership.ts';
@@ -43,6 +44,10 @@ export function hostProblems(survey: Survey, packages: ShoalPackages): readonly 
       host.hasSnapEngine && `${snapEngine.problem}. To use the host, ${snapEngine.remedy}`,
       host.isInDockerSwarm &&
         'its engine is in a Docker swarm, which uses the same ports. Move the swarm with "shoal import swarm", or run "docker swarm leave" there',
+      ...oldPackages(host.versions).map(
+        ({ isStrict, problem }) =>
+          isStrict && `${problem}. Use a newer release of its distribution`,
+      ),
       nameProblem(host, survey),
       needsInstallation(host, packages) && installationProblem(host, packages),
     ]);

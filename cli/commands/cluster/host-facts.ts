@@ -1,3 +1,4 @@
+import { hostPackages, readVersions, versionsScript } from '../../../common/pure/host-programs.ts';
 import { type Ipv4Cidr, parseCidr } from '../../../common/pure/ipv4.ts';
 import { printable } from '../../render/text.ts';
 import { CliError } from '../context.ts';
@@ -37,12 +38,16 @@ export interface HostFacts {
   /** The packages of `tools.ts` that the host needs, and those of them in apt's present lists. */
   readonly lackingTools: readonly string[];
   readonly offeredTools: readonly string[];
+  /** By package: the installed version, or else the one that apt offers. */
+  readonly versions: ReadonlyMap<string, string>;
   readonly isInDockerSwarm: boolean;
   /** The free space of the fuller of /usr and /var. */
   readonly freeBytes: number;
   /** Without those of containers' networks, and without floating addresses. */
   readonly addresses: readonly HostAddress[];
   readonly firewall: HostFirewall | undefined;
+  /** The output of `iptables -S`. */
+  readonly iptables: string;
   /** What a user whose sudo wants a password lacks to use a context. */
   readonly grant: SocketGrant | undefined;
 }
@@ -68,6 +73,9 @@ fact restic; command -v restic
 ${toolFunctions}
 fact lacking; lacking
 fact offered; installable $(lacking)
+fact versions
+apt-cache policy ${hostPackages.map(({ name }) => name).join(' ')} | awk '/^[^ ]/ { name = $1; sub(/:$/, "", name) } /Candidate:/ { print name, $2 }'
+${versionsScript}
 # Asking a stopped engine would start it through docker.socket.
 fact swarm
 systemctl -q is-active docker && timeout 20 docker -H unix:///var/run/docker.sock info -f '{{.Swarm.LocalNodeState}}' ||
@@ -75,6 +83,7 @@ systemctl -q is-active docker && timeout 20 docker -H unix:///var/run/docker.soc
 fact free; df -Pk /usr /var | awk 'NR > 1 { print $4 }'
 fact addresses; ip -o -4 addr show up scope global
 ${firewallFactsScript}
+fact iptables; iptables -w 5 -S
 ${accessFactsScript}
 fact end`;
 
@@ -113,10 +122,12 @@ export async function inspectHost(
     hasRestic: fact('restic') !== '',
     lackingTools: readTools(fact('lacking')),
     offeredTools: readTools(fact('offered')),
+    versions: readVersions(fact('versions')),
     isInDockerSwarm: /^(?:active|pending|locked|\/)/m.test(fact('swarm')),
     freeBytes: 1024 * Math.min(...fact('free').split('\n').map(Number)),
     addresses: readAddresses(fact('addresses')),
     firewall: readFirewall(fact),
+    iptables: fact('iptables'),
     grant: ssh.needsPassword(destination) ? readMissingGrant(fact) : undefined,
   };
 }

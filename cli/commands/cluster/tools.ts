@@ -1,38 +1,28 @@
 /** The packages that only some features need. Hosts get them in advance, because the commands that turn those features on have no ssh. */
+import { hostPackage } from '../../../common/pure/host-programs.ts';
 
-interface Tool {
-  /** A shell command that succeeds if the host does not need the package. */
-  readonly unless: string;
-  readonly feature: string;
-}
-
-const encryption = 'encryption';
 /** A host without modules, such as a container, cannot have DRBD. */
 const noModules = '[ ! -d "/lib/modules/$(uname -r)" ]';
 
-const tools: Readonly<Record<string, Tool>> = {
-  'wireguard-tools': { unless: 'command -v wg', feature: encryption },
-  'wireguard-go': {
-    unless: '[ -d /sys/module/wireguard ] || modprobe -n wireguard || command -v wireguard-go',
-    feature: encryption,
-  },
+/** By package: a shell command that succeeds if the host does not need it. */
+const tools: Readonly<Record<string, string>> = {
+  'wireguard-tools': 'command -v wg',
+  'wireguard-go':
+    '[ -d /sys/module/wireguard ] || modprobe -n wireguard || command -v wireguard-go',
   // The package's unit starts only if that file exists, so a host that has the file does not get the package.
-  keepalived: {
-    unless: 'command -v keepalived || [ -s /etc/keepalived/keepalived.conf ]',
-    feature: 'a floating address',
-  },
-  'iputils-arping': { unless: 'command -v arping', feature: 'a floating address' },
-  lego: { unless: 'command -v lego', feature: 'DNS challenges' },
+  keepalived: 'command -v keepalived || [ -s /etc/keepalived/keepalived.conf ]',
+  'iputils-arping': 'command -v arping',
+  lego: 'command -v lego',
   // The package leaves its unit disabled.
-  'drbd-utils': { unless: `command -v drbdadm || ${noModules}`, feature: 'standbys' },
-  dmsetup: { unless: `command -v dmsetup || ${noModules}`, feature: 'standbys' },
+  'drbd-utils': `command -v drbdadm || ${noModules}`,
+  dmsetup: `command -v dmsetup || ${noModules}`,
 };
 
 /** Defines the shell functions `lacking`, which lists the tools that the host needs, and `installable`, which lists those of its arguments that apt offers. */
 export const toolFunctions: string = `
 lacking() {
 ${Object.entries(tools)
-  .map(([name, { unless }]) => `  { ${unless}; } >/dev/null 2>&1 || echo ${name}`)
+  .map(([name, unless]) => `  { ${unless}; } >/dev/null 2>&1 || echo ${name}`)
   .join('\n')}
 }
 installable() {
@@ -45,10 +35,10 @@ export function readTools(output: string): readonly string[] {
 }
 
 export function isWireGuard(name: string): boolean {
-  return tools[name]?.feature === encryption;
+  return name.startsWith('wireguard-');
 }
 
 /** Such as `lego (for DNS challenges)`. */
 export function toolList(names: readonly string[]): string {
-  return names.map((name) => `${name} (for ${tools[name]?.feature ?? ''})`).join(', ');
+  return names.map((name) => `${name} (for ${hostPackage(name)?.purpose ?? ''})`).join(', ');
 }

@@ -21,7 +21,7 @@ import { reasonOf } from '../outage.ts';
 import { getDocker } from '../resources.ts';
 
 const joinHint =
-  "If the nodes cannot reach each other at the addresses in the plan, check your provider's firewall, or choose others with --advertise-addr.";
+  "If the nodes cannot reach each other at the addresses in the plan, check their firewall rules and your provider's firewall, or choose others with --advertise-addr.";
 
 const hostWait = { timeoutMs: deadlines.hostStallMs, isStallLimit: true, expectsRestart: true };
 

@@ -18,6 +18,7 @@ import {
   memberOf,
   needsInstallation,
 } from './host-checks.ts';
+import { hostWarnings } from './host-warnings.ts';
 import type { ClusterPorts, ShoalPackages } from './ports.ts';
 import { grantWarning, isGrantable } from './socket-access.ts';
 import type { Host, Survey } from './survey.ts';
@@ -107,13 +108,14 @@ export async function planCluster(
     ...removalAdvice(members),
     ...(wishes.managers === undefined ? promotionAdvice(promotable, reachable, newManagers) : []),
   ];
+  const plans = test.hosts.map((host) => planHost(host, input, chosen, packages));
+  const ports = clusterPorts(cluster);
+  const ofHosts = plans.flatMap(({ host, admitted }) => hostWarnings(host, { ...admitted, ports }));
   return {
-    hosts: test.hosts
-      .map((host) => planHost(host, input, chosen, packages))
-      .filter((each) => survey.hosts.includes(each.host) || stepsOf(each).length > 0),
+    hosts: plans.filter((each) => survey.hosts.includes(each.host) || stepsOf(each).length > 0),
     isEncrypted,
     api: wishes.api,
-    warnings: fresh.length === 0 ? [] : warnings,
+    warnings: [...ofHosts, ...(fresh.length === 0 ? [] : warnings)],
   };
 }
 

@@ -1,4 +1,5 @@
 // The `shoal doctor` checks that concern a single host.
+import { hostPackage, oldPackages, versionIn } from '../../../common/pure/host-programs.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { isPortTaken, overlayLack } from '../../../common/pure/older-texts.ts';
 import { snapEngine } from '../../../common/pure/snap-engine.ts';
@@ -28,20 +29,13 @@ const diskWarnBytes = 1024 * mebibyte;
 
 const conntrackWarnPercent = 80;
 
-const packages: ReadonlyMap<string, string> = new Map([
-  ['bridge', 'iproute2'],
-  ['conntrack', 'conntrack'],
-  ['ip', 'iproute2'],
-  ['iptables', 'iptables'],
-  ['nft', 'nftables'],
-  ['nsenter', 'util-linux'],
-  ['sysctl', 'procps'],
-]);
-
 const withoutProgram: ReadonlyMap<string, string> = new Map([
   ['conntrack', 'stopping tasks do not wait for their connections'],
   ['nsenter', 'a reused address can be unreachable for a minute'],
 ]);
+
+const enginePackage = 'docker.io';
+const upgradeText = 'install a newer version, or upgrade the distribution';
 
 const noWorker = skip("the node's worker is not running");
 const noEngine = skip("the engine's part, because the engine does not answer");
@@ -56,12 +50,18 @@ export function judgeKernels(seen: Observation): Finding[] {
     const { encryptionError } = node;
     const { kernelError, overlayError, missingPrograms } = facts;
     if (kernelError !== '') return [skip(kernelError)];
-    const optional = missingPrograms.map((name) =>
+    const old = oldPackages(facts.versions).filter(({ name }) => name !== enginePackage);
+    const missing = missingPrograms.map((name) =>
       warn(`${name} is not installed, so ${withoutProgram.get(name) ?? ''}`, installText(name)),
     );
+    const cause = overlayError === '' ? undefined : old.find(({ isStrict }) => isStrict);
+    const optional = [
+      ...missing,
+      ...old.filter((one) => one !== cause).map(({ problem }) => warn(problem, upgradeText)),
+    ];
     if (overlayError !== '') {
       const message = `the node cannot run overlay networks: ${overlayError}`;
-      return [fail(message, overlayFix(facts)), ...optional];
+      return [fail(message, cause ? upgradeText : overlayFix(facts)), ...optional];
     }
     if (!hasEncrypted || encryptionError === '') return optional;
     const fix =
@@ -82,11 +82,11 @@ function overlayFix({ overlayError, overlayProgram, overlayModule }: HostFacts):
       : overlayLack(overlayError);
   if (program) return installText(program);
   if (module) return `install the kernel's modules, then run "modprobe ${module}"`;
-  return 'run the daemon as root, on Linux 5.6 or newer with vxlan, br_netfilter and nf_tables';
+  return 'run the daemon as root, on Linux 5.7 or newer with vxlan, br_netfilter and nf_tables';
 }
 
 function installText(program: string): string {
-  return `install the package ${packages.get(program) ?? program}`;
+  return `install the package ${hostPackage(program)?.name ?? program}`;
 }
 
 export function judgeConntrack(seen: Observation): Finding[] {
@@ -190,11 +190,14 @@ export function judgeEngines(seen: Observation): Finding[] {
   return eachNode(seen, ({ engineVersion, engineError, engineFromSnap }) => {
     const fix = 'start it, for example "systemctl start docker"';
     if (engineError !== '') return [fail(`the engine does not answer: ${engineError}`, fix)];
-    const [, major, minor] = /^(\d+)\.(\d+)/.exec(engineVersion) ?? [];
-    if (major === undefined) return [skip(`the engine's version "${engineVersion}" is no number`)];
-    if (Number(major) * 100 + Number(minor) >= 2010)
+    const version = versionIn(engineVersion);
+    if (version === '') return [skip(`the engine's version "${engineVersion}" is no number`)];
+    const [old] = oldPackages(new Map([[enginePackage, version]]));
+    if (old === undefined)
       return engineFromSnap ? [warn(snapEngine.problem, snapEngine.remedy)] : [];
-    return [fail(`Docker Engine ${engineVersion} is too old`, 'upgrade it to 20.10 or newer')];
+    return [
+      fail(`Docker Engine ${engineVersion} is too old`, `upgrade it to ${old.least} or newer`),
+    ];
   });
 }
 

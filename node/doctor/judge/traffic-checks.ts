@@ -1,5 +1,6 @@
 // The checks of containers' own traffic. A finding belongs to the node on which the probes were lost.
 import { dnsPort, routedBridgePrefix, tunnelDevice } from '../../../common/pure/data-plane.ts';
+import { keepRuleAdvice } from '../../../common/pure/input-rules.ts';
 import { TraceStage, type TrafficProbe } from '../../../proto/gen/diagnosis.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import {
@@ -148,7 +149,7 @@ function dnsVerdicts(group: readonly Loss[]): Verdict[] {
     return [fail(`${queries} reach the server, but no name resolves (${probe.lookupError})`, fix)];
   }
   if (stage === TraceStage.traceRouted) {
-    const fix = `accept ${dnsPort}/udp and ${dnsPort}/tcp from the bridges, for example "iptables -I INPUT -i ${bridges} -p udp --dport ${dnsPort} -j ACCEPT"`;
+    const fix = `accept ${dnsPort}/udp and ${dnsPort}/tcp from the bridges, for example "iptables -I INPUT -i ${bridges} -p udp --dport ${dnsPort} -j ACCEPT", ${keepRuleAdvice}`;
     return [fail(`${queries} are blocked in INPUT${byFrontend(node)}`, fix)];
   }
   const fix =

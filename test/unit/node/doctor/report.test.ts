@@ -211,6 +211,7 @@ test.for<[Partial<HostFacts>, string]>([
     'warn proxy n2: published port 80/tcp is not served: in use',
   ],
   [{ engineVersion: '19.03.15' }, 'fail engine n2: Docker Engine 19.03.15 is too old'],
+  [{ versions: new Map([['restic', '0.9.6']]) }, 'warn kernel n2: restic 0.9.6 is too old'],
   [{ engineFromSnap: true }, 'warn engine n2: Docker comes from a snap'],
   [{ engineVersion: 'dev' }, 'skipped engine n2'],
   [disk(500), 'warn disk n2: less than 1024 MiB is free at /data'],

@@ -78,6 +78,7 @@ describe('nothing is changed', () => {
     [{ hostname: 'h1' }, 'h1 has the same host name'],
     [{ free: '9000000\n1000' }, 'free, and the installation needs'],
     [{ snap: 'inactive\nenabled' }, 'Docker comes from a snap'],
+    [{ versions: 'nftables 0.9.8-3.1+deb11u2' }, 'nftables 0.9.8 is too old: Shoal needs 1.0.2'],
     [{ swarm: 'active' }, 'shoal import swarm'],
     [{ swarm: '/var/lib/docker/swarm/docker-state.json' }, 'shoal import swarm'],
     [{ ...installed, version: 'shoal 0.10.0' }, 'newer than this'],
@@ -346,4 +347,20 @@ test('--api opens no port on which another program listens', async () => {
   machines.failing.add('h1 api');
   expect((await machines.up('h1', { api: true })).error).toContain('expose another program');
   expect(machines.facts.h1.ufw).not.toContain('2376');
+});
+
+test('names old programs, and plain rules that block the other nodes', async () => {
+  const machines = new FakeMachines();
+  machines.facts.h2 = {
+    versions: 'nftables 0.9.8-3\nrestic 0.11.0-1\nnftables nftables v1.0.9 (Old Doc Yak #3)',
+    iptables: '-A INPUT -s 10.0.0.3/32 -p udp -j ACCEPT\n-A INPUT -j REJECT',
+  };
+  const { out, error } = await machines.up('h1 h2 h3');
+  expect(error).toBe('');
+  expect((out + machines.err).match(/WARNING: .*/g)).toEqual([
+    'WARNING: h2: restic 0.11.0 is too old: Shoal needs 0.12.1 or newer for backups',
+    expect.stringMatching(
+      /h2: .*-s 10.0.0.1,10.0.0.3 -p tcp --dport 2377:2378 .*-s 10.0.0.1 -p udp --dport 4789:4790/,
+    ),
+  ]);
 });
