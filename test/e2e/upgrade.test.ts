@@ -24,7 +24,7 @@ import { Traffic } from './lib/traffic.ts';
 import { UpgradeStacks } from './lib/upgrade-stacks.ts';
 
 const port = 8080;
-const stackTask = /^(blog|paused|shop|pr-1)_/;
+const stackTask = /^(blog|paused|shop|pr-1|notes|staging)_/;
 const secret = { Name: 'key', Data: btoa('hunter2') };
 const refused = [1, expect.stringContaining('upgrade all managers')];
 const makeExclusive = [
@@ -70,7 +70,7 @@ for (const release of releases) {
     if (release.level === 1) levelOneWorkerSteps();
     else laterWorkerSteps();
     workerSteps();
-    if (release.level >= 4) stackSteps();
+    if (release.level >= 4) stackSteps(release);
     if (release.level >= 2) oldNameSteps();
     if (release.level < 3) volumeSteps();
     else homeSteps();
@@ -188,7 +188,7 @@ function workerSteps(): void {
   });
 }
 
-function stackSteps(): void {
+function stackSteps(release: Release): void {
   test('a deploy does not blank a variable that the old release has deployed', async () => {
     await stacks.expectValueKept(shoalProgram);
   });
@@ -200,6 +200,16 @@ function stackSteps(): void {
     await expectAgreement();
     expect(await keptContainers()).toEqual(containers);
   });
+
+  if (release.level >= 5) {
+    test('a staging copy keeps its data, and stays isolated', async () => {
+      await stacks.expectCopyIsolated(shoalProgram);
+    });
+
+    test("a rollback returns to the old release's checkpoint and variables", async () => {
+      await stacks.expectCheckpointRestored(shoalProgram);
+    });
+  }
 
   test('a service that the old release stopped starts in its container', async () => {
     const paused = async () =>
@@ -343,7 +353,7 @@ async function startOldCluster(release: Release): Promise<void> {
   if (release.level >= 4) {
     const SHOAL_HOST = `unix://${bed.host(1).node.socketPath}`;
     outputOf(await runCommand([oldProgram(), 'encryption', 'on'], { SHOAL_HOST }));
-    stacks = new UpgradeStacks(bed);
+    stacks = new UpgradeStacks(bed, release);
     await stacks.create(oldProgram());
   }
   life = new Endurance(bed, swarm, 4);
@@ -356,8 +366,12 @@ async function startOldCluster(release: Release): Promise<void> {
   }
   if (release.level >= 2) await startNamedContainers();
   containers = await keptContainers();
-  expect(containers.filter(({ name }) => stackTask.test(name))).toHaveLength(
-    release.level >= 4 ? 6 : 0,
+  // `notes` also has the ended container of its first release.
+  const current = containers.filter(
+    ({ name, isRunning }) => isRunning || !name.startsWith('notes'),
+  );
+  expect(current.filter(({ name }) => stackTask.test(name))).toHaveLength(
+    (release.level >= 4 ? 6 : 0) + (release.level >= 5 ? 2 : 0),
   );
 }
 

@@ -4,18 +4,22 @@ import { expect } from 'vitest';
 
 import { loadBusyboxImage } from '../../integration/lib/busybox-image.ts';
 import type { Testbed } from '../../integration/testbed/testbed.ts';
+import type { Release } from '../../lib/releases.ts';
 import { outputOf, runCommand } from './clients.ts';
 
 /**
  * The stacks of `test/testdata/compose/upgrade`: `blog` and the stopped `paused` of an admin, and `shop` and the preview `pr-1` of a stack token.
+ * Since 0.5.0 there are also `notes`, with stored variables and a checkpoint, and its copy `staging`.
  * The first host must serve the remote API.
  */
 export class UpgradeStacks {
   readonly #bed: Testbed;
   readonly #folder: string;
+  readonly #level: number;
   #token = '';
 
-  constructor(bed: Testbed) {
+  constructor(bed: Testbed, { level }: Release) {
+    this.#level = level;
     this.#bed = bed;
     this.#folder = join(dirname(bed.host(1).node.directory), 'stacks');
   }
@@ -26,18 +30,21 @@ export class UpgradeStacks {
     await cp(projects, this.#folder, { recursive: true });
     await loadBusyboxImage(this.#bed.host(1).engine.socketPath);
     await writeFile(join(this.#folder, 'ca.pem'), await this.#run(program, '.', 'ca'));
-    const create = 'token create -q --role operator --stack shop --stack pr-* ci';
+    const grants = '--grant subnet:172.29.0.0/16 --grant network:bridge --grant port:9323 ';
+    const create = `token create -q --role operator --stack shop --stack pr-* ${this.#level >= 5 ? grants : ''}ci`;
     this.#token = await this.#run(program, '.', create);
     await Promise.all([
       this.#deploy(program, '--yes'),
       this.#run(program, 'site', 'deploy paused'),
+      this.#level >= 5 && this.#createNotes(program),
     ]);
     await this.#run(program, 'site', 'compose -p paused stop');
   }
 
   /** Deploys the running stacks again. A question in a plan fails the command. */
   async expectUnchanged(program: string): Promise<void> {
-    for (const output of await this.#deploy(program)) {
+    const notes = this.#noteStacks.map((name) => this.#run(program, 'notes', `deploy ${name}`));
+    for (const output of (await Promise.all([this.#deploy(program), ...notes])).flat()) {
       expect(output).toContain('up to date');
       expect(output).not.toMatch(/^\s*[~+-] /m);
     }
@@ -53,9 +60,43 @@ export class UpgradeStacks {
     await this.#run(program, 'site', 'compose -p paused start');
   }
 
+  async expectCopyIsolated(program: string): Promise<void> {
+    const [address, port] = this.#bed.image.split(/[:/]/);
+    const script = `cat /data/words; busybox nc -w 1 ${address} ${port} -e true || echo isolated`;
+    const outputs = this.#noteStacks.map((name) => this.#exec(program, name, script));
+    expect(await Promise.all(outputs)).toEqual(['one\ntwo', 'one\ntwo\ncopy\nisolated']);
+  }
+
+  async expectCheckpointRestored(program: string): Promise<void> {
+    await this.#run(program, '.', 'stack rollback notes --data --yes');
+    expect(await this.#exec(program, 'notes', 'cat /data/words')).toBe('one\none');
+  }
+
   async remove(program: string): Promise<void> {
     const remove = (name: string) => this.#run(program, '.', `stack rm --yes --volumes ${name}`);
-    await Promise.all(['blog', 'paused', 'shop', 'pr-1'].map(remove));
+    await Promise.all(['blog', 'paused', 'shop', 'pr-1', ...this.#noteStacks].map(remove));
+  }
+
+  get #noteStacks(): readonly string[] {
+    return this.#level >= 5 ? ['notes', 'staging'] : [];
+  }
+
+  async #createNotes(program: string): Promise<void> {
+    for (const line of [
+      'env set WORD=one',
+      'deploy',
+      'env set WORD=two',
+      'deploy --checkpoint',
+      'env set -p staging WORD=copy',
+      'deploy staging --data-from notes',
+    ])
+      await this.#run(program, 'notes', line);
+  }
+
+  async #exec(program: string, stack: string, script: string): Promise<string> {
+    const SHOAL_HOST = `unix://${this.#bed.host(1).node.socketPath}`;
+    const command = [program, 'exec', `${stack}_db`, 'sh', '-c', script];
+    return outputOf(await runCommand(command, { SHOAL_HOST }));
   }
 
   async #deploy(program: string, flags = ''): Promise<readonly string[]> {

@@ -1,4 +1,4 @@
-# Release 0.4.0 lets a stack token use this subnet, address, port and network mode without a grant.
+# A stack token needs grants for this subnet, address, port and network mode, except in 0.4.0.
 services:
   web:
     image: ${IMAGE}

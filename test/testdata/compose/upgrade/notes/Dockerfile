@@ -1,0 +1,2 @@
+FROM shoal-test/busybox:1
+CMD ["sleep", "9999"]
