@@ -3,14 +3,13 @@
 // It holds the one manager of an encrypted cluster, restored from a backup so that it has a snapshot and a log after it. Each of the two has a stack
 // with a stopped service and an image's volume, a stack token, and that token's preview. The archive leaves out caches and the layers of images.
 // Its node certificate and the preview `log-pr` expired in 2025, so today's date has no effect.
-import { mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';
+import { mkdtempDisposable, readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { stateHash } from '../../../manager/store/snapshot.ts';
-import { unpackGoldenRoot, untilNewestLevel } from './lib/golden-root.ts';
+import { startInOwnNetwork, unpackGoldenRoot, untilNewestLevel } from './lib/golden-root.ts';
 import { MemberDaemon } from './lib/member-daemon.ts';
 import { storedState } from './lib/stored-state.ts';
 
@@ -58,11 +57,3 @@ test('a daemon raises the level, and keeps the stops, volumes, previews, tokens 
     await daemon.ask('POST', '/swarm/leave?force=1');
   }
 });
-
-/** Keeps the WireGuard device and the ports of the routes out of the machine's network namespace. */
-async function startInOwnNetwork(daemon: MemberDaemon): Promise<void> {
-  const line = `unshare --net sh -ec 'ip link set lo up; exec "$0" "$@"' ${shellQuote(daemon.program)}`;
-  daemon.program = join(daemon.directory, 'launcher');
-  await writeFile(daemon.program, `#!/bin/sh\nexec ${line} "$@"\n`, { mode: 0o755 });
-  await daemon.start();
-}
