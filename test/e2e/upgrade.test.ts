@@ -201,15 +201,7 @@ function stackSteps(release: Release): void {
     expect(await keptContainers()).toEqual(containers);
   });
 
-  if (release.level >= 5) {
-    test('a staging copy keeps its data, and stays isolated', async () => {
-      await stacks.expectCopyIsolated(shoalProgram);
-    });
-
-    test("a rollback returns to the old release's checkpoint and variables", async () => {
-      await stacks.expectCheckpointRestored(shoalProgram);
-    });
-  }
+  if (release.level >= 5) stackDataSteps();
 
   test('a service that the old release stopped starts in its container', async () => {
     const paused = async () =>
@@ -221,6 +213,16 @@ function stackSteps(release: Release): void {
     await stacks.remove(shoalProgram);
     containers = containers.filter(({ name }) => !stackTask.test(name));
     await expect.poll(keptContainers, { timeout: 30_000 }).toEqual(containers);
+  });
+}
+
+function stackDataSteps(): void {
+  test('a staging copy keeps its data, and stays isolated', async () => {
+    await stacks.expectCopyIsolated(shoalProgram);
+  });
+
+  test("a rollback returns to the old release's checkpoint and variables", async () => {
+    await stacks.expectCheckpointRestored(shoalProgram);
   });
 }
 
