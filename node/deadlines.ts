@@ -19,7 +19,9 @@ export const deadlines = {
   /** A manager confirms its quorum for a client that chooses a manager. The client then tries another. */
   quorumMs: 2000,
   /** A restarted node resumes its swarm, counted from the daemon's start. Requests are then no longer held, and fail. */
-  startupHoldMs: 5000,
+  startupHoldMs: 20_000,
+  /** The same for the requests by which `shoal` reads a node's state. It then shows `pending`, or tries another manager. */
+  startupStateMs: 5000,
   /** One address of a container accepts a forwarded connection. The next address is then tried, or the connection fails. */
   forwardConnectMs: 3000,
   /** A node answers a request of the dashboard's terminal. The terminal then fails. */

@@ -166,9 +166,11 @@ export class Node implements NodeControl, AsyncDisposable {
     const identity = this.#identity?.current;
     const isManager = this.#state.kind === 'active' && this.#roles?.api !== undefined;
     const isAlone = !isManager && this.#roles?.agent?.lacksManager === true;
+    const isRunning = this.#state.kind === 'pending' || this.#state.kind === 'active';
     return {
       swarmState: swarmState(this.#state),
       controlAvailable: isManager,
+      isManagerStarting: isRunning && !isManager && identity?.role === 'manager',
       clusterId: identity?.clusterId,
       nodeId: identity?.nodeId ?? '',
       nodeAddress: identity === undefined ? '' : readHostPort(identity.advertiseAddress).host,

@@ -71,7 +71,7 @@ async function answer(
     }
     const { route, params } = match;
     requireRoute(caller, route, params);
-    const held = hold.pending(match, request.signal);
+    const held = hold.pending(match, request);
     if (held !== undefined) await held;
     return await withRouteDeadline(parts, request, route, async (signal, advanced) => {
       const { actor, role, scope, traceId } = caller;

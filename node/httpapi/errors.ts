@@ -13,7 +13,7 @@ export interface ErrorReply {
 }
 
 /** The node state that an error response depends on. */
-type Situation = Pick<NodeFacts, 'swarmState' | 'controlAvailable' | 'error'>;
+type Situation = Pick<NodeFacts, 'swarmState' | 'controlAvailable' | 'isManagerStarting' | 'error'>;
 
 type Row = (error: ShoalError, situation: Situation) => ErrorReply;
 
@@ -37,6 +37,8 @@ const onWorker =
   "This node is not a swarm manager. Worker nodes can't be used to view or modify cluster state. Please run this command on a manager node or promote the current node to a manager.";
 const managerStarting =
   'This node is not a swarm manager. Manager is being prepared or has trouble connecting to the cluster.';
+export const managerNotReady =
+  'This swarm manager is not ready yet: it is starting, or waiting for the other managers. Try again shortly, or use another manager.';
 export const swarmLocked =
   'Swarm is encrypted and needs to be unlocked before it can be used. Please use "docker swarm unlock" to unlock it.';
 const leaveLocked =
@@ -230,8 +232,10 @@ function limitReply({ message, fields: { field } }: ShoalError): ErrorReply {
 function notManager({
   swarmState,
   controlAvailable,
+  isManagerStarting,
   error,
 }: Situation): Omit<ErrorReply, 'status'> {
+  if (isManagerStarting === true) return { message: managerNotReady, retryAfterSeconds: 1 };
   switch (swarmState) {
     case 'inactive':
       return { message: noSwarm, code: 'notInSwarm' };

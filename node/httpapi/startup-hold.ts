@@ -4,11 +4,15 @@ import { withDeadline } from '../../common/run/deadline.ts';
 import type { Call, Route } from './call.ts';
 import { splitExecId } from './containers/exec-id.ts';
 import { containerOperations } from './containers/operations.ts';
+import type { Request } from './http.ts';
 import type { ApiParts } from './parts.ts';
 import { deadlines } from '../deadlines.ts';
 
 /** Paths that are never held at startup: clients use them to check whether the daemon is up. */
 const promptPaths: ReadonlySet<string> = new Set(['/_ping', '/version']);
+
+/** The paths at which `shoal` reads a node's state. It understands `pending`, which Docker's clients take for "no manager". */
+const statePaths: ReadonlySet<string> = new Set(['/info', '/shoal/managers']);
 
 /** The routes that reach a task on any node, except inspect, which also needs the cluster's networks. */
 const taskPaths: ReadonlySet<string> = new Set(
@@ -31,24 +35,26 @@ function isPrompt({ route, params }: Match): boolean {
 
 /**
  * Holds requests while a restarted node resumes its swarm. The hold ends `deadlines.startupHoldMs` after the daemon's start at the latest,
- * so a node that has to wait for others soon answers at once.
+ * as Docker's does, so a node that has to wait for others then answers at once.
  */
 export class StartupHold {
   readonly #parts: ApiParts;
-  readonly #untilMs: number;
+  readonly #startedAtMs: number;
 
   constructor(parts: ApiParts) {
     this.#parts = parts;
-    this.#untilMs = parts.clock.nowMs() + deadlines.startupHoldMs;
+    this.#startedAtMs = parts.clock.nowMs();
   }
 
   /**
    * Returns a promise that a request must await, or undefined if it can proceed. The
    * promise rejects with the reason of `signal`.
    */
-  pending(match: Match, signal: AbortSignal): Promise<void> | undefined {
+  pending(match: Match, { headers, signal }: Request): Promise<void> | undefined {
     const { clock, control, resumed } = this.#parts;
-    const durationMs = this.#untilMs - clock.nowMs();
+    const readsState = statePaths.has(match.route.path) && headers.get('user-agent') === 'shoal';
+    const holdMs = readsState ? deadlines.startupStateMs : deadlines.startupHoldMs;
+    const durationMs = this.#startedAtMs + holdMs - clock.nowMs();
     if (resumed === undefined || durationMs <= 0 || isPrompt(match)) return undefined;
     if (control.facts().swarmState !== 'pending') return undefined;
     const wait = withDeadline({ clock, durationMs, signal }, (inner) =>

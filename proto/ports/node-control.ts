@@ -9,6 +9,8 @@ export interface NodeFacts {
   readonly swarmState: SwarmState;
   /** True when this node holds the manager role and the manager serves. */
   readonly controlAvailable: boolean;
+  /** True when this node holds the manager role and the manager does not serve yet. */
+  readonly isManagerStarting?: boolean;
   readonly clusterId?: string | undefined;
   readonly nodeId: string;
   readonly nodeAddress: string;

@@ -7,7 +7,7 @@ import { writeCluster } from '../shapes/cluster.ts';
 import { isJsonObject, type JsonRecord, type JsonValue } from '../../../common/pure/json.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
 import type { Route } from '../call.ts';
-import { swarmLocked } from '../errors.ts';
+import { managerNotReady, swarmLocked } from '../errors.ts';
 import type { EngineCalls } from '../engine-calls.ts';
 import type { ApiParts, ProductInfo } from '../parts.ts';
 import { jsonReply } from '../reply.ts';
@@ -56,8 +56,9 @@ function engineIdentity(info: JsonValue): JsonRecord {
 }
 
 /** Adds the `WARNING:` prefix, because clients print warnings verbatim. */
-function ownWarnings({ warnings }: NodeFacts): readonly string[] {
-  return warnings.map((text) => `WARNING: ${text}`);
+function ownWarnings({ warnings, isManagerStarting }: NodeFacts): readonly string[] {
+  const all = isManagerStarting === true ? [managerNotReady, ...warnings] : warnings;
+  return all.map((text) => `WARNING: ${text}`);
 }
 
 function warningsOf(info: Readonly<Record<string, JsonValue>>): readonly JsonValue[] {

@@ -90,13 +90,22 @@ async function listNetworks(scope: Scope): Promise<Response | undefined> {
   const shown = networks.filter((network) => isListed(network, filters)).map(writeNetworkResource);
   const scopes = filters.get('scope') ?? [];
   const isSwarmOnly = scopes.length > 0 && scopes.every((word) => word === 'swarm');
-  if (isSwarmOnly || call.caller.role !== 'admin') return jsonReply(200, shown);
+  if (isSwarmOnly || call.caller.role !== 'admin') {
+    requireStarted(parts);
+    return jsonReply(200, shown);
+  }
   const answer = await engine.ask(call, deadlines.engineAnswerMs);
   if (answer.status !== 200) return relayAnswer(answer);
   const local = objectsOf(decodeJson(answer)).filter(
     (network) => !isBridge(network) && !isOfDockerSwarm(network),
   );
   return jsonReply(200, [...local, ...shown]);
+}
+
+/** A manager that is starting must not report that the cluster lacks a network. */
+function requireStarted({ control }: ApiParts): void {
+  if (control.facts().isManagerStarting === true)
+    throw new ShoalError('notSwarmManager', 'the manager of this node is starting');
 }
 
 /** On a manager all networks of the cluster; on a worker those that have a bridge on this node. */
@@ -180,11 +189,16 @@ async function showNetwork(scope: Scope): Promise<Response | undefined> {
     return jsonReply(200, { ...writeNetworkResource(network), Containers: containers });
   }
   if (wanted !== 'swarm' && call.caller.role === 'admin') return await passToEngine(scope);
+  requireStarted(scope.parts);
   throw notFound(call);
 }
 
 /** Leaves the request to the engine, unless it would reach a network of the engine's own swarm. */
 async function passToEngine({ parts, local, call }: Scope): Promise<undefined> {
+  const isOfCluster = parts
+    .nodeNetworks?.()
+    .some(({ id, name }) => [id, name].includes(refOf(call)));
+  if (isOfCluster === true && !(await local.isKnownToHave(refOf(call)))) requireStarted(parts);
   const isActive = parts.control.facts().swarmState !== 'inactive';
   if (isActive && (await local.isOfDockerSwarm(refOf(call)))) throw notFound(call);
   return undefined;

@@ -10,8 +10,11 @@ function restarted(swarmState: string) {
   const { promise, resolve } = Promise.withResolvers<void>();
   const control = { facts: () => ({ swarmState }) };
   const hold = new StartupHold({ clock, control, resumed: promise });
-  const ask = (path: string, id?: string) =>
-    hold.pending({ route: { path }, params: { id } }, new AbortController().signal);
+  const ask = (path: string, id?: string, client = 'Docker-Client/28.2.2') =>
+    hold.pending(
+      { route: { path }, params: { id } },
+      { headers: new Map([['user-agent', client]]), signal: new AbortController().signal },
+    );
   return { clock, ask, resume: resolve };
 }
 
@@ -31,6 +34,16 @@ test('a node that cannot resume yet answers at the bound, and at once from then 
   await clock.advance(deadlines.startupHoldMs - 1000);
   await expect(held).resolves.toBeUndefined();
   expect(ask('/services')).toBeUndefined();
+});
+
+test('only the requests by which shoal reads the state are answered before 20 s', async () => {
+  const { clock, ask } = restarted('pending');
+  await clock.advance(5000);
+  expect(ask('/info', '', 'shoal')).toBeUndefined();
+  expect(ask('/shoal/managers', '', 'shoal')).toBeUndefined();
+  await clock.advance(14_999);
+  expect(ask('/services', '', 'shoal')).toBeDefined();
+  expect(ask('/info')).toBeDefined();
 });
 
 test.each([
