@@ -10,3 +10,6 @@ export const taskLabels = {
   taskId: 'com.docker.swarm.task.id',
   taskName: 'com.docker.swarm.task.name',
 } as const;
+
+/** With the node's id, the name of the short-lived container from which a node reads its engine's log settings. */
+export const logProbePrefix = 'shoal-log-settings-';

@@ -11,28 +11,33 @@ import { type EngineAnswer, type EngineCalls, relayAnswer } from '../engine-call
 import type { Response } from '../http.ts';
 import type { ApiParts } from '../parts.ts';
 import { isUserDefined, objectAt, parseObject } from '../shapes/container-networks.ts';
+import { readTaskFilter, type TaskFilter } from '../task-filter.ts';
 
 const decoder = new TextDecoder();
 
 /** `docker ps`. The route of `docker inspect` is in task-containers.ts. */
 export function containerViewRoutes(parts: ApiParts, engine: EngineCalls): readonly Route[] {
-  const handle = (call: Call): Promise<Response | undefined> =>
-    localContainerView(parts, engine, call);
+  const handle = (call: Call): Promise<Response | undefined> => {
+    const filter = readTaskFilter(call.request.query, parts.control.facts().nodeId);
+    return localContainerView(parts, engine, call, filter);
+  };
   return [
     { method: 'GET', path: '/containers/json', role: 'admin', handle, deadlineMs: undefined },
   ];
 }
 
-/** Lists or inspects local containers. The request passes through unless this node knows a cluster network besides `ingress`. */
+/** Lists or inspects local containers. Without `filter`, the request passes through unless this node knows a cluster network besides `ingress`. */
 export async function localContainerView(
   parts: ApiParts,
   engine: EngineCalls,
   call: Call,
+  filter?: TaskFilter,
 ): Promise<Response | undefined> {
   const networks = bridgedNetworks(parts, parts.nodeNetworks?.() ?? []);
-  if (networks.length === 0) return undefined;
-  const query = engineQuery(call.request.query, networks);
-  return withClusterNetworks(parts, networks, await engine.forward(call, { query }));
+  if (networks.length === 0 && filter === undefined) return undefined;
+  const query = engineQuery(filter?.query ?? call.request.query, networks);
+  const answer = await engine.forward(call, { query });
+  return withClusterNetworks(parts, networks, filter?.apply(answer) ?? answer);
 }
 
 /** As `localContainerView`, for what another node's engine says of a task. This node need not have the task's networks. */

@@ -1,6 +1,7 @@
 import type { ContainerCreateBody, EngineApi } from '../../../common/ports/engine-api.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
+import { logProbePrefix } from '../../../common/pure/task-labels.ts';
 import { SingleFlight } from '../../../common/run/single-flight.ts';
 
 const rotated = { Type: 'json-file', Config: { 'max-size': '10m', 'max-file': '3' } };
@@ -48,7 +49,7 @@ export class LogRotation {
 
   async #probe(image: string, signal: AbortSignal): Promise<boolean> {
     const { engine, nodeId } = this.#parts;
-    const name = `shoal-log-settings-${nodeId}`;
+    const name = `${logProbePrefix}${nodeId}`;
     // An interrupted probe may have left its container, with the settings of that time.
     await this.#remove(name, signal);
     const body = { Image: image, Cmd: ['true'], HostConfig: { NetworkMode: 'none' } };
