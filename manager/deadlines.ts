@@ -30,6 +30,8 @@ export const deadlines = {
   oneOffLeaseMs: 60_000,
   /** A ready node without a session opens one. A call to the node then fails. */
   nextSessionMs: 3000,
+  /** A node says which of its attached containers run. All of them then count as running, and `network rm` is refused. */
+  attachmentReportMs: 10_000,
   /** A node that is not down opens a stream. The command or the job then fails. */
   slowStreamMs: 30_000,
   /** A demoted node leaves the Raft group. A removal or a promotion that waits for it is then refused. */

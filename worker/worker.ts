@@ -40,6 +40,7 @@ import { StreamServer } from './agent/stream-server.ts';
 import { TaskSecrets } from './agent/task-secrets.ts';
 import { trafficReporter } from './agent/traffic-reporter.ts';
 import { NodeAttachments } from './attachments/node-attachments.ts';
+import { attachmentReports } from './attachments/reports.ts';
 import { StoppedAttachments } from './attachments/stopped-attachments.ts';
 import { DockerExecutor, type DockerExecutorParts } from './executor/docker/docker-executor.ts';
 import { ResolverRedirects } from './executor/docker/resolver-redirects.ts';
@@ -338,6 +339,7 @@ function newSessionServers(
     ...(listeners === undefined ? [] : listenerReportsHandlers(listeners)),
     ...(pushed?.calls ?? []),
     ...fetches,
+    ...attachmentReports(parts.engine),
     ...routeProbeCalls(parts.taskSockets, (id) => journal.content.assignments.get(id)),
     ...(floating === undefined ? [] : addressChecksHandlers(floating)),
     ...(volumes?.calls ?? []),

@@ -52,12 +52,8 @@ import { EncryptionControl } from './cluster/encryption-control.ts';
 import { AddressControl } from './cluster/address-control.ts';
 import { RiskControl } from './cluster/risk-control.ts';
 import { requireCluster, updateClusterChange } from './cluster/cluster.ts';
-import {
-  allNetworks,
-  createNetworkChange,
-  findNetwork,
-  removeNetworkChange,
-} from './networks/network.ts';
+import { allNetworks, createNetworkChange, findNetwork } from './networks/network.ts';
+import { removeNetwork } from './networks/removal.ts';
 import {
   filterNodes,
   findNode,
@@ -464,7 +460,7 @@ export class ControlApi implements ClusterApi {
   }
 
   removeNetwork(context: RequestContext, ref: string): Promise<void> {
-    return submitAnyway(this.#parts, context, (view) => removeNetworkChange(view, ref));
+    return removeNetwork({ ...this.#parts, channelTo: (id) => this.channelTo(id) }, context, ref);
   }
 
   channelTo(nodeId: string): RpcChannel {

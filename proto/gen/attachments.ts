@@ -11,6 +11,58 @@ import {
 } from './specs.ts';
 import { type Draft, noItems, Reader, Writer } from './wire.ts';
 
+export interface AttachedAddresses {
+  readonly addresses: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A AttachedAddresses of `fields`, with defaults for the rest. */
+export function newAttachedAddresses(fields: Partial<AttachedAddresses> = {}): AttachedAddresses {
+  const value: AttachedAddresses = {
+    addresses: fields.addresses ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeAttachedAddresses(value: AttachedAddresses): Uint8Array {
+  const writer = new Writer();
+  writeAttachedAddresses(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeAttachedAddresses(bytes: Uint8Array): AttachedAddresses {
+  return readAttachedAddresses(new Reader(bytes, 'AttachedAddresses'));
+}
+
+export function writeAttachedAddresses(writer: Writer, value: AttachedAddresses): void {
+  for (const item of value.addresses) writer.string(10, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const attachedAddressesFields: readonly number[] = [1];
+
+export function readAttachedAddresses(reader: Reader): AttachedAddresses {
+  const value: Draft<AttachedAddresses> = {
+    addresses: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.addresses = reader.added('addresses', value.addresses, reader.string('addresses'));
+        break;
+      default:
+        unknown = reader.skip(tag, attachedAddressesFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
 export interface NodeAttachment {
   readonly id: string;
   /** Version of the spec; 0 in the response to `Attach`. */

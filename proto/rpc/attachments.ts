@@ -7,7 +7,9 @@ import type {
   ServerCall,
 } from '../../common/ports/rpc.ts';
 import {
+  type AttachedAddresses,
   type AttachRequest,
+  decodeAttachedAddresses,
   decodeAttachRequest,
   decodeDetachRequest,
   decodeDetachResponse,
@@ -22,6 +24,7 @@ import {
   decodeUpdateAttachmentResponse,
   type DetachRequest,
   type DetachResponse,
+  encodeAttachedAddresses,
   encodeAttachRequest,
   encodeDetachRequest,
   encodeDetachResponse,
@@ -216,6 +219,58 @@ export function attachmentsHandlers(
       method: attachmentsMethods.detach,
       handle: (request, call) =>
         server.detach(request as DetachRequest, call),
+    },
+  ];
+}
+
+/** The methods of AttachmentReports: names, roles and codecs. */
+export const attachmentReportsMethods: {
+  readonly reportAddresses: RpcMethod<AttachedAddresses, AttachedAddresses>;
+} = {
+  reportAddresses: {
+    name: 'AttachmentReports/reportAddresses',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeAttachedAddresses,
+    decodeRequest: decodeAttachedAddresses,
+    encodeResponse: encodeAttachedAddresses,
+    decodeResponse: decodeAttachedAddresses,
+  },
+};
+
+/** A node serves this through `NodeCalls`. Since 0.6.0. */
+export interface AttachmentReportsServer {
+  /** Returns those of the addresses whose container runs, is paused or is restarting. */
+  reportAddresses(request: AttachedAddresses, call: ServerCall): Promise<AttachedAddresses>;
+}
+
+/** A node serves this through `NodeCalls`. Since 0.6.0. */
+export interface AttachmentReportsClient {
+  /** Returns those of the addresses whose container runs, is paused or is restarting. */
+  reportAddresses(
+    request: AttachedAddresses,
+    options: CallOptions,
+  ): Promise<AttachedAddresses>;
+}
+
+/** Calls AttachmentReports over `channel`. */
+export function attachmentReportsClient(channel: RpcChannel): AttachmentReportsClient {
+  return {
+    reportAddresses: (request, options) =>
+      channel.unary(attachmentReportsMethods.reportAddresses, request, options),
+  };
+}
+
+/** Returns the RPC handlers that serve AttachmentReports with `server`. */
+export function attachmentReportsHandlers(
+  server: AttachmentReportsServer,
+): readonly RpcHandler[] {
+  return [
+    {
+      kind: 'unary',
+      method: attachmentReportsMethods.reportAddresses,
+      handle: (request, call) =>
+        server.reportAddresses(request as AttachedAddresses, call),
     },
   ];
 }

@@ -36,6 +36,8 @@ export class BridgeReconciler {
   readonly #usedAtMs = new Map<string, number>();
   /** The engine's ids of the bridges that `replaceOnceEmpty` has named. */
   readonly #outdated = new Set<string>();
+  /** The ids of the attachable networks that have been in a topology, until they are removed and have no bridge. */
+  readonly #attachable = new Set<string>();
   #isListed = false;
 
   constructor(parts: BridgeReconcilerParts) {
@@ -99,7 +101,9 @@ export class BridgeReconciler {
    */
   async reconcile(signal: AbortSignal): Promise<boolean> {
     return await this.#serial.run(async () => {
+      this.#noteAttachable();
       const missing = await this.#list(signal);
+      await this.#detachRemoved(signal);
       let isSpared = false;
       for (const bridge of this.#known.values().toArray()) {
         if (!this.#isObsolete(bridge)) continue;
@@ -112,6 +116,21 @@ export class BridgeReconciler {
       await this.#createIngress(signal);
       return isSpared;
     }, signal);
+  }
+
+  #noteAttachable(): void {
+    for (const { id, attachable } of this.#parts.topology()?.networks ?? [])
+      if (attachable) this.#attachable.add(id);
+  }
+
+  /** Only a network that has left the topology counts as removed: after a crash, the stored topology may be older than a bridge. */
+  async #detachRemoved(signal: AbortSignal): Promise<void> {
+    const current = this.#parts.topology()?.networks.map(({ id }) => id);
+    for (const id of current ? this.#attachable.difference(new Set(current)) : []) {
+      const bridge = this.#known.get(id);
+      if (bridge === undefined) this.#attachable.delete(id);
+      else await this.#parts.bridges.detachPlain(bridge, signal);
+    }
   }
 
   /** Updates `known`. @returns the bridges that are gone from the engine */
@@ -211,6 +230,8 @@ export class BridgeReconciler {
   }
 
   async #create(network: NodeNetwork, signal: AbortSignal): Promise<void> {
+    this.#noteAttachable();
+    if (this.#isListed) await this.#detachRemoved(signal);
     const bridge = await this.#parts.bridges.ensure(network, await this.#style(signal), signal);
     // The new bridge has replaced any bridge of a removed network with the same name or subnet.
     for (const [id, { network: other }] of this.#known)

@@ -1,4 +1,4 @@
-import type { EngineApi, NetworkDetails } from '../../common/ports/engine-api.ts';
+import type { ContainerSummary, EngineApi, NetworkDetails } from '../../common/ports/engine-api.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { networkIdLabel } from '../../common/pure/network-kinds.ts';
 import { parseCidr, subnetsOverlap } from '../../common/pure/ipv4.ts';
@@ -93,6 +93,22 @@ export class Bridges {
     }
   }
 
+  /**
+   * Takes the containers that are no tasks off the bridge of a removed network: their addresses are released, and a later network may get the bridge's name.
+   * A stopped one then refers to the removed network's id, so its start fails with "network not found", as in swarm mode. One that runs has started during the removal.
+   */
+  async detachPlain({ network }: Bridge, signal: AbortSignal): Promise<void> {
+    const name = engineName(network);
+    for (const container of await this.#engine.listContainers({ network: [name] }, signal)) {
+      if (container.Labels[taskLabels.taskId] !== undefined) continue;
+      if (isStoppedPlain(container))
+        await this.#engine
+          .connectNetwork(network.id, container.Id, {}, signal)
+          .catch(ignoreRefusal);
+      await this.#engine.forceDisconnect(name, container.Id, signal).catch(ignoreRefusal);
+    }
+  }
+
   /** True when a container on the bridge runs or is about to. */
   async isInUse({ network }: Bridge, signal: AbortSignal): Promise<boolean> {
     const containers = await this.#engine.listContainers(
@@ -121,7 +137,8 @@ export class Bridges {
   async #reconnectStopped(name: string, signal: AbortSignal): Promise<void> {
     for (const container of await this.#engine.listContainers({ network: [name] }, signal)) {
       const address = container.FixedAddresses[name];
-      if (address === undefined || container.State !== 'exited') continue;
+      if (address === undefined || (container.State !== 'exited' && !isStoppedPlain(container)))
+        continue;
       const endpoint = { IPAMConfig: { IPv4Address: address } };
       await this.#engine.connectNetwork(name, container.Id, endpoint, signal).catch(ignoreRefusal);
     }
@@ -200,6 +217,11 @@ function leftover({ Name: name, Containers: containers }: NetworkDetails): strin
     `network ${name} of an earlier cluster is still used by ${shown}${more}: ` +
     `remove them with "docker rm -f $(docker ps -aq --filter network=${name})"`
   );
+}
+
+/** True for a container that is no task and does not run. One whose first start has failed is still `created`. */
+function isStoppedPlain({ State, Labels }: ContainerSummary): boolean {
+  return ['created', 'exited'].includes(State) && Labels[taskLabels.taskId] === undefined;
 }
 
 function isSame(found: NetworkDetails, network: NodeNetwork): boolean {

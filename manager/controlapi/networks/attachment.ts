@@ -222,7 +222,7 @@ function checked(spec: AttachmentSpec): AttachmentSpec {
   );
 }
 
-function specRead({ id, specVersion }: AttachmentRow): Read {
+export function specRead({ id, specVersion }: AttachmentRow): Read {
   return readOf({ ...homeOf.attachmentSpec, key: id }, specVersion);
 }
 

@@ -12,11 +12,13 @@ import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { networkBucket, networksBucket, servicesBucket } from '../../store/buckets.ts';
 import { createOp, deleteOp, giveBack, readBucket, readOf, take } from '../../store/ops.ts';
 import type { NetworkRow, TaskRow } from '../../store/rows.ts';
+import type { AttachmentRow } from '../../store/tables/attachments.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { lookUp } from '../lookup.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { checkNetworkSpec } from '../validate/network-spec.ts';
+import { releaseAttachments, specRead } from './attachment.ts';
 
 /** Claim space for network names, which are unique ignoring case. */
 const nameSpace = 'network-name';
@@ -95,20 +97,27 @@ function allocate(view: StoreView, id: NetworkId, spec: NetworkSpec): NetworkAll
 /**
  * Removes a network that nothing uses. As in swarm mode, tasks that are only stopping do not count, so `docker stack rm` succeeds. They own
  * their address claims, and release them when they end.
+ * @param stopped attachments whose containers do not run. They are deleted with the network, unless they have changed since
  */
-export function removeNetworkChange(view: StoreView, ref: string): Change<void> {
+export function removeNetworkChange(
+  view: StoreView,
+  ref: string,
+  stopped: readonly AttachmentRow[] = [],
+): Change<void> {
   const row = findNetwork(view, ref);
   const { id, spec } = row;
   if (isPredefinedNetwork(id)) {
     const message = `${spec.name} is a pre-defined network and cannot be removed`;
     throw new ShoalError('permissionDenied', message);
   }
-  const user = userOf(view, row);
+  const idle = stopped.filter((one) => view.attachment(one.id)?.specVersion === one.specVersion);
+  const user = userOf(view, row, new Set(idle.map((one) => one.id)));
   if (user !== undefined) {
     throw new ShoalError('failedPrecondition', 'network is in use', {
       fields: { network: id, ingress: spec.ingress, ...user },
     });
   }
+  const released = releaseAttachments(view, idle);
   return {
     reason: reasonWith('network remove', spec.name),
     reads: [
@@ -116,9 +125,13 @@ export function removeNetworkChange(view: StoreView, ref: string): Change<void> 
       // The ingress network has no bucket of users. A new service changes the services bucket, and
       // an updated one rewrites the network facet read above.
       bucketRead(view, spec.ingress ? servicesBucket : networkBucket(id)),
+      ...idle.map(specRead),
     ],
-    claims: view.claimsOf(id).map(({ space, key }) => giveBack(space, key, id)),
-    ops: [deleteOp(Table.networks, id)],
+    claims: [
+      ...released.claims,
+      ...view.claimsOf(id).map(({ space, key }) => giveBack(space, key, id)),
+    ],
+    ops: [...released.ops, deleteOp(Table.networks, id)],
     result: undefined,
     needsFreshView: true,
   };
@@ -129,13 +142,17 @@ interface NetworkUser {
   readonly userId: string;
 }
 
-function userOf(view: StoreView, { id, spec }: NetworkRow): NetworkUser | undefined {
+function userOf(
+  view: StoreView,
+  { id, spec }: NetworkRow,
+  idle: ReadonlySet<string>,
+): NetworkUser | undefined {
   const service = spec.ingress
     ? (view.servicesWithPorts().find(({ current }) => publishesIngress(current.spec)) ??
       view.servicesWithRoutes()[0])
     : view.servicesUsing(networkBucket(id))[0];
   if (service !== undefined) return { userKind: 'service', userId: service.id };
-  const [attachment] = view.attachmentsOfNetwork(id);
+  const attachment = view.attachmentsOfNetwork(id).find((one) => !idle.has(one.id));
   if (attachment !== undefined) {
     const { containerName, containerId } = attachment.spec;
     return { userKind: 'container', userId: containerName || containerId || attachment.id };

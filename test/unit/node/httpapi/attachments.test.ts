@@ -3,13 +3,16 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../../common/pure/utf8.ts';
+import { MemoryRpcServer } from '../../../../common/run/rpc/memory-channel.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
 import { nodeNetworkOf } from '../../../../manager/agents/dispatcher/assignment.ts';
+import { removeNetwork } from '../../../../manager/controlapi/networks/removal.ts';
 import type { EngineHttp } from '../../../../node/httpapi/engine-port.ts';
 import { remoteContainerView } from '../../../../node/httpapi/routes/container-views.ts';
 import { newNodeNetwork, type NodeNetwork } from '../../../../proto/gen/dispatcher.ts';
 import { newServiceSpec } from '../../../../proto/gen/specs.ts';
 import { NodeAttachments } from '../../../../worker/attachments/node-attachments.ts';
+import { attachmentReports } from '../../../../worker/attachments/reports.ts';
 import { ApiFixture, silentLog } from '../../../lib/api-fixture.ts';
 import { AttachmentRig } from '../../../lib/manager/attachment-rig.ts';
 import { drive } from '../../../lib/drive.ts';
@@ -221,6 +224,25 @@ describe('the address', () => {
     startDaemon();
     await rig.clock.advance(1000);
     expect(specs()).toMatchObject([{ containerName: 'two' }]);
+  });
+
+  test('is released with its network, if the node says that no container runs', async () => {
+    const { proposer, clock } = rig;
+    const remove = (handlers = attachmentReports(engine)) => {
+      const channelTo = () => new MemoryRpcServer(handlers, clock).channel({ role: 'manager' });
+      const context = { actor: { kind: 'node', nodeId: 'n1' }, traceId: '', signal: daemon.signal };
+      return run(
+        removeNetwork({ proposer, newSetId: proposer.newSetId, channelTo }, context, 'front'),
+      );
+    };
+    await create('unstarted', 'front');
+    await expect(remove()).rejects.toMatchObject({ fields: { userId: 'one' } });
+    engine.exitContainer('one', 0);
+    // An older node does not serve the call.
+    await expect(remove([])).rejects.toThrow('in use');
+    expect(rig.claimed('front')).toBe(2);
+    await remove();
+    expect([specs(), rig.claimed('front')]).toEqual([[], 0]);
   });
 
   test('is kept while the engine is down', async () => {

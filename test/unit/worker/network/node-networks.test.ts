@@ -10,6 +10,7 @@ import type { NodeNetwork } from '../../../../proto/gen/dispatcher.ts';
 import { newDnsConfig } from '../../../../proto/gen/specs.ts';
 import { portKey } from '../../../../worker/dataplane/kernel/nft-table.ts';
 import { failureOf, signal } from '../../../lib/worker/executor-world.ts';
+import { webImage } from '../../../lib/fakes/engine/web-image.ts';
 import { FakeKernel } from '../../../lib/fakes/kernel/fake-kernel.ts';
 import { Refusal } from '../../../lib/fakes/kernel/nftables.ts';
 import { KeptLog } from '../../../lib/fakes/kept-log.ts';
@@ -463,6 +464,22 @@ describe('bridges', () => {
     await apply({ ...state, put: [web, attached] });
     await clock.advance(1000);
     expect(bridges()).toContain('shoal_net_back');
+  });
+
+  it.each(['removed', 'replaced'])('of a %s network lose their stopped containers', async (how) => {
+    const { engine, networks, apply, clock, run, bridges } = await serving();
+    await apply({ topology: topologyOf([ingress, front, { ...back, attachable: true }]) });
+    await run(networks.ensure(back, signal));
+    const body = { Image: webImage, HostConfig: { NetworkMode: 'shoal_net_back' } };
+    await run(engine.createContainer('plain', body, signal));
+    const successors = how === 'replaced' ? [{ ...back, id: 'new'.padEnd(25, '0') }] : [];
+    await apply({ topology: topologyOf([ingress, front, ...successors]) });
+    for (const one of successors) await run(networks.ensure(one, signal));
+    await clock.advance(limits.networkReconcileMs);
+    expect(bridges().includes('shoal_net_back')).toBe(how === 'replaced');
+    await expect(run(engine.startContainer('plain', signal))).rejects.toThrow(
+      `${back.id} not found`,
+    );
   });
 
   it('of the first release serve their tasks, and are replaced once empty', async () => {
