@@ -242,6 +242,7 @@ export interface ComposeVolume extends ComposeResource {
 
 export interface ComposeNetwork extends ComposeVolume {
   readonly internal?: boolean;
+  readonly attachable?: boolean;
   readonly ipam?: {
     readonly driver?: string;
     readonly config?: readonly {

@@ -22,6 +22,9 @@ export function isOverlay({ driver }: { readonly driver: string }): boolean {
 /** The driver option that gives the MTU of the path between nodes. */
 export const mtuOption = 'com.docker.network.driver.mtu';
 
+/** The driver option that shows an overlay network's VXLAN id. */
+export const vxlanOption = 'com.docker.network.driver.overlay.vxlanid_list';
+
 /** The driver option that turns encryption on. */
 export const encryptedOption = 'encrypted';
 

@@ -1901,6 +1901,8 @@ export interface NodeNetwork {
   readonly guarded: boolean;
   /** A user chose the subnet, so it may hide machines behind the host's gateway. */
   readonly hasChosenSubnet: boolean;
+  /** `NetworkSpec.ip_range`, for `network inspect` on a worker. */
+  readonly ipRange: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1922,6 +1924,7 @@ export function newNodeNetwork(fields: Partial<NodeNetwork> = {}): NodeNetwork {
     predefined: fields.predefined ?? false,
     guarded: fields.guarded ?? false,
     hasChosenSubnet: fields.hasChosenSubnet ?? false,
+    ipRange: fields.ipRange ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1953,10 +1956,11 @@ export function writeNodeNetwork(writer: Writer, value: NodeNetwork): void {
   if (value.predefined) writer.bool(96, value.predefined);
   if (value.guarded) writer.bool(104, value.guarded);
   if (value.hasChosenSubnet) writer.bool(3440, value.hasChosenSubnet);
+  if (value.ipRange !== '') writer.string(3450, value.ipRange);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const nodeNetworkFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 430];
+const nodeNetworkFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 430, 431];
 
 export function readNodeNetwork(reader: Reader): NodeNetwork {
   const value: Draft<NodeNetwork> = {
@@ -1974,6 +1978,7 @@ export function readNodeNetwork(reader: Reader): NodeNetwork {
     predefined: false,
     guarded: false,
     hasChosenSubnet: false,
+    ipRange: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2020,6 +2025,9 @@ export function readNodeNetwork(reader: Reader): NodeNetwork {
         break;
       case 3440:
         value.hasChosenSubnet = reader.bool('hasChosenSubnet');
+        break;
+      case 3450:
+        value.ipRange = reader.string('ipRange');
         break;
       default:
         unknown = reader.skip(tag, nodeNetworkFields, unknown);

@@ -22,6 +22,8 @@ export function translateNetwork(
     place.at('driver').refused(`create the ${driver} network first, and declare it as external`);
   if ((ipam.driver ?? 'default') !== 'default')
     place.at('ipam', 'driver').refused('only the default driver is supported');
+  if (network.attachable === false)
+    place.at('attachable').ignored('plain containers can join every network of a stack');
   const isKept = (key: string): boolean =>
     driver === 'overlay' || key === 'encrypted' || key === 'com.docker.network.driver.mtu';
   const Options = Object.fromEntries(Object.entries(given).filter(([key]) => isKept(key)));

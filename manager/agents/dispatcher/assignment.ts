@@ -87,6 +87,7 @@ export function nodeNetworkOf({ id, spec, allocation }: NetworkRow): NodeNetwork
     name: spec.name,
     subnet: allocation?.subnet ?? spec.subnet,
     gateway: allocation?.gateway ?? spec.gateway,
+    ipRange: spec.ipRange,
     vni: allocation?.vni ?? 0,
     guarded: allocation?.guarded ?? false,
     hasChosenSubnet: spec.subnet !== '',

@@ -80,6 +80,10 @@ function checkNetwork(draft: PlanDraft, found: NetworkSpec, wanted: NetworkSpec)
     draft.errors.push({ Message });
     return;
   }
+  if (wanted.labels.entries().some(([key, value]) => found.labels.get(key) !== value)) {
+    const Message = `the network ${name} keeps its old labels, because a network cannot be changed: to apply the new ones, give it a new name`;
+    draft.warnings.push({ Message });
+  }
   const options = new Set([...found.driverOptions.keys(), ...wanted.driverOptions.keys()]);
   const changed = [
     ...(['driver', 'internal'] as const).filter((key) => found[key] !== wanted[key]),

@@ -12,7 +12,7 @@ import { isListed } from '../network-filters.ts';
 import type { ApiParts } from '../parts.ts';
 import { booleanParameter, filtersParameter } from '../query.ts';
 import { emptyReply, jsonReply } from '../reply.ts';
-import { isSwarmScoped, readNetworkSpec } from '../shapes/network-reader.ts';
+import { isSwarmScoped, networkWarning, readNetworkSpec } from '../shapes/network-reader.ts';
 import { shownOnWorker, type ShownNetwork, writeNetworkResource } from '../shapes/network.ts';
 import { pruneNetworks } from './network-prune.ts';
 import { deadlines } from '../../deadlines.ts';
@@ -139,7 +139,8 @@ async function createNetwork(scope: Scope): Promise<Response> {
       requireRole(call.caller, 'admin', 'creating an ingress network, or one that is no overlay');
     const isReserved = ['bridge', 'host', 'none'].includes(name);
     if (!isReserved && (await local.isKnownToHave(name))) throw nameTaken(name);
-    return jsonReply(201, { Id: await api.createNetwork(call.context, spec), Warning: '' });
+    const Warning = networkWarning(fields, spec);
+    return jsonReply(201, { Id: await api.createNetwork(call.context, spec), Warning });
   }
   requireRole(call.caller, 'admin', "creating a network of the node's Docker Engine");
   if ((await swarmNetworks(scope)).some(({ spec }) => spec.name === name)) throw nameTaken(name);

@@ -5,6 +5,12 @@ import {
   newNetworkSpec,
 } from '../../../proto/gen/specs.ts';
 import type { JsonFields } from '../../../common/pure/json-fields.ts';
+import {
+  encryptedOption,
+  isOverlay,
+  mtuOption,
+  vxlanOption,
+} from '../../../common/pure/network-kinds.ts';
 import { notSupportedYet } from '../../../proto/http/unsupported.ts';
 
 /** True when a create request is for a network of the cluster, false when it is for the local engine. */
@@ -38,6 +44,27 @@ export function readNetworkSpec(request: JsonFields): NetworkSpec {
     gateway: config?.text('Gateway') ?? '',
     ipRange: config?.text('IPRange') ?? '',
   });
+}
+
+/** The `Warning` of a create: the settings that Shoal accepts, but that do not do what they say. */
+export function networkWarning(request: JsonFields, spec: NetworkSpec): string {
+  const options = isOverlay(spec) ? [...spec.driverOptions] : [];
+  const isSwarm = ['', 'swarm'].includes(request.text('Scope'));
+  return [
+    ...(isSwarm ? [] : ['the scope is ignored: an overlay network always has the scope swarm']),
+    ...options.flatMap(([key, value]) => optionWarning(key, value) ?? []),
+  ].join('; ');
+}
+
+function optionWarning(key: string, value: string): string | undefined {
+  if (key === vxlanOption) return `the option ${key} has no effect: networks share their VXLAN id`;
+  if (key === mtuOption && !/^\d{3,5}$/.test(value))
+    return `the option ${key} needs a number of bytes, such as 1400`;
+  if (key === encryptedOption && /^(?:false|0|no|off)$/i.test(value))
+    return `the option ${key} encrypts the network, whatever its value`;
+  if (key.startsWith('com.docker.network.bridge.'))
+    return `the option ${key} has no effect on an overlay network`;
+  return undefined;
 }
 
 function readIpamConfig(ipam: JsonFields | undefined): JsonFields | undefined {

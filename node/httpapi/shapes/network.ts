@@ -1,4 +1,4 @@
-import { isOverlay } from '../../../common/pure/network-kinds.ts';
+import { isOverlay, vxlanOption } from '../../../common/pure/network-kinds.ts';
 import { formatRfc3339, parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { NodeNetwork } from '../../../proto/gen/dispatcher.ts';
 import { type NetworkAllocation, newNetworkAllocation } from '../../../proto/gen/objects.ts';
@@ -14,8 +14,6 @@ export interface ShownNetwork {
   readonly allocation: NetworkAllocation | undefined;
 }
 
-/** The driver option that shows an overlay network's VXLAN id. */
-const vxlanOption = 'com.docker.network.driver.overlay.vxlanid_list';
 const defaultDriver = 'overlay';
 
 /**
@@ -24,7 +22,7 @@ const defaultDriver = 'overlay';
  */
 export function shownOnWorker(network: NodeNetwork, created: string): ShownNetwork {
   const { id, name, labels, driverOptions: options, internal, attachable, ingress } = network;
-  const { subnet, gateway, vni, localDriver: driver } = network;
+  const { subnet, gateway, ipRange, vni, localDriver: driver } = network;
   const createdAtMs = parseRfc3339(created) ?? 0;
   return {
     meta: { id, version: 0, createdAtMs, updatedAtMs: createdAtMs },
@@ -36,6 +34,7 @@ export function shownOnWorker(network: NodeNetwork, created: string): ShownNetwo
       internal,
       attachable,
       ingress,
+      ipRange,
     }),
     allocation: newNetworkAllocation({ subnet, gateway, vni }),
   };
@@ -72,7 +71,9 @@ export function writeNetworkResource(network: ShownNetwork): JsonRecord {
 export function writeAttachedNetwork(network: ShownNetwork): JsonRecord {
   const { spec, allocation } = network;
   const ipamDriver = isOverlay(spec) ? { Name: 'default' } : {};
-  const configs = omitNone(ipamConfigs(network));
+  const configs = omitNone(
+    ipamConfigs(network).map(({ IPRange: Range, ...rest }) => ({ ...rest, Range })),
+  );
   return {
     ...writeMeta(network.meta),
     Spec: {
@@ -123,5 +124,5 @@ function driverOptions(
   allocation: NetworkAllocation | undefined,
 ): ReadonlyMap<string, string> {
   if (allocation === undefined || allocation.vni === 0) return spec.driverOptions;
-  return new Map([...spec.driverOptions, [vxlanOption, String(allocation.vni)]]);
+  return new Map([[vxlanOption, String(allocation.vni)], ...spec.driverOptions]);
 }

@@ -53,6 +53,18 @@ describe('a plan', () => {
     expect(rig.view.revision).toBe(revision);
   });
 
+  it('warns of labels that an existing network does not get', async () => {
+    const rig = new ReleasesRig();
+    const project = (tier) => [
+      { web: {} },
+      { networks: { default: { name: 'shop_default', labels: { tier } } } },
+    ];
+    const warnings = async (tier) => lines((await rig.plan(...project(tier))).Warnings).join();
+    await rig.deploy(...project('front'));
+    expect(await warnings('front')).not.toContain('labels');
+    expect(await warnings('back')).toContain('shop_default keeps its old labels');
+  });
+
   it('has all errors in one run, and a release with them changes nothing', async () => {
     const rig = new ReleasesRig();
     await rig.deploy(

@@ -33,7 +33,13 @@ test('a worker shows the networks that have a bridge on it', async () => {
   const facts = api.control.facts();
   api.control.facts = () => ({ ...facts, controlAvailable: false });
   api.nodeNetworks = [
-    newNodeNetwork({ id: fakeNetworkId, name: 'front', subnet: '10.0.0.0/24', attachable: true }),
+    newNodeNetwork({
+      id: fakeNetworkId,
+      name: 'front',
+      subnet: '10.0.0.0/24',
+      ipRange: '10.0.0.128/25',
+      attachable: true,
+    }),
     newNodeNetwork({ id: 'other', name: 'elsewhere' }),
   ];
   const front = {
@@ -42,6 +48,7 @@ test('a worker shows the networks that have a bridge on it', async () => {
     Scope: 'swarm',
     Driver: 'overlay',
     Attachable: true,
+    IPAM: { Config: [{ IPRange: '10.0.0.128/25' }] },
   };
   expect((await api.ask('GET', '/networks')).json).toMatchObject([{ Name: 'mine' }, front]);
   expect((await api.ask('GET', '/networks/front')).json).toMatchObject({
@@ -49,6 +56,36 @@ test('a worker shows the networks that have a bridge on it', async () => {
     Containers: containers,
   });
   expect(await api.passesThrough('GET', '/networks/elsewhere')).toBe(true);
+});
+
+test.each([
+  ['GET', '/networks?filters={"scope":["swarm"]}'],
+  ['GET', '/networks/front'],
+  ['DELETE', '/networks/front'],
+])(
+  'a manager that is starting says so at %s %s, and serves local networks',
+  async (method, path) => {
+    const api = withBridge();
+    const facts = api.control.facts();
+    api.control.facts = () => ({ ...facts, controlAvailable: false, isManagerStarting: true });
+    api.nodeNetworks = [newNodeNetwork({ id: 'other', name: 'front' })];
+    const { status, text } = await api.ask(method, path);
+    expect([status, text]).toEqual([503, expect.stringContaining('manager is not ready yet')]);
+    expect(await api.passesThrough(method, '/networks/mine')).toBe(true);
+  },
+);
+
+test.each([
+  [{ Options: { 'com.docker.network.driver.overlay.vxlanid_list': '5000' } }, /no effect/],
+  [{ Options: { 'com.docker.network.bridge.enable_icc': 'false' } }, /no effect/],
+  [{ Options: { 'com.docker.network.driver.mtu': '9k' } }, /needs a number/],
+  [{ Options: { encrypted: 'false' } }, /whatever its value/],
+  [{ Scope: 'local' }, /scope is ignored/],
+  [{ Options: { encrypted: '', 'com.docker.network.driver.mtu': '1400' } }, /^$/],
+])('creating a network with %j gets the warning %s', async (fields, warning) => {
+  const body = { Name: 'n', Driver: 'overlay', ...fields };
+  const answer = await new ApiFixture().ask('POST', '/networks/create', { body });
+  expect(answer.json.Warning).toMatch(warning);
 });
 
 test.each([
