@@ -37,7 +37,7 @@ export interface Commands {
   /**
    * Resolves when the program has exited, whatever its exit code.
    * @throws ShoalError `notFound` when the program is not installed; `unavailable` when it could not start or was killed, as after
-   * `commandMs`; the signal's reason
+   * `commandMs`, with the field `isFaulty` if it crashed; the signal's reason
    */
   run(command: Command, signal: AbortSignal): Promise<CommandResult>;
   /**

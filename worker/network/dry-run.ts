@@ -48,7 +48,7 @@ async function dryRun(
 
 /** A command that is not known to be a read counts as a write. */
 function isRead({ program, args, input }: Command): boolean {
-  if (input !== undefined) return false;
+  if (input !== undefined) return /^(link show .*\n)+$/.test(input);
   if (program === 'sysctl') return args.every((arg) => !arg.includes('='));
   return args.some((arg) => ['show', 'list', '-S'].includes(arg));
 }

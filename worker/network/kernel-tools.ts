@@ -1,6 +1,6 @@
 import type { Command, Commands, Program } from '../../common/ports/commands.ts';
 import { encryptedTunnelDevice, tunnelDevice } from '../../common/pure/data-plane.ts';
-import { ShoalError } from '../../common/pure/errors.ts';
+import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { engineTable } from '../dataplane/kernel/engine-table.ts';
 import type { Entry } from '../dataplane/kernel/entries.ts';
 import {
@@ -9,6 +9,7 @@ import {
   readLinks,
   readReplyRules,
   readRoutes,
+  readVxlanLinks,
   type Link,
 } from '../dataplane/kernel/ip-listing.ts';
 import { readCounters, readTable, type TableListing } from '../dataplane/kernel/nft-listing.ts';
@@ -26,6 +27,7 @@ export interface ListingObserver {
 export class KernelTools {
   readonly #commands: Commands;
   readonly #observer: ListingObserver | undefined;
+  #showsVxlan = true;
 
   constructor(commands: Commands, observer?: ListingObserver) {
     this.#observer = observer;
@@ -35,7 +37,17 @@ export class KernelTools {
   /** @param bridge lists only the ports of this bridge */
   async links(signal: AbortSignal, bridge?: string): Promise<Link[]> {
     const filter = bridge === undefined ? [] : ['master', bridge];
-    return readLinks(await this.output('ip', ['-j', '-d', 'address', 'show', ...filter], signal));
+    try {
+      if (this.#showsVxlan || bridge !== undefined)
+        return readLinks(
+          await this.output('ip', ['-j', '-d', 'address', 'show', ...filter], signal),
+        );
+    } catch (error) {
+      if (!isShoalError(error) || error.fields['isFaulty'] !== true || bridge !== undefined)
+        throw error;
+      this.#showsVxlan = false;
+    }
+    return await this.#linksApart(signal);
   }
 
   /** The routes, neighbours and forwarding entries of the VXLAN device. */
@@ -143,6 +155,24 @@ export class KernelTools {
 
   async output(program: Program, args: readonly string[], signal: AbortSignal): Promise<string> {
     return await this.#succeed({ program, args }, signal);
+  }
+
+  /** Asks for no details of a VXLAN device. On Linux 6.14 and later, they make the `ip` of Ubuntu 24.04 crash or print malformed JSON. */
+  async #linksApart(signal: AbortSignal): Promise<Link[]> {
+    const all = readLinks(await this.output('ip', ['-j', 'address', 'show'], signal));
+    const tunnels = readVxlanLinks(
+      await this.output('ip', ['-j', 'link', 'show', 'type', 'vxlan'], signal),
+    );
+    const input = all
+      .filter(({ name }) => /^[\w.-]+$/.test(name) && !tunnels.some((one) => one.name === name))
+      .map(({ name }) => `link show dev ${name}\n`)
+      .join('');
+    // The exit code is ignored, because a device may have gone with its container.
+    const args = ['-j', '-d', '-force', '-batch', '-'];
+    const { stdout } = await this.#commands.run({ program: 'ip', args, input }, signal);
+    const detailed = [...tunnels, ...stdout.split('\n').flatMap(readLinks)];
+    const byName = new Map(detailed.map((link) => [link.name, link]));
+    return all.map((link) => ({ ...(byName.get(link.name) ?? link), addresses: link.addresses }));
   }
 
   async #succeed(command: Command, signal: AbortSignal): Promise<string> {

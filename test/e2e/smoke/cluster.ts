@@ -20,6 +20,9 @@ export function sharedCluster(): Cluster {
   beforeAll(async () => {
     const bed = await Testbed.start({ hosts: 4, containerdHosts: [1, 2] });
     cluster.bed = bed;
+    // See test/testdata/programs/ip.
+    await bed.host(2).engine.exec('sh', ['-c', 'echo crash >/etc/docker/ip-fault']);
+    await bed.host(4).engine.exec('sh', ['-c', 'echo junk >/etc/docker/ip-fault']);
     cluster.stateBeforeJoin = await settledKernelState(bed, bed.host(4));
     cluster.swarm = await Swarm.form(shoalSwarm, bed.hosts.slice(0, 3), bed.hosts.slice(3));
   });

@@ -2,21 +2,26 @@ import { entry, type Entry } from './entries.ts';
 import { at, listAt, parseOutput, textAt } from './json-output.ts';
 import { isReplyTable } from './reply-path.ts';
 
+/** The settings of a VXLAN device. `local` is empty when it is not bound to an address. */
+export interface Vxlan {
+  readonly vni: number;
+  readonly port: number;
+  readonly local: string;
+}
+
 /** A network device. */
 export interface Link {
   readonly name: string;
   /** The type of a virtual device, such as `bridge`. Empty for a network card and the loopback. */
   readonly kind: string;
+  /** Without the settings that `vxlanAlias` appends. */
   readonly alias: string;
   readonly mac: string;
   readonly mtuBytes: number;
   readonly isUp: boolean;
   /** The device's IPv4 addresses, without prefix length. */
   readonly addresses: readonly string[];
-  /** The settings of a VXLAN device. `local` is empty when it is not bound to an address. */
-  readonly vxlan:
-    | { readonly vni: number; readonly port: number; readonly local: string }
-    | undefined;
+  readonly vxlan: Vxlan | undefined;
   /** True for a bridge that passes its IPv4 packets through the `ip` tables. */
   readonly callsNetfilter: boolean;
   /** The bridge that this device is a port of, or empty. */
@@ -26,29 +31,45 @@ export interface Link {
 
 /** Reads the output of `ip -j -d address show`. */
 export function readLinks(output: string): Link[] {
+  return listAt(parseOutput(output)).map(linkOf);
+}
+
+/** The alias of a VXLAN device repeats its settings, for hosts whose `ip` cannot show them. */
+export function vxlanAlias(owner: string, { vni, port, local }: Vxlan): string {
+  return [owner, vni, port, local].join();
+}
+
+/** Reads the output of `ip -j link show type vxlan`, which has no details. */
+export function readVxlanLinks(output: string): Link[] {
   return listAt(parseOutput(output)).map((link) => {
-    const data = at(link, 'linkinfo', 'info_data');
-    const vxlan = {
-      vni: Number(textAt(data, 'id')),
-      port: Number(textAt(data, 'port')),
-      local: textAt(data, 'local'),
-    };
-    return {
-      name: textAt(link, 'ifname'),
-      kind: textAt(link, 'linkinfo', 'info_kind'),
-      alias: textAt(link, 'ifalias'),
-      mac: textAt(link, 'address'),
-      mtuBytes: Number(textAt(link, 'mtu')),
-      isUp: listAt(link, 'flags').includes('UP'),
-      addresses: listAt(link, 'addr_info')
-        .filter((address) => textAt(address, 'family') === 'inet')
-        .map((address) => textAt(address, 'local')),
-      vxlan: textAt(link, 'linkinfo', 'info_kind') === 'vxlan' ? vxlan : undefined,
-      callsNetfilter: Number(at(data, 'nf_call_iptables')) === 1,
-      master: textAt(link, 'master'),
-      hasHairpin: at(link, 'linkinfo', 'info_slave_data', 'hairpin') === true,
-    };
+    const [, vni, port, local] = textAt(link, 'ifalias').split(',');
+    const vxlan = local === undefined ? undefined : { vni: Number(vni), port: Number(port), local };
+    return { ...linkOf(link), kind: 'vxlan', vxlan };
   });
+}
+
+function linkOf(link: unknown): Link {
+  const data = at(link, 'linkinfo', 'info_data');
+  const vxlan = {
+    vni: Number(textAt(data, 'id')),
+    port: Number(textAt(data, 'port')),
+    local: textAt(data, 'local'),
+  };
+  return {
+    name: textAt(link, 'ifname'),
+    kind: textAt(link, 'linkinfo', 'info_kind'),
+    alias: textAt(link, 'ifalias').split(',', 1).join(),
+    mac: textAt(link, 'address'),
+    mtuBytes: Number(textAt(link, 'mtu')),
+    isUp: listAt(link, 'flags').includes('UP'),
+    addresses: listAt(link, 'addr_info')
+      .filter((address) => textAt(address, 'family') === 'inet')
+      .map((address) => textAt(address, 'local')),
+    vxlan: textAt(link, 'linkinfo', 'info_kind') === 'vxlan' ? vxlan : undefined,
+    callsNetfilter: Number(at(data, 'nf_call_iptables')) === 1,
+    master: textAt(link, 'master'),
+    hasHairpin: at(link, 'linkinfo', 'info_slave_data', 'hairpin') === true,
+  };
 }
 
 /** Reads the JSON output of `ip route show table all` for one device. */

@@ -2,12 +2,12 @@ import { encryptedTunnelDevice, tunnelDevice } from '../../../common/pure/data-p
 import { readRouteTable } from '../../../common/pure/host-networks.ts';
 import { formatCidr } from '../../../common/pure/ipv4.ts';
 import type { Change } from './entries.ts';
-import type { Link } from './ip-listing.ts';
+import { vxlanAlias, type Link } from './ip-listing.ts';
 import { vni } from './nft-table.ts';
 import { sendsEncrypted, tunnelMac, type NodePlan, type Tunnel } from './node-plan.ts';
 import { replyRulePriority } from './reply-path.ts';
 
-/** The alias of the VXLAN device that the node owns. */
+/** The start of the alias of the VXLAN device that the node owns. */
 export function ownerAlias(nodeId: string): string {
   return `shoal-node-${nodeId}`;
 }
@@ -113,10 +113,12 @@ export function sourceLines(plan: NodePlan, links: readonly Link[]): string[] {
     return [];
   const source = sourceAddress(plan, plan.tunnel);
   if (found.vxlan?.local === source) return [];
+  const alias = vxlanAlias(ownerAlias(plan.nodeId), { vni, port: plan.tunnel.port, local: source });
   // Each forwarding entry caches its route with the source address.
   return [
     `link set dev ${tunnelDevice} type vxlan local ${source || '0.0.0.0'}`,
     'route flush cache',
+    `link set dev ${tunnelDevice} alias ${alias}`,
   ];
 }
 
@@ -132,11 +134,14 @@ function tunnelLines(plan: NodePlan, found: Link | undefined): string[] {
   if (tunnel === undefined) return removal;
   const { address, mtuBytes, port } = tunnel;
   const alias = ownerAlias(nodeId);
-  const bringUp = `link set dev ${tunnelDevice} mtu ${mtuBytes} alias ${alias} up`;
+  const bringUp = (local = ''): string =>
+    `link set dev ${tunnelDevice} mtu ${mtuBytes} alias ${vxlanAlias(alias, { vni, port, local })} up`;
   const addAddress = `address replace ${address}/32 dev ${tunnelDevice}`;
   if (found !== undefined && isSameTunnel(found, tunnel)) {
     return [
-      ...(found.isUp && found.mtuBytes === mtuBytes && found.alias === alias ? [] : [bringUp]),
+      ...(found.isUp && found.mtuBytes === mtuBytes && found.alias === alias
+        ? []
+        : [bringUp(found.vxlan?.local)]),
       ...(found.addresses.includes(address) ? [] : [addAddress]),
     ];
   }
@@ -144,7 +149,7 @@ function tunnelLines(plan: NodePlan, found: Link | undefined): string[] {
   const local = source === '' ? '' : ` local ${source}`;
   const type = `type vxlan id ${vni} dstport ${port}${local} nolearning`;
   const creation = `link add ${tunnelDevice} address ${tunnelMac(address)} ${type}`;
-  return [...removal, creation, bringUp, addAddress];
+  return [...removal, creation, bringUp(source), addAddress];
 }
 
 function isSameTunnel({ vxlan, mac }: Link, tunnel: Tunnel): boolean {

@@ -1,12 +1,15 @@
 // Accessors for the JSON that `ip`, `bridge` and `nft` print. A missing field never throws.
 import { ShoalError } from '../../../common/pure/errors.ts';
 
-/** @throws ShoalError `unavailable` when the text is not JSON */
+/** @throws ShoalError `unavailable` with the field `isFaulty` when the text is not JSON */
 export function parseOutput(text: string): unknown {
   try {
     return text.trim() === '' ? [] : JSON.parse(text);
   } catch (cause) {
-    throw new ShoalError('unavailable', 'ip or nft printed malformed JSON', { cause });
+    throw new ShoalError('unavailable', 'ip or nft printed malformed JSON', {
+      cause,
+      fields: { isFaulty: true },
+    });
   }
 }
 

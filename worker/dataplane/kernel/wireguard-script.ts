@@ -1,6 +1,6 @@
 import { encryptedTunnelDevice, tunnelTestPort } from '../../../common/pure/data-plane.ts';
 import { diffEntries, type Entry } from './entries.ts';
-import type { Link } from './ip-listing.ts';
+import { vxlanAlias, type Link } from './ip-listing.ts';
 import { listAt, parseOutput, textAt } from './json-output.ts';
 import { encryptedVni } from './nft-encryption.ts';
 import { tunnelMac, vxlanOverheadBytes } from './node-plan.ts';
@@ -43,6 +43,7 @@ export function encryptedTunnelLines(plan: WireGuardPlan, links: readonly Link[]
   return [
     ...(found === undefined ? [] : [`link del dev ${name}`]),
     `link add ${name} address ${tunnelMac(address)} ${type}`,
+    `link set dev ${name} alias ${vxlanAlias('shoal', { vni: encryptedVni, port: vxlanPort, local: address })}`,
     ...settingLines(wanted, undefined),
   ];
 }

@@ -94,5 +94,6 @@ function failure({ program }: Command, cause: unknown): ShoalError {
   const reason = error.killed === true ? 'it took too long' : (error.signal ?? error.code);
   return new ShoalError('unavailable', `the ${program} command failed: ${String(reason)}`, {
     cause,
+    fields: { isFaulty: reason === 'SIGSEGV' || reason === 'signal 11' },
   });
 }
