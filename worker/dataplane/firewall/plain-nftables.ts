@@ -23,7 +23,10 @@ export function inputChainNames(output: string): string[] {
         ([, chain = '']) => `${table} ${chain}`,
       ),
     )
-    .filter((name) => !/^(ip shoal|inet firewalld|ip (filter|mangle|security) INPUT$)/.test(name));
+    .filter(
+      (name) =>
+        !/^(ip (floating_)?shoal|inet firewalld|ip (filter|mangle|security) INPUT$)/.test(name),
+    );
 }
 
 /** Lines for `nft -f` that bring Shoal's rules in the chain to `openings`. Without `openings` they remove them. */
