@@ -22,7 +22,9 @@ export function firewallSteps(cluster: Cluster): void {
   const sh = (script: string) => host().engine.exec('sh', ['-ec', script]);
   const docker = (line: string) => host().mustDocker(...line.split(' '));
   const status = async () => (await host().shoal('status', '--json')).stdout;
-  const lookup = 'exec walled.1 timeout 2 nslookup -type=a tasks.walled.'.split(' ');
+  const lookup = 'exec walled.1 busybox timeout 2 busybox nslookup -type=a tasks.walled.'.split(
+    ' ',
+  );
   const resolves = async () => /^Name:/m.test((await host().docker(...lookup)).stdout);
 
   afterAll(async () => {
