@@ -203,13 +203,16 @@ export async function startHostWorker(
 function hostVolumePorts({ engine, paths, clock, log }: HostWorkerParts): VolumePorts {
   const standbyHost =
     engine.volumes && new SnapshottingHost({ volumes: engine.volumes, clock, log });
+  const volumeHost =
+    engine.volumes && new EngineVolumeHost({ engine, volumes: engine.volumes, clock });
   return {
     ...(standbyHost && { standbyHost }),
-    backupPorts: engine.connection && {
-      ...hostBackupPorts(engine.connection, `${paths.worker}/backup`),
-      copySnapshots: standbyHost?.snapshots,
-    },
-    volumeHost: engine.volumes && new EngineVolumeHost({ engine, volumes: engine.volumes, clock }),
+    backupPorts: engine.connection &&
+      volumeHost && {
+        ...hostBackupPorts(engine.connection, `${paths.worker}/backup`, volumeHost.paths),
+        copySnapshots: standbyHost?.snapshots,
+      },
+    volumeHost,
     treeHost:
       engine.volumes &&
       new EngineTreeHost({ volumes: engine.volumes, fallback: `${paths.worker}/trees`, clock }),

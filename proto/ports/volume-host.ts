@@ -54,6 +54,7 @@ export interface DeviceVolume {
 export interface VolumeHost {
   readonly pairs?: PairHost;
   readonly databases?: DatabaseHost;
+  readonly paths?: PathHost;
   /** The engine's named volumes, and the anonymous volumes and host paths that have a record. */
   list(signal: AbortSignal): Promise<readonly HostVolume[]>;
   /** The volumes that have a `device` option or another driver, which `list` leaves out. */
@@ -89,6 +90,19 @@ export interface VolumeHost {
   watch(changed: () => void, signal: AbortSignal): Promise<void>;
 }
 
+/** `path` leads to one directory or file until this is disposed of, whatever containers rename. */
+export interface PinnedPath extends AsyncDisposable {
+  readonly path: string;
+}
+
+/** Keeps the daemon from following a link out of the mount in which a container has made it. */
+export interface PathHost {
+  /** @throws ShoalError `failedPrecondition` if the host path has such a link */
+  pin(name: string, signal: AbortSignal): Promise<PinnedPath>;
+  /** Describes such links in the mounts of the node's running tasks. */
+  refusals(nodeId: string, signal: AbortSignal): Promise<readonly string[]>;
+}
+
 export type FoundDatabase = Pick<SeenDatabase, 'database' | 'path' | 'isServer'>;
 
 /** The databases in a node's containers. SQLite keeps commits in `FILE-wal`, which stays in a container that mounts only `FILE`. */
@@ -101,9 +115,11 @@ export interface DatabaseHost {
     volume: HostVolume,
     signal: AbortSignal,
   ): Promise<string | undefined>;
-  /** Writes an exited container's logs to their files. If another process has used a file, it sets a copy of both aside instead. */
+  /** Keeps hold of the files that a running container mounts, so that `checkpoint` still has one that is replaced on the host. */
+  hold?(containerId: string, pid: number, signal: AbortSignal): Promise<Disposable>;
+  /** Writes an exited container's logs to their files. If another process has used or replaced a file, it sets a copy of both aside instead. */
   checkpoint(containerId: string, finishedAtMs: number, signal: AbortSignal): Promise<void>;
-  /** The host paths of those copies. */
+  /** The host paths of those copies, and of the logs whose file was out of reach, which end in `.log`. */
   setAside(signal: AbortSignal): Promise<readonly string[]>;
 }
 

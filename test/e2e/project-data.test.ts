@@ -21,6 +21,7 @@ import {
 } from './project-data/empty-start-steps.ts';
 import { importSteps } from './project-data/import-steps.ts';
 import { postgresLedger, rabbitLedger, sqliteLedger } from './project-data/ledger.ts';
+import { linkSteps } from './project-data/link-steps.ts';
 import { originSteps } from './project-data/origin-steps.ts';
 import { writeBooks } from './project-data/projects.ts';
 import { recordSteps } from './project-data/record-steps.ts';
@@ -56,6 +57,7 @@ describe('a fresh deploy', () => {
   sharedUploadSteps(cluster);
   projectSteps(cluster);
   evidenceSteps(cluster);
+  linkSteps(cluster);
   describe('copies', { tags: ['long'] }, () => {
     copySteps(cluster);
   });

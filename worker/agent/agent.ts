@@ -283,7 +283,8 @@ export class Agent implements AsyncDisposable {
     // A node that is cut off altogether could report its silent peers only once they answer again.
     const peers = this.#watch.isOverdue ? undefined : deadBackends;
     const sources = [imageCollector, imageKeeper, dataPlane, ingressPorts, peers, portWatch];
-    return [...sources, this.#parts.volumes?.databases].flatMap((part) => part?.warnings ?? []);
+    const { databases, inventory } = this.#parts.volumes ?? {};
+    return [...sources, databases, inventory].flatMap((part) => part?.warnings ?? []);
   }
 
   /** The node's labels as a manager last sent them; undefined before the first session. */

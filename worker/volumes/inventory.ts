@@ -51,6 +51,8 @@ export interface InventoryParts {
 
 /** Keeps the list of copies for the node's description up to date. */
 export class Inventory {
+  /** Names a task's host path that a container's link diverts. The engine follows that link at the next start. */
+  warnings: readonly string[] = [];
   readonly #parts: InventoryParts;
   readonly #due = new Wakeup();
   readonly #listed = new Wakeup();
@@ -152,6 +154,8 @@ export class Inventory {
       const checkpoints = oneOfEach((await this.#parts.shadows?.kept()) ?? []);
       const usedBytes = encodeVolumeInventory(newVolumeInventory({ checkpoints })).length;
       const { kept, truncated } = bounded(copies, maxVolumeInventoryBytes - usedBytes);
+      const { host, nodeId } = this.#parts;
+      if (host.paths) this.warnings = (await host.paths.refusals(nodeId, signal)).slice(0, 1);
       const devices = await this.#parts.host.deviceVolumes(signal);
       const namesOf = (volumes: typeof devices): string[] =>
         volumes

@@ -41,6 +41,7 @@ interface ContainerView {
 interface Run {
   readonly container: ContainerView;
   readonly sinceMs: number;
+  readonly held: Disposable | undefined;
   dueMs: number;
   seen: readonly SeenDatabase[];
 }
@@ -80,14 +81,21 @@ export class TaskDatabases {
     if (status.state > TaskState.running && !isCurrent) return;
     if (last?.container.state === state && last.container.startedAtMs === startedAtMs) return;
     if (state === 'exited' && mayMountFile(assignment)) await this.checkpoint(container, signal);
+    last?.held?.[Symbol.dispose]();
+    const { host } = this.#parts;
+    const held =
+      state === 'running' && host.hold && mayMountFile(assignment)
+        ? await host.hold(container.containerId, container.pid, signal)
+        : undefined;
     const sinceMs = this.#parts.clock.nowMs();
     const dueMs = state === 'running' ? sinceMs + search.firstMs : Infinity;
-    this.#runs.set(taskId, { container, sinceMs, dueMs, seen: last?.seen ?? [] });
+    this.#runs.set(taskId, { container, held, sinceMs, dueMs, seen: last?.seen ?? [] });
     if (state === 'running') this.#started.notify();
   }
 
   forget(taskId: string): void {
     if (this.#runs.get(taskId)?.seen.length) this.#parts.changed();
+    this.#runs.get(taskId)?.held?.[Symbol.dispose]();
     this.#runs.delete(taskId);
   }
 
@@ -107,6 +115,8 @@ export class TaskDatabases {
       }
     } catch (error) {
       if (!signal.aborted) throw error;
+    } finally {
+      for (const { held } of this.#runs.values()) held?.[Symbol.dispose]();
     }
   }
 
@@ -134,6 +144,7 @@ export class TaskDatabases {
   ): Promise<void> {
     try {
       await this.#parts.host.checkpoint(containerId, finishedAtMs, signal);
+      this.#parts.changed();
       if (this.#refusal?.taskId === taskId) this.#refusal = undefined;
     } catch (error) {
       if (isShoalError(error, 'engineRefused')) {

@@ -76,6 +76,12 @@ export class EngineVolumeClient {
       .filter(({ mounts }) => mounts.length > 0);
   }
 
+  /** Undefined if the container is gone. */
+  async createdAtMs(id: string, signal: AbortSignal): Promise<number | undefined> {
+    const body = await this.#json({ ...get(`/containers/${id}/json`), accept: [404] }, signal);
+    return Date.parse(textOf(body, 'Created')) || undefined;
+  }
+
   /** The host paths that a container can write to, by their path in the container. */
   async writableBinds(id: string, signal: AbortSignal): Promise<ReadonlyMap<string, string>> {
     const body = await this.#json({ ...get(`/containers/${id}/json`), accept: [404] }, signal);

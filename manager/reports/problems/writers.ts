@@ -62,11 +62,17 @@ export function writerFindings(
 
 function setAside(view: StoreView, { id, status }: NodeRow): readonly Finding[] {
   return (status.description?.volumes?.databasesSetAside ?? []).map((path) =>
-    finding(
-      path,
-      `several containers have used one mounted SQLite file, so the last commits of one are only in the copy ${path} on ${nodeNameOf(view, id)}`,
-      'read them from that copy with sqlite3, and delete it; mount the directory of the database instead of its file',
-    ),
+    path.endsWith('.log')
+      ? finding(
+          path,
+          `a link or a pipe has replaced a mounted SQLite file, so its last commits are only in the write-ahead log ${path} on ${nodeNameOf(view, id)}`,
+          'move the log beside the original file, as FILE-wal, and open that file with sqlite3; if the file is gone, delete the log',
+        )
+      : finding(
+          path,
+          `several containers have used or replaced one mounted SQLite file, so the last commits of one are only in the copy ${path} on ${nodeNameOf(view, id)}`,
+          'read them from that copy with sqlite3, and delete it; mount the directory of the database instead of its file',
+        ),
   );
 }
 

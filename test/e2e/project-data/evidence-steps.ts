@@ -6,7 +6,7 @@ import { patience, type Cluster } from '../lib/project-cluster.ts';
 import { writeApp } from './projects.ts';
 
 /** Keeps a connection open, and ends on SIGTERM without closing it. */
-const holding = (file: string) => [
+export const holding = (file: string) => [
   'sh',
   '-c',
   `mkdir -p /data; (echo 'pragma journal_mode=wal; create table if not exists t (id);'; echo '.once /ready'; echo 'select 1;'; sleep 99999) | sqlite3 ${file} & exec /idle`,

@@ -51,9 +51,10 @@ export interface PathFiles {
     path: PathTarget,
     sizeBytes: number,
     fill: (target: string) => Promise<void>,
+    signal: AbortSignal,
   ): Promise<void>;
-  place(path: PathTarget): Promise<void>;
-  discard(path: PathTarget): Promise<void>;
+  place(path: PathTarget, signal: AbortSignal): Promise<void>;
+  discard(path: PathTarget, signal: AbortSignal): Promise<void>;
 }
 
 export interface Unpacking {

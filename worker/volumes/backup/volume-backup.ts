@@ -41,9 +41,11 @@ export class VolumeBackup {
         await requireCommits(copies.host, volume, hold.signal);
       const run = { repository: this.#parts.repository(access), volume, hold };
       if (job.pass === BackupPass.passFlush) return await this.#flush(access, run);
-      return await (job.pass === BackupPass.passCommand
-        ? this.#storeOutput(run, job)
-        : new TreeBackup({ ...this.#parts, writers: this.#writers }, run).store(job));
+      if (job.pass === BackupPass.passCommand) return await this.#storeOutput(run, job);
+      const paths = isHostPath(job.name) ? copies.host.paths : undefined;
+      await using pinned = paths && (await paths.pin(job.name, hold.signal));
+      const tree = { ...run, volume: { ...volume, directory: pinned?.path ?? volume.directory } };
+      return await new TreeBackup({ ...this.#parts, writers: this.#writers }, tree).store(job);
     });
   }
 

@@ -132,7 +132,7 @@ export class VolumeRestore {
     const { copies, files } = this.#parts;
     const options = { activity: 'cleaning up after a restore', preempt: false };
     await copies.hold(job.name, options, outer, async ({ signal }) => {
-      if (isHostPath(job.name)) return await this.#parts.paths.discard(job);
+      if (isHostPath(job.name)) return await this.#parts.paths.discard(job, signal);
       const volume = await copies.host.find(job.name, signal);
       if (volume === undefined) return;
       const operationId = (await files.staged(volume))?.operationId ?? job.operationId;
@@ -199,8 +199,12 @@ export class VolumeRestore {
         const stored = await readSnapshot(repository, job.snapshot, signal);
         if (!job.asEmpty) await this.#checkFits(stored, signal);
         const snapshot = describeSnapshot(stored);
-        await paths.stage(job, snapshot.sizeBytes, (target) =>
-          job.asEmpty ? files.fillEmpty(target) : repository.restore(snapshot.id, target, signal),
+        await paths.stage(
+          job,
+          snapshot.sizeBytes,
+          (target) =>
+            job.asEmpty ? files.fillEmpty(target) : repository.restore(snapshot.id, target, signal),
+          signal,
         );
         return snapshot;
       },
@@ -211,7 +215,7 @@ export class VolumeRestore {
     const { copies, paths } = this.#parts;
     return copies.hold(job.name, { activity: 'restoring', preempt: true }, outer, async (hold) => {
       await hold.excludeContainers();
-      await paths.place(job);
+      await paths.place(job, hold.signal);
     });
   }
 

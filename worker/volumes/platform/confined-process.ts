@@ -4,6 +4,10 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { invariant } from '../../../common/pure/invariant.ts';
 
 const errorTextLength = 16_384;
+export const systemEnv: NodeJS.ProcessEnv = {
+  PATH: '/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin',
+  LC_ALL: 'C',
+};
 
 /**
  * Runs in new mount, PID and network namespaces, in the volume's directory. It builds a root that

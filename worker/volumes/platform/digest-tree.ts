@@ -3,6 +3,7 @@ import { constants } from 'node:fs';
 import { lstat, open, readdir, readlink, realpath, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { CopyDigest } from '../../../proto/gen/volumes.ts';
+import { failReplaced, hold, openDirectory, pathIn } from './trees/beneath.ts';
 
 /** A larger file is identified by its size, its modification time and this many bytes. */
 const readBytesMax = 16 * 1024 * 1024;
@@ -22,11 +23,11 @@ export async function digestTree(path: string, signal: AbortSignal): Promise<Cop
     hash.update(`${ctimeNs}\0`);
   }
   let hasFiles = false;
-  for await (const name of filesBelow(root, '', signal)) {
+  for await (const [name, place] of filesBelow(root, '', signal)) {
     hasFiles = true;
     hash.update(`\0${name}\0`);
     if (isShared) break;
-    await addFile(hash, join(root, name), signal);
+    await addFile(hash, place, signal);
   }
   return { hash: hash.digest('hex'), hasFiles };
 }
@@ -36,28 +37,29 @@ export async function lacksFiles(path: string, signal: AbortSignal): Promise<boo
   return (await filesBelow(await realpath(path), '', signal).next()).done === true;
 }
 
-/** Yields the relative path of everything but directories, in a fixed order. */
+/** Yields everything but directories in a fixed order: the relative path, and one that reaches it until the walk continues. */
 async function* filesBelow(
-  root: string,
+  place: string,
   name: string,
   signal: AbortSignal,
-): AsyncGenerator<string> {
+): AsyncGenerator<readonly [string, string]> {
   signal.throwIfAborted();
-  const path = join(root, name);
-  if (!(await lstat(path)).isDirectory()) yield name;
+  await using directory = await openDirectory(place);
+  if (directory === undefined) yield [name, place];
   else
-    for (const entry of (await readdir(path)).toSorted())
-      yield* filesBelow(root, join(name, entry), signal);
+    for (const entry of (await readdir(pathIn(directory))).toSorted())
+      yield* filesBelow(pathIn(directory, entry), join(name, entry), signal);
 }
 
 /** Devices, pipes and sockets are not opened. */
 async function addFile(hash: Hash, path: string, signal: AbortSignal): Promise<void> {
-  const stats = await lstat(path);
+  await using held = (await hold(path)) ?? failReplaced('a file');
+  const stats = await held.stat();
   const { mode, size, mtimeMs } = stats;
   hash.update(`${mode & constants.S_IFMT} ${size} ${size > readBytesMax ? mtimeMs : ''}\0`);
   if (stats.isSymbolicLink()) hash.update(await readlink(path));
   if (!stats.isFile() || size === 0) return;
-  await using file = await open(path, constants.O_NOFOLLOW | constants.O_NONBLOCK);
+  await using file = await open(pathIn(held), constants.O_NONBLOCK);
   const buffer = Buffer.allocUnsafe(Math.min(size, 256 * 1024));
   for (let offset = 0; offset < Math.min(size, readBytesMax); offset += buffer.length) {
     signal.throwIfAborted();

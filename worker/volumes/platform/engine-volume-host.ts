@@ -26,6 +26,7 @@ import type { CopyDigest } from '../../../proto/gen/volumes.ts';
 import { isHostPath } from '../users.ts';
 import { digestTree, lacksFiles } from './digest-tree.ts';
 import { explained, unless } from './file-errors.ts';
+import { HostPaths } from './host-paths.ts';
 import { measureTree } from './measure-tree.ts';
 import {
   makeRecordDirectory,
@@ -69,6 +70,7 @@ export interface EngineVolumeHostParts {
 export class EngineVolumeHost implements VolumeHost {
   readonly pairs: EnginePairs;
   readonly databases: EngineDatabases;
+  readonly paths: HostPaths;
   readonly #parts: EngineVolumeHostParts;
   readonly #reads: PairReads;
   /** The pairs of the last listing, which stand for those that do not respond. */
@@ -81,7 +83,8 @@ export class EngineVolumeHost implements VolumeHost {
     this.#reads = new PairReads(parts.clock);
     const storage = (signal: AbortSignal): Promise<EngineStorage> => this.#engineStorage(signal);
     this.pairs = new EnginePairs({ ...parts, reads: this.#reads, storage });
-    this.databases = new EngineDatabases({ ...parts, storage });
+    this.paths = new HostPaths({ ...parts, storage });
+    this.databases = new EngineDatabases({ ...parts, storage, paths: this.paths });
   }
 
   async list(signal: AbortSignal): Promise<readonly HostVolume[]> {

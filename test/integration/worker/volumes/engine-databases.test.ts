@@ -9,11 +9,12 @@ import {
   symlinkSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { spawn } from 'node:child_process';
+import { execSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { DatabaseSync } from 'node:sqlite';
 import { expect, it, onTestFinished } from 'vitest';
 import { EngineDatabases } from '../../../../worker/volumes/platform/databases/engine-databases.ts';
+import { hostPathsWith } from './fake-mounts.ts';
 
 const { signal } = new AbortController();
 const insert = (count: number) => 'insert into t values (randomblob(3000));'.repeat(count);
@@ -40,7 +41,8 @@ function killedAfter(statements: string, pageBytes = 4096) {
     },
     emptyFile: async () => void (container.wal = Buffer.alloc(0)),
   };
-  const host = new EngineDatabases({ volumes, storage: async () => ({ root }) });
+  const paths = hostPathsWith(root, new Map([[root, 1]]));
+  const host = new EngineDatabases({ volumes, paths, storage: async () => ({ root }) });
   return { root, file, container, host };
 }
 
@@ -96,6 +98,16 @@ it('writes through no link in a directory that the container mounts', async () =
   symlinkSync('other', file);
   await host.checkpoint('c', Infinity, signal);
   expect([file, ...(await host.setAside(signal))].map(rowsOf)).toEqual([0, 5]);
+});
+
+it.each(['ln -s $B file', 'mkfifo file'])('keeps the log alone after "%s"', async (line) => {
+  const { root, host } = killedAfter(`pragma wal_checkpoint; ${insert(5)}`);
+  const other = killedAfter(`${insert(2)} pragma wal_checkpoint`).file;
+  execSync(`B=${other}; mv file old; ${line}`, { cwd: root });
+  await host.checkpoint('c', Infinity, signal);
+  const [log] = await host.setAside(signal);
+  renameSync(log, `${root}/old-wal`);
+  expect([other, `${root}/old`].map(rowsOf)).toEqual([2, 5]);
 });
 
 it('finishes a checkpoint that a crash has interrupted, although that has changed the file', async () => {

@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { NodeClock } from '../../../../common/platform/clock.ts';
 import { EngineClient } from '../../../../common/platform/engine/client.ts';
@@ -191,4 +192,28 @@ test('a host path keeps its record when it is emptied, but not when an empty one
   expect(await host.find(path, signal)).toMatchObject({ record: undefined, isEmpty: true });
   await fs.writeFile(join(path, 'rows'), '1');
   expect((await host.find(path, signal))?.record).toEqual(record);
+});
+
+test.for([
+  'ln -sf ../b.db app.db',
+  'ln -sf nowhere app.db',
+  'ln -f ../b.db app.db',
+  'rm app.db; mkfifo app.db',
+])('sets a mounted database aside with its log after "%s"', async (line) => {
+  const cwd = await fs.mkdtemp(join(scratch, 'sqlite-'));
+  const run = (text: string) => execFileSync('sh', ['-ec', text], { cwd, encoding: 'utf8' });
+  using live = new DatabaseSync(`${cwd}/live`);
+  live.exec(
+    'pragma journal_mode=wal; create table t (n); pragma wal_checkpoint; insert into t values (1)',
+  );
+  run('mkdir a; cp live a/app.db; cp live b.db');
+  await container('sqlite', [{ Type: 'bind', Source: `${cwd}/a/app.db`, Target: '/app.db' }]);
+  await engine.startContainer('sqlite', signal);
+  const { Id, State } = await engine.inspectContainer('sqlite', signal);
+  using _ = await host.databases.hold(Id, State.Pid, signal);
+  run(`cp live-wal /proc/${State.Pid}/root/app.db-wal; cd a; ${line}`);
+  run(`docker -H unix://${dockerd.socketPath} kill sqlite`);
+  await host.databases.checkpoint(Id, Infinity, signal);
+  const [copy] = await host.databases.setAside(signal);
+  expect(run(`cmp live b.db; sqlite3 ${copy} 'select n from t'; rm ${copy}`)).toBe('1\n');
 });

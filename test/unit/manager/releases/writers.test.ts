@@ -242,8 +242,11 @@ describe('evidence', () => {
 
   it('shows commits that a node has set aside', () => {
     const rig = new ReleasesRig();
-    rig.nodeDescription('n1', { volumes: newVolumeInventory({ databasesSetAside: ['/x/a.db'] }) });
+    rig.nodeDescription('n1', {
+      volumes: newVolumeInventory({ databasesSetAside: ['/x/a.db', '/x/b.log'] }),
+    });
     expect(problems(rig)).toContain('only in the copy /x/a.db on n1');
+    expect(problems(rig)).toContain('only in the write-ahead log /x/b.log on n1');
   });
 });
 

@@ -12,7 +12,11 @@ it('repeats the checkpoint of an exit until it succeeds, and then no more', asyn
   const checkpoint = vi
     .fn<() => Promise<void>>()
     .mockRejectedValueOnce(new ShoalError('diskFull', 'no space'));
-  const databases = new TaskDatabases({ host: { checkpoint }, clock: { nowMs: () => 0 } });
+  const databases = new TaskDatabases({
+    changed: () => undefined,
+    host: { checkpoint },
+    clock: { nowMs: () => 0 },
+  });
   const assignment = { spec: { container: { trees: [{ writable: true }] } } };
   const exit = (startedAtMs) =>
     databases.observe(
@@ -30,7 +34,11 @@ it.each([
   [['running', 'exited'], 1],
 ])('an ended task whose container is %j gets %i checkpoints', async (states, count) => {
   const checkpoint = vi.fn<() => Promise<void>>();
-  const databases = new TaskDatabases({ host: { checkpoint }, clock: { nowMs: () => 0 } });
+  const databases = new TaskDatabases({
+    changed: () => undefined,
+    host: { checkpoint },
+    clock: { nowMs: () => 0 },
+  });
   const assignment = { spec: { container: { trees: [{ writable: true }] } } };
   for (const state of states)
     await databases.observe(assignment, { state: TaskState.failed }, { taskId: 't', state });
@@ -42,7 +50,7 @@ it('keeps an orphan, with a warning, until the engine has handed over its log', 
   const checkpoint = vi
     .fn<() => Promise<void>>()
     .mockRejectedValueOnce(new ShoalError('engineRefused', 'cannot mount'));
-  const databases = new TaskDatabases({ host: { checkpoint }, clock });
+  const databases = new TaskDatabases({ changed: () => undefined, host: { checkpoint }, clock });
   await using group = new TaskGroup();
   const secrets = { releaseOthers: async () => undefined };
   executor.put('stray', { state: 'running' });

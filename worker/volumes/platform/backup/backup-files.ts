@@ -8,7 +8,7 @@ import {
   statfs,
   writeFile,
 } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { member } from '../../../../common/platform/engine/parse.ts';
 import { syncDirectory } from '../../../../common/platform/host-files.ts';
 import { runProgram } from '../../../../common/platform/programs.ts';
@@ -20,6 +20,8 @@ import { noSnapshot, type BackupFiles, type StagedRestore } from '../../backup/p
 import { explained, unless } from '../file-errors.ts';
 import { hasNoEntry } from '../engine-volume-host.ts';
 import { replacedIds, replacedPath } from '../replaced-trees.ts';
+import { directPath, pathIn, reopen } from '../trees/beneath.ts';
+import { systemEnv } from '../confined-process.ts';
 import type { PairSpace } from '../../../../common/pure/pair-space.ts';
 
 const renewAttempts = 3;
@@ -89,11 +91,17 @@ export class HostBackupFiles implements BackupFiles {
   ): Promise<boolean> {
     const changed = ['-type', 'f', '-newerct', `@${Math.floor(sinceMs / 1000)}`];
     // Setting the access time renews the ctime, and cannot undo a concurrent change of anything else.
-    const touch = ['-exec', 'touch', '-a', '-c', '-h', '{}', '+'];
-    const args = ['-H', directory, '-ignore_readdir_race', ...changed, ...touch];
+    // `-exec` would look up the file's directories again, and one may be a link by then.
+    const touch = ['-execdir', 'touch', '-a', '-c', '-h', '{}', '+'];
+    const args = ['-ignore_readdir_race', ...changed, ...touch];
     for (let attempt = 0; attempt < renewAttempts; attempt += 1) {
       try {
-        await runProgram('find', args, { signal });
+        const path = await directPath(directory);
+        await using parent = await reopen(dirname(path));
+        await runProgram('find', [pathIn(parent, basename(path)), ...args], {
+          env: systemEnv,
+          signal,
+        });
         return true;
       } catch {
         // A directory may have vanished during the walk.

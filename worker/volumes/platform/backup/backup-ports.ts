@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import type { EngineConnection } from '../../../../common/platform/engine/transport.ts';
 import type { BackupPorts } from '../../backup/port.ts';
+import type { HostPaths } from '../host-paths.ts';
 import { EngineBackupContainers } from './backup-containers.ts';
 import { HostBackupFiles } from './backup-files.ts';
 import { ResticChecker } from './restic-checker.ts';
@@ -14,7 +15,11 @@ import { HostShadowCopies } from './shadow-copies.ts';
 import { TarArchives } from './tar-archives.ts';
 
 /** The real ports of backups. `directory` is created when first needed. */
-export function hostBackupPorts(engine: EngineConnection, directory: string): BackupPorts {
+export function hostBackupPorts(
+  engine: EngineConnection,
+  directory: string,
+  paths: HostPaths,
+): BackupPorts {
   const markerDirectory = join(directory, 'paused');
   const options = { cacheDirectory: join(directory, 'cache'), seenLocks: new Map() };
   const scratch = new ScratchSpace(join(directory, 'scratch'));
@@ -29,7 +34,7 @@ export function hostBackupPorts(engine: EngineConnection, directory: string): Ba
     files: new HostBackupFiles(),
     shadows: new HostShadowCopies(directory),
     archives: new TarArchives(),
-    paths: new HostPathFiles(join(directory, 'paths')),
+    paths: new HostPathFiles(join(directory, 'paths'), paths, scratch),
     feed: (feeding, signal) => feedCommand(engine, feeding, signal),
   };
 }

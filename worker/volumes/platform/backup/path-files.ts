@@ -7,29 +7,44 @@ import {
   mkdir,
   readdir,
   readFile,
-  realpath,
   rm,
   rmdir,
   statfs,
   writeFile,
+  type FileHandle,
 } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { syncDirectory } from '../../../../common/platform/host-files.ts';
 import { runProgram } from '../../../../common/platform/programs.ts';
 import { humanBytes } from '../../../../common/pure/byte-size.ts';
-import { lastingRefusal, ShoalError } from '../../../../common/pure/errors.ts';
+import { isShoalError, lastingRefusal, ShoalError } from '../../../../common/pure/errors.ts';
 import type { PathFiles, PathTarget } from '../../backup/port.ts';
+import { ConfinedProcess, systemEnv as env } from '../confined-process.ts';
 import { explained, unless } from '../file-errors.ts';
+import type { HostPaths } from '../host-paths.ts';
+import {
+  directPath,
+  failReplaced,
+  openBeneath,
+  openDirect,
+  openDirectory,
+  pathIn,
+} from '../trees/beneath.ts';
 import { exists, failedProgram, removeTree, renameDurably } from './backup-files.ts';
+import type { Scratch, ScratchSpace } from './scratch-space.ts';
 
+type Fill = (target: string) => Promise<void>;
+
+/** A container may change any directory here, so each call names one entry of an open directory. */
 interface Layout {
   /** The host path, after its links. */
   readonly path: string;
   /** A mount point cannot be replaced, so `work` is inside it and the entries move one by one. */
   readonly isMount: boolean;
+  /** Reaches `path`. */
+  readonly place: string;
+  /** Its entry `new` is the complete new content, until that is in place. */
   readonly work: string;
-  /** The complete new content, until it is in place. */
-  readonly fresh: string;
   /** Holds `STEP OPERATION`. It outlasts the restore, so that a repeated request recognizes the files. */
   readonly note: string;
   readonly step: string;
@@ -38,22 +53,31 @@ interface Layout {
 
 export class HostPathFiles implements PathFiles {
   readonly #noteDirectory: string;
+  readonly #paths: HostPaths;
+  readonly #scratch: ScratchSpace;
 
-  constructor(noteDirectory: string) {
+  constructor(noteDirectory: string, paths: HostPaths, scratch: ScratchSpace) {
     this.#noteDirectory = noteDirectory;
+    this.#paths = paths;
+    this.#scratch = scratch;
   }
 
   stage(
     { name, operationId }: PathTarget,
     sizeBytes: number,
-    fill: (target: string) => Promise<void>,
+    fill: Fill,
+    signal: AbortSignal,
   ): Promise<void> {
-    return this.#with(name, async (layout) => {
+    return this.#with(name, signal, async (layout) => {
       if (layout.operationId === operationId) return;
       await cleanUp(layout);
       await requireNoFiles(layout);
       try {
-        await fillDurably(layout, sizeBytes, fill);
+        await using scratch = await this.#scratchFor(layout, sizeBytes, signal);
+        await fillDurably(layout, sizeBytes, async (target) => {
+          await fill(scratch?.path ?? (await directPath(pathIn(target))));
+          if (scratch) await copyConfined(scratch.path, pathIn(target), signal);
+        });
         await writeNote(layout, `staged ${operationId}`);
       } catch (error) {
         await removeTree(layout.work);
@@ -62,9 +86,11 @@ export class HostPathFiles implements PathFiles {
     });
   }
 
-  place({ name, operationId }: PathTarget): Promise<void> {
-    return this.#with(name, async (layout) => {
-      const [isStaged, isThere] = [layout.step === 'staged', await exists(layout.fresh)];
+  place({ name, operationId }: PathTarget, signal: AbortSignal): Promise<void> {
+    return this.#with(name, signal, async (layout) => {
+      await using work = await openDirectory(layout.work);
+      const fresh = work && (await unless(['ENOENT'], lstat(pathIn(work, 'new'))));
+      const [isStaged, isThere] = [layout.step === 'staged', fresh?.isSymbolicLink() === false];
       if (layout.operationId !== operationId || (isStaged && !isThere))
         throw new ShoalError(
           'failedPrecondition',
@@ -74,42 +100,74 @@ export class HostPathFiles implements PathFiles {
         await requireNoFiles(layout);
         await writeNote(layout, `moving ${operationId}`);
       }
-      if (isThere) await (layout.isMount ? moveEntries(layout) : move(layout.fresh, layout.path));
+      if (layout.isMount) await moveEntries(layout);
+      else if (work && isThere) await move(pathIn(work, 'new'), layout.place, layout);
       await removeTree(layout.work);
     });
   }
 
-  discard({ name, operationId }: PathTarget): Promise<void> {
-    return this.#with(name, async (layout) => {
+  discard({ name, operationId }: PathTarget, signal: AbortSignal): Promise<void> {
+    return this.#with(name, signal, async (layout) => {
       if (['', operationId].includes(layout.operationId)) await cleanUp(layout);
     });
   }
 
-  #with(name: string, work: (layout: Layout) => Promise<void>): Promise<void> {
-    return explained(`restore ${name}`, this.#layoutOf(name).then(work));
+  /** restic follows a link that appears in its target, so it gets none that a container can reach. */
+  async #scratchFor(
+    { path, isMount }: Layout,
+    sizeBytes: number,
+    signal: AbortSignal,
+  ): Promise<Scratch | undefined> {
+    const writers = await this.#paths.writersOf(isMount ? path : dirname(path), signal);
+    if (writers.length === 0) return undefined;
+    try {
+      // Both copies may be on one disk.
+      return await this.#scratch.take(2 * sizeBytes);
+    } catch (error) {
+      if (!isShoalError(error, 'diskFull')) throw error;
+      const running = writers.find(({ isRunning }) => isRunning);
+      if (running === undefined) return undefined;
+      const advice = `stop the container ${running.containerName}, which can write to ${path}, and it needs none`;
+      throw new ShoalError('diskFull', `${error.message}: ${advice}`);
+    }
   }
 
-  async #layoutOf(name: string): Promise<Layout> {
-    const path = (await unless(['ENOENT'], realpath(name))) ?? name;
+  #with(name: string, signal: AbortSignal, work: (layout: Layout) => Promise<void>): Promise<void> {
+    const run = async (): Promise<void> => {
+      const { path } = await this.#paths.resolve(name, signal);
+      await using parent = await openDirect(dirname(path), { creates: true });
+      if (parent === undefined) throw lastingRefusal(`${dirname(path)} is not a directory`);
+      await using own = await openDirectory(pathIn(parent, basename(path)));
+      await work(await this.#layoutOf(name, path, parent, own));
+    };
+    return explained(`restore ${name}`, run());
+  }
+
+  async #layoutOf(
+    name: string,
+    path: string,
+    parent: FileHandle,
+    own: FileHandle | undefined,
+  ): Promise<Layout> {
     const escaped = path.replaceAll(
       /[ \t\n\\]/g,
       (one) => `\\${one.codePointAt(0)?.toString(8).padStart(3, '0')}`,
     );
     const mounts = (await readFile('/proc/self/mounts', 'utf8')).split('\n');
-    const isMount = mounts.some((line) => line.split(' ')[1] === escaped);
+    const isMount = own !== undefined && mounts.some((line) => line.split(' ')[1] === escaped);
     const key = hash('sha256', name).slice(0, 16);
-    const work = join(isMount ? path : dirname(path), `.shoal-restore-${key}`);
+    const place = isMount ? pathIn(own, '.') : pathIn(parent, basename(path));
+    const work = pathIn(isMount ? own : parent, `.shoal-restore-${key}`);
     const note = join(this.#noteDirectory, key);
     const [step = '', operationId = ''] =
       (await unless(['ENOENT'], readFile(note, 'utf8')))?.split(' ') ?? [];
-    return { path, isMount, work, fresh: join(work, 'new'), note, step, operationId };
+    return { path, isMount, place, work, note, step, operationId };
   }
 }
 
 /** A mount point that has some of its entries gets the others, because half of them could pass for all. */
 async function cleanUp(layout: Layout): Promise<void> {
-  if (layout.isMount && layout.step === 'moving' && (await exists(layout.fresh)))
-    await moveEntries(layout);
+  if (layout.isMount && layout.step === 'moving') await moveEntries(layout);
   await rm(layout.note, { force: true });
   await removeTree(layout.work);
 }
@@ -121,62 +179,86 @@ async function writeNote({ note }: Layout, text: string): Promise<void> {
 }
 
 async function fillDurably(
-  { path, work, fresh }: Layout,
+  { path, work }: Layout,
   sizeBytes: number,
-  fill: (target: string) => Promise<void>,
+  fill: (target: FileHandle) => Promise<void>,
 ): Promise<void> {
-  const filling = join(work, 'filling');
-  await mkdir(dirname(work), { recursive: true, mode: 0o755 });
   // Not recursive, so that it fails if another user has put something there.
   await mkdir(work, { mode: 0o700 });
-  await mkdir(filling);
-  const { bavail, bsize } = await statfs(work);
+  await using outer = (await openDirectory(work)) ?? failReplaced(basename(work));
+  await mkdir(pathIn(outer, 'filling'));
+  await using filling =
+    (await openDirectory(pathIn(outer, 'filling'))) ?? failReplaced(basename(work));
+  const { bavail, bsize } = await statfs(pathIn(filling));
   if (sizeBytes > bavail * bsize)
     throw new ShoalError(
       'diskFull',
       `the snapshot needs ${humanBytes(sizeBytes)}, and the disk of ${path} has ${humanBytes(bavail * bsize)} free`,
     );
   await fill(filling);
-  const [top, other] = await readdir(filling);
+  const [top, other] = await readdir(pathIn(filling));
   if (top === undefined || other !== undefined)
     throw new ShoalError('corrupt', 'the snapshot does not hold exactly one directory or file');
-  await renameDurably(join(filling, top), fresh);
-  await runProgram('sync', ['-f', work]).catch(failedProgram('flush the restored files'));
+  await renameDurably(pathIn(filling, top), pathIn(outer, 'new'));
+  await runProgram('sync', ['-f', pathIn(outer)]).catch(failedProgram('flush the restored files'));
+}
+
+async function copyConfined(
+  scratch: string,
+  directory: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const script = 'exec cp -a --reflink=auto /scratch/. .';
+  const command = { directory, access: 'rw', scratch, script, args: [], env } as const;
+  await using cp = new ConfinedProcess(command, signal);
+  const { exitCode, errors } = await cp.ended();
+  if (exitCode !== 0)
+    throw new ShoalError(
+      'storageFailed',
+      `cannot copy the restored files: ${errors[0] ?? 'killed'}`,
+    );
 }
 
 /** A new disk has `lost+found`, and the engine creates the directories of nested mounts. */
-async function requireNoFiles({ path, work }: Layout): Promise<void> {
-  if (await exists(path)) await emptyDirectories(path, work);
+async function requireNoFiles(layout: Layout): Promise<void> {
+  if (await exists(layout.place)) await visitEmpty(layout.place, layout);
 }
 
-/** Lists a tree that has only directories, the deepest first. Throws for any other. */
-async function emptyDirectories(path: string, skipped = ''): Promise<readonly string[]> {
-  const found = [path];
-  for (const one of found) {
-    if (!(await lstat(one)).isDirectory())
-      throw lastingRefusal(
-        `Shoal never overwrites a host path, and ${path} has files: move them away, or use them with "shoal volume adopt"`,
-      );
-    for (const entry of await readdir(one))
-      if (join(one, entry) !== skipped) found.push(join(one, entry));
-  }
-  return found.toReversed();
+/** Visits a tree that has only directories, the deepest first. Throws for any other. */
+async function visitEmpty(
+  place: string,
+  layout: Layout,
+  visit?: (place: string) => Promise<void>,
+): Promise<void> {
+  await using directory = await openDirectory(place);
+  if (directory === undefined)
+    throw lastingRefusal(
+      `Shoal never overwrites a host path, and ${layout.path} has files: move them away, or use them with "shoal volume adopt"`,
+    );
+  for (const entry of await readdir(pathIn(directory)))
+    if (entry !== basename(layout.work)) await visitEmpty(pathIn(directory, entry), layout, visit);
+  await visit?.(place);
 }
 
 /** Uses only calls that fail rather than replace a file. */
-async function move(from: string, to: string): Promise<void> {
+async function move(from: string, to: string, layout: Layout): Promise<void> {
   const [source, present] = [await lstat(from), await unless(['ENOENT'], lstat(to))];
   if (present?.ino === source.ino) return await rm(from);
-  if (present !== undefined) for (const one of await emptyDirectories(to)) await rmdir(one);
+  if (present !== undefined) await visitEmpty(to, layout, rmdir);
   if (source.isDirectory()) return await renameDurably(from, to);
   await link(from, to);
   await syncDirectory(dirname(to));
   await rm(from);
 }
 
-async function moveEntries({ fresh, path }: Layout): Promise<void> {
-  for (const entry of await readdir(fresh)) await move(join(fresh, entry), join(path, entry));
-  const { uid, gid, mode } = await lstat(fresh);
-  await chown(path, uid, gid);
-  await chmod(path, mode);
+async function moveEntries(layout: Layout): Promise<void> {
+  if (!(await exists(join(layout.work, 'new')))) return;
+  await using fresh = await openBeneath(layout.work, ['new']);
+  if (fresh === undefined)
+    throw lastingRefusal(`only a directory can be restored to the mount point ${layout.path}`);
+  for (const entry of await readdir(pathIn(fresh)))
+    await move(pathIn(fresh, entry), join(layout.place, entry), layout);
+  const { uid, gid, mode } = await fresh.stat();
+  await chown(layout.place, uid, gid);
+  await chmod(layout.place, mode);
 }

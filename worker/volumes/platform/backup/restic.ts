@@ -1,4 +1,4 @@
-import { readdir, realpath, stat } from 'node:fs/promises';
+import { readdir, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { numberOf, textOf, textsOf } from '../../../../common/platform/engine/parse.ts';
@@ -17,6 +17,7 @@ import type {
   TreeSource,
 } from '../../backup/port.ts';
 import { explained } from '../file-errors.ts';
+import { directPath, failReplaced, holdDirect, pathIn, reopen } from '../trees/beneath.ts';
 import {
   detailOf,
   isLocked,
@@ -62,16 +63,20 @@ export class Restic implements Repository {
   }
 
   async saveTree(source: TreeSource, signal: AbortSignal): Promise<SavedSnapshot> {
-    const path = await explained('read the volume', realpath(source.directory));
+    const path = await explained('read the volume', directPath(source.directory));
     // Without a parent, restic would choose one by host and path.
     const parent = source.parentId === '' ? ['--force'] : ['--parent', source.parentId];
     if (source.isCopy === true) parent.push('--ignore-inode', '--ignore-ctime');
     // A relative path keeps the engine's root out of the snapshot's tree.
     const args = ['backup', '--json', '--tag', source.tag, ...parent, '--', basename(path)];
     const attempt = async (): Promise<Outcome> => {
-      await using restic = this.#runner.start(args, signal, dirname(path));
+      await using directory = await explained('read the volume', reopen(dirname(path)));
+      await using restic = this.#runner.start(args, signal, pathIn(directory));
       restic.stdin.end();
-      return await readBackup(restic, source.progress);
+      const outcome = await readBackup(restic, source.progress);
+      // restic would store a link that has taken the tree's place, and succeed.
+      await using tree = await explained('read the volume', holdDirect(path));
+      return tree === undefined && outcome.code === 0 ? failReplaced(path) : outcome;
     };
     const { waiting } = source;
     if (waiting === undefined) return this.#saved(await this.#runner.unlocking(signal, attempt));

@@ -7,6 +7,7 @@ import { ShoalError } from '../../../../common/pure/errors.ts';
 import type { ShadowCopies, ShadowCopy, TreeSurvey } from '../../backup/shadow-port.ts';
 import { isHostPath } from '../../users.ts';
 import { explained, unless } from '../file-errors.ts';
+import { directPath } from '../trees/beneath.ts';
 import { removeTree } from './backup-files.ts';
 import { HostShadowCopy } from './shadow-copy.ts';
 import { ShadowSpace } from './shadow-space.ts';
@@ -60,7 +61,7 @@ export class HostShadowCopies extends KeptShadows implements ShadowCopies {
     const entry = join(await realpath(this.#entries), key);
     const work =
       isHostPath(name) || pairId !== undefined ? entry : join(dirname(directory), workName);
-    const source = await realpath(directory);
+    const source = await directPath(directory);
     await checkSource(source, work);
     const remove = async (): Promise<void> => {
       await removeTree(work);

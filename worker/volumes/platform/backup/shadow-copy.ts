@@ -5,13 +5,13 @@ import { hostFiles } from '../../../../common/platform/host-files.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { replaceFile } from '../../../../common/run/replace-file.ts';
 import type { ShadowCopy, TreeSurvey } from '../../backup/shadow-port.ts';
-import { ConfinedProcess } from '../confined-process.ts';
+import { ConfinedProcess, systemEnv as env } from '../confined-process.ts';
 import { explained, unless } from '../file-errors.ts';
+import { pathIn, reopen } from '../trees/beneath.ts';
 import { finishScript, hiddenChangesScript, probeScript, updateScript } from './shadow-scripts.ts';
 import type { ShadowSpace } from './shadow-space.ts';
 
 const spaceCheckMs = 200;
-const env = { PATH: '/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin', LC_ALL: 'C' };
 
 export interface ShadowCopyParts {
   /** The real path of the volume's directory, or of a single file. */
@@ -109,10 +109,11 @@ export class HostShadowCopy implements ShadowCopy {
 
   async #run(script: string, more: readonly string[], signal: AbortSignal): Promise<string> {
     const { source, work: scratch } = this.#parts;
-    const [directory, tree, target] = this.#isDirectory
+    const [path, tree, target] = this.#isDirectory
       ? [source, '.', `/scratch/tree/${basename(source)}`]
       : [dirname(source), `./${basename(source)}`, '/scratch/tree'];
-    const args = [tree, target, ...more];
+    await using opened = await this.#step(reopen(path));
+    const [directory, args] = [pathIn(opened), [tree, target, ...more]];
     const command = { directory, access: 'ro', scratch, script, args, env } as const;
     await using child = new ConfinedProcess(command, signal);
     const output = await readText(child.pipe(1)).catch(() => undefined);

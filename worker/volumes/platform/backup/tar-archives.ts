@@ -6,10 +6,9 @@ import { ShoalError } from '../../../../common/pure/errors.ts';
 import { tarAttributes, tarPipe } from '../../../../common/pure/tar-options.ts';
 import type { Archives, Unpacking } from '../../backup/port.ts';
 import { readBatches, writeBatched } from '../batched-pipes.ts';
-import { ConfinedProcess, type ProcessEnd } from '../confined-process.ts';
+import { ConfinedProcess, systemEnv as env, type ProcessEnd } from '../confined-process.ts';
 import { requireVisible } from '../engine-volume-host.ts';
 
-const env = { PATH: '/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin', LC_ALL: 'C' };
 const script = 'exec tar "$@"';
 /** tar accepts an archive that is cut between two entries. With these options it reads all input, and prints where it found zeros. */
 const showEnd = ['--ignore-zeros', '--block-number'];

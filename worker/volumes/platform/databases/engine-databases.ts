@@ -7,31 +7,34 @@ import {
   open,
   readdir,
   readFile,
-  readlink,
-  realpath,
   rename,
   rm,
+  stat,
   writeFile,
   type FileHandle,
 } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { EngineVolumeClient } from '../../../../common/platform/engine/volume-client.ts';
 import { syncDirectory } from '../../../../common/platform/host-files.ts';
+import { isShoalError } from '../../../../common/pure/errors.ts';
+import { holdsNoData } from '../../../../common/pure/system-paths.ts';
 import type {
   DatabaseHost,
   FoundDatabase,
   HostVolume,
 } from '../../../../proto/ports/volume-host.ts';
 import { explained, unless } from '../file-errors.ts';
-import { hold, pathIn } from '../trees/beneath.ts';
+import type { HostPaths, ResolvedPath } from '../host-paths.ts';
+import { holdDirect, pathIn } from '../trees/beneath.ts';
 import { exposedFile } from '../trees/writable-copy.ts';
-import { findDatabases } from './find-databases.ts';
+import { findDatabases, layerOf } from './find-databases.ts';
 import { checkpoint, isInWalMode, readCommits, walHeaderBytes } from './sqlite-wal.ts';
 
 const outOfReach = ['ENOENT', 'ENOTDIR', 'ELOOP', 'EACCES', 'EPERM'];
 
 export interface EngineDatabasesParts {
   readonly volumes: Pick<EngineVolumeClient, 'writableBinds' | 'readFile' | 'emptyFile'>;
+  readonly paths: HostPaths;
   readonly storage: (signal: AbortSignal) => Promise<{ readonly root: string }>;
 }
 
@@ -39,17 +42,28 @@ export interface EngineDatabasesParts {
 interface MountedFile {
   readonly source: string;
   readonly wal: string;
-  readonly file: FileHandle;
-  /** The file may be another than the engine has mounted, so nothing may write to it. */
+  /** Undefined if a link or a pipe has taken its place, and the daemon had no hold of it. */
+  readonly file: FileHandle | undefined;
+  /** The host path may lead to another file than the engine has mounted, so nothing may be written. */
   readonly isRedirected: boolean;
 }
 
+interface Held {
+  /** By the path in the container. */
+  readonly files: ReadonlyMap<string, FileHandle>;
+  readonly layer: string | undefined;
+}
+
+type Found = Pick<MountedFile, 'file' | 'isRedirected'>;
+
 /**
  * Works in the directory `shoal-sqlite` of the engine's root. `ID.wal` is a log whose checkpoint has begun, and must be finished after a crash.
- * `ID.db` with `ID.db-wal` is a database that was set aside.
+ * `ID.db` with `ID.db-wal` is a database that was set aside, and `ID.log` a log without its database.
  */
 export class EngineDatabases implements DatabaseHost {
   readonly #parts: EngineDatabasesParts;
+  /** By container. */
+  readonly #held = new Map<string, Held>();
 
   constructor(parts: EngineDatabasesParts) {
     this.#parts = parts;
@@ -57,6 +71,24 @@ export class EngineDatabases implements DatabaseHost {
 
   find(pid: number, signal: AbortSignal): Promise<readonly FoundDatabase[]> {
     return explained("read a container's files", findDatabases(pid, signal));
+  }
+
+  async hold(containerId: string, pid: number, signal: AbortSignal): Promise<Disposable> {
+    const files = new Map<string, FileHandle>();
+    for (const [target, source] of await this.#parts.volumes.writableBinds(containerId, signal)) {
+      // No container can replace an exposed file, and a hold would keep its pair from being unmounted.
+      if (source === exposedFile(source) || holdsNoData(source, false)) continue;
+      const file = await holdDirect(target, `/proc/${pid}/root/`).catch(() => undefined);
+      if (file && (await file.stat().catch(() => undefined))?.isFile()) files.set(target, file);
+      else await file?.close();
+    }
+    this.#held.set(containerId, { files, layer: await layerOf(pid).catch(() => undefined) });
+    return {
+      [Symbol.dispose]: (): void => {
+        this.#held.delete(containerId);
+        for (const file of files.values()) void file.close();
+      },
+    };
   }
 
   async pendingWal(
@@ -81,6 +113,7 @@ export class EngineDatabases implements DatabaseHost {
 
   async checkpoint(containerId: string, finishedAtMs: number, signal: AbortSignal): Promise<void> {
     const all = async (): Promise<void> => {
+      await this.#parts.paths.remember(containerId, signal);
       for await (const mounted of this.#mountedFiles(containerId, signal))
         await this.#checkpoint(containerId, finishedAtMs, mounted, signal);
     };
@@ -91,7 +124,7 @@ export class EngineDatabases implements DatabaseHost {
     const directory = await this.#directory(signal);
     const names = await explained(`read ${directory}`, unless(outOfReach, readdir(directory)));
     return (names ?? [])
-      .filter((name) => name.endsWith('.db'))
+      .filter((name) => /\.(?:db|log)$/.test(name))
       .map((name) => join(directory, name));
   }
 
@@ -109,16 +142,21 @@ export class EngineDatabases implements DatabaseHost {
     const hasBegun = (await unless(['ENOENT'], lstat(`${base}.wal`))) !== undefined;
     await mkdir(dirname(base), { recursive: true, mode: 0o700 });
     const fetched = `${base}.${hasBegun ? 'wal' : 'new'}`;
-    if (!hasBegun)
-      await writeFile(fetched, volumes.readFile(containerId, wal, signal), { flush: true });
+    // To read a file, the engine mounts the container's host paths again, wherever they now lead.
+    const layer = isRedirected ? this.#held.get(containerId)?.layer : undefined;
+    const content = layer ? readIn(layer, wal) : volumes.readFile(containerId, wal, signal);
+    if (!hasBegun) await writeFile(fetched, content, { flush: true });
     await using log = await open(fetched);
     const commits = await readCommits(log);
     if (commits === undefined) return await rm(fetched);
+    if (file === undefined) return await rename(fetched, `${base}.log`);
     const status = await file.stat({ bigint: true });
     // The pages of a log fit only the file that its container has left.
     if (isRedirected || (!hasBegun && status.mtimeMs > finishedAtMs) || (await isLocked(status))) {
-      await copyFile(pathIn(file), `${base}.db`);
-      return await rename(fetched, `${base}.db-wal`);
+      // The container may start again on the new file, whose copy must not replace this one.
+      const copy = isRedirected ? `${base}-${status.ino}.db` : `${base}.db`;
+      await copyFile(pathIn(file), copy);
+      return await rename(fetched, `${copy}-wal`);
     }
     await rename(fetched, `${base}.wal`);
     await syncDirectory(dirname(base));
@@ -134,13 +172,36 @@ export class EngineDatabases implements DatabaseHost {
     const binds = await this.#parts.volumes.writableBinds(containerId, signal);
     for (const [target, source] of binds) {
       const wal = `${target}-wal`;
-      await using held = await unless(outOfReach, realpath(source).then(hold));
-      const status = await held?.stat();
-      if (!held || !status?.isFile() || status.size === 0 || binds.has(wal)) continue;
-      await using file = await unless(outOfReach, open(pathIn(held)));
-      if (!file || !(await isInWalMode(file))) continue;
-      yield { source, wal, file, isRedirected: await crossesLink(file, source, binds.values()) };
+      if (binds.has(wal)) continue;
+      const mounted = this.#held.get(containerId)?.files.get(target);
+      const found = await (mounted ? compare(mounted, source) : this.#lookUp(source, signal));
+      await using file = found?.file;
+      if (found === undefined || (file && !(await isInWalMode(file)))) continue;
+      // A log in another mount outlasts the container, and the engine would follow a link to it.
+      const outer = [...binds].filter(([path]) => wal.startsWith(`${path}/`));
+      const around = await Promise.all(outer.map(([, path]) => this.#resolve(path, signal)));
+      if (!around.includes('refused')) yield { source, wal, ...found };
     }
+  }
+
+  /** Finds the file by its host path alone, as after a reboot. */
+  async #lookUp(source: string, signal: AbortSignal): Promise<Found | undefined> {
+    const lost = { file: undefined, isRedirected: true };
+    // The engine reads nothing from a container unless each source is still there, and of its kind.
+    const kind = await unless(outOfReach, stat(source));
+    if (kind?.isFile() !== true) return kind?.isFIFO() ? lost : undefined;
+    const resolved = await this.#resolve(source, signal);
+    if (resolved === 'refused') return lost;
+    await using held = resolved && (await unless(outOfReach, holdDirect(resolved.path)));
+    const file = held && (await openFilled(held));
+    return file && { file, isRedirected: resolved?.isRedirected === true };
+  }
+
+  #resolve(source: string, signal: AbortSignal): Promise<ResolvedPath | 'refused' | undefined> {
+    return unless(outOfReach, this.#parts.paths.resolve(source, signal)).catch((error: unknown) => {
+      if (isShoalError(error, 'failedPrecondition')) return 'refused' as const;
+      throw error;
+    });
   }
 
   async #directory(signal: AbortSignal): Promise<string> {
@@ -148,16 +209,26 @@ export class EngineDatabases implements DatabaseHost {
   }
 }
 
-/** True if `source` has led to the file through a link in one of the `writable` directories. */
-async function crossesLink(
-  file: FileHandle,
-  source: string,
-  writable: Iterable<string>,
-): Promise<boolean> {
-  const [outermost] = [...writable].filter((one) => source.startsWith(`${one}/`)).toSorted();
-  if (outermost === undefined) return false;
-  const direct = join(await realpath(outermost), source.slice(outermost.length));
-  return (await readlink(pathIn(file))) !== direct;
+/** Undefined if the mounted file has been deleted, and nothing has taken its place. */
+async function compare(mounted: FileHandle, source: string): Promise<Found | undefined> {
+  const now = await unless(outOfReach, stat(source, { bigint: true }));
+  const { dev, ino, nlink } = await mounted.stat({ bigint: true });
+  if (nlink === 0n && !(await unless(outOfReach, lstat(source)))) return undefined;
+  const file = await openFilled(mounted);
+  return file && { file, isRedirected: now?.dev !== dev || now.ino !== ino };
+}
+
+async function* readIn(layer: string, path: string): AsyncGenerator<Uint8Array> {
+  await using held = await holdDirect(path, layer);
+  await using file = held && (await openFilled(held));
+  if (file) yield* file.createReadStream();
+}
+
+/** Opens no pipe or device, and no file of the kernel, which has no size. */
+async function openFilled(held: FileHandle): Promise<FileHandle | undefined> {
+  const status = await held.stat();
+  if (!status.isFile() || status.size === 0) return undefined;
+  return await unless(outOfReach, open(pathIn(held)));
 }
 
 /** A connection in WAL mode locks bytes just past the first gigabyte until it closes. Btrfs lists another device here than in `stat`. */

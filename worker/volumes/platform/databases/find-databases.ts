@@ -41,9 +41,13 @@ async function* serversOf(process: string): AsyncGenerator<FoundDatabase> {
 }
 
 /** Only OverlayFS keeps what a container has written apart from its image. */
-async function* inLayer(pid: number, signal: AbortSignal): AsyncGenerator<FoundDatabase> {
+export async function layerOf(pid: number): Promise<string | undefined> {
   const mounts = await textOf(`/proc/${pid}/mountinfo`);
-  const layer = /^(?:\S+ ){4}\/ .*,upperdir=([^,\n]+)/m.exec(mounts)?.[1];
+  return /^(?:\S+ ){4}\/ .*,upperdir=([^,\n]+)/m.exec(mounts)?.[1];
+}
+
+async function* inLayer(pid: number, signal: AbortSignal): AsyncGenerator<FoundDatabase> {
+  const layer = await layerOf(pid);
   if (layer === undefined) return;
   const seen = new Set<string>();
   for await (const entry of walk(layer, layerSearch, signal, scratch)) {

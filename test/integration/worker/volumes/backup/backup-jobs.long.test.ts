@@ -59,7 +59,7 @@ beforeAll(async () => {
   await loadBusyboxImage(dockerd.socketPath);
   engine = new EngineClient(dockerd.socketPath);
   host = new EngineVolumeHost({ engine, volumes: engine.volumes, clock });
-  ports = hostBackupPorts(engine.connection, join(root, 'node'));
+  ports = hostBackupPorts(engine.connection, join(root, 'node'), host.paths);
   // Creating a repository takes seconds, so the tests copy this one.
   await client('empty').check({ create: true }, signal);
 }, 120_000);
