@@ -20,7 +20,7 @@ export function legoError(output: string, { name, variables, waitSeconds }: DnsP
     return `the installed lego has no provider ${name}: check the name, or install lego from ${releases}, because Debian's build lacks many providers`;
   const line = withoutCredentials(lastEntry(output.trim()), variables)
     .replaceAll(/[\s\p{Cc}]+/gu, ' ')
-    .replace(/^.*one or more domains had a problem: /, '')
+    .replace(/^.*one or more domains had a problem: /i, '')
     .trim();
   const hint = waitSeconds === 0 && failedCheck.test(line) ? waitHint : '';
   return `lego: ${line.slice(0, errorCharsMax).toWellFormed()}${hint}`;

@@ -1,7 +1,8 @@
 import { createPrivateKey } from 'node:crypto';
-import { mkdir, mkdtemp, rm, stat, writeFile } from 'node:fs/promises';
-import { isAbsolute, join } from 'node:path';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 
+import { findProgram } from '../../../common/platform/find-program.ts';
 import { runProgram, startProgram } from '../../../common/platform/programs.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
 import type { DnsProvider } from '../../../proto/gen/objects.ts';
@@ -33,7 +34,7 @@ interface Run extends AsyncDisposable {
   finish(): Promise<void>;
 }
 
-/** Runs lego 4 or 5 from the daemon's PATH against a `LegoRelay`. */
+/** Runs lego 3.2 to 5 from the daemon's PATH against a `LegoRelay`. */
 export class LegoProgram implements Lego {
   readonly #signer: RouteSigner;
 
@@ -42,7 +43,7 @@ export class LegoProgram implements Lego {
   }
 
   async installation(): Promise<string> {
-    return JSON.stringify((await findLego()) ?? {});
+    return JSON.stringify((await findProgram('lego')) ?? {});
   }
 
   check(provider: DnsProvider, signal: AbortSignal): Promise<void> {
@@ -73,7 +74,7 @@ export class LegoProgram implements Lego {
     whenOrdered: (run: Run, relay: LegoRelay) => Promise<void>,
   ): Promise<void> {
     const { provider, challenge, signal } = given;
-    const lego = await findLego();
+    const lego = await findProgram('lego');
     if (lego === undefined) throw new Error(legoMissing);
     const isV5 = await takesFlagsAfterRun(lego.path, signal);
     const { chainPem: cert, keyPkcs8 } = await loopbackCertificate(this.#signer, Date.now());
@@ -92,15 +93,6 @@ export class LegoProgram implements Lego {
       await rm(folder, { recursive: true, force: true });
     }
   }
-}
-
-async function findLego(): Promise<{ path: string; changedMs: number } | undefined> {
-  for (const folder of process.env['PATH']?.split(':').filter(isAbsolute) ?? []) {
-    const path = join(folder, 'lego');
-    const file = await stat(path).catch(() => undefined);
-    if (file?.isFile() && (file.mode & 0o111) !== 0) return { path, changedMs: file.ctimeMs };
-  }
-  return undefined;
 }
 
 /** True from lego 5 on. The version does not tell, because Debian 12's build calls itself `dev`. */
@@ -144,7 +136,10 @@ function argumentsOf({ provider, host, folder, relay }: Launch, isV5: boolean): 
 
 function start(path: string, args: string[], launch: Launch, signal: AbortSignal): Run {
   const { provider, folder } = launch;
+  const ignoresCnames = /^[1t]/i.test(provider.variables.get('LEGO_DISABLE_CNAME_SUPPORT') ?? '');
   const env = {
+    // Before 4.9, lego follows a CNAME at `_acme-challenge` only on request.
+    LEGO_EXPERIMENTAL_CNAME_SUPPORT: String(!ignoresCnames),
     ...Object.fromEntries(provider.variables),
     HOME: folder,
     LEGO_CA_CERTIFICATES: join(folder, 'relay.pem'),
