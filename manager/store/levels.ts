@@ -210,6 +210,8 @@ export const featureLevel = {
   partialAddresses: 5,
   /** A release records that it only started the dependencies of a one-off. */
   oneOffReleases: 5,
+  /** A node's description has the version of its restic. */
+  resticVersions: 6,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

@@ -51,6 +51,7 @@ import { OwnAddress } from './own-address.ts';
 import { requireManagerPorts } from './ports-check.ts';
 import { renewCertificate } from './certificates/renew-request.ts';
 import { EngineTreeHost } from '../../worker/volumes/platform/trees/engine-tree-host.ts';
+import { ResticWatch } from './restic-watch.ts';
 import { WarningWatch } from './warning-watch.ts';
 import { hostSockets } from '../../common/platform/host-sockets.ts';
 import { taskSockets } from '../../common/platform/task-sockets.ts';
@@ -141,6 +142,8 @@ export async function startHostWorker(
   let tls = describeTls(identity.current);
   const warnings = new WarningWatch(clock, parts.warnings);
   const host = new HostWatch(parts);
+  const restic = new ResticWatch();
+  await restic.refresh();
   const agent = await startWorker({
     ...session,
     nodeId,
@@ -182,6 +185,7 @@ export async function startHostWorker(
       levelMin: oldestLevel,
       levelMax: newestLevel,
       shoalVersion: parts.version,
+      resticVersion: restic.version,
       warnings: warnings.reported,
       taskWarnings: warnings.onlyReported(description.taskWarnings),
     }),
@@ -197,6 +201,7 @@ export async function startHostWorker(
   if (group.signal.aborted) return agent;
   group.spawn('host networks', (signal) => host.run(changed, signal));
   group.spawn('warnings', (signal) => warnings.run(changed, signal));
+  group.spawn('restic version', (signal) => restic.run(clock, changed, signal));
   return agent;
 }
 

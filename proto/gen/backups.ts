@@ -420,6 +420,8 @@ export interface ResticRepository {
   readonly password: string;
   /** The storage's credentials and settings, such as `AWS_ACCESS_KEY_ID`. */
   readonly environment: ReadonlyMap<string, string>;
+  /** A new repository gets format 1, which has no compression, so that restic before 0.14 can open it. */
+  readonly createsOldFormat: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -430,6 +432,7 @@ export function newResticRepository(fields: Partial<ResticRepository> = {}): Res
     location: fields.location ?? '',
     password: fields.password ?? '',
     environment: fields.environment ?? noEntries,
+    createsOldFormat: fields.createsOldFormat ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -450,16 +453,18 @@ export function writeResticRepository(writer: Writer, value: ResticRepository): 
   if (value.location !== '') writer.string(10, value.location);
   if (value.password !== '') writer.string(18, value.password);
   writer.stringMap(26, value.environment);
+  if (value.createsOldFormat) writer.bool(32, value.createsOldFormat);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const resticRepositoryFields: readonly number[] = [1, 2, 3];
+const resticRepositoryFields: readonly number[] = [1, 2, 3, 4];
 
 export function readResticRepository(reader: Reader): ResticRepository {
   const value: Draft<ResticRepository> = {
     location: '',
     password: '',
     environment: noEntries,
+    createsOldFormat: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -473,6 +478,9 @@ export function readResticRepository(reader: Reader): ResticRepository {
         break;
       case 26:
         value.environment = reader.stringEntry('environment', value.environment);
+        break;
+      case 32:
+        value.createsOldFormat = reader.bool('createsOldFormat');
         break;
       default:
         unknown = reader.skip(tag, resticRepositoryFields, unknown);

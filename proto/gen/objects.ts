@@ -1893,6 +1893,8 @@ export interface NodeDescription {
   readonly impairment: Impairment;
   /** The warnings about tasks that take no connections, by task id. They need the feature `taskWarnings`. */
   readonly taskWarnings: ReadonlyMap<string, string>;
+  /** Such as `0.12.1`. Empty if the node has no restic. It needs the feature `resticVersions`. */
+  readonly resticVersion: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1934,6 +1936,7 @@ export function newNodeDescription(fields: Partial<NodeDescription> = {}): NodeD
     listeners: fields.listeners,
     impairment: fields.impairment ?? Impairment.unimpaired,
     taskWarnings: fields.taskWarnings ?? noEntries,
+    resticVersion: fields.resticVersion ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2033,10 +2036,11 @@ export function writeNodeDescription(writer: Writer, value: NodeDescription): vo
   }
   if (value.impairment !== Impairment.unimpaired) writer.int32(4640, value.impairment, 'NodeDescription.impairment');
   writer.stringMap(6962, value.taskWarnings);
+  if (value.resticVersion !== '') writer.string(7042, value.resticVersion);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 48, 70, 80, 95, 140, 300, 430, 580, 870];
+const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 48, 70, 80, 95, 140, 300, 430, 580, 870, 880];
 
 export function readNodeDescription(reader: Reader): NodeDescription {
   const value: Draft<NodeDescription> = {
@@ -2074,6 +2078,7 @@ export function readNodeDescription(reader: Reader): NodeDescription {
     listeners: undefined,
     impairment: Impairment.unimpaired,
     taskWarnings: noEntries,
+    resticVersion: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2216,6 +2221,9 @@ export function readNodeDescription(reader: Reader): NodeDescription {
         break;
       case 6962:
         value.taskWarnings = reader.stringEntry('taskWarnings', value.taskWarnings);
+        break;
+      case 7042:
+        value.resticVersion = reader.string('resticVersion');
         break;
       default:
         unknown = reader.skip(tag, nodeDescriptionFields, unknown);

@@ -45,6 +45,10 @@ export const riskKinds = {
     when: "The cluster's state has no schedule, no snapshot at the present location, or a backup that is a day late.",
     until: 'you undo it',
   },
+  'restic-outdated': {
+    when: "The cluster has a backup location, and a node's restic is older than 0.14, as on Ubuntu 22.04. It cannot open a repository with compression, so new repositories get none.",
+    until: 'the set of such nodes changes',
+  },
   'manager-copied': {
     when: 'The only manager runs on a copy of its disk, with other hardware and another address. If the original still runs, there are two clusters.',
     until: 'the manager changes machines again',

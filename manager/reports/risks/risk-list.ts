@@ -13,6 +13,7 @@ import type { RiskFinding, RiskSources } from './finding.ts';
 import { homelessRisks } from './homeless.ts';
 import { copiedManagerRisks, managerRisks } from './managers.ts';
 import { sharedNameRisks } from './node-names.ts';
+import { oldResticRisks } from './old-restic.ts';
 import { oneNodeRisks } from './one-node.ts';
 import { pauseRisks } from './pauses.ts';
 import { repositoryRisks } from './repository.ts';
@@ -31,6 +32,7 @@ const checks: readonly ((sources: RiskSources) => readonly RiskFinding[])[] = [
   homelessRisks,
   repositoryRisks,
   clusterBackupRisks,
+  oldResticRisks,
   copiedManagerRisks,
   managerRisks,
   sharedNameRisks,

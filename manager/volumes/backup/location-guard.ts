@@ -30,6 +30,7 @@ import { hasFeature } from '../../store/levels.ts';
 import { homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { StoreView } from '../../store/view.ts';
 import { LeaderWriter, type LeaderWriterParts, type Write } from '../../leader/leader-writer.ts';
+import { withCommonFormat } from '../rules/old-restic.ts';
 import { NodeBackupClient } from './node-client.ts';
 import { ownerRepository } from './repositories.ts';
 
@@ -203,8 +204,9 @@ export class LocationGuard implements StreamOpener {
   }
 
   #client(storage: BackupRepositorySpec, nodeId: string): NodeBackupClient {
-    const { streams, sha256 } = this.#parts;
-    return new NodeBackupClient(streams, nodeId, ownerRepository(storage, sha256));
+    const { streams, sha256, proposer } = this.#parts;
+    const repository = withCommonFormat(proposer.view, ownerRepository(storage, sha256));
+    return new NodeBackupClient(streams, nodeId, repository);
   }
 }
 

@@ -11,6 +11,7 @@ import { nodeName } from '../rules/copies.ts';
 import type { ProposerPort } from '../../proposer/port.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
+import { withCommonFormat } from '../rules/old-restic.ts';
 import { NodeBackupClient } from './node-client.ts';
 import { volumeRepository } from './repositories.ts';
 import { healthOf } from '../../lifecycle/node-health.ts';
@@ -60,7 +61,11 @@ export class NodeJobs {
   ) {
     this.#parts = parts;
     this.#node = node;
-    this.#client = new NodeBackupClient(parts.streams, node.nodeId, repository);
+    this.#client = new NodeBackupClient(
+      parts.streams,
+      node.nodeId,
+      withCommonFormat(parts.proposer.view, repository),
+    );
   }
 
   /** The jobs of a volume's repository. @throws ShoalError `failedPrecondition` if the cluster has none */

@@ -506,6 +506,7 @@ export class Daemon {
         dataPathAddress: node.address,
         levelMin: oldestLevel,
         levelMax: newestLevel,
+        resticVersion: '0.12.1',
       }),
     });
   }

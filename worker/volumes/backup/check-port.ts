@@ -4,7 +4,7 @@ import type { BackupSnapshot, ReadDataJob, TreeDifference } from '../../../proto
 
 /** What one `restic check` has found. */
 export interface Scan {
-  /** Packs that the index lists, and that are missing or have another size. */
+  /** Packs that the index lists, and that are missing or have another size. The ids may be abbreviated. */
   readonly lostPacks: ReadonlySet<string>;
   /** Blobs that snapshots need and the index lacks: each such tree, and one data blob for each directory. */
   readonly lostBlobs: ReadonlySet<string>;

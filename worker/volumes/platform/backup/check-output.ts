@@ -2,7 +2,7 @@ import type { Scan } from '../../backup/check-port.ts';
 
 /**
  * Collects the findings in the lines of `restic check`. restic also says "repository contains errors"
- * after a download has failed, so only lines that name damage count.
+ * after a download has failed, so only lines that name damage count. Before 0.14, it abbreviates the ids of packs.
  */
 export class CheckOutput implements Scan {
   readonly lostPacks: Set<string> = new Set();
@@ -31,25 +31,29 @@ export class CheckOutput implements Scan {
     }
     const lostTree = /^\s*id (\w{64}) not found in repository/.exec(line)?.[1];
     if (lostTree !== undefined) this.lostBlobs.add(lostTree);
-    const lost = /^pack (\w{64}): (?:does not exist|unexpected file size)/.exec(line)?.[1];
+    const lost = /^pack (\w{8,64}): (?:does not exist|unexpected file size)/.exec(line)?.[1];
     if (lost !== undefined) this.lostPacks.add(lost);
     const pack =
-      /^(?:Pack ID does not match, want|pack) (\w{64})(?:, got| contains \d+ errors)/.exec(
+      /^(?:Pack ID does not match, want|pack) (\w{8,64})(?:, got| contains \d+ errors)/.exec(
         line,
       )?.[1];
-    if (pack !== undefined) this.suspectFiles.add(`data/${pack.slice(0, 2)}/${pack}`);
+    if (pack !== undefined) this.suspectFiles.add(packFile(pack));
     const [, kind, id] =
       /^error.*<(snapshot|index)\/(\w+)>\)?: invalid data returned/.exec(line) ?? [];
     if (kind === 'snapshot') this.suspectFiles.add(`snapshots/${id}`);
     this.hasCorruptIndex ||= kind === 'index';
     this.hasCorruptTree ||= /^\s+decrypting blob .* ciphertext verification failed/.test(line);
     this.hasUnlistedPacks ||= /^\d+ additional files were found/.test(line);
-    this.hasUnreadPacks ||= /failed to download|download error/.test(line);
+    this.hasUnreadPacks ||= /failed to download|download error|^checkPack: /.test(line);
   }
+}
+
+export function packFile(id: string): string {
+  return `data/${id.slice(0, 2)}/${id}`;
 }
 
 /** True if the line says that restic will try again to load one of these packs. restic 0.14 does so for 90 s for each directory. */
 export function isRetryOf(line: string, packs: Iterable<string>): boolean {
   const prefix = /Load\(<data\/(\w+)>.* retrying after/.exec(line)?.[1];
-  return prefix !== undefined && [...packs].some((id) => id.startsWith(prefix));
+  return prefix !== undefined && [...packs].some((id) => id.startsWith(prefix.slice(0, id.length)));
 }

@@ -9,11 +9,11 @@ import type { BackupSnapshot, ReadDataJob, TreeDifference } from '../../../../pr
 import type { RepositoryChecker, Scan } from '../../backup/check-port.ts';
 import { isHostPath } from '../../users.ts';
 import { explained } from '../file-errors.ts';
-import { CheckOutput, isRetryOf } from './check-output.ts';
+import { CheckOutput, isRetryOf, packFile } from './check-output.ts';
 import { isMissingRepository, resticError } from './restic-errors.ts';
 import { parseLine } from './restic-output.ts';
 import { restoreSnapshot } from './restic-restore.ts';
-import { unreadable, type ResticRunner } from './restic-runner.ts';
+import { unreadable, type Outcome, type ResticRunner } from './restic-runner.ts';
 import type { ScratchSpace } from './scratch-space.ts';
 import { treeDifference } from './tree-difference.ts';
 
@@ -69,13 +69,17 @@ export class ResticChecker implements RepositoryChecker {
     } catch (error) {
       if (error !== lostPack || data !== undefined) throw error;
     }
+    const abbreviated = [...output.suspectFiles].filter((file) => /^data\/..\/\w{8}$/.test(file));
+    for (const file of abbreviated) output.suspectFiles.delete(file);
+    for (const id of await this.#existing('packs', abbreviated, signal))
+      output.suspectFiles.add(packFile(id));
     return output;
   }
 
   async corruptAmong(files: readonly string[], signal: AbortSignal): Promise<readonly string[]> {
     const corrupt: string[] = [];
     for (const id of await this.#existing('packs', files, signal))
-      if ((await this.#hashOfPack(id, signal)) !== id) corrupt.push(`data/${id.slice(0, 2)}/${id}`);
+      if ((await this.#hashOfPack(id, signal)) !== id) corrupt.push(packFile(id));
     for (const id of await this.#existing('snapshots', files, signal)) {
       const outcome = await this.#runner.run(['cat', 'snapshot', id, ...uncached], signal);
       if (outcome.code !== 0 && outcome.stderr.includes('invalid data returned'))
@@ -111,9 +115,13 @@ export class ResticChecker implements RepositoryChecker {
       await explained(`move ${file}`, rename(join(location, file), join(aside, basename(file))));
   }
 
-  rebuildIndex(signal: AbortSignal): Promise<void> {
+  async rebuildIndex(signal: AbortSignal): Promise<void> {
     // Newer versions call it `repair index`, and still accept this name.
-    return this.#repair(['rebuild-index'], '/', signal);
+    let exit = await this.#repair(['rebuild-index'], '/', signal);
+    // restic 0.12 stops at a corrupt index file, unless it starts from the packs' headers.
+    if (exit.code !== 0 && /<index\/.*invalid data returned/.test(exit.stderr))
+      exit = await this.#repair(['rebuild-index', '--read-all-packs'], '/', signal);
+    this.#runner.succeeded(exit);
   }
 
   async snapshotsUsing(
@@ -211,15 +219,15 @@ export class ResticChecker implements RepositoryChecker {
     // The storage still has these packs, so the copies of an earlier attempt are spare.
     for (const id of ids)
       await explained('replace a copy', rm(join(directory, `pack-${id}`), { force: true }));
-    await this.#repair(['repair', 'packs', ...ids], directory, signal);
+    this.#runner.succeeded(await this.#repair(['repair', 'packs', ...ids], directory, signal));
   }
 
-  async #repair(args: readonly string[], directory: string, signal: AbortSignal): Promise<void> {
+  #repair(args: readonly string[], directory: string, signal: AbortSignal): Promise<Outcome> {
     const refused = new ShoalError(
       'permissionDenied',
       'the storage does not let Shoal delete files',
     );
-    const outcome = await this.#runner.unlocking(signal, async () => {
+    return this.#runner.unlocking(signal, async () => {
       await using restic = this.#runner.start([...args, '--no-cache'], signal, directory);
       restic.stdin.end();
       restic.stdout.resume();
@@ -228,6 +236,5 @@ export class ResticChecker implements RepositoryChecker {
       });
       return { ...(await restic.exit()), stdout: '' };
     });
-    this.#runner.succeeded(outcome);
   }
 }

@@ -1,6 +1,7 @@
 // Reads restic's failures. Before 0.17 it exits with 1 for all of them, so its texts decide.
 import { lastingRefusal, ShoalError } from '../../../../common/pure/errors.ts';
 import { rcloneValues } from '../../../../common/pure/rclone-parameters.ts';
+import { resticUpgrade } from '../../../../common/pure/restic-upgrade.ts';
 import { s3KeysHelp } from '../../../../common/pure/s3-keys.ts';
 import type { ResticRepository } from '../../../../proto/gen/backups.ts';
 import { plainErrors } from './restic-output.ts';
@@ -56,6 +57,10 @@ export function resticError(exit: ResticExit, access: ResticRepository): ShoalEr
   const detail = detailOf(stderr, access);
   if (code === 127 && stderr.startsWith('setpriv:'))
     return lastingRefusal('restic is not installed on the node: install the package restic');
+  if (stderr.includes('unsupported repository version'))
+    return lastingRefusal(
+      `the node's restic is too old for this repository, which a newer one created: ${resticUpgrade}`,
+    );
   if (code === 12 || stderr.includes('wrong password or no key found'))
     return new ShoalError(
       'permissionDenied',

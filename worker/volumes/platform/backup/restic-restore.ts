@@ -8,9 +8,9 @@ const watchMs = 200;
 const lostFile =
   /^Load\(<(?:data|index)\/.*(?:no such file or directory|(?:does not|doesn't) exist|not ?found|\(404\)|too short|range is not satisfiable)/i;
 const badContent =
-  /ciphertext verification failed|not found in (?:repository|index)|unknown blob|invalid data returned|wrong data returned|hash does not match/i;
-/** restic 0.14 says the same of a short file and of a broken connection, so only a repetition counts. */
-const shortRead = /^(Load\(<data\/[^)]*\)).*ReadFull: (?:unexpected )?EOF/;
+  /ciphertext verification failed|not found in (?:repository|index)|unknown blob|invalid data returned|wrong data returned|hash does not match|returned invalid hash/i;
+/** Before 0.17, restic says the same of a short file and of a broken connection, so only a repetition counts. */
+const shortRead = /^(Load\(<data\/[^)]*\)).*(?:ReadFull|retrying after \S+): (?:unexpected )?EOF/;
 const shortReadsMax = 5;
 
 /**
@@ -26,8 +26,7 @@ export async function restoreSnapshot(
   }: { readonly id: string; readonly target: string; readonly flags?: readonly string[] },
   signal: AbortSignal,
 ): Promise<void> {
-  const help = await runner.run(['restore', '--help'], signal);
-  const sparse = help.stdout.includes('--sparse') ? ['--sparse'] : [];
+  const sparse = await runner.flagIfKnown('restore', '--sparse', signal);
   const args = ['restore', id, '--no-lock', '--quiet', '--target', target, ...sparse, ...flags];
   await using restic = runner.start(args, signal);
   restic.stdin.end();

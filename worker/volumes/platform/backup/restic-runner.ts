@@ -1,4 +1,6 @@
+import { globSync, rmSync } from 'node:fs';
 import { homedir } from 'node:os';
+import { join } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
 import { NodeClock } from '../../../../common/platform/clock.ts';
 import type { Clock } from '../../../../common/ports/clock.ts';
@@ -40,7 +42,7 @@ export interface ResticOptions {
 export type Outcome = ResticExit & { readonly stdout: string };
 
 /**
- * Runs commands of restic 0.14 or newer on one repository. The location, the password and the
+ * Runs commands of restic 0.12.1 or newer on one repository. The location, the password and the
  * credentials travel in the process's environment. A command that only reads passes `--no-lock`.
  */
 export class ResticRunner {
@@ -73,6 +75,12 @@ export class ResticRunner {
     const outcome = await attempt();
     const isFreed = isLocked(outcome) && (await this.locks.removeDead(signal)).length === 0;
     return isFreed ? await attempt() : outcome;
+  }
+
+  /** Returns `flag`, which may end in `=VALUE`, or nothing if this restic's `command` lacks it. */
+  async flagIfKnown(command: string, flag: string, signal: AbortSignal): Promise<string[]> {
+    const { stdout } = await this.run([command, '--help'], signal);
+    return stdout.includes(flag.replace(/=.*/, '')) ? [flag] : [];
   }
 
   runBriefly(args: readonly string[], signal: AbortSignal): Promise<Outcome> {
@@ -140,12 +148,30 @@ export class ResticRunner {
       { program, args: all, environment, directory, stallMs, givesUp },
       signal,
     );
+    restic.onErrorLine((line) => evictInvalid(this.#options.cacheDirectory, line));
     if (restic.pid !== undefined && !args.includes('--no-lock'))
       void this.#runs.record(
         restic.pid,
         restic.exit().then(mayLeaveLock, () => true),
       );
     return restic;
+  }
+}
+
+/**
+ * Removes the cached copy of a file that an error line calls invalid. An interrupted restic 0.12
+ * leaves partial copies, and before 0.15 each later command would fail on them.
+ */
+function evictInvalid(cacheDirectory: string, line: string): void {
+  const id = /<(?:index|snapshot)\/(\w+)>\)?: invalid data returned/.exec(line)?.[1];
+  if (id === undefined) return;
+  try {
+    for (const file of globSync(`*/{index,snapshots}/${id.slice(0, 2)}/${id}*`, {
+      cwd: cacheDirectory,
+    }))
+      rmSync(join(cacheDirectory, file));
+  } catch {
+    // The command reports the invalid file.
   }
 }
 
@@ -156,6 +182,6 @@ function mayLeaveLock(exit: ResticExit): boolean {
 export function unreadable(): ShoalError {
   return new ShoalError(
     'storageFailed',
-    "cannot read restic's output: version 0.14 or newer is needed",
+    "cannot read restic's output: version 0.12.1 or newer is needed",
   );
 }

@@ -59,7 +59,10 @@ export class Restic implements Repository {
   }
 
   async create(signal: AbortSignal): Promise<void> {
-    this.#runner.succeeded(await this.#runner.runBriefly(['init'], signal));
+    const format = this.#runner.access.createsOldFormat
+      ? await this.#runner.flagIfKnown('init', '--repository-version=1', signal)
+      : [];
+    this.#runner.succeeded(await this.#runner.runBriefly(['init', ...format], signal));
   }
 
   async saveTree(source: TreeSource, signal: AbortSignal): Promise<SavedSnapshot> {
@@ -122,8 +125,8 @@ export class Restic implements Repository {
       await this.#delete(['prune', '--quiet'], signal);
     } catch (error) {
       if (!isShoalError(error, 'diskFull')) throw error;
-      // Removing only the files that are wholly unused needs next to no space.
-      await this.#delete(['prune', '--quiet', '--max-repack-size', '0'], signal);
+      // Removing only the files that are wholly unused needs next to no space. restic 0.12 takes 0 for no limit.
+      await this.#delete(['prune', '--quiet', '--max-repack-size', '1'], signal);
     }
   }
 

@@ -79,6 +79,14 @@ beforeEach(() => {
 afterAll(() => rmSync(root, { recursive: true }));
 
 describe('the checks of a repository', { timeout: 180_000 }, () => {
+  it('drop a partial copy from the cache, after which backups work again', async () => {
+    const [copy] = globSync(join(root, 'node/cache/*/index/*', filesIn('index/*')[0].slice(-64)));
+    truncateSync(copy, 100);
+    // From 0.15 on, restic recovers in the first attempt.
+    await backUp().catch(backUp);
+    expect(filesIn('snapshots/*')).toHaveLength(3);
+  });
+
   it.each([
     ['a lost data pack', () => rmSync(at(latest.data))],
     ['a lost tree pack that the cache still has', () => rmSync(at(latest.trees))],

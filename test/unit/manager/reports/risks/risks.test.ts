@@ -54,6 +54,25 @@ The id of a [risk](../guides/monitoring.md#risks) is \`KIND:NAME\` for a volume,
 ${rows.join('')}`).toMatchFileSnapshot('../../../../../docs/reference/risks.md');
 });
 
+test.each([
+  ['0.12.1', 'restic on n3 is older than 0.14'],
+  ['0.14.0', ''],
+  ['', ''],
+])(
+  'the restic %j of any node decides on a risk and on the format of new repositories',
+  async (resticVersion, risk) => {
+    const rig = await withDatabase();
+    rig.nodeDescription('n3', { resticVersion });
+    expect(await open(rig, 'restic')).toEqual([]);
+    await rig.setRepository();
+    await rig.backUp();
+    expect(await open(rig, 'restic')).toEqual(only(risk));
+    expect(new Set(rig.jobs.map(({ repository }) => repository.createsOldFormat))).toEqual(
+      new Set([risk !== '']),
+    );
+  },
+);
+
 describe('a database', () => {
   test('without a backup is a risk and no problem, until the schedule has stored it', async () => {
     const rig = await withDatabase();

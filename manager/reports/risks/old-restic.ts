@@ -1,0 +1,24 @@
+import { nameChecksum } from '../../../common/pure/name-checksum.ts';
+import { resticUpgrade } from '../../../common/pure/restic-upgrade.ts';
+import { shortList } from '../../../proto/http/doctor-report.ts';
+import { compareText } from '../../store/order.ts';
+import { backupRepository } from '../../volumes/rules/backups.ts';
+import { nodeName } from '../../volumes/rules/copies.ts';
+import { nodesWithOldRestic } from '../../volumes/rules/old-restic.ts';
+import { clusterSubject } from '../problems/finding.ts';
+import type { RiskFinding, RiskSources } from './finding.ts';
+
+/** What the backups lack because of nodes with an old restic. */
+export function oldResticRisks({ view }: RiskSources): readonly RiskFinding[] {
+  const names = nodesWithOldRestic(view).map(nodeName).toSorted(compareText);
+  if (names.length === 0 || backupRepository(view) === undefined) return [];
+  return [
+    {
+      kind: 'restic-outdated',
+      subject: clusterSubject,
+      instance: nameChecksum(names.join()),
+      cause: `restic on ${shortList(names)} is older than 0.14: new backup repositories get no compression, and that restic can neither write nor restore one that has it`,
+      remedy: `on each such node, ${resticUpgrade}`,
+    },
+  ];
+}
