@@ -38,8 +38,9 @@ export class CheckOutput implements Scan {
         line,
       )?.[1];
     if (pack !== undefined) this.suspectFiles.add(packFile(pack));
+    // restic 0.16 writes `index ID`, and the others `<index/ID>`.
     const [, kind, id] =
-      /^error.*<(snapshot|index)\/(\w+)>\)?: invalid data returned/.exec(line) ?? [];
+      /^error.*\b(snapshot|index)[ /](\w+)[>)]*: invalid data returned/.exec(line) ?? [];
     if (kind === 'snapshot') this.suspectFiles.add(`snapshots/${id}`);
     this.hasCorruptIndex ||= kind === 'index';
     this.hasCorruptTree ||= /^\s+decrypting blob .* ciphertext verification failed/.test(line);

@@ -9,7 +9,7 @@ import { ResticRunner } from '../../../../../worker/volumes/platform/backup/rest
 import { Restic } from '../../../../../worker/volumes/platform/backup/restic.ts';
 import { ScratchSpace } from '../../../../../worker/volumes/platform/backup/scratch-space.ts';
 
-// Scripts stand in for restic 0.12.1, which Debian does not ship. With the real one on the PATH, the folder's other tests cover it.
+// Scripts stand in for Ubuntu's restic 0.12.1 and 0.16.4. With a real one on the PATH, the folder's other tests cover it.
 
 const { signal } = new AbortController();
 const root = mkdtempSync(join(tmpdir(), 'shoal-old-restic-'));
@@ -48,6 +48,14 @@ it('names a corrupt pack by its whole path', async () => {
 it('does not count a pack that it could not download as read', async () => {
   install(fail(lost, 'checkPack: Load: connection refused', verdict));
   await expect(checker.scan(allData, signal)).rejects.toThrow('connection refused');
+});
+
+it.each([
+  [`error loading index ${'a'.repeat(64)}`, { hasCorruptIndex: true }],
+  ['failed to load snapshot 1234abcd', { suspectFiles: new Set(['snapshots/1234abcd']) }],
+])('takes the "%s" of 0.16 for damage', async (text, found) => {
+  install(fail(`error: ${text}: invalid data returned`, verdict));
+  expect(await checker.scan(undefined, signal)).toMatchObject(found);
 });
 
 it('rebuilds a corrupt index from the packs', async () => {
