@@ -117,7 +117,7 @@ export const hostPackages: readonly HostPackage[] = [
     programs: ['keepalived'],
     versionFlag: '--version',
     purpose: 'a floating address',
-    least: '2.2.4',
+    least: '2.1.5',
     shipped: ['2.2.7', '2.3.3', '2.2.4', '2.2.8', '2.3.4'],
   },
   {
@@ -132,7 +132,7 @@ export const hostPackages: readonly HostPackage[] = [
     programs: ['lego'],
     versionFlag: '--version',
     purpose: 'DNS challenges',
-    least: '4.1.3',
+    least: '3.2',
     shipped: ['4.9.1', '4.9.1', '4.1.3', '4.9.1', '4.9.1'],
   },
   {

@@ -1,6 +1,7 @@
 import { findProgram } from '../../common/platform/find-program.ts';
 import { runProgram } from '../../common/platform/programs.ts';
 import type { Clock } from '../../common/ports/clock.ts';
+import { versionIn } from '../../common/pure/host-programs.ts';
 import { pollDelayMs } from '../../common/run/poll-delay.ts';
 
 const pollMs = 30_000;
@@ -18,7 +19,7 @@ export class ResticWatch {
     if (installation === this.#installation) return;
     try {
       const output = file && (await runProgram(file.path, ['version'], { timeout: commandMs }));
-      this.version = /^restic (\d+\.\d+\.\d+)/.exec(output?.stdout ?? '')?.[1] ?? '';
+      this.version = versionIn(output?.stdout ?? '');
       this.#installation = installation;
     } catch {
       // The next poll tries again.

@@ -190,9 +190,7 @@ export async function startHostWorker(
       taskWarnings: warnings.onlyReported(description.taskWarnings),
     }),
   });
-  const changed = (): void => {
-    agent.describeAgain();
-  };
+  const changed = (): void => agent.describeAgain();
   // The subscription needs no disposal: it ends when the roles dispose `net`.
   parts.net?.onRenew((renewed) => {
     tls = describeTls(renewed);

@@ -1,3 +1,4 @@
+import { isOlder } from '../../../common/pure/host-programs.ts';
 import type { ResticRepository } from '../../../proto/gen/backups.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -6,7 +7,7 @@ import type { StoreView } from '../../store/view.ts';
 export function nodesWithOldRestic(view: StoreView): readonly NodeRow[] {
   return view
     .nodes()
-    .filter(({ status }) => /^0\.(?:\d|1[0-3])\./.test(status.description?.resticVersion ?? ''));
+    .filter(({ status }) => isOlder(status.description?.resticVersion ?? '', '0.14'));
 }
 
 /** Any node may have to restore a repository, so a new one gets a format that all of them can open. */
