@@ -132,7 +132,8 @@ export class Restic implements Repository {
 
   async snapshot(id: string, signal: AbortSignal): Promise<StoredSnapshot | undefined> {
     const { stdout } = await this.#runner.runBriefly(
-      ['snapshots', '--json', '--no-lock', id],
+      // Given a whole id, restic 0.16 keeps retrying the download of a snapshot that is gone.
+      ['snapshots', '--json', '--no-lock', id.slice(0, 32)],
       signal,
     );
     const list = stdout.split('\n').map(parseLine).find(Array.isArray);
