@@ -72,7 +72,8 @@ export function writeAttachedNetwork(network: ShownNetwork): JsonRecord {
   const { spec, allocation } = network;
   const ipamDriver = isOverlay(spec) ? { Name: 'default' } : {};
   const configs = omitNone(
-    ipamConfigs(network).map(({ IPRange: Range, ...rest }) => ({ ...rest, Range })),
+    // Swarm mode has `Range` here, and earlier releases have `IPRange`.
+    ipamConfigs(network).map((config) => ({ ...config, Range: config['IPRange'] })),
   );
   return {
     ...writeMeta(network.meta),
