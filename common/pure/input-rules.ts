@@ -4,7 +4,7 @@ import { AddressRanges } from './address-ranges.ts';
 export interface Connection {
   readonly protocol: 'tcp' | 'udp';
   readonly port: number;
-  /** Without it, the client is one that no rule names. */
+  /** Without it, a rule for any source counts, since that may be a load balancer. */
   readonly source?: string;
 }
 
@@ -47,11 +47,11 @@ export function isDeniedByDefault(
   { protocol, port, source }: Connection,
 ): boolean {
   const decides = (rule: string): boolean => {
-    if (/(?<!!) (-i (lo|docker|br-|sh)|--sports? |-d (127|224)\.)/.test(rule)) return false;
+    if (/(?<!!) (-i (lo|docker|br-|sh)|--sports? |-[ds] (127|224)\.)/.test(rule)) return false;
     const [ports, sources] = [option(rule, '--dports?'), option(rule, '-s')];
-    const hasSource = sources === undefined || new AddressRanges([sources]).has(source ?? '');
-    if (ports !== undefined) return listsPort(ports, port) && (hasSource || source === undefined);
-    return hasSource && !catchAll.test(rule) && / -j (ACCEPT|RETURN)$/.test(rule);
+    if (source && sources && !new AddressRanges([sources]).has(source)) return false;
+    if (ports !== undefined) return listsPort(ports, port);
+    return !catchAll.test(rule) && / -j (ACCEPT|RETURN)$/.test(rule);
   };
   return rulesBeforeDenial(listing, protocol)?.some(decides) === false;
 }

@@ -57,7 +57,7 @@ export function chainDenies({ listing }: InputChain, { protocol, port }: Connect
         (named === 'th' || named === protocol) && listsPort(list.replaceAll(/[{ }]/g, ''), port)
       );
     if (/\bct state (?!.*new)/.test(rule)) return false;
-    return /\bdport\b/.test(rule) || (/\baccept\b/.test(rule) && !/i[cg]mp|saddr|sport/.test(rule));
+    return /\bdport\b/.test(rule) || (/\baccept\b/.test(rule) && !/i[cg]mp|sport/.test(rule));
   };
   return rulesBeforeDenial(listing)?.some(decides) === false;
 }

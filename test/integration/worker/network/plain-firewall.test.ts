@@ -16,7 +16,6 @@ const usual = [
   '-A INPUT -m conntrack --ctstate INVALID -j DROP',
   '-A INPUT -p icmp -j ACCEPT',
   '-A INPUT -i lo -j ACCEPT',
-  '-A INPUT -s 192.0.2.1 -j ACCEPT',
   '-A INPUT -p tcp -m state --state NEW --dport 22 -j ACCEPT',
 ];
 const reject = '-A INPUT -j REJECT --reject-with icmp-host-prohibited';
@@ -50,6 +49,8 @@ test.for([
     iptables('-A INPUT -p tcp -m multiport --dports 80,443 -j DROP', reject),
     '',
   ],
+  ['a load balancer', iptables('-A INPUT -s 192.0.2.0/24 -j ACCEPT', reject), ''],
+  ['a load balancer, by nftables', nft('drop', 'ip saddr 192.0.2.0/24 accept'), ''],
   ['a trusted device', iptables('-A INPUT -i eth1 -j ACCEPT', reject), ''],
   [
     'a chain that logs',
