@@ -43,7 +43,7 @@ function killedAfter(statements: string, pageBytes = 4096) {
   };
   const paths = hostPathsWith(root, new Map([[root, 1]]));
   const host = new EngineDatabases({ volumes, paths, storage: async () => ({ root }) });
-  return { root, file, container, host };
+  return { root, file, container, host, volumes };
 }
 
 function rowsOf(file: string) {
@@ -98,6 +98,20 @@ it('writes through no link in a directory that the container mounts', async () =
   symlinkSync('other', file);
   await host.checkpoint('c', Infinity, signal);
   expect([file, ...(await host.setAside(signal))].map(rowsOf)).toEqual([0, 5]);
+});
+
+it.each([
+  ['still leads to the mounted file', ':', [5]],
+  ['leads to another file', 'cp real other; ln -sf other file', [0, 5]],
+])('tells after a reboot whether a link %s', async (_, change, rows) => {
+  const { root, file, host, volumes } = killedAfter(`pragma wal_checkpoint; ${insert(5)}`);
+  execSync('mv file real; ln -s real file', { cwd: root });
+  // This process stands for the container.
+  volumes.writableBinds = async () => new Map([[`${root}/real`, file]]);
+  (await host.hold('c', process.pid, signal))[Symbol.dispose]();
+  execSync(change, { cwd: root });
+  await host.checkpoint('c', Infinity, signal);
+  expect([file, ...(await host.setAside(signal))].map(rowsOf)).toEqual(rows);
 });
 
 it.each(['ln -s $B file', 'mkfifo file'])('keeps the log alone after "%s"', async (line) => {

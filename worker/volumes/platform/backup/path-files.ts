@@ -118,11 +118,12 @@ export class HostPathFiles implements PathFiles {
     sizeBytes: number,
     signal: AbortSignal,
   ): Promise<Scratch | undefined> {
-    const writers = await this.#paths.writersOf(isMount ? path : dirname(path), signal);
+    const directory = isMount ? path : dirname(path);
+    const writers = await this.#paths.writersOf(directory, signal);
     if (writers.length === 0) return undefined;
     try {
-      // Both copies may be on one disk.
-      return await this.#scratch.take(2 * sizeBytes);
+      const copies = (await this.#scratch.isOnDiskOf(directory)) ? 2 : 1;
+      return await this.#scratch.take(copies * sizeBytes);
     } catch (error) {
       if (!isShoalError(error, 'diskFull')) throw error;
       const running = writers.find(({ isRunning }) => isRunning);

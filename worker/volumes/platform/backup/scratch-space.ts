@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { mkdir, readdir, readlink, statfs, symlink } from 'node:fs/promises';
+import { mkdir, readdir, readlink, stat, statfs, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { syncDirectory } from '../../../../common/platform/host-files.ts';
 import { runProgram } from '../../../../common/platform/programs.ts';
@@ -49,6 +49,11 @@ export class ScratchSpace {
       throw error;
     }
     return { path, [Symbol.asyncDispose]: release };
+  }
+
+  async isOnDiskOf(path: string): Promise<boolean> {
+    await mkdir(this.#root, { recursive: true, mode: 0o700 });
+    return (await stat(this.#root)).dev === (await stat(path)).dev;
   }
 
   async removeLeftovers(): Promise<void> {

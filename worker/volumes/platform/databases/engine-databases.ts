@@ -7,6 +7,7 @@ import {
   open,
   readdir,
   readFile,
+  realpath,
   rename,
   rm,
   stat,
@@ -58,7 +59,8 @@ type Found = Pick<MountedFile, 'file' | 'isRedirected'>;
 
 /**
  * Works in the directory `shoal-sqlite` of the engine's root. `ID.wal` is a log whose checkpoint has begun, and must be finished after a crash.
- * `ID.db` with `ID.db-wal` is a database that was set aside, and `ID.log` a log without its database.
+ * `ID.db` with `ID.db-wal` is a database that was set aside, and `ID.log` a log without its database. `HASH.mounted` identifies
+ * the file that a container has mounted through a link.
  */
 export class EngineDatabases implements DatabaseHost {
   readonly #parts: EngineDatabasesParts;
@@ -81,6 +83,9 @@ export class EngineDatabases implements DatabaseHost {
       const file = await holdDirect(target, `/proc/${pid}/root/`).catch(() => undefined);
       if (file && (await file.stat().catch(() => undefined))?.isFile()) files.set(target, file);
       else await file?.close();
+      // Without the note, the commits are set aside after a reboot.
+      if (file && files.has(target))
+        await this.#note(containerId, source, file, signal).catch(() => undefined);
     }
     this.#held.set(containerId, { files, layer: await layerOf(pid).catch(() => undefined) });
     return {
@@ -174,7 +179,10 @@ export class EngineDatabases implements DatabaseHost {
       const wal = `${target}-wal`;
       if (binds.has(wal)) continue;
       const mounted = this.#held.get(containerId)?.files.get(target);
-      const found = await (mounted ? compare(mounted, source) : this.#lookUp(source, signal));
+      const found = mounted
+        ? await compare(mounted, source)
+        : ((await this.#noted(containerId, source, signal)) ??
+          (await this.#lookUp(source, signal)));
       await using file = found?.file;
       if (found === undefined || (file && !(await isInWalMode(file)))) continue;
       // A log in another mount outlasts the container, and the engine would follow a link to it.
@@ -182,6 +190,38 @@ export class EngineDatabases implements DatabaseHost {
       const around = await Promise.all(outer.map(([, path]) => this.#resolve(path, signal)));
       if (!around.includes('refused')) yield { source, wal, ...found };
     }
+  }
+
+  async #note(
+    containerId: string,
+    source: string,
+    file: FileHandle,
+    signal: AbortSignal,
+  ): Promise<void> {
+    if ((await realpath(source)) === source) return;
+    const path = await this.#notePath(source, signal);
+    await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+    await writeFile(path, await identityOf(containerId, file), { flush: true });
+  }
+
+  /** A link may be followed to the very file that the container had mounted, no matter who made the link. */
+  async #noted(
+    containerId: string,
+    source: string,
+    signal: AbortSignal,
+  ): Promise<Found | undefined> {
+    const noted = await unless(outOfReach, readFile(await this.#notePath(source, signal), 'utf8'));
+    if (noted === undefined) return undefined;
+    await using held = await realpath(source)
+      .then((path) => holdDirect(path))
+      .catch(() => undefined);
+    if (held === undefined || (await identityOf(containerId, held)) !== noted) return undefined;
+    const file = await openFilled(held);
+    return file && { file, isRedirected: false };
+  }
+
+  async #notePath(source: string, signal: AbortSignal): Promise<string> {
+    return join(await this.#directory(signal), `${hash('sha256', source).slice(0, 16)}.mounted`);
   }
 
   /** Finds the file by its host path alone, as after a reboot. */
@@ -216,6 +256,12 @@ async function compare(mounted: FileHandle, source: string): Promise<Found | und
   if (nlink === 0n && !(await unless(outOfReach, lstat(source)))) return undefined;
   const file = await openFilled(mounted);
   return file && { file, isRedirected: now?.dev !== dev || now.ino !== ino };
+}
+
+/** Leaves out the device, whose number may change with a reboot. */
+async function identityOf(containerId: string, file: FileHandle): Promise<string> {
+  const { ino, birthtimeNs } = await file.stat({ bigint: true });
+  return `${containerId} ${ino} ${birthtimeNs}`;
 }
 
 async function* readIn(layer: string, path: string): AsyncGenerator<Uint8Array> {
