@@ -356,17 +356,12 @@ async function startOldCluster(release: Release): Promise<void> {
     const SHOAL_HOST = `unix://${bed.host(1).node.socketPath}`;
     outputOf(await runCommand([oldProgram(), 'encryption', 'on'], { SHOAL_HOST }));
     stacks = new UpgradeStacks(bed, release);
-    await stacks.create(oldProgram());
   }
-  life = new Endurance(bed, swarm, 4);
-  await life.createWeb(bed.host(1), '-p', `${port}:80`, '--env', 'PARALLEL=1');
-  await createService('db', '--mount', 'type=volume,source=data,target=/data', bed.image);
-  await untilRunning('db', 1);
+  await Promise.all([release.level >= 4 && stacks.create(oldProgram()), startServices(release)]);
   for (const host of bed.hosts) {
     await until(`${host.name} answers`, async () => Boolean(await bed.curl(host, port)));
     traffic.set(host, new Traffic(host.engine, port, 10));
   }
-  if (release.level >= 2) await startNamedContainers();
   containers = await keptContainers();
   // `notes` also has the ended container of its first release.
   const current = containers.filter(
@@ -375,6 +370,14 @@ async function startOldCluster(release: Release): Promise<void> {
   expect(current.filter(({ name }) => stackTask.test(name))).toHaveLength(
     (release.level >= 4 ? 6 : 0) + (release.level >= 5 ? 2 : 0),
   );
+}
+
+async function startServices(release: Release): Promise<void> {
+  life = new Endurance(bed, swarm, 4);
+  await life.createWeb(bed.host(1), '-p', `${port}:80`, '--env', 'PARALLEL=1');
+  await createService('db', '--mount', 'type=volume,source=data,target=/data', bed.image);
+  await untilRunning('db', 1);
+  if (release.level >= 2) await startNamedContainers();
 }
 
 /** Runs a task and an attached container on n2 and on n4, each with a host name. */
