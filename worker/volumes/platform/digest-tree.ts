@@ -34,7 +34,8 @@ export async function digestTree(path: string, signal: AbortSignal): Promise<Cop
 
 /** True for a directory that holds nothing but directories. */
 export async function lacksFiles(path: string, signal: AbortSignal): Promise<boolean> {
-  return (await filesBelow(await realpath(path), '', signal).next()).done === true;
+  await using files = filesBelow(await realpath(path), '', signal);
+  return (await files.next()).done === true;
 }
 
 /** Yields everything but directories in a fixed order: the relative path, and one that reaches it until the walk continues. */
