@@ -200,7 +200,7 @@ export const limits = {
 
   // ---- Registry lookups ----
 
-  /** Timeout of a registry lookup through the engine. */
+  /** Timeout of the registry lookup of a local image. A registry that needs longer counts as slow. */
   apiDistributionMs: 2000,
 
   // ---- Docker Engine client and executor ----

@@ -44,3 +44,10 @@ function authJson(auth: string): string | undefined {
   const bytes = decodeBase64(standard.padEnd(Math.ceil(standard.length / 4) * 4, '='));
   return bytes && readUtf8(bytes, 0, bytes.length);
 }
+
+/** True if an engine's response says that the registry lacks or denies an image. Some engines report that with status 500. */
+export function isRegistryRefusal(status: number, message: string): boolean {
+  const refusal =
+    /manifest unknown|name unknown|not found|does not exist|denied|unauthorized|no basic auth credentials/i;
+  return [401, 403, 404].includes(status) || refusal.test(message);
+}

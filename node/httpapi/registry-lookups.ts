@@ -1,4 +1,4 @@
-import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { ShoalError } from '../../common/pure/errors.ts';
 import {
   imageIdentitySinceMinor,
   isFromRegistry,
@@ -14,19 +14,25 @@ import type { EngineAnswer, EngineCalls } from './engine-calls.ts';
 import type { ClusterLookups } from './cluster-lookups.ts';
 import { apiEnginePingMs } from './limits.ts';
 import { deadlines } from '../deadlines.ts';
+import { isRegistryRefusal } from '../../common/pure/registry-auth.ts';
+import { decodeUtf8 } from '../../common/pure/utf8.ts';
 
 /**
  * Timeout of a registry lookup if the image is known to come from that registry, or the registry
  * is known to be slow.
  */
 export const apiDistributionSlowMs = 15_000;
+/** Timeout if the engine has no copy of the image. Docker Hub often needs 2 s. */
+export const apiDistributionNewMs = 5000;
 /** How long a registry is skipped after it failed to respond. */
 export const registrySilentMs = 10_000;
 /** Registries whose responsiveness the daemon tracks. */
 const registriesKnown = 64;
 /** Pending lookups for one registry, and concurrent lookups on a responsive registry. */
 export const maxRegistryLookups = 256;
-export const maxRegistryLookupsAtOnce = 4;
+export const maxRegistryLookupsAtOnce = 16;
+/** Concurrent lookups after a pause, in which the registry may have failed. */
+const lookupsAfterPause = 4;
 
 /** Text that no image name has, and that would turn the request's path into that of another image or route. */
 const changesPath = /[%?#\\]|(^|\/)\.\.?(\/|$)/;
@@ -44,8 +50,10 @@ interface Lookup {
 
 interface Registry {
   readonly lookups: Map<string, Lookup>;
-  /** The registry's last response was fast, so lookups may run concurrently. */
-  isQuick: boolean;
+  /** The number of lookups that may run concurrently. */
+  width: number;
+  /** When the registry last responded. */
+  answeredMs: number;
   /** The registry responded to the last lookup, but slowly. */
   isSlow: boolean;
   /** Until this time the registry counts as unresponsive, and lookups fail at once. */
@@ -54,15 +62,15 @@ interface Registry {
 
 /**
  * Looks up image digests through the engine, one lookup at a time per registry until that registry
- * has responded quickly.
+ * has responded.
  *
  * Engine 20.10 holds a lock for tens of seconds while it tries an unresponsive registry, even after
  * the client disconnects. A started lookup therefore runs to its end. Until then, and for a while
  * after, new lookups on that registry fail at once. Concurrent identical lookups share one result.
  *
- * A client waits `limits.apiDistributionMs`, so that an image that exists only locally is not held
- * up. If a response is likely, it waits `apiDistributionSlowMs`: without the digest, an
- * update to a moved tag would change nothing.
+ * An image that exists only locally is held up for `limits.apiDistributionMs` at most. Others wait
+ * longer: without the digest, an update to a moved tag would change nothing. The time counts from
+ * the lookup's start. A queued lookup fails only if the registry responds to no other for that long.
  */
 export class RegistryLookups {
   readonly #engine: EngineCalls;
@@ -89,14 +97,22 @@ export class RegistryLookups {
     const call = this.#cluster?.withLogin(given, image) ?? given;
     const origin = await this.#originOf(call, image);
     const registry = this.#registryOf(registryOf(image));
-    const isExpected = origin === 'registry' || (origin === 'unknown' && registry.isSlow);
-    const waitMs = isExpected ? apiDistributionSlowMs : limits.apiDistributionMs;
+    const waitMs = (): number => {
+      if (origin === 'local') return limits.apiDistributionMs;
+      return origin === 'registry' || registry.isSlow
+        ? apiDistributionSlowMs
+        : apiDistributionNewMs;
+    };
     const key = keyOf(call);
-    if (!registry.lookups.has(key) && this.#isSilent(registry, waitMs)) throw silent();
+    if (!registry.lookups.has(key) && this.#isSilent(registry, waitMs())) throw silent();
     const lookup = registry.lookups.get(key) ?? this.#begin(registry, key, call);
     lookup.waiters += 1;
+    const askedMs = this.#clock.nowMs();
+    const dueMs = (): number => Math.max(askedMs, lookup.beganMs ?? registry.answeredMs) + waitMs();
     try {
-      return await this.#inTime(lookup, waitMs, call.context.signal);
+      const answer = await this.#inTime(lookup, dueMs, call.context.signal);
+      call.context.advanced?.();
+      return answer;
     } finally {
       lookup.waiters -= 1;
       if (lookup.waiters === 0 && lookup.beganMs === undefined) registry.lookups.delete(key);
@@ -120,7 +136,13 @@ export class RegistryLookups {
     if (known !== undefined) return known;
     if (this.#registries.size >= registriesKnown) this.#forgetIdle();
     if (this.#registries.size >= registriesKnown) throw busy();
-    const registry = { lookups: new Map(), isQuick: false, isSlow: false, silentUntilMs: 0 };
+    const registry = {
+      lookups: new Map(),
+      width: 1,
+      answeredMs: 0,
+      isSlow: false,
+      silentUntilMs: 0,
+    };
     this.#registries.set(name, registry);
     return registry;
   }
@@ -140,17 +162,17 @@ export class RegistryLookups {
     const nowMs = this.#clock.nowMs();
     if (nowMs < registry.silentUntilMs) return true;
     for (const { beganMs = nowMs } of registry.lookups.values())
-      if (nowMs - beganMs >= waitMs) return true;
+      if (nowMs - Math.max(beganMs, registry.answeredMs) >= waitMs) return true;
     return false;
   }
 
   /** Starts queued lookups up to the registry's concurrency limit. */
   #goOn(registry: Registry): void {
-    const width = registry.isQuick ? maxRegistryLookupsAtOnce : 1;
     const lookups = [...registry.lookups.values()];
+    if (lookups.length === 0) registry.width = Math.min(registry.width, lookupsAfterPause);
     let running = lookups.filter(({ beganMs }) => beganMs !== undefined).length;
     for (const lookup of lookups) {
-      if (running >= width) return;
+      if (running >= registry.width) return;
       if (lookup.beganMs !== undefined) continue;
       running += 1;
       lookup.beganMs = this.#clock.nowMs();
@@ -164,7 +186,11 @@ export class RegistryLookups {
     const call = { ...lookup.call, context: { ...lookup.call.context, signal } };
     try {
       const answer = await this.#engine.ask(call, deadlines.engineAnswerMs);
-      this.#note(registry, beganMs, answer.status < 500);
+      this.#note(
+        registry,
+        beganMs,
+        answer.status < 500 || isRegistryRefusal(answer.status, decodeUtf8(answer.body)),
+      );
       lookup.outcome.resolve(answer);
     } catch (error) {
       this.#note(registry, beganMs, false);
@@ -182,20 +208,31 @@ export class RegistryLookups {
   #note(registry: Registry, beganMs: number, hasAnswered: boolean): void {
     const nowMs = this.#clock.nowMs();
     const isSlow = nowMs - beganMs >= limits.apiDistributionMs;
-    registry.isQuick = hasAnswered && !isSlow;
+    registry.width = hasAnswered ? maxRegistryLookupsAtOnce : 1;
+    if (hasAnswered) registry.answeredMs = nowMs;
     registry.isSlow = hasAnswered && isSlow;
     if (!hasAnswered && isSlow) registry.silentUntilMs = nowMs + registrySilentMs;
   }
 
-  async #inTime(lookup: Lookup, waitMs: number, signal: AbortSignal): Promise<EngineAnswer> {
-    const deadline = { clock: this.#clock, durationMs: waitMs, signal };
-    try {
-      return await awaitWithin(deadline, lookup.outcome.promise);
-    } catch (error) {
-      signal.throwIfAborted();
-      if (isShoalError(error, 'timeout')) throw silent();
-      throw error;
+  /** Waits until `dueMs`, which may move meanwhile. */
+  async #inTime(lookup: Lookup, dueMs: () => number, signal: AbortSignal): Promise<EngineAnswer> {
+    const clock = this.#clock;
+    const late = silent();
+    while (clock.nowMs() < dueMs()) {
+      const deadline = {
+        clock,
+        durationMs: Math.max(0, dueMs() - clock.nowMs()),
+        signal,
+        error: (): Error => late,
+      };
+      try {
+        return await awaitWithin(deadline, lookup.outcome.promise);
+      } catch (error) {
+        signal.throwIfAborted();
+        if (error !== late) throw error;
+      }
     }
+    throw late;
   }
 
   #forgetIdle(): void {

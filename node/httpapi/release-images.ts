@@ -5,12 +5,10 @@ import { JsonFields } from '../../common/pure/json-fields.ts';
 import type { Call } from './call.ts';
 import { decodeJson } from './engine-calls.ts';
 import type { RegistryLookups } from './registry-lookups.ts';
+import { isRegistryRefusal } from '../../common/pure/registry-auth.ts';
 
 /** The minor API version that introduced `/distribution`. */
 const distributionSinceMinor = 30;
-/** Some engines report a registry's refusal with status 500. */
-const refusal =
-  /manifest unknown|name unknown|not found|does not exist|denied|unauthorized|no basic auth credentials/i;
 
 /** Asks an image's registry for its digest and platforms, through this node's engine. */
 export async function lookUpImage(
@@ -33,7 +31,7 @@ export async function lookUpImage(
     if (answer.status === 200 && digest !== '')
       return { kind: 'found', digest, platforms: platformsOf(body) };
     const why = body.text('message').replaceAll(/\s+/g, ' ').trim();
-    if (![401, 403, 404].includes(answer.status) && !refusal.test(why)) return unpinned(image, why);
+    if (!isRegistryRefusal(answer.status, why)) return unpinned(image, why);
     return {
       kind: 'missing',
       message: `the image ${image} cannot be pulled (${why})`,

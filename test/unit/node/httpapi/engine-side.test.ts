@@ -3,11 +3,11 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { limits } from '../../../../common/pure/limits.ts';
 import { ApiFixture } from '../../../lib/api-fixture.ts';
 import { fakeNetworkId } from '../../../lib/fakes/fake-cluster.ts';
 import { maxApiBodyBytes } from '../../../../node/httpapi/limits.ts';
 import { deadlines } from '../../../../node/deadlines.ts';
+import { apiDistributionNewMs } from '../../../../node/httpapi/registry-lookups.ts';
 
 let api: ApiFixture;
 
@@ -118,7 +118,7 @@ describe('/distribution', () => {
   test('of a silent registry is an error after the limit', async () => {
     api.engine.answers.set('/distribution/a/json', (_, signal) => untilAborted(signal));
     const answer = api.ask('GET', '/distribution/a/json');
-    await api.clock.advance(limits.apiDistributionMs);
+    await api.clock.advance(apiDistributionNewMs);
     expect(await answer).toMatchObject({
       status: 503,
       json: message('the registry does not answer in time'),

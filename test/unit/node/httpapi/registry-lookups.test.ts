@@ -7,6 +7,7 @@ import type { EngineResponse } from '../../../../node/httpapi/engine-port.ts';
 import { ApiFixture, type Answer } from '../../../lib/api-fixture.ts';
 import { deadlines } from '../../../../node/deadlines.ts';
 import {
+  apiDistributionNewMs,
   apiDistributionSlowMs,
   maxRegistryLookups,
   maxRegistryLookupsAtOnce,
@@ -56,14 +57,22 @@ describe('a registry that does not answer', () => {
     const registry = new Registry('reg:5000/a', 'reg:5000/b');
     const first = lookUp('reg:5000/a');
     const second = lookUp('reg:5000/b');
-    await api.clock.advance(limits.apiDistributionMs - 1);
+    await api.clock.advance(apiDistributionNewMs - 1);
     const third = lookUp('reg:5000/b');
     await api.clock.advance(1);
     expect([await first, await second]).toMatchObject([late, late]);
     expect(await lookUp('reg:5000/c')).toMatchObject(late);
-    await api.clock.advance(limits.apiDistributionMs);
+    await api.clock.advance(apiDistributionNewMs);
     expect(await third).toMatchObject(late);
     expect(registry.asked).toBe(1);
+  });
+
+  test('holds up a local image only briefly', async () => {
+    new Registry('a');
+    api.engine.json('/images/a/json', { RepoDigests: [] });
+    const asked = lookUp('a');
+    await api.clock.advance(limits.apiDistributionMs);
+    expect(await asked).toMatchObject(late);
   });
 
   test('is asked again a while after the engine gave up', async () => {
@@ -147,10 +156,10 @@ describe('a registry that answers', () => {
   });
 });
 
-describe('a registry that takes 3 s', () => {
+describe('a registry that takes 6 s', () => {
   async function lookUpSlowly(registry: Registry, image: string): Promise<number> {
     const asked = lookUp(image);
-    await api.clock.advance(3000);
+    await api.clock.advance(6000);
     await registry.answer();
     return (await asked).status;
   }
@@ -183,11 +192,41 @@ describe('a registry that takes 3 s', () => {
   });
 });
 
+describe('many images at once', () => {
+  async function statuses(count, takesMs, withinMs, status = 200, message = '') {
+    const images = Array.from({ length: count }, (_, index) => `i${index}`);
+    for (const image of images)
+      api.engine.answers.set(`/distribution/${image}/json`, async (_, signal) => {
+        await api.clock.sleep(takesMs, signal);
+        return { status, headers: new Map(), body: encodeUtf8(JSON.stringify({ message })) };
+      });
+    const asked = Promise.all(images.map(lookUp));
+    await api.clock.advance(withinMs);
+    return [...new Set((await asked).map((one) => one.status))];
+  }
+
+  test.each([
+    [5, 1200, 2400],
+    [30, 2200, 6600],
+    [200, 1900, 27_000],
+  ])('%i lookups of %i ms succeed within %i ms', async (count, takesMs, withinMs) => {
+    expect(await statuses(count, takesMs, withinMs)).toEqual([200]);
+  });
+
+  test('a refusal with status 500 is a response', async () => {
+    expect(await statuses(30, 2000, 6000, 500, 'manifest unknown')).toEqual([500]);
+  });
+
+  test('the slow failures of an unreachable registry do not add up', async () => {
+    expect(await statuses(30, 3000, 6000, 500, 'no route to host')).toEqual([500, 503]);
+  });
+});
+
 test('more images than can wait are refused at once', async () => {
   const images = Array.from({ length: maxRegistryLookups + 1 }, (_, index) => `reg:5000/i${index}`);
   new Registry(...images);
   const asked = images.map(lookUp);
   expect((await asked.at(-1))?.status).toBe(503);
-  await api.clock.advance(limits.apiDistributionMs);
+  await api.clock.advance(apiDistributionNewMs);
   await Promise.all(asked);
 });
