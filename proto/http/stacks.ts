@@ -41,6 +41,8 @@ export interface PlannedPath {
 
 /** The body of a plan or a release. */
 export interface DeployRequest extends ReleaseRequest, ReleaseOptions {
+  /** The `Lookups` of the plan that was accepted. The release then runs the plan's images, and asks no registry again. */
+  readonly Lookups?: string | undefined;
   /** Removes the stack's other services once the release has succeeded. */
   readonly Prune?: boolean | undefined;
   /** Makes a new stack a preview, or changes a preview's lifetime. A daemon before 0.4.0 ignores it, and its plan has no `Preview`. */
@@ -91,6 +93,8 @@ export interface StackPlan {
   readonly Stack: string;
   /** Identifies the state of the stack that the plan is for. Pushing images and uploading files do not change it. */
   readonly Basis: string;
+  /** The registries' answers, in an opaque form. Absent if none was asked, and before 0.6.0. */
+  readonly Lookups?: string | undefined;
   /** True if a release would do nothing, so that none is written. */
   readonly Unchanged: boolean;
   /** For `PlanOnly` with `Data`: the instant of the data, and the release that followed it. An older manager ignores `Data`, and omits this. */

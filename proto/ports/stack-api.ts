@@ -46,6 +46,7 @@ export interface Project {
   readonly timeoutSeconds?: number;
   /** Makes the stack a preview with this lifetime. */
   readonly lifetimeMs?: number | undefined;
+  readonly lookups?: string;
   readonly dataFrom?: string;
   readonly allow?: readonly string[];
   /** Present if the only service is to run as a one-off. */

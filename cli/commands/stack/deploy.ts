@@ -205,7 +205,7 @@ export async function acceptAndUpload(
   context: CommandContext,
   { plan, paths: all, flags, locate, archives, images, offer }: PlannedDeploy,
   signal: AbortSignal,
-): Promise<Pick<DeployRequest, 'Answers' | 'HostPaths'> | undefined> {
+): Promise<Pick<DeployRequest, 'Answers' | 'HostPaths' | 'Lookups'> | undefined> {
   const restored = new Set([...(await offer.choose(signal)), ...(plan.Copy?.Volumes ?? [])]);
   const paths = all.filter(
     ({ pathClass, volume = '' }) => pathClass === 'config' || !restored.has(volume),
@@ -231,7 +231,8 @@ export async function acceptAndUpload(
     signal,
   );
   // A restore has given its host path a home.
-  return { Answers: answers, HostPaths: plan.HostPaths?.filter(({ Path }) => !restored.has(Path)) };
+  const HostPaths = plan.HostPaths?.filter(({ Path }) => !restored.has(Path));
+  return { Answers: answers, HostPaths, Lookups: plan.Lookups };
 }
 
 async function remembered(
@@ -272,7 +273,7 @@ function printPlan(
       Class: pathClass === 'config' ? 'config' : 'data',
       Volume: volume,
     }));
-    printJson(context, { ...plan, Paths, Notes: [...notes, ...offers] });
+    printJson(context, { ...plan, Lookups: undefined, Paths, Notes: [...notes, ...offers] });
     return;
   }
   const all = [...lines, ...offers.map((note) => `! ${note}`)];

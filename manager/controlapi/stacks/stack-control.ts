@@ -80,6 +80,7 @@ import { planCheckpoint, withRerunWarning } from './plan-checkpoint.ts';
 import { chooseInstant, goalWithData, goalWithoutData } from './plan-data-rollback.ts';
 import { planCopy, withoutExternal } from './plan-copy.ts';
 import { whyUnstoppable } from '../../releases/data-rollback.ts';
+import { PlanLookups } from './plan-lookups.ts';
 
 const keyBytes = 32;
 const nothingPending: Pick<Project, 'pendingImages' | 'pendingTrees'> = {
@@ -337,8 +338,9 @@ export class StackControl implements StackApi {
     if (refused !== undefined) return refused;
     const own = scope ? withOwnPreferences({ view, scope, stack }, given) : given;
     const project = withoutExternal(view, stack, own);
+    const lookups = new PlanLookups(staging, stack, project.lookups);
     const lookUp: ReleaseCaller['lookUpImage'] = async (image, auth) =>
-      await withLocalCopies(nodes, image, await caller.lookUpImage(image, auth));
+      await withLocalCopies(nodes, image, await lookups.ask(caller, image, auth));
     const images = await chooseImages(view, lookUp, {
       stack,
       scope,
@@ -350,7 +352,7 @@ export class StackControl implements StackApi {
       const goal = goalOfProject(context, project, images);
       return project.oneOff ? goalOfOneOff(context, goal, project.oneOff) : goal;
     };
-    return await this.#plan(
+    const planned = await this.#plan(
       staging,
       caller,
       {
@@ -361,6 +363,8 @@ export class StackControl implements StackApi {
       },
       goalOf,
     );
+    if (planned.plan.Denied === true) return planned;
+    return { ...planned, plan: { ...planned.plan, Lookups: lookups.sealed } };
   }
 
   /** Plans a second time if the nodes must be asked about host paths, or have lost data. Only a caller who may mount them learns the answers. */

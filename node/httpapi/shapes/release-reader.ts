@@ -78,6 +78,7 @@ export function readProject(body: JsonFields, describe: (error: ShoalError) => s
       : undefined,
     timeoutSeconds: body.number('TimeoutSeconds'),
     lifetimeMs: readLifetimeMs(body),
+    lookups: body.text('Lookups'),
     dataFrom: body.text('DataFrom'),
     allow: body.texts('Allow'),
     oneOff: readOneOff(body.child('OneOff'), names.size),
