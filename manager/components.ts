@@ -69,6 +69,7 @@ import { TimeKeeper } from './time/time-keeper.ts';
 import { Disturbances } from './orchestrator/update/disturbances.ts';
 import { probeCalls } from './releases/driver/probe-calls.ts';
 import { CheckpointKeeper } from './releases/driver/checkpoint-keeper.ts';
+import { ImagePinner } from './controlapi/images/pin-job.ts';
 
 /** What the components need of the running manager. */
 interface Lifecycle {
@@ -482,6 +483,10 @@ export class Components {
       volumes: (signal) => this.#volumes.lead(term, signal),
       images: (signal) =>
         keepImagesArchived({ ...parts, channelTo: (id) => this.#calls.channelTo(id) }, signal),
+      'image pins': (signal) =>
+        new ImagePinner({ ...parts, channelTo: (id) => this.#calls.channelTo(id) }, term).run(
+          signal,
+        ),
       previews: (signal) =>
         new PreviewExpiry(
           { ...parts, channelTo: (id) => this.#calls.channelTo(asId(id)) },

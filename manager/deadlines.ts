@@ -53,6 +53,8 @@ export const deadlines = {
   removalStallMs: 55_000,
   /** A node says whether it has an image that no registry offers. It then counts as lacking the image. */
   imageSearchMs: 5000,
+  /** A node or a registry says which digest an image has. The image then stays unpinned until the next attempt. */
+  imagePinMs: 30_000,
   /** A majority of the managers stores an uploaded file tree. The upload then fails. Less than `limits.clientAnswerMs`. */
   treeCopiesMs: 45_000,
   /** A node reads an image that is to be pushed. The push then fails. */

@@ -76,6 +76,7 @@ import { mayRestart } from './task/restart.ts';
 import { HealthWatch } from './usage/health-watch.ts';
 import type { DiskProbe } from '../common/ports/disk-probe.ts';
 import { routeProbeCalls } from './agent/route-probes.ts';
+import { imageOriginCalls } from './executor/image-origins.ts';
 
 /** The capabilities that every worker of this release has, regardless of its host. */
 const capabilities = [
@@ -295,7 +296,8 @@ function newServers(
     ...(volumes?.streams ?? []),
   ];
   const streams = new StreamServer({ handlers, clock, log });
-  return { streams, pushed, volumes, fetches: imageFetchCalls(executor) };
+  const origins = engine ? imageOriginCalls(parts.engine, engine) : [];
+  return { streams, pushed, volumes, fetches: [...imageFetchCalls(executor), ...origins] };
 }
 
 function newSessionServers(

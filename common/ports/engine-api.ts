@@ -342,6 +342,7 @@ export interface ContainerDetails {
   /** The container's name, with a leading slash. */
   readonly Name: string;
   readonly Image: string;
+  readonly ImageId?: string;
   readonly Hostname?: string;
   readonly State: ContainerStateDetails;
   readonly Labels: StringMap;
@@ -417,6 +418,8 @@ export interface ImageDetails {
    * that.
    */
   readonly PulledFrom?: readonly string[];
+  /** True with the containerd image store, from Engine 28 on. */
+  readonly HasDescriptor?: boolean;
   /** The paths that the image declares as volumes; absent if there are none. */
   readonly Volumes?: readonly string[];
   readonly Pgdata?: string;

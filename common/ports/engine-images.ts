@@ -13,6 +13,12 @@ export interface LocalImage {
 export interface EngineImages {
   /** Undefined if the engine has no such image. */
   find(reference: string, signal: AbortSignal): Promise<LocalImage | undefined>;
+  /** Asks the image's registry. Undefined if that lacks or denies the image. */
+  lookUp(
+    reference: string,
+    registryAuth: string,
+    signal: AbortSignal,
+  ): Promise<{ readonly digest: string; readonly architectures: readonly string[] } | undefined>;
   /** The images that have a tag in `repository`. */
   list(
     repository: string,

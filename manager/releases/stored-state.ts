@@ -12,6 +12,7 @@ const tablesWithSpecs = [
   Table.clusters,
   Table.configs,
   Table.fileTrees,
+  Table.imagePins,
   Table.networks,
   Table.nodes,
   Table.notifiers,
@@ -45,6 +46,7 @@ export function isStateBehind(view: StoreView): boolean {
   if (isLater(meshVersion(view))) return true;
   const hasOccasion =
     view.rows(Table.variableSets).some((row) => isLater(row.specVersion)) ||
+    view.rows(Table.imagePins).some((row) => isLater(row.specVersion) && row.spec.digest !== '') ||
     view.rows(Table.stacks).some((row) => isLater(row.lifecycleVersion) && !activeRelease(row)) ||
     view
       .rows(Table.volumes)

@@ -212,6 +212,8 @@ export const featureLevel = {
   oneOffReleases: 5,
   /** A node's description has the version of its restic. */
   resticVersions: 6,
+  /** An image that a release left without a digest is pinned after its tasks have started. */
+  latePins: 6,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

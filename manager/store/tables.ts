@@ -21,6 +21,7 @@ import { releaseParts, stacks } from './tables/stacks.ts';
 import { tasks } from './tables/tasks.ts';
 import { variableSets } from './tables/variable-sets.ts';
 import { volumes } from './tables/volumes.ts';
+import { imagePins } from './tables/image-pins.ts';
 
 type TableName = Exclude<keyof typeof Table, 'tableUnspecified'>;
 
@@ -46,6 +47,7 @@ interface Registry {
   readonly variableSets: typeof variableSets;
   readonly slots: typeof slots;
   readonly acceptedRisks: typeof acceptedRisks;
+  readonly imagePins: typeof imagePins;
   readonly services: typeof services;
   readonly tasks: typeof tasks;
 }
@@ -72,6 +74,7 @@ const registry: Registry = {
   variableSets,
   slots,
   acceptedRisks,
+  imagePins,
   services,
   tasks,
 };

@@ -16,6 +16,8 @@ import {
   Facet,
   type FileTree,
   type FileTreeSpec,
+  type ImagePin,
+  type ImagePinSpec,
   type Network,
   type NetworkAllocation,
   type Node,
@@ -42,6 +44,8 @@ import {
   readClusterRestore,
   readFileTree,
   readFileTreeSpec,
+  readImagePin,
+  readImagePinSpec,
   readNetwork,
   readNetworkAllocation,
   readNode,
@@ -129,6 +133,8 @@ import {
   writeClusterRestore,
   writeFileTree,
   writeFileTreeSpec,
+  writeImagePin,
+  writeImagePinSpec,
   writeNetwork,
   writeNetworkAllocation,
   writeNode,
@@ -888,7 +894,8 @@ export type CreateObject =
   | { readonly kind: 'notifier'; readonly value: Notifier }
   | { readonly kind: 'slot'; readonly value: StoredSlot }
   | { readonly kind: 'acceptedRisk'; readonly value: AcceptedRisk }
-  | { readonly kind: 'variableSet'; readonly value: VariableSet };
+  | { readonly kind: 'variableSet'; readonly value: VariableSet }
+  | { readonly kind: 'imagePin'; readonly value: ImagePin };
 
 export interface Create {
   readonly object: CreateObject | undefined;
@@ -1050,13 +1057,19 @@ export function writeCreate(writer: Writer, value: Create): void {
       writer.finish(mark);
       break;
     }
+    case 'imagePin': {
+      const mark = writer.begin(7202);
+      writeImagePin(writer, value.object.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 16, 17, 18, 19, 20, 21, 22, 110, 120, 200, 570];
+const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 16, 17, 18, 19, 20, 21, 22, 110, 120, 200, 570, 900];
 
 export function readCreate(reader: Reader): Create {
   const value: Draft<Create> = {
@@ -1198,6 +1211,12 @@ export function readCreate(reader: Reader): Create {
         reader.leave(outerEnd);
         break;
       }
+      case 7202: {
+        const outerEnd = reader.enter('imagePin');
+        value.object = { kind: 'imagePin', value: readImagePin(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, createFields, unknown);
     }
@@ -1309,7 +1328,8 @@ export type PutValue =
   | { readonly kind: 'clusterRestore'; readonly value: ClusterRestore }
   | { readonly kind: 'nodeMachines'; readonly value: NodeMachines }
   | { readonly kind: 'variableSetSpec'; readonly value: VariableSetSpec }
-  | { readonly kind: 'releaseVariables'; readonly value: VariableRecord };
+  | { readonly kind: 'releaseVariables'; readonly value: VariableRecord }
+  | { readonly kind: 'imagePinSpec'; readonly value: ImagePinSpec };
 
 /** Replaces one facet whole; a put without a value deletes the facet. */
 export interface Put {
@@ -1613,13 +1633,19 @@ export function writePut(writer: Writer, value: Put): void {
       writer.finish(mark);
       break;
     }
+    case 'imagePinSpec': {
+      const mark = writer.begin(7202);
+      writeImagePinSpec(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46, 47, 48, 55, 56, 57, 70, 71, 72, 73, 80, 95, 110, 120, 200, 210, 550, 570, 571];
+const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46, 47, 48, 55, 56, 57, 70, 71, 72, 73, 80, 95, 110, 120, 200, 210, 550, 570, 571, 900];
 
 export function readPut(reader: Reader): Put {
   const value: Draft<Put> = {
@@ -1902,6 +1928,12 @@ export function readPut(reader: Reader): Put {
       case 4570: {
         const outerEnd = reader.enter('releaseVariables');
         value.value = { kind: 'releaseVariables', value: readVariableRecord(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 7202: {
+        const outerEnd = reader.enter('imagePinSpec');
+        value.value = { kind: 'imagePinSpec', value: readImagePinSpec(reader) };
         reader.leave(outerEnd);
         break;
       }

@@ -6,6 +6,187 @@ import {
 } from './specs.ts';
 import { type Draft, noItems, Reader, Writer } from './wire.ts';
 
+export interface ReadOriginRequest {
+  readonly image: string;
+  /** If set, the copy is the one that this container runs, wherever the tag points now. */
+  readonly containerId: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ReadOriginRequest of `fields`, with defaults for the rest. */
+export function newReadOriginRequest(fields: Partial<ReadOriginRequest> = {}): ReadOriginRequest {
+  const value: ReadOriginRequest = {
+    image: fields.image ?? '',
+    containerId: fields.containerId ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeReadOriginRequest(value: ReadOriginRequest): Uint8Array {
+  const writer = new Writer();
+  writeReadOriginRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeReadOriginRequest(bytes: Uint8Array): ReadOriginRequest {
+  return readReadOriginRequest(new Reader(bytes, 'ReadOriginRequest'));
+}
+
+export function writeReadOriginRequest(writer: Writer, value: ReadOriginRequest): void {
+  if (value.image !== '') writer.string(10, value.image);
+  if (value.containerId !== '') writer.string(18, value.containerId);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const readOriginRequestFields: readonly number[] = [1, 2];
+
+export function readReadOriginRequest(reader: Reader): ReadOriginRequest {
+  const value: Draft<ReadOriginRequest> = {
+    image: '',
+    containerId: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.image = reader.string('image');
+        break;
+      case 18:
+        value.containerId = reader.string('containerId');
+        break;
+      default:
+        unknown = reader.skip(tag, readOriginRequestFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ImageOrigin {
+  /** Empty for an image that was built or loaded. */
+  readonly digests: readonly string[];
+  /** The engine also gives a digest to an image that no registry has. */
+  readonly mayBeLocal: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ImageOrigin of `fields`, with defaults for the rest. */
+export function newImageOrigin(fields: Partial<ImageOrigin> = {}): ImageOrigin {
+  const value: ImageOrigin = {
+    digests: fields.digests ?? noItems,
+    mayBeLocal: fields.mayBeLocal ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeImageOrigin(value: ImageOrigin): Uint8Array {
+  const writer = new Writer();
+  writeImageOrigin(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeImageOrigin(bytes: Uint8Array): ImageOrigin {
+  return readImageOrigin(new Reader(bytes, 'ImageOrigin'));
+}
+
+export function writeImageOrigin(writer: Writer, value: ImageOrigin): void {
+  for (const item of value.digests) writer.string(10, item);
+  if (value.mayBeLocal) writer.bool(16, value.mayBeLocal);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const imageOriginFields: readonly number[] = [1, 2];
+
+export function readImageOrigin(reader: Reader): ImageOrigin {
+  const value: Draft<ImageOrigin> = {
+    digests: noItems,
+    mayBeLocal: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.digests = reader.added('digests', value.digests, reader.string('digests'));
+        break;
+      case 16:
+        value.mayBeLocal = reader.bool('mayBeLocal');
+        break;
+      default:
+        unknown = reader.skip(tag, imageOriginFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface RegistryImage {
+  /** Empty if the registry lacks or denies the image. */
+  readonly digest: string;
+  readonly architectures: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A RegistryImage of `fields`, with defaults for the rest. */
+export function newRegistryImage(fields: Partial<RegistryImage> = {}): RegistryImage {
+  const value: RegistryImage = {
+    digest: fields.digest ?? '',
+    architectures: fields.architectures ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeRegistryImage(value: RegistryImage): Uint8Array {
+  const writer = new Writer();
+  writeRegistryImage(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeRegistryImage(bytes: Uint8Array): RegistryImage {
+  return readRegistryImage(new Reader(bytes, 'RegistryImage'));
+}
+
+export function writeRegistryImage(writer: Writer, value: RegistryImage): void {
+  if (value.digest !== '') writer.string(10, value.digest);
+  for (const item of value.architectures) writer.string(18, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const registryImageFields: readonly number[] = [1, 2];
+
+export function readRegistryImage(reader: Reader): RegistryImage {
+  const value: Draft<RegistryImage> = {
+    digest: '',
+    architectures: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.digest = reader.string('digest');
+        break;
+      case 18:
+        value.architectures = reader.added('architectures', value.architectures, reader.string('architectures'));
+        break;
+      default:
+        unknown = reader.skip(tag, registryImageFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
 /** The fields are those of `ContainerSpec`. */
 export interface FetchImageRequest {
   readonly image: string;

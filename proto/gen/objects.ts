@@ -60,6 +60,7 @@ export const Table = {
   variableSets: 570,
   slots: 120,
   acceptedRisks: 200,
+  imagePins: 900,
 } as const;
 export type Table = (typeof Table)[keyof typeof Table];
 
@@ -112,6 +113,8 @@ export function tableName(table: number): string {
       return 'slots';
     case 200:
       return 'acceptedRisks';
+    case 900:
+      return 'imagePins';
     default:
       return String(table);
   }
@@ -14314,6 +14317,142 @@ export function readCommandStep(reader: Reader): CommandStep {
         break;
       default:
         unknown = reader.skip(tag, commandStepFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** What a tag without a digest means for one service of a stack. */
+export interface ImagePin {
+  /** `<service name> <image>` */
+  readonly id: string;
+  readonly createdAtMs: number;
+  readonly spec: ImagePinSpec | undefined;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ImagePin of `fields`, with defaults for the rest. */
+export function newImagePin(fields: Partial<ImagePin> = {}): ImagePin {
+  const value: ImagePin = {
+    id: fields.id ?? '',
+    createdAtMs: fields.createdAtMs ?? 0,
+    spec: fields.spec,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeImagePin(value: ImagePin): Uint8Array {
+  const writer = new Writer();
+  writeImagePin(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeImagePin(bytes: Uint8Array): ImagePin {
+  return readImagePin(new Reader(bytes, 'ImagePin'));
+}
+
+export function writeImagePin(writer: Writer, value: ImagePin): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.createdAtMs !== 0) writer.uint64(16, value.createdAtMs, 'ImagePin.createdAtMs');
+  if (value.spec !== undefined) {
+    const mark = writer.begin(26);
+    writeImagePinSpec(writer, value.spec);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const imagePinFields: readonly number[] = [1, 2, 3];
+
+export function readImagePin(reader: Reader): ImagePin {
+  const value: Draft<ImagePin> = {
+    id: '',
+    createdAtMs: 0,
+    spec: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 16:
+        value.createdAtMs = reader.uint64('createdAtMs');
+        break;
+      case 26: {
+        const outerEnd = reader.enter('spec');
+        value.spec = readImagePinSpec(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, imagePinFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Exactly one field is set. */
+export interface ImagePinSpec {
+  readonly digest: string;
+  /** Why the image cannot be pinned yet. */
+  readonly obstacle: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ImagePinSpec of `fields`, with defaults for the rest. */
+export function newImagePinSpec(fields: Partial<ImagePinSpec> = {}): ImagePinSpec {
+  const value: ImagePinSpec = {
+    digest: fields.digest ?? '',
+    obstacle: fields.obstacle ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeImagePinSpec(value: ImagePinSpec): Uint8Array {
+  const writer = new Writer();
+  writeImagePinSpec(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeImagePinSpec(bytes: Uint8Array): ImagePinSpec {
+  return readImagePinSpec(new Reader(bytes, 'ImagePinSpec'));
+}
+
+export function writeImagePinSpec(writer: Writer, value: ImagePinSpec): void {
+  if (value.digest !== '') writer.string(10, value.digest);
+  if (value.obstacle !== '') writer.string(18, value.obstacle);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const imagePinSpecFields: readonly number[] = [1, 2];
+
+export function readImagePinSpec(reader: Reader): ImagePinSpec {
+  const value: Draft<ImagePinSpec> = {
+    digest: '',
+    obstacle: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.digest = reader.string('digest');
+        break;
+      case 18:
+        value.obstacle = reader.string('obstacle');
+        break;
+      default:
+        unknown = reader.skip(tag, imagePinSpecFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

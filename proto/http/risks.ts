@@ -65,6 +65,10 @@ export const riskKinds = {
     when: "A service's volume has data on one node only, and the cluster could give it a standby: it has three managers, and the home and another suitable node have DRBD.",
     until: 'the volume is removed',
   },
+  'image-unpinned': {
+    when: "A deploy could not look an image's tag up, and the cluster cannot [pin it](images.md#digests) yet. A new task may run a newer image.",
+    until: 'the service is removed',
+  },
   'tied-replicas': {
     when: 'Several replicas must run on one node only because of a writable copy that holds nothing but shipped files.',
     until: 'the service is removed',

@@ -75,6 +75,8 @@ export type ImageAnswer =
       readonly missingImage?: string;
       /** Why the lookup failed. Set only if a node's engine has the image. */
       readonly lookupError?: string;
+      /** A node has the image, and is not known to have pulled it. */
+      readonly isLocal?: boolean;
     };
 
 /** What a release needs of the server that received the request. */

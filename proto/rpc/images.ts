@@ -20,9 +20,12 @@ import {
   decodeFindTagResponse,
   decodeImageInventory,
   decodeImageList,
+  decodeImageOrigin,
   decodeKeepImagesRequest,
   decodeKeepImagesResponse,
   decodeListImagesRequest,
+  decodeReadOriginRequest,
+  decodeRegistryImage,
   decodeReportImageRequest,
   decodeReportImageResponse,
   type DescribeImageRequest,
@@ -42,9 +45,12 @@ import {
   encodeFindTagResponse,
   encodeImageInventory,
   encodeImageList,
+  encodeImageOrigin,
   encodeKeepImagesRequest,
   encodeKeepImagesResponse,
   encodeListImagesRequest,
+  encodeReadOriginRequest,
+  encodeRegistryImage,
   encodeReportImageRequest,
   encodeReportImageResponse,
   type FetchImageRequest,
@@ -56,9 +62,12 @@ import {
   type FindTagResponse,
   type ImageInventory,
   type ImageList,
+  type ImageOrigin,
   type KeepImagesRequest,
   type KeepImagesResponse,
   type ListImagesRequest,
+  type ReadOriginRequest,
+  type RegistryImage,
   type ReportImageRequest,
   type ReportImageResponse,
 } from '../gen/images.ts';
@@ -390,6 +399,83 @@ export function imageFetchesHandlers(
       method: imageFetchesMethods.readProgress,
       handle: (request, call) =>
         server.readProgress(request as FetchImageRequest, call),
+    },
+  ];
+}
+
+/** The methods of ImageOrigins: names, roles and codecs. */
+export const imageOriginsMethods: {
+  readonly readOrigin: RpcMethod<ReadOriginRequest, ImageOrigin>;
+  readonly lookUpImage: RpcMethod<FetchImageRequest, RegistryImage>;
+} = {
+  readOrigin: {
+    name: 'ImageOrigins/readOrigin',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeReadOriginRequest,
+    decodeRequest: decodeReadOriginRequest,
+    encodeResponse: encodeImageOrigin,
+    decodeResponse: decodeImageOrigin,
+  },
+  lookUpImage: {
+    name: 'ImageOrigins/lookUpImage',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeFetchImageRequest,
+    decodeRequest: decodeFetchImageRequest,
+    encodeResponse: encodeRegistryImage,
+    decodeResponse: decodeRegistryImage,
+  },
+};
+
+/** Served by every node since 0.6.0, through `NodeCalls`. */
+export interface ImageOriginsServer {
+  /** Says which registry digests the node's copy of an image has. Fails with `notFound`. */
+  readOrigin(request: ReadOriginRequest, call: ServerCall): Promise<ImageOrigin>;
+  /** Asks the image's registry, through the node's engine. */
+  lookUpImage(request: FetchImageRequest, call: ServerCall): Promise<RegistryImage>;
+}
+
+/** Served by every node since 0.6.0, through `NodeCalls`. */
+export interface ImageOriginsClient {
+  /** Says which registry digests the node's copy of an image has. Fails with `notFound`. */
+  readOrigin(
+    request: ReadOriginRequest,
+    options: CallOptions,
+  ): Promise<ImageOrigin>;
+  /** Asks the image's registry, through the node's engine. */
+  lookUpImage(
+    request: FetchImageRequest,
+    options: CallOptions,
+  ): Promise<RegistryImage>;
+}
+
+/** Calls ImageOrigins over `channel`. */
+export function imageOriginsClient(channel: RpcChannel): ImageOriginsClient {
+  return {
+    readOrigin: (request, options) =>
+      channel.unary(imageOriginsMethods.readOrigin, request, options),
+    lookUpImage: (request, options) =>
+      channel.unary(imageOriginsMethods.lookUpImage, request, options),
+  };
+}
+
+/** Returns the RPC handlers that serve ImageOrigins with `server`. */
+export function imageOriginsHandlers(
+  server: ImageOriginsServer,
+): readonly RpcHandler[] {
+  return [
+    {
+      kind: 'unary',
+      method: imageOriginsMethods.readOrigin,
+      handle: (request, call) =>
+        server.readOrigin(request as ReadOriginRequest, call),
+    },
+    {
+      kind: 'unary',
+      method: imageOriginsMethods.lookUpImage,
+      handle: (request, call) =>
+        server.lookUpImage(request as FetchImageRequest, call),
     },
   ];
 }

@@ -25,6 +25,7 @@ import { backendStep, verdictSteps } from './careless/verdict-steps.ts';
 import { verbSteps } from './careless/verb-steps.ts';
 import { Cluster } from './lib/project-cluster.ts';
 import { sharedHostSteps } from './team/shared-host-steps.ts';
+import { digestSteps } from './careless/digest-steps.ts';
 
 const cluster = new Cluster({ site: loadSiteImage });
 
@@ -34,6 +35,7 @@ describe('pushed images', () => {
 
 describe('having it before giving up the old one', () => {
   fetchSteps(cluster);
+  digestSteps(cluster);
 });
 
 describe('ready means reachable', () => {

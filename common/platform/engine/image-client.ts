@@ -6,9 +6,10 @@ import { limits } from '../../pure/limits.ts';
 import { countHeldLayers, usesContainerdStore } from '../../run/image-archive/layers.ts';
 import { loadImage } from '../../run/image-archive/load.ts';
 import { digestLayer } from './layer-digest.ts';
-import { member, numberOf, parseEngineJson, textOf, textsOf } from './parse.ts';
+import { listOf, member, numberOf, parseEngineJson, textOf, textsOf } from './parse.ts';
 import { engineError, type EngineCall, type EngineTransport } from './transport.ts';
 import { enginePullSilenceMs } from './limits.ts';
+import { isRegistryRefusal } from '../../pure/registry-auth.ts';
 
 /** Time for the engine to save or load one image. */
 const imageTransferMs = 3_600_000;
@@ -35,6 +36,29 @@ export class EngineImageClient implements EngineImages {
       tags: textsOf(image, 'RepoTags'),
       layers: textsOf(member(image, 'RootFS'), 'Layers'),
     };
+  }
+
+  async lookUp(
+    reference: string,
+    registryAuth: string,
+    signal: AbortSignal,
+  ): ReturnType<EngineImages['lookUp']> {
+    const path = `/distribution/${reference}/json`;
+    const headers = registryAuth === '' ? {} : { 'x-registry-auth': registryAuth };
+    const call = {
+      method: 'GET',
+      path,
+      headers,
+      accept: [401, 403, 404, 500],
+      relaysRegistry: true,
+      ...slow,
+    } as const;
+    const { statusCode, text } = await this.#transport.request(call, signal);
+    const body = parseEngineJson(text);
+    if (isRegistryRefusal(statusCode, textOf(body, 'message'))) return undefined;
+    if (statusCode !== 200) throw engineError(statusCode, textOf(body, 'message'));
+    const architectures = listOf(body, 'Platforms').map((one) => textOf(one, 'architecture'));
+    return { digest: textOf(member(body, 'Descriptor'), 'digest'), architectures };
   }
 
   async usesContainerdStore(signal: AbortSignal): Promise<boolean> {

@@ -20,6 +20,7 @@ import { isDeployed } from '../../specs/deployed.ts';
 import { readinessChecksOf } from './readiness.ts';
 import { withPreviewLabel } from './preview-label.ts';
 import { volumesToSeed, assignedVolumes } from '../../volumes/rules/assigned.ts';
+import { withPin } from '../../specs/image-pin.ts';
 
 /**
  * Builds a task's assignment: only what the agent needs to run it, including registry credentials.
@@ -39,7 +40,7 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
     spec:
       spec.task &&
       withLogDriver(
-        withLogin(view, task, withComposeLabels(view, spec, spec.task)),
+        withLogin(view, task, withComposeLabels(view, spec, withPin(view, spec, spec.task))),
         view.cluster()?.spec.taskLogDriver,
       ),
     serviceLabels: spec.labels,

@@ -103,6 +103,7 @@ function describe(
     case Table.notifiers:
     case Table.slots:
     case Table.acceptedRisks:
+    case Table.imagePins:
       return undefined;
   }
 }

@@ -1,13 +1,19 @@
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { keptSpecs } from '../../releases/stack.ts';
 import { isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
+import { pinnedImage } from '../../specs/image-pin.ts';
 
 /** The image references that a service or a kept release runs or can roll back to, however many tasks it has. */
 export function neededImages(view: StoreView): readonly string[] {
+  return neededSpecs(view).flatMap((spec) => pinnedImage(view, spec) || []);
+}
+
+export function neededSpecs(view: StoreView): readonly ServiceSpec[] {
   const ofServices = view.services().flatMap(({ id, current, previous }) => {
     const live = view.tasksOfService(id).filter((task) => !isTerminal(task));
     const revisions = new Set([current, previous, ...live.map(({ revision }) => revision)]);
     return [...revisions].flatMap((revision) => revision?.spec ?? []);
   });
-  return [...ofServices, ...keptSpecs(view)].flatMap(({ task }) => task?.container?.image ?? []);
+  return [...ofServices, ...keptSpecs(view)];
 }

@@ -48,6 +48,7 @@ import { withStandbys } from './standby-labels.ts';
 import { admitStandbys } from './standbys.ts';
 import { admitData } from './data.ts';
 import { withIsolation } from './isolation.ts';
+import { unpinOps } from '../../specs/image-pin.ts';
 
 /** `version` is the spec version that the client read; only a spec change since then is a conflict. */
 export type ServiceRequest =
@@ -99,11 +100,12 @@ export function admitService(
   checkPortsFree(view, spec, id);
   const specChange = { id, before, after: spec };
   const route = guardRoute(view, specChange);
+  const unpins = isAlone && !isBack ? unpinOps(view, spec, before) : [];
   const change = {
     reason: row && !isBack ? serviceUpdateReason(row, spec) : `service ${request.kind}`,
     reads: [...write.reads, ...networks.reads, ...secretReads(view, spec), ...route.reads],
     claims: [...write.claims, ...portClaims(view, specChange), ...route.claims, ...vipClaims],
-    ops: [...write.ops, ...networks.ops, ...route.ops],
+    ops: [...write.ops, ...networks.ops, ...route.ops, ...unpins],
     result: [
       ...dataWarnings,
       ...serviceLabelWarnings(spec),

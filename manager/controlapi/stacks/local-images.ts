@@ -1,9 +1,10 @@
 import type { Clock } from '../../../common/ports/clock.ts';
+import type { CallOptions } from '../../../common/ports/rpc.ts';
 import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import type { ImageAnswer } from '../../../proto/ports/stack-api.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { newDescribeImageRequest } from '../../../proto/gen/images.ts';
-import { nodeImagesClient } from '../../../proto/rpc/images.ts';
+import { newDescribeImageRequest, newReadOriginRequest } from '../../../proto/gen/images.ts';
+import { imageOriginsClient, nodeImagesClient } from '../../../proto/rpc/images.ts';
 import { isReporting, nodeName } from '../../volumes/rules/copies.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -32,7 +33,9 @@ export async function withLocalCopies(
   const holders = await nodesWithImage(nodes, reporting, image);
   const [first] = holders;
   if (first === undefined) return answer;
-  const local = { kind: 'unpinned', lookupError: answer.message } as const;
+  const holder = reporting.find((node) => nodeName(node) === first);
+  const isLocal = answer.kind === 'missing' || !holder || !(await hasDigest(nodes, holder, image));
+  const local = { kind: 'unpinned', lookupError: answer.message, isLocal } as const;
   if (holders.length === reporting.length) return { ...local, message: '' };
   const message = `${answer.message}, and only some nodes have it: run "shoal push --from ${first} ${image}"`;
   return { ...local, message, missingImage: '' };
@@ -49,12 +52,28 @@ export async function nodesWithImage(
   return asked.filter((_, index) => has[index]).map(nodeName);
 }
 
-async function hasImage(nodes: Nodes, { id }: NodeRow, reference: string): Promise<boolean> {
-  const request = newDescribeImageRequest({ reference });
-  try {
-    const options = { signal: nodes.signal, deadlineMs: deadlines.imageSearchMs };
+function hasImage(nodes: Nodes, { id }: NodeRow, reference: string): Promise<boolean> {
+  return confirms(nodes, async (options) => {
+    const request = newDescribeImageRequest({ reference });
     await nodeImagesClient(nodes.channelTo(id)).describeImage(request, options);
     return true;
+  });
+}
+
+function hasDigest(nodes: Nodes, { id }: NodeRow, image: string): Promise<boolean> {
+  return confirms(nodes, async (options) => {
+    const client = imageOriginsClient(nodes.channelTo(id));
+    return (await client.readOrigin(newReadOriginRequest({ image }), options)).digests.length > 0;
+  });
+}
+
+/** False if the call to a node fails. */
+async function confirms(
+  nodes: Nodes,
+  ask: (options: CallOptions) => Promise<boolean>,
+): Promise<boolean> {
+  try {
+    return await ask({ signal: nodes.signal, deadlineMs: deadlines.imageSearchMs });
   } catch (error) {
     nodes.signal.throwIfAborted();
     if (!isShoalError(error)) throw error;

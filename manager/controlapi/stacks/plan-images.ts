@@ -15,6 +15,7 @@ import { platformText } from '../images/image-copies.ts';
 import { isPushed, pushedVersion, type ImageUser } from '../services/image.ts';
 import { serviceNamed } from '../services/service.ts';
 import { isImageReference } from '../validate/image-reference.ts';
+import { pinnedImage, pinOf, unpinnedText } from '../../specs/image-pin.ts';
 
 /** Stands for an image that is yet to be built. A plan does not show it. */
 export const unbuiltId: string = `sha256:${'0'.repeat(64)}`;
@@ -45,11 +46,13 @@ export async function chooseImages(
     if (known !== undefined) return known;
     const { image = '', registryAuth = '' } = spec.task?.container ?? {};
     const answer = await lookUp(image, registryAuth);
+    const kept = keptImage(spec, current);
     if (answer.kind !== 'found') {
-      const kept = keptImage(spec, current) ?? spec;
-      const mustLookUp = service.pull && digestOf(image) === '';
-      return { spec: kept, doubt: mustLookUp ? failedPull(answer, kept) : answer };
+      const isPinned = digestOf(kept ? pinnedImage(view, kept) : image) !== '';
+      const doubt = service.pull && digestOf(image) === '' ? failedPull(answer, isPinned) : answer;
+      return { spec: kept ?? spec, doubt: isPinned ? doubt : leftUnpinned(doubt) };
     }
+    if (kept && pinOf(view, kept)?.spec.digest === answer.digest) return { spec: kept };
     if (digestOf(image) !== '') return { spec: withImage(spec, image, answer.platforms) };
     return { spec: withImage(spec, `${canonicalTag(image)}@${answer.digest}`, answer.platforms) };
   };
@@ -58,11 +61,23 @@ export async function chooseImages(
 }
 
 /** A lookup that the user asked for must succeed. It is only a warning for an image that nodes have and no registry has ever pinned. */
-function failedPull(answer: Doubt, kept: ServiceSpec): Doubt {
+function failedPull(answer: Doubt, isPinned: boolean): Doubt {
   const { message, lookupError } = answer;
-  if (lookupError === undefined || digestOf(imageOf(kept)) !== '')
+  if (lookupError === undefined || isPinned)
     return { ...answer, kind: 'missing', message: lookupError ?? message };
   return { ...answer, message: message || `${lookupError}, so the nodes' copies are used` };
+}
+
+/** Adds the consequence to the warning, unless the image is a local one. */
+function leftUnpinned(doubt: Doubt): Doubt {
+  const { kind, message, lookupError, isLocal } = doubt;
+  if (kind === 'missing' || isLocal === true) return doubt;
+  const consequence = 'Until the cluster has pinned its digest, a new task may run a newer image';
+  return {
+    ...doubt,
+    message: `${message || lookupError}. ${consequence}`,
+    ...(message === '' && { missingImage: '' }),
+  };
 }
 
 /** The choice that needs no registry, if there is one. Admission pins a pushed tag, and refuses a malformed one. */
@@ -83,7 +98,8 @@ function knownChoice(
   }
   if (pushed !== undefined) return { spec };
   const kept = pull ? undefined : keptImage(spec, current);
-  return kept && { spec: kept };
+  const message = kept && unpinnedText(view, kept);
+  return kept && { spec: kept, ...(message && { doubt: { kind: 'unpinned', message } }) };
 }
 
 /** Plans with the image that the service runs now in place of one that is yet to be pushed. `pendingId` is empty before its build. */

@@ -18,6 +18,7 @@ import { withSharedCopies } from './plan-policy.ts';
 import type { WantedService } from './plan-service.ts';
 import type { Goal, PlanContext } from './plan.ts';
 import { isOfStopped } from '../../specs/stopped.ts';
+import { withPin } from '../../specs/image-pin.ts';
 
 /** The other labels would give the one-off a route, a schedule, a backup or a name of its service. */
 const keptLabels: readonly string[] = [
@@ -58,7 +59,7 @@ function jobOf(context: PlanContext, service: WantedService, options: OneOffOpti
   return specs.newServiceSpec({
     name,
     labels,
-    task: spec.task && taskOf(spec.task, constraintsOf(view, spec, isShared)),
+    task: spec.task && taskOf(withPin(view, spec, spec.task), constraintsOf(view, spec, isShared)),
     mode: specs.newServiceMode({ mode: { kind: 'replicatedJob', value } }),
     endpoint: specs.newEndpointSpec({ mode: specs.EndpointMode.dnsrr }),
     group: spec.group,

@@ -62,6 +62,7 @@ import { hasFeature } from '../../store/levels.ts';
 import { currentData } from '../../releases/data-record.ts';
 import { objectIdsOf, objectsOfStack } from './cleanup.ts';
 import { whyUnstoppable } from '../../releases/data-rollback.ts';
+import { unpinOps } from '../../specs/image-pin.ts';
 
 /** The reason of the change sets that the timeline leaves out. */
 const stagingReason = 'release staging';
@@ -267,7 +268,12 @@ export function startRelease(
         role: context.role ?? '',
         startedAtMs: parts.nowMs(),
       });
-      return startChange(view, stack, { ...staged, key: parts.key }, release);
+      const start = startChange(view, stack, { ...staged, key: parts.key }, release);
+      if (staged.rollbackTo !== 0) return start;
+      const unpins = services.flatMap(({ spec, before }) =>
+        unpinOps(view, spec, before?.current.spec),
+      );
+      return { ...start, ops: [...start.ops, ...unpins] };
     });
   });
 }

@@ -25,6 +25,7 @@ import { deadlines } from '../../deadlines.ts';
 import { describeImpairment } from '../../lifecycle/node-health.ts';
 import { newFetchImageRequest, type FetchImageResponse } from '../../../proto/gen/images.ts';
 import { containerPathOf } from '../../../common/pure/image-volumes.ts';
+import { pinnedImage } from '../../specs/image-pin.ts';
 
 const retryMs = 1000;
 /** Longer than the pause between two progress messages of a pull. */
@@ -148,7 +149,7 @@ export class ImageFetcher implements ImageFetches {
   }
 
   async #poll({ nodeId, spec }: ImageNeed, fetch: Fetch, signal: AbortSignal): Promise<void> {
-    const request = newFetchImageRequest({ image: imageOf(spec) });
+    const request = newFetchImageRequest({ image: pinnedImage(this.#parts.view(), spec) });
     try {
       const client = imageFetchesClient(this.#parts.channelTo(nodeId));
       const { text } = await client.readProgress(request, { signal, deadlineMs: progressPollMs });
@@ -181,7 +182,12 @@ export class ImageFetcher implements ImageFetches {
         // The check does without a former image that is gone.
         const former = await client
           .fetchImage(
-            { ...request, image: formerImage, registryAuth: '', keepsCopy: true },
+            {
+              ...request,
+              image: pinnedImage(view(), spec, formerImage),
+              registryAuth: '',
+              keepsCopy: true,
+            },
             { signal, deadlineMs: deadlines.formerImageMs },
           )
           .catch(() => undefined);

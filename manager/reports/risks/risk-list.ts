@@ -21,6 +21,7 @@ import { openAllowRisks, sharedHostRisks } from './stack-tokens.ts';
 import { tiedReplicaRisks } from './tied-replicas.ts';
 import { expiringVolumes } from '../../volumes/rules/previews.ts';
 import { crowdedReplicaRisks } from './crowded-replicas.ts';
+import { unpinnedImageRisks } from './unpinned-images.ts';
 
 const checks: readonly ((sources: RiskSources) => readonly RiskFinding[])[] = [
   clearTrafficRisks,
@@ -37,6 +38,7 @@ const checks: readonly ((sources: RiskSources) => readonly RiskFinding[])[] = [
   managerRisks,
   sharedNameRisks,
   oneNodeRisks,
+  unpinnedImageRisks,
   tiedReplicaRisks,
   crowdedReplicaRisks,
   pauseRisks,

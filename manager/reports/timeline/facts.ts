@@ -41,6 +41,7 @@ const noise: ReadonlySet<string> = new Set([
   'outdated before it started; the update replaces it',
   'rebalance progress',
   'release staging',
+  'image pin upkeep',
   'replacement is running',
   'replacement starts',
   'service allocated',

@@ -72,6 +72,7 @@ const byAction: ReadonlyMap<string, string> = new Map(
     'cron run': 'job {services} started on schedule',
     'cron run skipped': 'job {services} skipped a run because {detail}',
 
+    'image pinned': 'the cluster pinned service {detail}',
     'image copy lost': 'a node lost its copy of image {pushedImages}',
     'DNS provider set': 'the DNS provider for {detail} was stored',
     'DNS provider removed': 'the DNS provider for {detail} was removed',

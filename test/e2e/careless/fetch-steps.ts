@@ -1,35 +1,18 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 
 import { selfSignedPem } from '../../lib/worker/route-certificates.ts';
 import { runCommand } from '../lib/clients.ts';
 import { patience, type Cluster } from '../lib/project-cluster.ts';
 import { deploy, web } from './site.ts';
+import { startFronts } from './registry-fronts.ts';
 
 const front = '127.0.0.1:5429';
-
-/** Gives every host the registry under the address `front`, which answers 429 while `file` exists. */
-async function startFronts(cluster: Cluster, file: string): Promise<Disposable> {
-  const program = [process.execPath, join(import.meta.dirname, 'limited-registry/main.ts')];
-  const children = cluster.bed.hosts.map(({ engine }) => {
-    const [command, ...args] = [...engine.inside, ...program, '5429', cluster.registry, file];
-    return spawn(command, args, { stdio: ['ignore', 'pipe', 'inherit'] });
-  });
-  await Promise.all(children.map(({ stdout }) => once(stdout, 'data')));
-  return {
-    [Symbol.dispose]: () => {
-      for (const child of children) child.kill();
-    },
-  };
-}
 
 export function fetchSteps(cluster: Cluster): void {
   test.concurrent('a registry that answers 429 stops no database', async () => {
     const file = cluster.path('rate-limit');
-    using _fronts = await startFronts(cluster, file);
+    using _fronts = await startFronts(cluster, 5429, { file });
     const db = (image: string): object => ({
       services: {
         db: { image, command: 'gunicorn --bind :8000 app:app', volumes: ['data:/data'] },

@@ -5,7 +5,12 @@ import type { Complain } from './task-rules.ts';
 
 /** How long a removed node's earlier reports may be in flight, in virtual milliseconds. */
 const lateMs = 20_000;
-const keyedByName: ReadonlySet<Table> = new Set([Table.stacks, Table.volumes, Table.slots]);
+const keyedByName: ReadonlySet<Table> = new Set([
+  Table.stacks,
+  Table.volumes,
+  Table.slots,
+  Table.imagePins,
+]);
 
 /**
  * Checks invariant T6: removed objects have no further effect. No id is reused, no task is placed

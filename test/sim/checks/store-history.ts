@@ -231,6 +231,7 @@ class Follower {
       add(table, view.rows(table));
     add(Table.backupRepositories, view.rows(Table.backupRepositories));
     add(Table.variableSets, view.rows(Table.variableSets));
+    add(Table.imagePins, view.rows(Table.imagePins));
     this.#parts.restarted(view.revision);
     this.#resumed.replaced(view.revision);
   }

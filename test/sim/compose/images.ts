@@ -23,6 +23,7 @@ export const composeImages: readonly FakeImage[] = [...others, ...Object.keys(da
 export const noPushedImages = {
   list: async () => [],
   find: async () => undefined,
+  lookUp: async (reference) => ({ digest: digestOf(reference), architectures: [] }),
   usesContainerdStore: async () => false,
 } as unknown as EngineImages;
 
@@ -38,6 +39,8 @@ export function registryEngine(): FakeEngineHttp {
     engine.json(`/distribution/${reference}/json`, { Descriptor, Platforms: [] });
   }
   engine.json('/distribution/site:0/json', { message: 'manifest unknown' }, 404);
+  // The leader has to pin this image after its deploy.
+  engine.json('/distribution/worker:1/json', { message: 'i/o timeout' }, 500);
   return engine;
 }
 

@@ -1,8 +1,9 @@
-// A program that stands in front of a registry, and answers 429 while a file exists: main.ts PORT REGISTRY FILE
+// A program that stands in front of a registry, and answers 429 while a file exists: main.ts PORT REGISTRY FILE DELAY_MS
+// The delay holds up the version check, with which an engine begins each lookup.
 import { existsSync } from 'node:fs';
 import { createServer, request as forward } from 'node:http';
 
-const [port = '', registry = '', file = ''] = process.argv.slice(2);
+const [port = '', registry = '', file = '', delayMs = '0'] = process.argv.slice(2);
 const limited = '{"errors":[{"code":"TOOMANYREQUESTS","message":"pull rate limit reached"}]}';
 
 createServer((request, response) => {
@@ -15,7 +16,7 @@ createServer((request, response) => {
     answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers));
   });
   outgoing.on('error', () => response.destroy());
-  request.pipe(outgoing);
+  setTimeout(() => request.pipe(outgoing), url === '/v2/' ? Number(delayMs) : 0);
 }).listen(Number(port), '127.0.0.1', () => {
   console.log('listening');
 });

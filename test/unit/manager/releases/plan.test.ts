@@ -189,7 +189,9 @@ describe('a plan', () => {
       expect.stringMatching(/^image web:1@sha256:\w{12} → web:1@sha256:\w{12}$/),
     ]);
     expect(pulled.Errors).toEqual([]);
-    expect(lines(pulled.Warnings)).toContain('api: no answer');
+    expect(lines(pulled.Warnings)).toContain(
+      'api: no answer. Until the cluster has pinned its digest, a new task may run a newer image',
+    );
   });
 
   it('refuses to pull a tag that cannot be looked up', async () => {

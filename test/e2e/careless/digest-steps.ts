@@ -1,0 +1,60 @@
+import { rm, writeFile } from 'node:fs/promises';
+import { expect, test, vi } from 'vitest';
+
+import { patience, type Cluster } from '../lib/project-cluster.ts';
+import { startFronts } from './registry-fronts.ts';
+import { deploy } from './site.ts';
+
+export function digestSteps(cluster: Cluster): void {
+  async function publish(source: string, name: string): Promise<void> {
+    await cluster.bed.host(1).mustDocker('tag', source, `${cluster.registry}/${name}`);
+    await cluster.bed.host(1).mustDocker('push', `${cluster.registry}/${name}`);
+  }
+
+  test.concurrent('a registry that needs 1.5 s pins five images', async () => {
+    using _fronts = await startFronts(cluster, 5430, { delayMs: 1500 });
+    const names = ['a', 'b', 'c', 'd', 'e'];
+    for (const name of names) await publish(cluster.bed.image, `slow:${name}`);
+    const services = Object.fromEntries(
+      names.map((name) => [name, { image: `127.0.0.1:5430/slow:${name}`, scale: 0 }]),
+    );
+    expect(await deploy(cluster, 'slow', { services }, '--pull')).toMatchObject({ code: 0 });
+    const specs = await cluster.must(`docker service inspect slow_${names.join(' slow_')}`);
+    expect(specs.match(/slow:.@sha256:/g)).toHaveLength(names.length);
+    await cluster.must('shoal stack rm slow');
+  }, 180_000);
+
+  test.concurrent('an image that a failed lookup left unpinned stays when its tag moves', async () => {
+    const [file, image] = [cluster.path('no-lookups'), '127.0.0.1:5431/late:1'];
+    using _fronts = await startFronts(cluster, 5431, { file });
+    const pullAll = () =>
+      Promise.all(cluster.bed.hosts.map((host) => host.mustDocker('pull', image)));
+    const release = (A: string) =>
+      deploy(cluster, 'late', { services: { db: { image, environment: { A } } } });
+    const shows = (line: string, text: string) =>
+      vi.waitFor(async () => expect((await cluster.run(line)).stdout).toContain(text), patience);
+    await publish(cluster.bed.image, 'late:1');
+    await pullAll();
+    const digest = /sha256:\w+/.exec(await cluster.must(`docker pull ${image}`))?.[0];
+    await writeFile(file, '');
+    expect(await release('1')).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/late:1 cannot be looked up.*newer image/),
+    });
+    const { id } = await cluster.container('late_db');
+    await shows('shoal status', 'late:1 is not pinned');
+
+    await publish(`${cluster.registry}/site`, 'late:1');
+    await rm(file);
+    await pullAll();
+    await shows('shoal timeline', `pinned service late_db to ${image}@${digest}`);
+    expect(await release('1')).toMatchObject({ code: 0 });
+    expect(await cluster.containers('late_db')).toMatchObject([{ id }]);
+    expect(await release('2')).toMatchObject({ code: 0 });
+    const next = await cluster.container('late_db');
+    expect((await next.host.dockerOfEngine('inspect', next.id)).stdout).toContain(
+      `${image}@${digest}`,
+    );
+    await cluster.must('shoal stack rm late');
+  }, 180_000);
+}

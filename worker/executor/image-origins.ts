@@ -1,0 +1,31 @@
+import type { EngineApi, ImageDetails } from '../../common/ports/engine-api.ts';
+import type { EngineImages } from '../../common/ports/engine-images.ts';
+import type { RpcHandler } from '../../common/ports/rpc.ts';
+import { digestOf, isFromRegistry } from '../../common/pure/image-reference.ts';
+import { newImageOrigin, newRegistryImage, type ImageOrigin } from '../../proto/gen/images.ts';
+import { imageOriginsHandlers } from '../../proto/rpc/images.ts';
+
+/** Serves the managers' questions about the digest of an unpinned image. */
+export function imageOriginCalls(engine: EngineApi, images: EngineImages): readonly RpcHandler[] {
+  return imageOriginsHandlers({
+    readOrigin: async ({ image, containerId }, { signal }) => {
+      const container = containerId
+        ? await engine.inspectContainer(containerId, signal)
+        : undefined;
+      return originOf(image, await engine.inspectImage(container?.ImageId ?? image, signal));
+    },
+    lookUpImage: async ({ image, registryAuth }, { signal }) =>
+      newRegistryImage(await images.lookUp(image, registryAuth, signal)),
+  });
+}
+
+/** With the containerd image store, the id is the digest. An image loses its `RepoDigests` there when its tag moves on. */
+function originOf(
+  image: string,
+  { Id, RepoDigests, PulledFrom, HasDescriptor }: ImageDetails,
+): ImageOrigin {
+  if (PulledFrom) return newImageOrigin({ digests: isFromRegistry(image, PulledFrom) ? [Id] : [] });
+  const digests = RepoDigests.filter((one) => isFromRegistry(image, [one])).map(digestOf);
+  const mayBeLocal = HasDescriptor === true || digests.includes(Id);
+  return newImageOrigin({ digests: mayBeLocal ? [Id] : digests, mayBeLocal });
+}
