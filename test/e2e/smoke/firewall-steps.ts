@@ -22,7 +22,7 @@ export function firewallSteps(cluster: Cluster): void {
   const sh = (script: string) => host().engine.exec('sh', ['-ec', script]);
   const docker = (line: string) => host().mustDocker(...line.split(' '));
   const status = async () => (await host().shoal('status', '--json')).stdout;
-  const lookup = 'exec walled.1 busybox timeout 2 busybox nslookup -type=a tasks.walled.'.split(
+  const lookup = 'exec walled.1 /busybox timeout 2 /busybox nslookup -type=a tasks.walled.'.split(
     ' ',
   );
   const resolves = async () => /^Name:/m.test((await host().docker(...lookup)).stdout);
@@ -38,7 +38,7 @@ export function firewallSteps(cluster: Cluster): void {
     try {
       await docker('network create -d overlay walled');
       const flags =
-        '--network walled --constraint node.hostname==n3 --stop-grace-period 1s --label shoal.http.host=walled.test --label shoal.http.port=80';
+        '--network walled --mount type=bind,src=/bin/busybox,dst=/busybox,ro --constraint node.hostname==n3 --stop-grace-period 1s --label shoal.http.host=walled.test --label shoal.http.port=80';
       await docker(
         `service create -d --no-resolve-image --name walled ${flags} ${cluster.bed.image}`,
       );
