@@ -44,6 +44,19 @@ export function unpinOps(
   return pin && pin.id !== (before && pinKey(before)) ? [deleteOp(Table.imagePins, pin.id)] : [];
 }
 
+/** A forced update pulls a tag without a digest, unless the cluster has pinned it since. */
+export function forcedPinWarnings(
+  view: StoreView,
+  spec: ServiceSpec,
+  before: ServiceSpec,
+): readonly string[] {
+  const isForced = spec.task?.forceUpdate !== before.task?.forceUpdate;
+  if (!isForced || pinKey(spec) !== pinKey(before) || !pinOf(view, spec)?.spec.digest) return [];
+  return [
+    `the tasks keep the pinned image ${pinnedImage(view, spec)}: for the tag's present image, run "shoal deploy --pull", or give its digest`,
+  ];
+}
+
 /** Says that a spec's image is still unpinned, and why. Undefined for a pinned or a local image. */
 export function unpinnedText(view: StoreView, spec: ServiceSpec): string | undefined {
   const obstacle = pinOf(view, spec)?.spec.obstacle;

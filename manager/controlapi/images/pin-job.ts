@@ -31,8 +31,10 @@ import { neededSpecs } from './needed-images.ts';
 import { choosePin } from './pin-choice.ts';
 
 const pollMs = 2000;
-/** The wait after a failed attempt doubles up to this, because registries count lookups against their rate limits. */
+/** The wait after a failed attempt doubles up to this. */
 const retryMsMax = 300_000;
+/** A registry's answer serves this long, because lookups count against the rate limit that deploys need. */
+const answerMs = 86_400_000;
 const silenceMs = 5000;
 const deletionsMax = 200;
 /** The reason of the change sets that the timeline leaves out. */
@@ -52,6 +54,11 @@ export class ImagePinner {
   readonly #retries = new WeakMap<ServiceRow['current'], { waitMs: number; dueMs: number }>();
   /** The registries that have kept this pass waiting in vain. */
   readonly #silent = new Set<string>();
+  /** By the suffix of the spec's image. */
+  readonly #answers = new WeakMap<
+    ServiceSpec,
+    Map<string, { found: RegistryImage; atMs: number }>
+  >();
 
   constructor(parts: PinnerParts, term: number) {
     this.#parts = parts;
@@ -141,6 +148,8 @@ export class ImagePinner {
     signal: AbortSignal,
   ): Promise<RegistryImage | undefined> {
     const { proposer, channelTo, nodeId, clock } = this.#parts;
+    const known = this.#answers.get(spec)?.get(suffix);
+    if (known && clock.nowMs() < known.atMs + answerMs) return known.found;
     const slowAtMs = clock.nowMs() + silenceMs;
     const request = { ...fetchRequestOf(proposer.view, spec), image: imageOf(spec) + suffix };
     if (this.#silent.has(registryOf(request.image))) return undefined;
@@ -151,6 +160,11 @@ export class ImagePinner {
     );
     if (found === undefined && clock.nowMs() >= slowAtMs)
       this.#silent.add(registryOf(request.image));
+    if (found)
+      this.#answers.set(
+        spec,
+        new Map(this.#answers.get(spec)).set(suffix, { found, atMs: clock.nowMs() }),
+      );
     return found;
   }
 }

@@ -48,7 +48,7 @@ import { withStandbys } from './standby-labels.ts';
 import { admitStandbys } from './standbys.ts';
 import { admitData } from './data.ts';
 import { withIsolation } from './isolation.ts';
-import { unpinOps } from '../../specs/image-pin.ts';
+import { forcedPinWarnings, unpinOps } from '../../specs/image-pin.ts';
 
 /** `version` is the spec version that the client read; only a spec change since then is a conflict. */
 export type ServiceRequest =
@@ -108,6 +108,7 @@ export function admitService(
     ops: [...write.ops, ...networks.ops, ...route.ops, ...unpins],
     result: [
       ...dataWarnings,
+      ...(isAlone && !isBack && before ? forcedPinWarnings(view, spec, before) : []),
       ...serviceLabelWarnings(spec),
       ...(row ? dormantLabelWarnings(spec) : newJobWarnings(spec)),
       ...(before ? changeWarnings(before, spec, request.kind === 'rollback') : []),

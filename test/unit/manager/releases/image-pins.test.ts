@@ -39,14 +39,16 @@ async function unary(_, { containerId }) {
   return { digest, architectures: [] };
 }
 
-async function startPinner() {
+async function startPinner(answer = unary) {
   for (const { id, reportedState: state } of Array.from(rig.view.tasks())) {
     const value = newTaskStatus({ state, containerId: id });
     rig.fixture.change({ ops: [putValue(id, { kind: 'taskStatus', value })] });
   }
   const [clock, stop, { proposer }] = [new VirtualClock(), new AbortController(), rig];
   const parts = { proposer, newSetId: proposer.newSetId, clock, subscribe: () => () => undefined };
-  const running = new ImagePinner({ ...parts, channelTo: () => ({ unary }) }, 0).run(stop.signal);
+  const running = new ImagePinner({ ...parts, channelTo: () => ({ unary: answer }) }, 0).run(
+    stop.signal,
+  );
   onTestFinished(async () => {
     stop.abort(new Error('ended'));
     await running.catch((error: unknown) => {
@@ -114,6 +116,18 @@ test('an unpinned image is named until the registry answers, and nothing restart
   expect(rig.started).toHaveLength(2);
 });
 
+test('replicas that cannot be pinned cost one lookup a day for each digest', async () => {
+  await rig.deploy({ db: { deploy: { replicas: 2 } } });
+  let lookups = 0;
+  const clock = await startPinner(async (_, { containerId }) => {
+    if (containerId) return { digests: [containerId] };
+    lookups += 1;
+    return { digest: moved, architectures: [] };
+  });
+  await clock.advance(1_000_000);
+  expect([lookups, risks()]).toEqual([3, [expect.stringContaining('different images')]]);
+});
+
 describe('a late pin', () => {
   beforeEach(async () => {
     await rig.deploy({ db: {} });
@@ -128,6 +142,13 @@ describe('a late pin', () => {
     expect(images()).toEqual([`db:1@${moved}`]);
     await rig.rollBack();
     expect(images()).toEqual([`db:1@${old}`]);
+  });
+
+  test('is named by a forced update, which would otherwise pull', () => {
+    const { id: ref, current } = rig.named('db');
+    const spec = { ...current.spec, task: { ...current.spec.task, forceUpdate: 7 } };
+    const { result } = admitService(rig.view, { ...current, kind: 'update', ref, spec }, {});
+    expect(result).toContainEqual(expect.stringContaining(`keep the pinned image db:1@${old}`));
   });
 
   test('does not return when a deploy names the tag again', async () => {
