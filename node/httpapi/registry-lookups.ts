@@ -18,8 +18,8 @@ import { isRegistryRefusal } from '../../common/pure/registry-auth.ts';
 import { decodeUtf8 } from '../../common/pure/utf8.ts';
 
 /**
- * Timeout of a registry lookup if the image is known to come from that registry, or the registry
- * is known to be slow.
+ * Timeout of a registry lookup for a pull, or if the image is known to come from that registry, or
+ * the registry is known to be slow.
  */
 export const apiDistributionSlowMs = 15_000;
 /** Timeout if the engine has no copy of the image. Docker Hub often needs 2 s. */
@@ -89,7 +89,7 @@ export class RegistryLookups {
    * @throws ShoalError `unavailable` if the registry times out, `tooBusy` if too many lookups are
    *   queued, `invalidArgument` for a malformed name, or as `EngineCalls.ask`
    */
-  async ask(given: Call, image: string): Promise<EngineAnswer> {
+  async ask(given: Call, image: string, isPull = false): Promise<EngineAnswer> {
     if (changesPath.test(image))
       throw new ShoalError('invalidArgument', 'invalid reference format');
     const pushed = await this.#cluster?.pushed(given, image);
@@ -99,7 +99,7 @@ export class RegistryLookups {
     const registry = this.#registryOf(registryOf(image));
     const waitMs = (): number => {
       if (origin === 'local') return limits.apiDistributionMs;
-      return origin === 'registry' || registry.isSlow
+      return isPull || origin === 'registry' || registry.isSlow
         ? apiDistributionSlowMs
         : apiDistributionNewMs;
     };

@@ -15,6 +15,7 @@ export async function lookUpImage(
   registries: RegistryLookups,
   call: Call,
   { image, registryAuth }: { readonly image: string; readonly registryAuth: string },
+  isPull = false,
 ): Promise<ImageAnswer> {
   const request = {
     ...call.request,
@@ -25,7 +26,7 @@ export async function lookUpImage(
   };
   try {
     const minor = Math.max(call.minor, distributionSinceMinor);
-    const answer = await registries.ask({ ...call, minor, request }, image);
+    const answer = await registries.ask({ ...call, minor, request }, image, isPull);
     const body = new JsonFields(decodeJson(answer));
     const digest = body.child('Descriptor')?.text('digest') ?? '';
     if (answer.status === 200 && digest !== '')

@@ -82,7 +82,8 @@ export type ImageAnswer =
 /** What a release needs of the server that received the request. */
 export interface ReleaseCaller {
   readonly context: RequestContext;
-  lookUpImage(image: string, registryAuth: string): Promise<ImageAnswer>;
+  /** @param isPull the user has asked for the lookup, so it waits longer for the registry */
+  lookUpImage(image: string, registryAuth: string, isPull?: boolean): Promise<ImageAnswer>;
   /** @throws ShoalError `permissionDenied` unless the caller may run the spec */
   authorizeSpec(spec: ServiceSpec): Promise<unknown>;
   /** @throws ShoalError `permissionDenied` unless the caller may remove the service */

@@ -45,7 +45,7 @@ export async function chooseImages(
     const known = knownChoice(view, { ...service, spec, stack, scope }, current, pending);
     if (known !== undefined) return known;
     const { image = '', registryAuth = '' } = spec.task?.container ?? {};
-    const answer = await lookUp(image, registryAuth);
+    const answer = await lookUp(image, registryAuth, service.pull);
     const kept = keptImage(spec, current);
     if (answer.kind !== 'found') {
       const isPinned = digestOf(kept ? pinnedImage(view, kept) : image) !== '';

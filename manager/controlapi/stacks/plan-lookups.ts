@@ -31,9 +31,14 @@ export class PlanLookups {
   }
 
   /** Returns the plan's answer, also if that was a failure, and asks the registry only without one. */
-  async ask(caller: ReleaseCaller, image: string, auth: string): Promise<ImageAnswer> {
+  async ask(
+    caller: ReleaseCaller,
+    image: string,
+    auth: string,
+    isPull = false,
+  ): Promise<ImageAnswer> {
     const key = this.#hash(JSON.stringify({ image, auth }));
-    const answer = this.#answers.get(key) ?? (await caller.lookUpImage(image, auth));
+    const answer = this.#answers.get(key) ?? (await caller.lookUpImage(image, auth, isPull));
     if (!this.#answers.has(key)) this.#answers.set(key, answer);
     return this.#answers.get(key) ?? answer;
   }

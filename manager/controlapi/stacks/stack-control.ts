@@ -339,8 +339,8 @@ export class StackControl implements StackApi {
     const own = scope ? withOwnPreferences({ view, scope, stack }, given) : given;
     const project = withoutExternal(view, stack, own);
     const lookups = new PlanLookups(staging, stack, project.lookups);
-    const lookUp: ReleaseCaller['lookUpImage'] = async (image, auth) =>
-      await withLocalCopies(nodes, image, await lookups.ask(caller, image, auth));
+    const lookUp: ReleaseCaller['lookUpImage'] = async (image, auth, isPull) =>
+      await withLocalCopies(nodes, image, await lookups.ask(caller, image, auth, isPull));
     const images = await chooseImages(view, lookUp, {
       stack,
       scope,

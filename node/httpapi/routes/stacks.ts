@@ -35,7 +35,8 @@ export function stackRoutes(parts: ApiParts, registries: RegistryLookups): reado
   const stacks = (): StackApi => control.cluster().stacks;
   const callerOf = (call: Call): ReleaseCaller => ({
     context: call.context,
-    lookUpImage: (image, registryAuth) => lookUpImage(registries, call, { image, registryAuth }),
+    lookUpImage: (image, registryAuth, isPull) =>
+      lookUpImage(registries, call, { image, registryAuth }, isPull),
     authorizeSpec: (spec) => authorizeSpec(control.cluster(), call, spec),
     authorizeRemoval: (id) => authorizeRemoval(control.cluster(), call, id),
   });

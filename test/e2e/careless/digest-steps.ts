@@ -24,6 +24,15 @@ export function digestSteps(cluster: Cluster): void {
     await cluster.must('shoal stack rm slow');
   }, 180_000);
 
+  test.concurrent('a pull waits for a registry that needs 6 s', async () => {
+    using _fronts = await startFronts(cluster, 5433, { delayMs: 6000 });
+    await publish(cluster.bed.image, 'slower:1');
+    const services = { web: { image: '127.0.0.1:5433/slower:1', scale: 0 } };
+    expect(await deploy(cluster, 'slower', { services }, '--pull')).toMatchObject({ code: 0 });
+    expect(await cluster.must('docker service inspect slower_web')).toContain('slower:1@sha256:');
+    await cluster.must('shoal stack rm slower');
+  }, 180_000);
+
   test.concurrent('an image that a failed lookup left unpinned stays when its tag moves', async () => {
     const [file, image] = [cluster.path('no-lookups'), '127.0.0.1:5431/late:1'];
     using _fronts = await startFronts(cluster, 5431, { file });
