@@ -70,7 +70,7 @@ function setAside(view: StoreView, { id, status }: NodeRow): readonly Finding[] 
         )
       : finding(
           path,
-          `several containers have used or replaced one mounted SQLite file, so the last commits of one are only in the copy ${path} on ${nodeNameOf(view, id)}`,
+          `a mounted SQLite file was replaced, or used by several containers, so the last commits of one container are only in the copy ${path} on ${nodeNameOf(view, id)}`,
           'read them from that copy with sqlite3, and delete it; mount the directory of the database instead of its file',
         ),
   );
