@@ -25,6 +25,7 @@ export function firewallSteps(cluster: Cluster): void {
   const lookup = 'exec walled.1 /busybox timeout 2 /busybox nslookup -type=a tasks.walled.'.split(
     ' ',
   );
+  const connect = 'exec walled.1 /busybox timeout 2 /busybox nc'.split(' ');
   const resolves = async () => /^Name:/m.test((await host().docker(...lookup)).stdout);
 
   afterAll(async () => {
@@ -68,13 +69,20 @@ export function firewallSteps(cluster: Cluster): void {
   });
 
   test.for([
-    ['queries', 'input', 'iifname "shb-*" meta l4proto udp drop'],
-    ['responses', 'output', 'oifname "shb-*" meta l4proto udp drop'],
-  ])('shows in status while it blocks DNS %s', { tags: ['long'] }, async ([what, hook, rule]) => {
+    ['DNS queries', 'input', 'iifname "shb-*" meta l4proto udp drop'],
+    ['DNS responses', 'output', 'oifname "shb-*" meta l4proto udp drop'],
+    ['connections', 'forward', 'policy drop'],
+  ])('shows in status while it blocks %s', { tags: ['long'] }, async ([what, hook, rule]) => {
+    const [{ Endpoint }] = JSON.parse(await docker('service inspect walled'));
+    const id = await docker('network inspect -f {{.Id}} walled');
+    const [vip] = Endpoint.VirtualIPs.find(({ NetworkID }) => NetworkID === id).Addr.split('/');
     await sh(wall(hook, rule));
     await expect
-      .poll(() => resolves().then(status), patiently)
-      .toContain(`blocks their DNS ${what}`);
+      .poll(
+        () => Promise.all([resolves(), host().docker(...connect, vip, '80')]).then(status),
+        patiently,
+      )
+      .toContain(`blocks their ${what}`);
     await sh(noTable);
     await host().shoal('doctor');
     await expect.poll(status, patiently).not.toContain('firewall');

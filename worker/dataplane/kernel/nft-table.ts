@@ -13,7 +13,7 @@ import {
 } from '../../../common/pure/data-plane.ts';
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import type { NftCollection } from './entries.ts';
-import { dnsCounterChains } from './nft-dns-counters.ts';
+import { counterChains } from './nft-counters.ts';
 import { encryptionChains } from './nft-encryption.ts';
 import { probeChains } from './nft-probes.ts';
 import { replyFlag, replyMask } from './reply-path.ts';
@@ -314,7 +314,7 @@ export const nftChains: readonly NftChain[] = [
   ...hostChains,
   ...encryptionChains(vni),
   ...probeChains(vni),
-  ...dnsCounterChains,
+  ...counterChains,
 ];
 
 export const pickerPrefix = 'pick_';

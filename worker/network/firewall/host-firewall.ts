@@ -4,7 +4,7 @@ import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { pollDelayMs } from '../../../common/run/poll-delay.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
-import { DnsLosses } from '../../dataplane/firewall/dns-losses.ts';
+import { PacketLosses } from '../../dataplane/firewall/packet-losses.ts';
 import type { Openings } from '../../dataplane/firewall/openings.ts';
 import { isUfwActive, ufwLines } from '../../dataplane/firewall/ufw.ts';
 import type { TableListing } from '../../dataplane/kernel/nft-listing.ts';
@@ -57,7 +57,7 @@ export class HostFirewall implements ListingObserver {
   readonly #parts: HostFirewallParts;
   readonly #tools: FirewallTools;
   readonly #plain: PlainFirewall;
-  readonly #dns = new DnsLosses();
+  readonly #losses = new PacketLosses();
   readonly #changed = new Wakeup();
   readonly #written = new Map<Firewall, Written>();
   #ufwStamp = '';
@@ -70,7 +70,7 @@ export class HostFirewall implements ListingObserver {
 
   get warnings(): string[] {
     const failures = [...this.#written.values()].flatMap(({ warning }) => warning || []);
-    return [...this.#dns.warnings, ...failures, ...this.#plain.warnings];
+    return [...this.#losses.warnings, ...failures, ...this.#plain.warnings];
   }
 
   openingsChanged(): void {
@@ -84,10 +84,10 @@ export class HostFirewall implements ListingObserver {
   }
 
   tableListed(table: TableListing | undefined): void {
-    this.#dns.note(table?.counts ?? new Map());
-    if (!table?.entries.some(({ collection }) => collection === 'dns')) this.#dns.forget();
+    this.#losses.note(table?.counts ?? new Map());
+    if (!table?.entries.some(({ collection }) => collection === 'dns')) this.#losses.forget();
     // The kernel's monitor does not report a chain's new policy.
-    if (this.#dns.warnings.length > 0) this.#plain.mayHaveChanged();
+    if (this.#losses.warnings.length > 0) this.#plain.mayHaveChanged();
   }
 
   iptablesListed(listing: string): void {
@@ -149,12 +149,12 @@ export class HostFirewall implements ListingObserver {
     }
   }
 
-  /** While DNS packets are lost, each run reads their counts, which makes the next run due. */
+  /** While packets are lost, each run reads their counts, which makes the next run due. */
   async #writePlain(openings: Openings, signal: AbortSignal): Promise<true> {
     const isRepaired = await this.#plain.write(openings, signal);
-    if (isRepaired || this.#dns.warnings.length > 0)
+    if (isRepaired || this.#losses.warnings.length > 0)
       await new KernelTools(this.#parts.commands, this).table(signal);
-    if (isRepaired) this.#dns.forget();
+    if (isRepaired) this.#losses.forget();
     return true;
   }
 

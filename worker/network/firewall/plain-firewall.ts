@@ -85,7 +85,7 @@ function closedPortWarnings(
     if (closed[0] === undefined) return [];
     const names = new Set(closed.map(({ port, protocol }) => `${port}/${protocol}`));
     return [
-      `the host's firewall has no rule for ${[...names].join(', ')}, so it blocks the clients of routes or published ports. Add a rule that accepts or drops each port, for example with ${example(closed[0])}`,
+      `the host's firewall has no rule for ${[...names].join(', ')} before its default denial, so it blocks the clients of routes or published ports. Add a rule that accepts or drops each port, for example with ${example(closed[0])}`,
     ];
   };
   return [

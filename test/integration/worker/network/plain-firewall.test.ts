@@ -85,7 +85,7 @@ test.for([
   const before = rules();
   const first = firewall();
   expect(await first.write(openings, signal)).toBe(true);
-  expect(first.warnings.map((text) => /rule for (.*), so/.exec(text)[1]).join()).toBe(closed);
+  expect(first.warnings.map((text) => /rule for (.*) before/.exec(text)[1]).join()).toBe(closed);
   const added = rules()
     .split('\n')
     .filter((line) => !before.includes(line) && /accept/i.test(line));

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { DnsLosses } from '../../../../../worker/dataplane/firewall/dns-losses.ts';
+import { PacketLosses } from '../../../../../worker/dataplane/firewall/packet-losses.ts';
 
 const chains = ['dns_asked', 'dns_received', 'dns_answered', 'dns_returned'];
 
@@ -14,7 +14,7 @@ test.for([
   ['a new table with losses', '9 9 9 9, 3 0 0 0', 'queries'],
   ['a new table without losses', '5 5 5 5, 9 5 5 5, 1 1 1 1', ''],
 ])('judges %s', ([, readings, blocked]) => {
-  const losses = new DnsLosses();
+  const losses = new PacketLosses();
   for (const reading of readings.split(', '))
     losses.note(new Map(reading.split(' ').map((count, index) => [chains[index], Number(count)])));
   expect(losses.warnings.map((text) => /DNS (\w+)/.exec(text)[1]).join()).toBe(blocked);
