@@ -96,7 +96,10 @@ test('a job waits for a suspect node', async () => {
     spec: { name: 'w' },
     status: { state: NodeState.nodeDown, mayReturn: true },
   };
-  const jobs = new NodeJobs({ clock, proposer: { view: { node: () => node } } }, { nodeId: 'w' });
+  const jobs = new NodeJobs(
+    { clock, proposer: { view: { node: () => node, nodes: () => [node] } } },
+    { nodeId: 'w' },
+  );
   const result = jobs.run(async () => node.status.state, signal, 10_000);
   await clock.advance(18_000);
   node.status = { state: NodeState.nodeReady };
