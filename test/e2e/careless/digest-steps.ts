@@ -7,6 +7,7 @@ import { deploy } from './site.ts';
 
 export function digestSteps(cluster: Cluster): void {
   async function publish(source: string, name: string): Promise<void> {
+    await cluster.bed.host(1).mustDocker('pull', source);
     await cluster.bed.host(1).mustDocker('tag', source, `${cluster.registry}/${name}`);
     await cluster.bed.host(1).mustDocker('push', `${cluster.registry}/${name}`);
   }
