@@ -6,6 +6,8 @@ export const releaseMs: number = 35 * 60_000;
 export interface Session {
   /** The text of `compose.yaml` in the working directory. */
   readonly file?: string;
+  /** The texts of the directory's other files, by their relative paths. */
+  readonly files?: Readonly<Record<string, string>>;
   /** Gets what the command has printed before a question. True answers yes. */
   readonly answer?: (printed: string) => boolean;
   readonly vanishesAfter?: number | undefined;

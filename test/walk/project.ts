@@ -13,6 +13,12 @@ export interface Web {
   readonly hasEarlyPort: boolean;
   /** The key of a volume for its uploads, or empty. */
   readonly volume: string;
+  /** It has `build: .`, which adds a file with its version to `image`. */
+  readonly isBuilt?: boolean;
+  /** With `isBuilt`, the worker and the migration have the same build, and their own entrypoints. */
+  readonly sharesBuild?: boolean;
+  /** It mounts a folder of the project that has a file with its version. */
+  readonly files?: 'readOnly' | 'writable' | '';
 }
 
 export interface Database {
@@ -64,6 +70,9 @@ export const databases: Readonly<Record<string, { directory: string; volume?: st
 
 export const stacks = { production: 'shop', preview: 'pr-1' } as const;
 
+const builtVersion = '/app/version';
+const mountedFolder = '/srv/public';
+
 export function databasePort(stack: string): number {
   return stack === stacks.production ? 5432 : 5433;
 }
@@ -92,7 +101,7 @@ export function composeFile(project: Project, stack: string, defect?: Defect): s
     },
     ...(db && { [db.name]: databaseService(db, stack) }),
     migrate: migrate && {
-      image: 'migrate:1',
+      ...programOf(web, 'migrate'),
       environment: {
         DATABASE: db.name,
         SCHEMA: migrate.version,
@@ -100,7 +109,7 @@ export function composeFile(project: Project, stack: string, defect?: Defect): s
       },
       depends_on: afterDatabase,
     },
-    worker: worker && workerService(worker),
+    worker: worker && { ...programOf(web, 'worker'), ...workerService(worker) },
     sidecar: sidecar && {
       image: 'sidecar:1',
       restart: 'always',
@@ -115,18 +124,51 @@ export function composeFile(project: Project, stack: string, defect?: Defect): s
   return JSON.stringify({ name: stack, services, volumes }, undefined, 2);
 }
 
+/** The texts of the files beside `compose.yaml`, by their relative paths. */
+export function projectFiles({ web }: Project, defect?: Defect): Record<string, string> {
+  return {
+    ...(web.isBuilt && {
+      Dockerfile: `FROM ${siteImage(web, defect)}\nCOPY version ${builtVersion}\n`,
+      '.dockerignore': 'compose.yaml\npublic\n',
+      version: `${web.version}\n`,
+    }),
+    ...(web.files && { 'public/version': `${web.version}\n` }),
+  };
+}
+
 /** False if the project has no service that could have the defect. */
 export function canHave({ web, db, migrate }: Project, defect: Defect): boolean {
   if (defect === 'badMigration') return db !== undefined && migrate !== undefined;
   return defect !== 'unhealthy' || web.isChecked;
 }
 
+function siteImage({ image }: Web, defect?: Defect): string {
+  return defect === 'noImage' ? 'site:0' : image;
+}
+
+function programOf({ isBuilt, sharesBuild }: Web, name: string): object {
+  return isBuilt && sharesBuild
+    ? { build: '.', entrypoint: [`/walk/${name}`] }
+    : { image: `${name}:1` };
+}
+
+/**
+ * The site's page is `version` and the distinct values of `VERSION` and of the files in `VERSION_FILES`, so one stale source spoils it.
+ * Where files hold the version, only a stored variable repeats it. A deploy must notice by itself that they have changed.
+ */
+function versionVariables({ version, isBuilt, files }: Web): object {
+  const paths = [isBuilt && builtVersion, files && `${mountedFolder}/version`].filter(Boolean);
+  if (paths.length === 0) return { VERSION: version };
+  const isStored = typeof version === 'string';
+  return { VERSION: isStored ? version : '', VERSION_FILES: paths.join(' ') };
+}
+
 function webService({ web, db, migrate }: Project, stack: string, defect?: Defect): object {
   return {
-    image: defect === 'noImage' ? 'site:0' : web.image,
+    ...(web.isBuilt ? { build: '.' } : { image: siteImage(web, defect) }),
     restart: 'always',
     environment: {
-      VERSION: web.version,
+      ...versionVariables(web),
       START_SECONDS: web.startSeconds,
       EARLY_PORT: web.hasEarlyPort ? 22 : '',
       DATABASE: db?.name ?? '',
@@ -134,7 +176,10 @@ function webService({ web, db, migrate }: Project, stack: string, defect?: Defec
       DEFECT: defect === undefined || defect === 'badMigration' ? '' : defect,
     },
     healthcheck: web.isChecked ? healthcheck(web.startSeconds) : undefined,
-    volumes: web.volume ? [`${web.volume}:/srv/uploads`] : [],
+    volumes: [
+      web.volume && `${web.volume}:/srv/uploads`,
+      web.files && `./public:${mountedFolder}${web.files === 'readOnly' ? ':ro' : ''}`,
+    ].filter(Boolean),
     deploy: { replicas: web.replicas },
     'x-shoal': { route: { host: `${stack}.test`, port: 80, tls: 'off' } },
   };
@@ -156,7 +201,6 @@ function databaseService(db: Database, stack: string): object {
 
 function workerService({ version, stopSeconds, isSingleton, stopsFirst }: Worker): object {
   return {
-    image: 'worker:1',
     restart: 'always',
     environment: { VERSION: version, STOP_SECONDS: stopSeconds, SINGLETON: isSingleton ? 1 : '' },
     stop_grace_period: stopSeconds > 5 ? '2h' : undefined,

@@ -2,7 +2,15 @@ import { StackClients, type Role } from './clients.ts';
 import type { Outcome, WalkCluster } from './cluster.ts';
 import type { Loss } from './ledger.ts';
 import { type Action, type Step, type Walk } from './plan.ts';
-import { canHave, composeFile, edited, stacks, type Defect, type Project } from './project.ts';
+import {
+  canHave,
+  composeFile,
+  edited,
+  projectFiles,
+  stacks,
+  type Defect,
+  type Project,
+} from './project.ts';
 import { advisesStopFirst, judgeVerdict, specsOf, verdictOf } from './verdicts.ts';
 import { Instants } from './instants.ts';
 
@@ -106,7 +114,8 @@ export class User {
     this.#open.add(open);
     const change = isStored ? { web: { version: '${SITE_VERSION}' } } : {};
     const file = composeFile(edited(this.project, { change }), stack, defect);
-    const outcome = await this.#cluster.shoal(words, { file, answer, vanishesAfter });
+    const files = projectFiles(this.project, defect);
+    const outcome = await this.#cluster.shoal(words, { file, files, answer, vanishesAfter });
     if (outcome.isStuck)
       this.#cluster.fail('C2', 'a command', `shoal ${words.join(' ')} does not end`);
     this.#cluster.spawn('a change', async () => {
