@@ -12,6 +12,7 @@ import { MemoryNetwork } from '../lib/fakes/memory-net.ts';
 import { Autolock } from './faults/autolock.ts';
 import { registryAuth, revealsSecret } from './clients/confidential.ts';
 import { Programs } from './compose/programs.ts';
+import { Shipping } from './compose/shipping.ts';
 import { Connections } from './network/connections.ts';
 import { ContainerHosts } from './machines/container-hosts.ts';
 import { Daemon, identityFolder } from './machines/daemon.ts';
@@ -42,6 +43,8 @@ export interface Violation {
 const fatal = ['crash', 'livelock', 'liveness', 'determinism'];
 
 export interface WorldParts {
+  /** The Compose user builds an image or mounts project files. */
+  readonly ships?: boolean;
   readonly options: SimOptions;
   readonly traceSink: ((line: string) => void) | undefined;
   readonly planted: PlantedParts | undefined;
@@ -86,6 +89,7 @@ export class World {
   violation: Violation | undefined;
   /** The programs in the containers of the Compose user. */
   readonly programs: Programs | undefined;
+  readonly shipping: Shipping | undefined;
   readonly ways: Ways;
   readonly peers: PeerNetwork;
   readonly #parts: WorldParts;
@@ -141,6 +145,7 @@ export class World {
       },
     });
     for (const node of this.nodes) this.#traceContainers(node);
+    this.shipping = parts.ships ? new Shipping(this) : undefined;
     this.programs = options.composeSteps > 0 ? new Programs(this) : undefined;
   }
 
@@ -348,6 +353,7 @@ export class World {
       peers,
       peerSockets: options.probes > 0 ? probeSockets(this, node) : undefined,
       taskSockets: this.programs?.socketsOf(node),
+      shipping: this.shipping,
       autolock: this.autolock,
       backupStorage: this.#backupStorage,
       raftWatch: (incarnation) => this.#raftWatch(incarnation),

@@ -4,7 +4,7 @@ import {
   type ApiRequest,
   type DaemonApi,
 } from '../../../cli/commands/context.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { parseExactJson } from '../../../common/pure/json.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { Response } from '../../../node/httpapi/http.ts';
@@ -13,8 +13,12 @@ import { notFaked } from '../../lib/fakes/not-faked.ts';
 import { requestOf } from '../clients/http-client.ts';
 import type { Daemon } from '../machines/daemon.ts';
 import type { World } from '../world.ts';
+import type { BuiltImages } from './built-images.ts';
+import { streamOf } from './shipping.ts';
 
 const caller = { actor: { kind: 'user', name: 'walk' }, role: 'admin', traceId: 'walk' } as const;
+/** The requests of a build and a push that the daemon passes on to its engine. */
+const enginePath = /^\/(?:version|info|build|images|distribution)\b/;
 
 type Body = AsyncIterable<Uint8Array>;
 
@@ -29,8 +33,7 @@ export class SimApi implements DaemonApi {
   }
 
   async call(request: ApiRequest, signal: AbortSignal): Promise<unknown> {
-    const text = await textOf(await this.stream(request, signal));
-    return text.trim() === '' ? undefined : parseExactJson(text);
+    return await jsonOf(await this.stream(request, signal));
   }
 
   async stream(request: ApiRequest, signal: AbortSignal): Promise<Body> {
@@ -58,27 +61,69 @@ export class SimApi implements DaemonApi {
       request.isSlow ? 3_600_000 : limits.clientAnswerMs,
       () => connection.close(new ConnectionError('no answer from the Shoal daemon')),
     );
-    const { method, path, query = {} } = request;
-    const pairs = Object.entries(query).flatMap(([name, all]) =>
-      [all].flat().map((one) => [name, one]),
-    );
-    const sent = requestOf(
-      method,
-      `${path}?${new URLSearchParams(pairs).toString()}`,
-      request.body,
-    );
+    const { method, path } = request;
+    const images = enginePath.test(path) && this.#world.shipping?.on(daemon).images;
+    const sent = {
+      ...requestOf(method, targetOf(request), request.body),
+      ...(request.body instanceof Uint8Array && { body: async () => request.body }),
+      version: undefined,
+      signal: connection.signal,
+    };
     const answering = daemon.life
       .pass()
       .then(() =>
-        daemon.handler({ ...sent, version: undefined, signal: connection.signal }, caller),
+        images
+          ? daemon.life.hold(askEngine(images, request, sent.signal))
+          : daemon.handler(sent, caller),
       );
     const response = await connection.await(answering).finally(cancel);
     if (response === undefined) throw new Error(`${path} would pass through to the engine`);
-    const body = connection.read(response.body);
-    if (response.status < 400) return body;
-    const { message } = JSON.parse(await textOf(body));
-    throw new DaemonError(response.status, message, response.headers.get(errorCodeHeader));
+    return await bodyOf({ ...response, body: connection.read(response.body) });
   }
+}
+
+/** The CLI's connection to the user's own engine. */
+export function engineApi(images: BuiltImages): DaemonApi & Disposable {
+  const stream = async (request, signal) => bodyOf(await askEngine(images, request, signal));
+  return {
+    stream,
+    call: async (request, signal) => jsonOf(await stream(request, signal)),
+    attach: notFaked('attach'),
+    [Symbol.dispose]: () => undefined,
+  };
+}
+
+async function askEngine(images: BuiltImages, request: ApiRequest, signal: AbortSignal) {
+  const headers = new Map<string, string>();
+  try {
+    const chunks = await images.serve(
+      { ...request, path: targetOf(request), isReliable: true },
+      signal,
+    );
+    return { status: 200, headers, body: streamOf(chunks) };
+  } catch (error) {
+    if (!isShoalError(error)) throw error;
+    const body = streamOf([Buffer.from(JSON.stringify({ message: error.message }))]);
+    return { status: error.fields?.statusCode ?? 503, headers, body };
+  }
+}
+
+function targetOf({ path, query = {} }: ApiRequest): string {
+  const pairs = Object.entries(query).flatMap(([name, all]) =>
+    [all].flat().map((one) => [name, one]),
+  );
+  return `${path}?${new URLSearchParams(pairs).toString()}`;
+}
+
+async function bodyOf({ status, headers, body }: Response & { body: Body }): Promise<Body> {
+  if (status < 400) return body;
+  const { message } = JSON.parse(await textOf(body));
+  throw new DaemonError(status, message, headers.get(errorCodeHeader));
+}
+
+async function jsonOf(body: Body): Promise<unknown> {
+  const text = await textOf(body);
+  return text.trim() === '' ? undefined : parseExactJson(text);
 }
 
 /** One request's connection. It breaks when the daemon ends or the client gives up. */

@@ -19,7 +19,7 @@ export const composeImages: readonly FakeImage[] = [...others, ...Object.keys(da
   }),
 );
 
-/** A node fetches images before a release only if it has this port. No simulated user pushes an image. */
+/** A node fetches images before a release only if it has this port. A walk that builds gets the one of `Shipping`. */
 export const noPushedImages = {
   list: async () => [],
   find: async () => undefined,
@@ -49,6 +49,6 @@ function program({ env }: FakeProgramInput): FakeProgram {
   return { stopMs: 1000 * Number(variableOf(env, 'STOP_SECONDS')) };
 }
 
-function digestOf(reference: string): string {
-  return `sha256:${createHash('sha256').update(reference).digest('hex')}`;
+export function digestOf(content: string): string {
+  return `sha256:${createHash('sha256').update(content).digest('hex')}`;
 }

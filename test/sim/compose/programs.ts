@@ -11,13 +11,16 @@ import type { Receipt } from '../../walk/cluster.ts';
 import { databases } from '../../walk/project.ts';
 import type { SimNode } from '../machines/sim-node.ts';
 import type { SimClock } from '../runner/sim-clock.ts';
+import { baseFile } from './built-images.ts';
 import { variableOf } from './images.ts';
+import type { Shipping } from './shipping.ts';
 
 /** The parts of the simulated world that the programs use. */
 interface World {
   readonly nodes: readonly SimNode[];
   readonly network: MemoryNetwork;
   readonly clock: SimClock;
+  readonly shipping: Shipping | undefined;
   sleep(durationMs: number): Promise<void>;
   spawn(name: string, job: () => Promise<void>): void;
   fail(invariant: string, detail: string, cause: string): void;
@@ -59,7 +62,7 @@ export class Programs {
   constructor(world: World) {
     this.#world = world;
     for (const node of world.nodes) {
-      node.volumes.contents = async (volume) => this.#contents(volume);
+      node.volumes.contents = async (volume) => this.#contents(node, volume);
       node.volumes.databases = {
         find: async (pid) => this.#databasesOf(node, pid),
         pendingWal: async () => undefined,
@@ -105,21 +108,24 @@ export class Programs {
     return [{ database, path, isServer: true }, ...(process.volume === '' ? [inLayer] : [])];
   }
 
-  #contents({ name, isEmpty }: HostVolume): VolumeContents {
+  #contents(node: SimNode, { name, isEmpty }: HostVolume): VolumeContents {
     const [database = '', databaseFile = ''] = (!isEmpty && this.#files.get(name)) || [];
+    const isOnlyShipped = this.#world.shipping?.on(node).trees.copyIn(name) !== undefined;
     return {
       database,
       databaseFile,
-      hasOwnFiles: !isEmpty,
-      isOnlyShipped: false,
-      isReplaceable: false,
+      hasOwnFiles: !isEmpty && !isOnlyShipped,
+      isOnlyShipped,
+      isReplaceable: isOnlyShipped,
     };
   }
 
   #start(node: SimNode, container: FakeContainer): void {
-    const image = imageOf(container);
+    const { Image, Entrypoint } = container.body;
+    const image = this.#world.shipping?.on(node).images.read(Image, baseFile) ?? imageOf(container);
+    const program = Entrypoint?.[0]?.replace('/walk/', '') ?? image.split(':')[0];
     const isOneOff = container.body.Cmd?.includes('report') === true;
-    const role = image in databases ? 'db' : (roles[image.split(':')[0]] ?? 'other');
+    const role = image in databases ? 'db' : (roles[program] ?? 'other');
     const process: Process = {
       node,
       container,
@@ -206,7 +212,7 @@ export class Programs {
     return 1;
   }
 
-  #page({ stack, container }: Process): string {
+  #page({ node: host, stack, container }: Process): string {
     const variable = (name: string) => variableOf(container.body.Env, name);
     if (variable('DEFECT') === 'errors') return response(500, 'defect');
     if (variable('DATABASE') !== '') {
@@ -218,7 +224,11 @@ export class Programs {
       )
         return response(500, 'no schema');
     }
-    return response(200, `version ${variable('VERSION')}`);
+    const paths = variable('VERSION_FILES').split(' ').filter(Boolean);
+    const texts = paths.map((path) => this.#world.shipping.read(host, container, path)?.trim());
+    if (texts.includes(undefined)) return response(500, 'no file');
+    const versions = new Set([variable('VERSION'), ...texts].filter(Boolean));
+    return response(200, `version ${[...versions].join(' ')}`);
   }
 
   async #insert(process: Process, text: string): Promise<string> {

@@ -1,5 +1,4 @@
 // Runs the commands of the real CLI on virtual time. Its parser loads code on demand, which would take real time, so this file has its own.
-import { createHash } from 'node:crypto';
 import { parseArgs } from 'node:util';
 
 import { runBackup } from '../../../cli/commands/backup/backup.ts';
@@ -22,6 +21,7 @@ import { runVolumeRestore } from '../../../cli/commands/volume/restore.ts';
 import { releaseMs, type Outcome, type Session } from '../../walk/cluster.ts';
 import type { World } from '../world.ts';
 import { runJobRun } from '../../../cli/commands/job/jobs.ts';
+import { projectPorts } from './laptop.ts';
 
 /** A shorter pause between two polls would cost steps, and show nothing more. */
 const pauseMsMin = 700;
@@ -93,7 +93,7 @@ export async function runShoal(
   world.count(`shoal ${verb}`);
   const terminal = new Terminal(world, api, session);
   const args = {
-    ...projectPorts(session.file ?? ''),
+    ...projectPorts(session, world.shipping?.laptop),
     options: {},
     flags: { ...values, dataFrom: values['data-from'] },
   };
@@ -173,23 +173,4 @@ class Terminal {
     this.text += printed;
     for (const line of printed.split('\n')) if (line !== '') this.#world.trace.add('user', line);
   }
-}
-
-/** A directory with only `compose.yaml`, outside git, on a laptop without an engine. */
-function projectPorts(file: string): object {
-  const isFile = (path: string) => path === '/project/compose.yaml';
-  const read = () => Buffer.from(file);
-  return {
-    host: { directory: '/project', variable: () => undefined, isFile, read },
-    disk: {
-      status: () => undefined,
-      realPath: (path) => path,
-      git: () => ({ tracked: [], ignored: [] }),
-      origin: () => undefined,
-      umask: () => 0o022,
-      sha256: (bytes) => createHash('sha256').update(bytes).digest('hex'),
-    },
-    docker: { openEngine: async () => undefined, login: async () => undefined },
-    archives: {},
-  };
 }

@@ -65,6 +65,7 @@ export function engineFaults(world: World): Readonly<Record<EngineFault, Begin>>
     },
     imageDropped: (node, random) => {
       node.engine.dropImage(oneOf(random, simImages).reference);
+      world.shipping?.on(node).images.prune();
       return noEnd;
     },
   };

@@ -34,6 +34,7 @@ import type { PublishedPorts, ServiceNames } from '../../../worker/proxy/port.ts
 import { startWorker } from '../../../worker/worker.ts';
 import { productInfo } from '../../lib/api-fixture.ts';
 import { noPushedImages, registryEngine } from '../compose/images.ts';
+import type { Shipping } from '../compose/shipping.ts';
 import type { MemoryNetwork } from '../../lib/fakes/memory-net.ts';
 import type { Autolock } from '../faults/autolock.ts';
 import type { SimConsensus } from './consensus.ts';
@@ -93,6 +94,7 @@ export interface DaemonParts {
   readonly peerSockets: PeerSockets | undefined;
   /** Present in runs with a Compose user. */
   readonly taskSockets: TaskSockets | undefined;
+  readonly shipping: Shipping | undefined;
   /**
    * Returns the Raft invariant checker for a cluster incarnation. A forced recovery starts a new
    * incarnation.
@@ -448,6 +450,7 @@ export class Daemon {
       thread: this.thread,
       clock: this.clock,
       world: clock,
+      trees: this.#parts.shipping && { disk: this.#disk, directory: `${paths.raft}/trees` },
       threadDisk: heldDisk(node.disk, this.thread),
       random: random.fork(`manager ${this.#managerRuns}`),
       log: this.#log,
@@ -474,7 +477,7 @@ export class Daemon {
   }
 
   async #startWorker(identity: PersistedIdentity, session: WorkerSession): Promise<Agent> {
-    const { node, random } = this.#parts;
+    const { node, random, shipping } = this.#parts;
     const { clock } = this;
     return await startWorker({
       ...session,
@@ -486,6 +489,7 @@ export class Daemon {
       peerSockets: this.#parts.peerSockets,
       taskSockets: this.#parts.taskSockets,
       engineImages: this.#parts.taskSockets && noPushedImages,
+      ...shipping?.workerParts(node, { life: this.life, clock, disk: this.#disk }, workerFolder),
       publishedPorts: this.#proxy,
       serviceNames: this.#serviceNames,
       disk: this.#disk,

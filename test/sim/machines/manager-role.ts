@@ -11,8 +11,9 @@ import { MemoryRpcServer } from '../../../common/run/rpc/memory-channel.ts';
 import type { Leadership } from '../../../manager/consensus/port.ts';
 import { Manager } from '../../../manager/manager.ts';
 import type { ManagerParts } from '../../../manager/parts.ts';
+import { TreeArchives } from '../../../manager/trees/tree-archives.ts';
 import type { LocalManager, ManagerLaunch } from '../../../node/roles/port.ts';
-import { fixedEntropy } from '../../lib/manager/consensus.ts';
+import { fixedEntropy, testCipher } from '../../lib/manager/consensus.ts';
 import { noSigner } from '../../lib/fakes/no-signer.ts';
 import type { RaftWatch } from '../checks/raft-watch.ts';
 import { SimConsensus } from './consensus.ts';
@@ -34,6 +35,8 @@ export interface SimManagerParts extends ManagerLaunch {
   readonly clock: Clock;
   readonly world: SimClock;
   readonly threadDisk: Disk;
+  /** Where the manager keeps project files, in runs that have them. */
+  readonly trees: { readonly disk: Disk; readonly directory: string } | undefined;
   readonly random: Random;
   readonly log: Log;
   readonly dialer: RpcDialer;
@@ -183,6 +186,7 @@ function newManager(
     entropy,
     recoversAs: identity.recoversAs,
     signer: options.composeSteps > 0 ? { ...noSigner, sha256 } : noSigner,
+    archives: parts.trees && new TreeArchives({ ...parts.trees, cipher: testCipher(), entropy }),
     calendar: minuteCalendar,
     keyFile: parts.keyFile,
     knownManagers: identity.managers,

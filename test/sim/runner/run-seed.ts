@@ -9,6 +9,7 @@ import { checkStartedAddresses } from '../checks/running-addresses.ts';
 import { StoreHistory } from '../checks/store-history.ts';
 import { StopWatch } from '../checks/stop-watch.ts';
 import { sweepStore } from '../checks/sweep.ts';
+import { shipsAnything } from '../compose/shipping.ts';
 import { drawOptions, type SimOptions } from './options.ts';
 import type { PlantedParts } from '../planted/planted-parts.ts';
 import { drawPlan, keepOnly, type Plan } from '../clients/plan.ts';
@@ -86,7 +87,7 @@ export function planOf({ seed, keep, walk }: RunRequest, options: SimOptions): P
 export async function runSeed(request: RunRequest): Promise<RunResult> {
   const options = request.options ?? drawOptions(request.seed);
   const plan = planOf(request, options);
-  const world = newWorld(request, options);
+  const world = newWorld(request, options, plan);
   const scenario = new Scenario(world, plan, request.convergenceMs ?? convergenceMsDefault);
   scenarios.set(world, scenario);
   const onRejection = (reason: unknown): void => {
@@ -127,9 +128,10 @@ export async function runSeed(request: RunRequest): Promise<RunResult> {
   };
 }
 
-function newWorld(request: RunRequest, options: SimOptions): World {
+function newWorld(request: RunRequest, options: SimOptions, { walk }: Plan): World {
   const world: World = new World({
     options,
+    ships: shipsAnything(walk),
     traceSink: request.traceSink,
     planted: request.planted,
     tolerates: request.tolerates ?? isKnownFailure,

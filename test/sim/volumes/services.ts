@@ -59,7 +59,7 @@ export function hasVolumes({ task }: ServiceSpec): boolean {
 
 /** True if two tasks of a slot must never overlap. The replicas of a Compose site share their uploads. */
 export function isOnlyWriter(spec: ServiceSpec): boolean {
-  return hasVolumes(spec) && spec.task?.container?.image.startsWith('site:') !== true;
+  return hasVolumes(spec) && !spec.name.endsWith('_web');
 }
 
 /** The volumes at whose home a task must run. */

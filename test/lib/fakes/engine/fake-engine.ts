@@ -209,6 +209,11 @@ export class FakeEngine implements EngineApi {
     this.#gate.setFaults(faults);
   }
 
+  /** Runs a call that another fake serves, with this engine's faults. */
+  pass<T>(call: string, limitMs: number, signal: AbortSignal, action: () => T): Promise<T> {
+    return this.#gate.pass(call, limitMs, signal, action);
+  }
+
   // The `EngineApi` methods, which Shoal calls.
 
   async ping(signal: AbortSignal): Promise<EnginePing> {
