@@ -31,13 +31,26 @@ export interface BackupContainersOptions extends EngineConnection {
   readonly markerDirectory: string;
 }
 
+/** What a pause needs besides the engine. The simulator has its own. */
+export interface PauseHost {
+  mkdir(path: string, options: { recursive: true; mode: number }): Promise<unknown>;
+  readdir(path: string): Promise<readonly string[]>;
+  rm(path: string, options: { force: true }): Promise<void>;
+  writeFile(path: string, text: string): Promise<void>;
+  readonly startPauseWatchdog: typeof startPauseWatchdog;
+}
+
+const realHost: PauseHost = { mkdir, readdir, rm, writeFile, startPauseWatchdog };
+
 /** The calls carry no API version, because they mean the same in all of them. */
 export class EngineBackupContainers implements BackupContainers {
   readonly #options: BackupContainersOptions;
+  readonly #host: PauseHost;
   /** The containers that this daemon holds paused. */
   readonly #paused = new Set<string>();
 
-  constructor(options: BackupContainersOptions) {
+  constructor(options: BackupContainersOptions, host: PauseHost = realHost) {
+    this.#host = host;
     this.#options = options;
   }
 
@@ -47,8 +60,9 @@ export class EngineBackupContainers implements BackupContainers {
     signal: AbortSignal,
   ): Promise<AsyncDisposable> {
     const { socketPath, markerDirectory } = this.#options;
+    const host = this.#host;
     const markers = ids.map((id) => join(markerDirectory, id));
-    const watchdog = await startPauseWatchdog(socketPath, limitMs + watchdogSlackMs, markers);
+    const watchdog = await host.startPauseWatchdog(socketPath, limitMs + watchdogSlackMs, markers);
     let isCertain = false;
     const resume = async (): Promise<void> => {
       const results = await Promise.allSettled(ids.map((id) => this.#resume(id, unbounded())));
@@ -59,8 +73,8 @@ export class EngineBackupContainers implements BackupContainers {
     try {
       for (const id of ids) this.#paused.add(id);
       const action = `record the pause in ${markerDirectory}`;
-      await explained(action, mkdir(markerDirectory, { recursive: true, mode: 0o700 }));
-      for (const marker of markers) await explained(action, writeFile(marker, ''));
+      await explained(action, host.mkdir(markerDirectory, { recursive: true, mode: 0o700 }));
+      for (const marker of markers) await explained(action, host.writeFile(marker, ''));
       // A container that has just ended or was just paused needs no pause.
       for (const id of ids)
         await this.#call('POST', `/containers/${id}/pause`, signal, { accept: [404, 409] });
@@ -73,7 +87,7 @@ export class EngineBackupContainers implements BackupContainers {
   }
 
   async resumeLeftovers(signal: AbortSignal): Promise<void> {
-    for (const id of await readdir(this.#options.markerDirectory).catch(() => []))
+    for (const id of await this.#host.readdir(this.#options.markerDirectory).catch(() => []))
       if (!this.#paused.has(id)) await this.#resume(id, signal);
   }
 
@@ -159,7 +173,7 @@ export class EngineBackupContainers implements BackupContainers {
       if (!isShoalError(error) || !error.message.includes('is not paused')) throw error;
     }
     const marker = join(this.#options.markerDirectory, id);
-    await explained('record the end of the pause', rm(marker, { force: true }));
+    await explained('record the end of the pause', this.#host.rm(marker, { force: true }));
   }
 
   async #call(

@@ -1,3 +1,4 @@
+import type { StatsFs } from 'node:fs';
 import { stat, statfs } from 'node:fs/promises';
 import { humanBytes } from '../../../../common/pure/byte-size.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
@@ -16,15 +17,27 @@ interface Place {
   readonly freeShare?: number | undefined;
 }
 
+export interface SpaceReader {
+  stat(path: string): Promise<{ readonly dev: number }>;
+  statfs(path: string): Promise<Omit<StatsFs, 'type'>>;
+}
+
+const realReader: SpaceReader = { stat, statfs };
+
 /** Keeps the shadow copies of a node from taking the disk space that its services need. */
 export class ShadowSpace {
   /** What the unfinished copies may take, by their directories. */
   readonly #claims = new Map<string, { readonly device: number; readonly bytes: number }>();
+  readonly #reader: SpaceReader;
+
+  constructor(reader: SpaceReader = realReader) {
+    this.#reader = reader;
+  }
 
   /** @throws ShoalError `diskFull` unless the copy fits beside the other unfinished ones */
   async claim(place: Place, { entries, sizeBytes }: TreeSurvey): Promise<void> {
-    const { dev: device } = await stat(place.work);
-    const spare = await spareAt(place);
+    const { dev: device } = await this.#reader.stat(place.work);
+    const spare = await spareAt(place, this.#reader);
     const others = [...this.#claims.values()].filter((claim) => claim.device === device);
     const spareBytes = others.reduce((rest, claim) => rest - claim.bytes, spare.bytes);
     const bytes = entries * bytesPerEntry + (place.isClone ? 0 : sizeBytes);
@@ -44,19 +57,18 @@ export class ShadowSpace {
 
   /** A clone grows too, as the service overwrites its files. @throws ShoalError `diskFull` if the reserve is in use */
   async check(place: Place): Promise<void> {
-    const { bytes, inodes } = await spareAt(place);
+    const { bytes, inodes } = await spareAt(place, this.#reader);
     if (bytes < 0 || inodes < 0)
       throw new ShoalError('diskFull', 'the disk became too full to keep the local copy');
   }
 }
 
 /** What is free beyond the reserve. */
-export async function spareAt({
-  work,
-  isClone,
-  freeShare,
-}: Place): Promise<Record<'bytes' | 'inodes', number>> {
-  const { bsize, blocks, bfree, bavail, files, ffree } = await statfs(work);
+export async function spareAt(
+  { work, isClone, freeShare }: Place,
+  reader: SpaceReader = realReader,
+): Promise<Record<'bytes' | 'inodes', number>> {
+  const { bsize, blocks, bfree, bavail, files, ffree } = await reader.statfs(work);
   const share = freeShare ?? (isClone ? reserveShare.clone : reserveShare.copy);
   const reserve = Math.max(reserveBytesMin, (blocks - bfree + bavail) * bsize * share);
   // Btrfs reports no inodes.
