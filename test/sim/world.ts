@@ -447,7 +447,7 @@ export class World {
     if (!(error instanceof ShoalError)) return false;
     const { faults } = this.options;
     const isFull = error.code === 'limitExceeded' || error.code === 'storageFailed';
-    if (isFull && faults.includes('fullDisk')) return true;
+    if (isFull && (faults.includes('fullDisk') || faults.includes('diskFills'))) return true;
     return error.code === 'storageFailed' && faults.includes('diskFailure');
   }
 

@@ -44,6 +44,8 @@ export interface MemoryDiskOptions {
    * full".
    */
   readonly capacityBytes?: number;
+  /** The file system that the disk shares with other writers. */
+  readonly space?: { readonly freeBytes: number; fits(what: string, bytes: number): boolean };
   /** Called with the path and the bytes of every write to the disk. */
   readonly written?: (path: string, bytes: Uint8Array) => void;
 }
@@ -255,7 +257,8 @@ export class MemoryDisk implements Disk {
 
   async freeBytes(path: string): Promise<number> {
     await this.#enter('read', path, false);
-    return Math.max(0, this.#capacityBytes - usedBytes(this.#root));
+    const ownBytes = Math.max(0, this.#capacityBytes - usedBytes(this.#root));
+    return Math.min(ownBytes, this.#options.space?.freeBytes ?? Infinity);
   }
 
   /**
@@ -282,7 +285,8 @@ export class MemoryDisk implements Disk {
     // earlier reuse.
     await this.#enter('write', path, true);
     const growth = Math.max(0, offset + bytes.length - file.bytes);
-    if (growth > 0 && usedBytes(this.#root) + growth > this.#capacityBytes) {
+    const isFull = this.#options.space?.fits('a write of the daemon', growth) === false;
+    if (isFull || (growth > 0 && usedBytes(this.#root) + growth > this.#capacityBytes)) {
       throw new ShoalError('limitExceeded', 'disk is full', { fields: { path } });
     }
     this.#options.written?.(path, bytes);

@@ -84,7 +84,7 @@ export class BuiltImages {
       'GET /images/json': () => this.#list(JSON.parse(query.get('filters') ?? '{}')),
       'POST /build': () => this.#build(files, query.getAll('t')),
       'POST /images/load': () => this.#load(files),
-      'GET distribution json': () => lookUp(name),
+      'GET distribution json': () => lookUp(engine, name),
       'GET images json': () => json(this.#describe(this.#find(name))),
       'GET images get': () => archiveOf(this.#find(name)),
       'POST images tag': () => this.#tag(name, `${query.get('repo')}:${query.get('tag')}`),
@@ -156,6 +156,7 @@ export class BuiltImages {
 
   #add(config: string, layers: readonly string[]): Image {
     const id = digestOf(this.#parts.isContainerd ? `the manifest of ${config}` : config);
+    this.#parts.engine.requireAllowed('store', id);
     this.#images.set(id, { id, config, layers });
     const { program } = composeImages.find(
       ({ reference }) => reference === this.read(id, baseFile),
@@ -204,7 +205,8 @@ function untilUnbroken<Result>(call: () => Promise<Result>): Promise<Result> {
   );
 }
 
-function lookUp(name: string): Uint8Array[] {
+function lookUp(engine: FakeEngine, name: string): Uint8Array[] {
+  engine.requireAllowed('lookup', name);
   if (!composeImages.some(({ reference }) => reference === name))
     throw engineFailure(404, 'manifest unknown');
   return json({ Descriptor: { digest: digestOf(name) } });

@@ -39,6 +39,8 @@ export interface Process {
   readonly ports: number[];
   /** It has started, and has no defect. */
   isServing: boolean;
+  /** The connections that wait while it is frozen. */
+  queued: number;
 }
 
 const roles: Readonly<Record<string, Role>> = { site: 'web', migrate: 'migrate', worker: 'worker' };
@@ -86,10 +88,13 @@ export class Programs {
     return {
       listeners: async (pid) =>
         here()
-          .flatMap(({ container, ports }) => (container.pid === pid ? ports : []))
-          .map((port) => ({ port, scope: 'any', isIpv6: false, queued: 0 })),
+          .filter(({ container }) => container.pid === pid)
+          .flatMap(({ ports, queued }) =>
+            ports.map((port) => ({ port, scope: 'any', isIpv6: false, queued })),
+          ),
       statusOf: async (address, { port }) => {
         const process = here().find(({ container }) => addressesOf(container).includes(address));
+        if (process?.container.stuck) return 0;
         return process?.ports.includes(port) ? Number(this.#page(process).split(' ')[1]) : 0;
       },
       accepts: async (host, port) =>
@@ -134,6 +139,7 @@ export class Programs {
       volume: role === 'db' ? volumeOf(container, databases[image].directory) : '',
       ports: [],
       isServing: false,
+      queued: 0,
     };
     if (process.volume !== '') {
       this.#checkOneServer(process);
@@ -144,6 +150,7 @@ export class Programs {
     const { signal } = container.run;
     const sleep = async (durationMs: number): Promise<void> => {
       await this.#world.clock.sleep(durationMs, signal);
+      if (container.stuck) await container.stuck.promise;
       await node.processes.pass();
       signal.throwIfAborted();
     };
@@ -203,7 +210,8 @@ export class Programs {
     if (variableOf(container.body.Env, 'DEFECT') !== '') return 1;
     for (let waitedMs = 0; waitedMs < connectMs; waitedMs += pollMs) {
       const [server] = this.#servers(stack, 'db');
-      if (server === undefined) await sleep(pollMs);
+      if (server === undefined || server.container.stuck) await sleep(pollMs);
+      else if (!server.node.space.fits('a row')) return 1;
       else {
         this.#append(server, -Number(variableOf(container.body.Env, 'SCHEMA')));
         return 0;
@@ -217,7 +225,7 @@ export class Programs {
     if (variable('DEFECT') === 'errors') return response(500, 'defect');
     if (variable('DATABASE') !== '') {
       const server = this.#servers(stack, 'db').find(({ node }) => !node.processes.isPaused);
-      if (server === undefined) return response(503, 'no database');
+      if (server === undefined || server.container.stuck) return response(503, 'no database');
       if (
         variable('SCHEMA') &&
         !this.#rowsOf(server).some((row) => -row >= Number(variable('SCHEMA')))
@@ -235,7 +243,7 @@ export class Programs {
     const { node, volume, container } = process;
     await node.storage.pass();
     while (container.isPaused) await this.#world.sleep(100);
-    if (!this.#running.has(container)) return '';
+    if (!this.#running.has(container) || !node.space.fits('a row')) return '';
     const rows = this.#rowsOf(process);
     this.#append(process, Number(text));
     const receipt: Receipt = { rows, node: node.name, volume, image: imageOf(container) };
@@ -263,6 +271,9 @@ export class Programs {
     const address = container.endpoints['shoal_ingress']?.IPAddress;
     if (address === undefined) return;
     const serve = async (stream: ByteStream, request: Uint8Array): Promise<void> => {
+      process.queued += 1;
+      if (container.stuck) await container.stuck.promise;
+      process.queued -= 1;
       await node.processes.pass();
       stream.write(encoder.encode(await answer(decoder.decode(request))));
       stream.end();

@@ -10,6 +10,7 @@ import type { FakeContainer } from '../../lib/fakes/engine/container.ts';
 import { FakeEngine } from '../../lib/fakes/engine/fake-engine.ts';
 import type { Walk } from '../../walk/plan.ts';
 import type { Incarnation } from '../machines/incarnation.ts';
+import { vetoedImages } from '../machines/lookups.ts';
 import type { Machine } from '../machines/machine.ts';
 import { override } from '../planted/override.ts';
 import { oneOf } from '../runner/options.ts';
@@ -76,11 +77,11 @@ export class Shipping {
 
   workerParts(node: Machine, { life, clock, disk }: Process, folder: string): Partial<WorkerParts> {
     const space = async () => ({
-      usedBytes: 0,
-      freeBytes: Math.min(await disk.freeBytes('/'), node.volumes.freeBytes),
+      usedBytes: node.space.usedBytes,
+      freeBytes: await disk.freeBytes('/'),
     });
     return {
-      engineImages: this.#client(node, life),
+      engineImages: vetoedImages(node.engine, this.#client(node, life)),
       imageArchives: override(new ImageArchiveFiles(disk, `${folder}/images`), { space }),
       treeHost: this.on(node).trees.host(clock, async () => void (await disk.exists('/'))),
     };

@@ -40,6 +40,7 @@ export class NodeTreeFiles {
         const path = `/engine/shoal-trees/${hash('sha256', version)}/root`;
         const entries = this.#cache.get(path)?.entries ?? (await load());
         await delay();
+        if (!this.#cache.has(path)) this.#copies.space.require('project files');
         this.#cache.set(path, { entries, askedAtMs: clock.wallMs() });
         return { path, isFile: false };
       },
@@ -55,6 +56,7 @@ export class NodeTreeFiles {
         if (!this.#copies.writesOf(name).includes(write)) {
           this.#writes.set(write, await load());
           await delay();
+          this.#copies.space.require('project files');
           this.#copies.store(name, [write]);
         }
         return { conflicts: [], file: undefined };

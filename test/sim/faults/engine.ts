@@ -91,7 +91,7 @@ function stopEngine(node: SimNode, containersSurvive: boolean): End | undefined 
   node.isEngineUp = false;
   node.engine.stop(containersSurvive);
   return () => {
-    startEngine(node);
+    node.startEngine();
   };
 }
 
@@ -100,12 +100,6 @@ function hangEngine(node: SimNode): End | undefined {
   node.isEngineUp = false;
   node.engine.hang();
   return () => {
-    startEngine(node);
+    node.startEngine();
   };
-}
-
-function startEngine(node: SimNode): void {
-  if (!node.isOn || node.isEngineUp) return;
-  node.isEngineUp = true;
-  node.engine.start();
 }

@@ -3,6 +3,7 @@ import { Admin } from '../clients/admin.ts';
 import { diskFaults } from './disk.ts';
 import { engineFaults } from './engine.ts';
 import { noEnd, type Begin, type End } from './fault.ts';
+import { brokenMachines } from './lasting.ts';
 import { machineFaults } from './machine.ts';
 import { managerFaults } from './managers.ts';
 import { membershipFaults } from './membership.ts';
@@ -53,6 +54,7 @@ export class Nemesis {
       ...engineFaults(world),
       ...diskFaults(world),
       ...slowMachines(world),
+      ...brokenMachines(world),
       ...managerFaults(world, this.#admin),
       ...membershipFaults({ world, admin: this.#admin, owner: new Owner(world) }, this.#rejoining),
       drain: (node, random) => this.#drain(node, random),

@@ -30,7 +30,7 @@ export function slowMachines(world: World): Readonly<Record<(typeof slowFaults)[
 /** Stops everything on a machine, as a hypervisor does: the daemon, the engine, the containers and the network. */
 function pauseHost(world: World, node: SimNode): End | undefined {
   const { daemon } = node;
-  if (daemon === undefined || !node.isEngineUp) return undefined;
+  if (daemon === undefined || !(node.isEngineUp || node.isEngineBroken)) return undefined;
   daemon.pause();
   node.processes.pause();
   node.link.cut('both');

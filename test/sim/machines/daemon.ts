@@ -41,9 +41,11 @@ import type { SimConsensus } from './consensus.ts';
 import { heldDisk } from './held-disk.ts';
 import { Incarnation, ProcessClock } from './incarnation.ts';
 import { joinCluster, renewIdentity } from './joining.ts';
+import { vetoedHttp, vetoedImages } from './lookups.ts';
 import type { Machine } from './machine.ts';
 import { SimManagerRole } from './manager-role.ts';
 import { SimNodeControl } from './node-control.ts';
+import { watchWarnings, type NodeWarnings } from './node-warnings.ts';
 import { noteSessions } from './note-sessions.ts';
 import type { SimOptions } from '../runner/options.ts';
 import type { RaftWatch } from '../checks/raft-watch.ts';
@@ -153,6 +155,7 @@ export class Daemon {
   };
   readonly #proxy: PublishedPorts;
   readonly #serviceNames: ServiceNames;
+  readonly #warnings: NodeWarnings | undefined;
   #starting: Promise<void> | undefined;
   /** True once the daemon has checked its disk for a cluster identity. */
   #hasLooked = false;
@@ -184,6 +187,8 @@ export class Daemon {
       this.endpoints = taskIds;
     });
     this.#proxy = this.#planted.publishedPorts(proxy);
+    const watched = { ...parts, disk: this.#disk, clock: this.clock, log: this.#log };
+    this.#warnings = watchWarnings(watched, () => this.#roles, this.#failed);
     this.handler = this.#createHandler();
   }
 
@@ -457,6 +462,7 @@ export class Daemon {
       dialer: this.#parts.dialer(this),
       peers,
       raftWatch: this.#parts.raftWatch,
+      nodeWarnings: this.#warnings,
       planted: this.#planted,
       led: (leadership) => {
         led(launch.identity.raftId, leadership);
@@ -488,7 +494,7 @@ export class Daemon {
       commands: this.#commands,
       peerSockets: this.#parts.peerSockets,
       taskSockets: this.#parts.taskSockets,
-      engineImages: this.#parts.taskSockets && noPushedImages,
+      engineImages: this.#parts.taskSockets && vetoedImages(node.engine, noPushedImages),
       ...shipping?.workerParts(node, { life: this.life, clock, disk: this.#disk }, workerFolder),
       publishedPorts: this.#proxy,
       serviceNames: this.#serviceNames,
@@ -507,6 +513,7 @@ export class Daemon {
       replaceManager: session.replaceManager,
       describe: (description) => ({
         ...description,
+        ...this.#warnings?.describe(description),
         dataPathAddress: node.address,
         levelMin: oldestLevel,
         levelMax: newestLevel,
@@ -568,7 +575,7 @@ export class Daemon {
         const shown = api === undefined ? undefined : this.#planted.api(api);
         return { identity: this.identity, api: shown };
       }),
-      engine: registryEngine(),
+      engine: vetoedHttp(this.#parts.node.engine, registryEngine()),
       clock: this.clock,
       log: this.#log,
       random: this.#parts.random.fork('api'),

@@ -5,6 +5,7 @@ import type { VirtualProxyProcess } from '../../lib/worker/virtual-proxy.ts';
 import type { NodeLink } from '../network/links.ts';
 import type { MemoryFiles } from '../../lib/fakes/memory-files.ts';
 import type { Incarnation } from './incarnation.ts';
+import type { NodeSpace } from './node-space.ts';
 import type { NodeCopies } from '../volumes/node-copies.ts';
 
 /** The parts of a simulated machine that its daemon and the network use. */
@@ -17,11 +18,14 @@ export interface Machine {
   readonly engine: FakeEngine;
   readonly kernel: FakeKernel;
   readonly disk: MemoryDisk;
+  readonly space: NodeSpace;
   /** The tmpfs that holds secrets and configs. */
   readonly files: MemoryFiles;
   readonly volumes: NodeCopies;
   /** Extra latency of each disk call, at most, in virtual milliseconds. */
   readonly diskSlowMs: number;
+  /** Paused while the machine's containers stand still. */
+  readonly processes: Incarnation;
   /** Paused while the machine's disk hangs. */
   readonly storage: Incarnation;
   /** Set while the machine is short of CPU time. It may pause the daemon that has woken up. */

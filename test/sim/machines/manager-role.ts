@@ -18,6 +18,7 @@ import { noSigner } from '../../lib/fakes/no-signer.ts';
 import type { RaftWatch } from '../checks/raft-watch.ts';
 import { SimConsensus } from './consensus.ts';
 import { ProcessClock, type Incarnation } from './incarnation.ts';
+import type { NodeWarnings } from './node-warnings.ts';
 import type { Machine } from './machine.ts';
 import type { SimOptions } from '../runner/options.ts';
 import type { PeerMember, PeerNetwork } from '../network/peer-network.ts';
@@ -46,6 +47,7 @@ export interface SimManagerParts extends ManagerLaunch {
    * incarnation.
    */
   readonly raftWatch: (incarnation: number) => RaftWatch;
+  readonly nodeWarnings: NodeWarnings | undefined;
   readonly planted: PlantedParts;
   readonly led: (leadership: Leadership) => void;
   /** Called when the manager role begins to shut down. */
@@ -201,6 +203,7 @@ function newManager(
     loopOptions: { fixedBudgetRows: options.budgetRows },
     failed,
     impairment: parts.impairment,
+    ...parts.nodeWarnings?.managerParts,
     ...parts.planted.managerParts,
   });
 }

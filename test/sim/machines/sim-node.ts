@@ -12,6 +12,7 @@ import { Incarnation } from './incarnation.ts';
 import { simImages } from './images.ts';
 import { NodeLink } from '../network/links.ts';
 import type { Machine } from './machine.ts';
+import { NodeSpace } from './node-space.ts';
 import type { SimOptions } from '../runner/options.ts';
 import type { SimClock } from '../runner/sim-clock.ts';
 import { MemoryFiles } from '../../lib/fakes/memory-files.ts';
@@ -44,6 +45,7 @@ export class SimNode implements Machine {
   readonly proxy: VirtualProxyProcess;
   readonly link: NodeLink;
   disk: MemoryDisk;
+  readonly space: NodeSpace;
   readonly files: MemoryFiles = new MemoryFiles();
   readonly volumes: NodeCopies;
   /** True if the node was a manager when its role was last observed. */
@@ -61,6 +63,8 @@ export class SimNode implements Machine {
   isOn = true;
   boots = 0;
   isEngineUp = true;
+  /** True while the engine cannot start. */
+  isEngineBroken = false;
   /**
    * Extra latency added to the upper bound of each disk call on this machine, in virtual
    * milliseconds.
@@ -98,7 +102,8 @@ export class SimNode implements Machine {
       faults: engineFaults(options),
     });
     this.kernel = new FakeKernel({ engine: this.engine, address: this.address });
-    this.volumes = new NodeCopies(this.engine, clock);
+    this.space = new NodeSpace(this.engine);
+    this.volumes = new NodeCopies(this.engine, clock, this.space);
     if (options.composeSteps === 0) parts.hosts.follow(this.engine);
     const diskRandom = this.random.fork('disk');
     const latency = this.random.fork('disk latency');
@@ -110,6 +115,7 @@ export class SimNode implements Machine {
         random: diskRandom,
         clock,
         written,
+        space: this.space,
         latencyMs: (operation) =>
           latency.unit() * (options.diskMs + this.diskSlowMs) +
           (operation.startsWith('sync') ? this.syncMs : 0),
@@ -167,8 +173,13 @@ export class SimNode implements Machine {
 
   restorePower(): void {
     this.isOn = true;
-    this.isEngineUp = true;
     this.#network.startHost(this.name);
+    this.startEngine();
+  }
+
+  startEngine(): void {
+    if (!this.isOn || this.isEngineUp || this.isEngineBroken) return;
+    this.isEngineUp = true;
     this.engine.start();
   }
 }

@@ -16,6 +16,15 @@ export const threadFaults = ['consensusStall', 'consensusLate'] as const;
 /** Faults of slow machines. Only runs with a Compose user have them. */
 export const slowFaults = ['hostPause', 'starved', 'slowSyncs', 'hungDisk', 'hungEngine'] as const;
 
+/** Faults that last until a person repairs them. Only walks have them. */
+export const lastingFaults = [
+  'engineStopped',
+  'startRefused',
+  'unpauseHangs',
+  'imageWithdrawn',
+  'diskFills',
+] as const;
+
 /** The seeds from this one on have a Compose user instead of the other clients. */
 export const firstComposeSeed = 1_000_000_000;
 
@@ -66,6 +75,7 @@ export const faultKinds = [
   ...membershipFaults,
   ...threadFaults,
   ...slowFaults,
+  ...lastingFaults,
 ] as const;
 
 export type FaultKind = (typeof faultKinds)[number];

@@ -10,7 +10,7 @@ import { StoreHistory } from '../checks/store-history.ts';
 import { StopWatch } from '../checks/stop-watch.ts';
 import { sweepStore } from '../checks/sweep.ts';
 import { shipsAnything } from '../compose/shipping.ts';
-import { drawOptions, type SimOptions } from './options.ts';
+import { drawOptions, lastingFaults, type SimOptions } from './options.ts';
 import type { PlantedParts } from '../planted/planted-parts.ts';
 import { drawPlan, keepOnly, type Plan } from '../clients/plan.ts';
 import { convergenceMsDefault, Scenario } from '../scenario.ts';
@@ -87,7 +87,7 @@ export function planOf({ seed, keep, walk }: RunRequest, options: SimOptions): P
 export async function runSeed(request: RunRequest): Promise<RunResult> {
   const options = request.options ?? drawOptions(request.seed);
   const plan = planOf(request, options);
-  const world = newWorld(request, options, plan);
+  const world = newWorld(request, withFaultsOf(plan, options), plan);
   const scenario = new Scenario(world, plan, request.convergenceMs ?? convergenceMsDefault);
   scenarios.set(world, scenario);
   const onRejection = (reason: unknown): void => {
@@ -126,6 +126,14 @@ export async function runSeed(request: RunRequest): Promise<RunResult> {
     plan,
     seen: new Set([...world.seen, ...[...world.trace.messages].map((text) => `log: ${text}`)]),
   };
+}
+
+/** Nodes get some ports only for a fault that needs them, and a stored walk may have faults that its seed lacks. */
+function withFaultsOf({ walk }: Plan, options: SimOptions): SimOptions {
+  const added = lastingFaults.filter((kind) =>
+    walk?.steps.some(({ action }) => action.kind === 'fault' && action.fault.kind === kind),
+  );
+  return { ...options, faults: [...new Set([...options.faults, ...added])] };
 }
 
 function newWorld(request: RunRequest, options: SimOptions, { walk }: Plan): World {

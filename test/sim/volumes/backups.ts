@@ -8,6 +8,7 @@ import type {
   StoredSnapshot,
 } from '../../../worker/volumes/backup/port.ts';
 import type { KeptName, ShadowCopies } from '../../../worker/volumes/backup/shadow-port.ts';
+import { ShadowSpace, spareAt } from '../../../worker/volumes/platform/backup/shadow-space.ts';
 import type { FakeEngine } from '../../lib/fakes/engine/fake-engine.ts';
 import type { Incarnation } from '../machines/incarnation.ts';
 import type { NodeCopies, Staged } from './node-copies.ts';
@@ -114,6 +115,8 @@ export function simShadows(
   { copies, files }: Pick<RepositoryParts, 'copies' | 'files'>,
   delay: () => Promise<void>,
 ): ShadowCopies {
+  const { space } = copies;
+  const claims = new ShadowSpace(space.reader);
   const keyOf = ({ id, name }: KeptName): string => `${id}.${name}`;
   return {
     survey: async ({ name }) => ({
@@ -123,15 +126,24 @@ export function simShadows(
     }),
     open: async ({ name }) => {
       const path = `/shadows/${name}`;
+      const place = { work: path, isClone: false };
+      const lost = new AbortController();
+      const giveUp = (error: unknown): never => {
+        lost.abort(error);
+        space.refused?.('a local copy');
+        throw error;
+      };
+      space.require('a local copy');
       return {
         path,
         isClone: false,
-        lost: new AbortController().signal,
-        reserve: async () => undefined,
+        lost: lost.signal,
+        reserve: (survey, freeShare) => claims.claim({ ...place, freeShare }, survey).catch(giveUp),
         update: delay,
         finish: async () => {
           await delay();
           files.filled.set(path, copies.writesOf(name));
+          await claims.check(place).catch(giveUp);
         },
         keep: async (id) => {
           await delay();
@@ -139,14 +151,19 @@ export function simShadows(
         },
         continues: async () => false,
         remember: async () => undefined,
-        [Symbol.asyncDispose]: async () => void files.filled.delete(path),
+        [Symbol.asyncDispose]: async () => {
+          claims.release(place);
+          files.filled.delete(path);
+        },
       };
     },
     removeLeftovers: async () => undefined,
-    kept: async () =>
-      [...copies.checkpoints.values()].map(({ id, name, writes }) =>
-        newCheckpointCopy({ id, name, isLost: !writes }),
-      ),
+    kept: async () => {
+      const { bytes } = await spareAt({ work: '/shadows', isClone: false }, space.reader);
+      return [...copies.checkpoints.values()].map(({ id, name, writes }) =>
+        newCheckpointCopy({ id, name, isLost: !writes, isDiskLow: bytes < 0 }),
+      );
+    },
     copyKept: async (copy, target) => {
       await delay();
       const writes = copies.checkpoints.get(keyOf(copy))?.writes;
@@ -191,6 +208,7 @@ export class RestoreFiles implements BackupFiles {
   ): Promise<void> {
     const target = `${restore.operationId}/${name}`;
     await fill(target);
+    this.#copies.space.require('a restored copy');
     const writes = this.filled.get(target) ?? [];
     this.#staged.set(name, { ...restore, writes, isSwapped: false, old: undefined });
   }

@@ -1,6 +1,9 @@
 import type { HostVolume, StoredRecord, VolumeHost } from '../../../proto/ports/volume-host.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';
 import type { StagedRestore } from '../../../worker/volumes/backup/port.ts';
+import type { Clock } from '../../../common/ports/clock.ts';
+import type { FakeEngine } from '../../lib/fakes/engine/fake-engine.ts';
+import type { NodeSpace } from '../machines/node-space.ts';
 import { MemoryVolumeHost } from '../../lib/fakes/memory-volume-host.ts';
 
 /** The only file of a simulated volume. It lists the numbers of the writes. */
@@ -31,9 +34,22 @@ export class NodeCopies extends MemoryVolumeHost {
     string,
     { id: string; name: string; writes?: readonly number[] }
   >();
+  /** The files that name the paused containers. */
+  readonly pauseMarkers = new Set<string>();
+  readonly space: NodeSpace;
   readonly #replaced = new Map<string, Map<string, readonly number[]>>();
   readonly #unflushed = new Map<string, ReadonlySet<number>>();
   readonly #leftByMove = new Set<string>();
+
+  constructor(engine: FakeEngine, clock: Clock, space: NodeSpace) {
+    super(engine, clock);
+    this.space = space;
+  }
+
+  override storage(signal: AbortSignal): ReturnType<VolumeHost['storage']> {
+    this.freeBytes = this.space.freeBytes;
+    return super.storage(signal);
+  }
 
   writesOf(name: string): readonly number[] {
     return JSON.parse(this.files(name)?.get(file) ?? '[]') as number[];
@@ -70,6 +86,7 @@ export class NodeCopies extends MemoryVolumeHost {
 
   /** Replaces a copy's content for a move. */
   overwrite(name: string, writes: readonly number[]): void {
+    this.space.require('a copy');
     const [before, after] = [new Set(this.writesOf(name)), new Set(writes)];
     this.store(name, writes);
     this.#unflushed.set(name, after.difference(before).union(this.#unflushedOf(name)));
@@ -110,6 +127,7 @@ export class NodeCopies extends MemoryVolumeHost {
     record: StoredRecord,
     signal: AbortSignal,
   ): Promise<void> {
+    this.space.require('the record of a volume');
     await super.writeRecord(volume, record, signal);
     if (record.state === CopyState.copyLive) this.#leftByMove.delete(volume.name);
     else this.#leftByMove.add(volume.name);

@@ -16,6 +16,8 @@ import {
   type RepositoryParts,
 } from './backups.ts';
 import { SimCopier } from './copier.ts';
+import { enginePauses } from './pauses.ts';
+import type { SimClock } from '../runner/sim-clock.ts';
 
 /** The longest time that restic takes for a tree, in virtual milliseconds. */
 const resticMsMax = 1000;
@@ -23,6 +25,7 @@ const resticMsMax = 1000;
 export interface VolumeParts {
   readonly node: Machine;
   readonly options: SimOptions;
+  readonly clock: SimClock;
   readonly random: Random;
   readonly backupStorage: BackupStorage;
 }
@@ -52,6 +55,7 @@ export function volumeParts(
   const restic = { storage, copies: node.volumes, files, stamp, work };
   return {
     callHandlers: [],
+    ...(options.faults.includes('diskFills') && { imageStore: node.space.imageStore(life) }),
     volumeHost: override(held(override<VolumeHost>(node.volumes, { watch }), life, delay), {
       databases: node.volumes.databases && held(node.volumes.databases, life, () => life.pass()),
     }),
@@ -61,7 +65,9 @@ export function volumeParts(
       checker: ({ location }) => held(simChecker(storage, location), life, delay),
       clearScratch: async () => undefined,
       storageHostOf: async () => '',
-      containers: simContainers(node.engine, life),
+      containers: options.faults.includes('unpauseHangs')
+        ? enginePauses(node, life, parts.clock)
+        : simContainers(node.engine, life),
       shadows: simShadows(restic, delay),
       files: held(files, life, delay),
     },

@@ -27,6 +27,8 @@ export interface FakeContainer {
   status: ContainerStatus;
   /** True while a backup has frozen it. Its status stays `running`. */
   isPaused: boolean;
+  /** Pending while its unpause hangs. Calls that would end it hang too. */
+  stuck?: PromiseWithResolvers<void>;
   pid: number;
   exitCode: number;
   error: string;

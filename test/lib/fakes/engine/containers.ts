@@ -13,6 +13,8 @@ import type { FakeProgram } from './program.ts';
 
 /** First host port that the engine gives to a binding without one. */
 const firstEphemeralPort = 49_153;
+/** The interval of the health checks after a pause. */
+const checkMs = 2000;
 
 /** A notification that a fake container started or stopped, and so gained or lost its addresses. */
 export interface FakeContainerChange {
@@ -75,12 +77,13 @@ export class FakeContainers {
   }
 
   /** Starts a container. On failure, records the error in the container's state and throws. */
-  start(container: FakeContainer, program: FakeProgram): void {
+  start(container: FakeContainer, program: FakeProgram, refusal?: Error): void {
     container.program = program;
     container.starts += 1;
     try {
       this.#attachAll(container);
       container.ports = this.#bindPorts(container);
+      if (refusal !== undefined) throw refusal;
       const failure = program.startError;
       if (failure !== undefined) throw engineFailure(failure.statusCode, failure.message);
     } catch (error) {
@@ -120,6 +123,7 @@ export class FakeContainers {
     container.run.abort(new Error('container is over'));
     container.status = 'exited';
     container.isPaused = false;
+    release(container);
     container.exitCode = exitCode;
     container.oomKilled = isOutOfMemory;
     container.pid = 0;
@@ -149,6 +153,25 @@ export class FakeContainers {
     if (stopMs === 0) this.exit(container, exitCode);
     else if (stopMs !== Infinity)
       this.#after(container, stopMs, () => this.exit(container, exitCode));
+  }
+
+  /** A pause leaves a healthy container's health `unknown` until its next check. */
+  setPaused(container: FakeContainer, isPaused: boolean): void {
+    const { id, status } = container;
+    if (!isPaused && !container.isPaused) throw engineFailure(500, `Container ${id} is not paused`);
+    if (status !== 'running') throw engineFailure(409, `Container ${id} is not running`);
+    if (isPaused && container.isPaused)
+      throw engineFailure(409, `Container ${id} is already paused`);
+    container.isPaused = isPaused;
+    release(container);
+    this.#publish(container, isPaused ? 'pause' : 'unpause');
+    if (!isPaused || container.health !== 'healthy') return;
+    container.health = 'unknown';
+    const check = (): void =>
+      container.isPaused
+        ? this.#after(container, checkMs, check)
+        : this.setHealth(container, 'healthy');
+    check();
   }
 
   publishStop(container: FakeContainer): void {
@@ -286,6 +309,11 @@ export class FakeContainers {
     const attributes = { ...labels, image, name: container.name, ...more };
     this.#options.events.publish('container', action, container.id, attributes);
   }
+}
+
+function release(container: FakeContainer): void {
+  container.stuck?.resolve();
+  container.stuck = undefined;
 }
 
 function hasHealthcheck(container: FakeContainer): boolean {

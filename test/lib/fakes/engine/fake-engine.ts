@@ -24,12 +24,13 @@ import type {
   PullProgress,
   RemoveContainerOptions,
 } from '../../../../common/ports/engine-api.ts';
+import type { StoredImage } from '../../../../common/ports/image-store.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import type { Random } from '../../../../common/pure/random.ts';
 import { containerDetails, type FakeContainer } from './container.ts';
 import { FakeContainers, type FakeContainerChange } from './containers.ts';
 import { EventBus, hasLabels } from './event-bus.ts';
-import { engineFailure } from './failure.ts';
+import { engineFailure, unreachable } from './failure.ts';
 import { Gate, type FakeFaults } from './gate.ts';
 import { FakeNetworks, type FakeNetwork } from './networks.ts';
 import { familiarReference, type FakeImage, type FakeProgram } from './program.ts';
@@ -48,10 +49,20 @@ export interface FakeEngineOptions {
   readonly memoryBytes?: number;
 }
 
+/** Returns the error with which the engine refuses a call about a container or an image. `store` is the end of a pull, build or load. */
+export type EngineVeto = (
+  call: 'create' | 'start' | 'lookup' | 'pull' | 'store',
+  subject: string,
+) => Error | undefined;
+
+const stuckPollMs = 1000;
+
 interface HeldImage {
   readonly image: FakeImage;
   readonly id: string;
   isLocal: boolean;
+  /** It was only pulled by its digest. */
+  isUntagged?: boolean;
 }
 
 /**
@@ -65,6 +76,7 @@ interface HeldImage {
 export class FakeEngine implements EngineApi {
   /** Without it, the engine serves no `/volumes`. */
   volumes: FakeVolumes | undefined;
+  readonly vetoes = new Set<EngineVeto>();
   readonly #clock: Clock;
   readonly #options: FakeEngineOptions;
   readonly #events: EventBus;
@@ -79,6 +91,7 @@ export class FakeEngine implements EngineApi {
    * default network.
    */
   #restartedAtMs = 0;
+  #unpauseHung: (() => void) | undefined;
   /** The error that every image pull fails with; undefined while the registry works. */
   #registryFailure: { readonly statusCode: number; readonly message: string } | undefined;
 
@@ -111,8 +124,39 @@ export class FakeEngine implements EngineApi {
 
   /** Deletes the engine's local copy of an image. A pull can fetch it again. */
   dropImage(reference: string): void {
-    const held = this.#images.get(familiarReference(reference));
+    const held = this.#localImage(reference);
     if (held !== undefined) held.isLocal = false;
+  }
+
+  localImages(): readonly StoredImage[] {
+    return [...this.#images.values()]
+      .filter(({ isLocal }) => isLocal)
+      .map(({ id, image, isUntagged }) => ({
+        id,
+        names: [...(isUntagged ? [] : [image.reference]), ...(image.repoDigests ?? [])],
+      }));
+  }
+
+  imageId(reference: string): string | undefined {
+    return this.#localImage(reference)?.id;
+  }
+
+  refusal(...call: Parameters<EngineVeto>): Error | undefined {
+    return this.vetoes
+      .values()
+      .map((veto) => veto(...call))
+      .find(Boolean);
+  }
+
+  /** Makes each unpause call `hung` and hang, until the returned function completes them. Undefined if they hang already. */
+  hangUnpauses(hung: () => void): (() => void) | undefined {
+    if (this.#unpauseHung !== undefined) return undefined;
+    this.#unpauseHung = hung;
+    return () => {
+      this.#unpauseHung = undefined;
+      for (const container of this.#containers.all())
+        if (container.stuck) this.#containers.setPaused(container, false);
+    };
   }
 
   /** Makes every later image pull fail with `failure`. Pass undefined to make pulls work again. */
@@ -262,6 +306,7 @@ export class FakeEngine implements EngineApi {
     return await this.#work('create', signal, () => {
       const held = this.#localImage(body.Image);
       if (held === undefined) throw engineFailure(404, `No such image: ${body.Image}`);
+      this.requireAllowed('create', name);
       const container = this.#containers.create(name, withImageHealth(body, held));
       container.imageVolumes = held.image.volumes ?? [];
       return { Id: container.id, Warnings: [] };
@@ -288,12 +333,28 @@ export class FakeEngine implements EngineApi {
     await this.#work('start', signal, () => {
       const found = this.#containers.find(container);
       if (found.status === 'running') return;
-      this.#containers.start(found, this.#programOf(found));
+      this.#containers.start(found, this.#programOf(found), this.refusal('start', found.id));
     });
   }
 
+  async setPaused(
+    container: string,
+    isPaused: boolean,
+    limitMs: number,
+    signal: AbortSignal,
+  ): Promise<void> {
+    await this.#gate.pass(isPaused ? 'pause' : 'unpause', limitMs, signal, () => {
+      const found = this.#containers.find(container);
+      if (isPaused || !found.isPaused || this.#unpauseHung === undefined)
+        return this.#containers.setPaused(found, isPaused);
+      if (!found.stuck) this.#unpauseHung();
+      found.stuck ??= Promise.withResolvers();
+    });
+    await this.#whileStuck(container, limitMs, signal);
+  }
+
   async stopContainer(container: string, graceSeconds: number, signal: AbortSignal): Promise<void> {
-    const found = await this.#work('stop', signal, () => {
+    const found = await this.#end('stop', container, signal, () => {
       const target = this.#containers.find(container);
       if (target.status !== 'running') return undefined;
       if (graceSeconds > 0) {
@@ -308,7 +369,7 @@ export class FakeEngine implements EngineApi {
   }
 
   async killContainer(container: string, signalName: string, signal: AbortSignal): Promise<void> {
-    await this.#work('kill', signal, () => {
+    await this.#end('kill', container, signal, () => {
       const found = this.#containers.find(container);
       if (found.status !== 'running') {
         const text = `Container ${found.id} is not running`;
@@ -323,7 +384,7 @@ export class FakeEngine implements EngineApi {
     options: RemoveContainerOptions,
     signal: AbortSignal,
   ): Promise<void> {
-    await this.#work('remove', signal, () => {
+    await this.#end('remove', container, signal, () => {
       this.#containers.remove(this.#containers.find(container), options.force);
     });
   }
@@ -388,6 +449,8 @@ export class FakeEngine implements EngineApi {
     const pullMs = held.image.pullMs ?? 0;
     if (pullMs > 0) await this.#clock.sleep(pullMs, signal);
     await this.#gate.pass('pull', enginePullSilenceMs, signal, () => {
+      if (!held.isLocal) this.requireAllowed('store', familiar);
+      held.isUntagged = familiar.includes('@') && (!held.isLocal || held.isUntagged);
       held.isLocal = true;
       this.#events.publish('image', 'pull', familiar, { name: familiar });
     });
@@ -476,6 +539,31 @@ export class FakeEngine implements EngineApi {
     return await this.#gate.pass(name, limits.engineWorkMs, signal, action);
   }
 
+  /** A call that ends a container. */
+  #end<T>(name: string, container: string, signal: AbortSignal, action: () => T): Promise<T> {
+    const work = (): Promise<T> => this.#work(name, signal, action);
+    if (!this.#isStuck(container)) return work();
+    return this.#whileStuck(container, limits.engineWorkMs, signal).then(work);
+  }
+
+  #isStuck(container: string): boolean {
+    if (this.#unpauseHung === undefined) return false;
+    return this.containers().some((one) => one.stuck && [one.id, one.name].includes(container));
+  }
+
+  async #whileStuck(container: string, limitMs: number, signal: AbortSignal): Promise<void> {
+    for (let waitedMs = 0; this.#isStuck(container); waitedMs += stuckPollMs) {
+      if (waitedMs >= limitMs) throw unreachable('the engine does not answer');
+      await this.#clock.sleep(stuckPollMs, signal);
+      this.#gate.checkOpen();
+    }
+  }
+
+  requireAllowed(...call: Parameters<EngineVeto>): void {
+    const refusal = this.refusal(...call);
+    if (refusal !== undefined) throw refusal;
+  }
+
   /** Finds an image by its tag, or by one of its `repoDigests`. */
   #image(reference: string): HeldImage | undefined {
     const familiar = familiarReference(reference);
@@ -499,6 +587,7 @@ export class FakeEngine implements EngineApi {
       const text = `pull access denied for ${name}, repository does not exist or may require 'docker login'`;
       throw engineFailure(404, `${text}: denied: requested access to the resource is denied`);
     }
+    this.requireAllowed('pull', familiar);
     const failure = held.image.pullError;
     if (failure !== undefined) throw engineFailure(failure.statusCode, failure.message);
     return held;

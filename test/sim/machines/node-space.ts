@@ -1,0 +1,94 @@
+import type { ImageStore } from '../../../common/ports/image-store.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import type { SpaceReader } from '../../../worker/volumes/platform/backup/shadow-space.ts';
+import { engineFailure } from '../../lib/fakes/engine/failure.ts';
+import type { FakeEngine } from '../../lib/fakes/engine/fake-engine.ts';
+import type { Incarnation } from './incarnation.ts';
+
+/** How full a disk is before its first image. */
+export const usualPercent = 70;
+const diskBytes = 40e9;
+const imageBytes = 100e6;
+const directory = '/var/lib/docker';
+
+/** The space on a machine's one file system. Only images and the `diskFills` fault take a part that counts. */
+export class NodeSpace {
+  /** Set during that fault. Called with each thing for which the disk was too full. */
+  refused: ((what: string) => void) | undefined;
+  readonly reader: SpaceReader = {
+    stat: async () => ({ dev: 1 }),
+    statfs: async () => {
+      const free = this.freeBytes;
+      return { bsize: 1, blocks: diskBytes, bfree: free, bavail: free, files: 0, ffree: 0 };
+    },
+  };
+  readonly #engine: FakeEngine;
+  #filledBytes = 0;
+
+  constructor(engine: FakeEngine) {
+    this.#engine = engine;
+    engine.vetoes.add((call) =>
+      (call === 'store' && !this.fits('an image', imageBytes)) ||
+      (call === 'create' && !this.fits('a container'))
+        ? engineFailure(500, `write ${directory}/overlay2: no space left on device`)
+        : undefined,
+    );
+  }
+
+  get freeBytes(): number {
+    const addedBytes = this.#filledBytes + this.#engine.localImages().length * imageBytes;
+    return Math.max(0, freeAt(usualPercent) - addedBytes);
+  }
+
+  get usedBytes(): number {
+    return diskBytes - this.freeBytes;
+  }
+
+  get usedPercent(): number {
+    return (100 * this.usedBytes) / diskBytes;
+  }
+
+  /** Adds files that Shoal cannot remove. */
+  fillTo(percent: number): void {
+    this.#filledBytes += Math.max(0, this.freeBytes - freeAt(percent));
+  }
+
+  clear(): void {
+    this.#filledBytes = 0;
+  }
+
+  fits(what: string, bytes = 1): boolean {
+    if (this.#filledBytes === 0 || bytes <= this.freeBytes) return true;
+    this.refused?.(what);
+    return false;
+  }
+
+  /** @throws ShoalError `diskFull` if nothing is free */
+  require(what: string): void {
+    if (!this.fits(what))
+      throw new ShoalError('diskFull', `cannot write ${what}: no space left on device`);
+  }
+
+  /** The port through which one daemon removes unused images. */
+  imageStore(life: Incarnation): ImageStore {
+    const engine = this.#engine;
+    const call = <T>(signal: AbortSignal, action: () => T): Promise<T> =>
+      life.hold(engine.info(signal).then(action));
+    const used = () => engine.containers().flatMap(({ body }) => engine.imageId(body.Image) ?? []);
+    return {
+      disk: async () => ({ directory, usedPercent: this.usedPercent, bytes: diskBytes }),
+      list: (signal) => call(signal, () => engine.localImages()),
+      idsOfContainers: (signal) => call(signal, used),
+      remove: (reference, signal) =>
+        call(signal, () => {
+          if (used().includes(engine.imageId(reference)))
+            throw engineFailure(409, `unable to remove ${reference}: a container is using it`);
+          engine.dropImage(reference);
+        }),
+    };
+  }
+}
+
+function freeAt(percent: number): number {
+  return Math.round((diskBytes * (100 - percent)) / 100);
+}
