@@ -9,7 +9,7 @@ import type { Log } from '../../../common/ports/log.ts';
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { humanBytes } from '../../../common/pure/byte-size.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { ErrorCode, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag, digestOf, keeperTag } from '../../../common/pure/image-reference.ts';
 import type { Random } from '../../../common/pure/random.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
@@ -29,6 +29,7 @@ import {
   configDigest,
   untaggedArchive,
 } from '../../../common/run/image-archive/untagged-archive.ts';
+import { deadlines } from '../../deadlines.ts';
 
 /** Holders that a node tries for one image. */
 const maxImageSources = 8;
@@ -231,9 +232,21 @@ export class PushedImages {
     return untaggedArchive(reader, { held, identity });
   }
 
+  /** Repeats a transfer that breaks, as when a holder's daemon or engine restarts. */
   async #fetch(image: string, signal: AbortSignal): Promise<string> {
     await this.report(digestOf(image), signal);
-    return await this.#tryHolders(image, (transfer) => this.#load(transfer, signal), signal);
+    const { clock } = this.#parts;
+    let endMs: number | undefined;
+    for (let pauseMs = 1000; ; pauseMs *= 2) {
+      try {
+        return await this.#tryHolders(image, (transfer) => this.#load(transfer, signal), signal);
+      } catch (error) {
+        endMs ??= clock.nowMs() + deadlines.imageResendMs;
+        const isTransient = isShoalError(error) && error.fields['isTransient'] === true;
+        if (!isTransient || clock.nowMs() >= endMs) throw error;
+      }
+      await clock.sleep(pauseMs, signal);
+    }
   }
 
   async #tryHolders<Result>(
@@ -243,6 +256,7 @@ export class PushedImages {
   ): Promise<Result> {
     const { holders, sizeBytes } = await this.#lookUp(image, signal);
     const reasons: string[] = [];
+    let isTransient = false;
     // A random order spreads the load over the holders.
     const sources = holders
       .map((holder) => ({ holder, rank: holder.down ? 2 ** 32 : this.#parts.random.u32() }))
@@ -255,13 +269,14 @@ export class PushedImages {
       } catch (error) {
         signal.throwIfAborted();
         if (!isShoalError(error)) throw error;
-        if (error.code === 'diskFull') throw error;
+        if (error.code === 'diskFull' || error.code === 'engineUnavailable') throw error;
         if (isDiskFull(error)) throw diskFull(image, error);
+        isTransient ||= !holder.down && ErrorCode[error.code].retry !== 'never';
         reasons.push(`${holder.hostname}: ${error.message}`);
       }
     }
     if (reasons.length === 0) throw unobtainable(image, 'no node has a copy; push it again');
-    throw unobtainable(image, `no node can send it (${reasons.join('; ')})`);
+    throw unobtainable(image, `no node can send it (${reasons.join('; ')})`, isTransient);
   }
 
   async #lookUp(image: string, signal: AbortSignal): Promise<FindImageResponse> {
@@ -358,6 +373,7 @@ function diskFull(image: string, { message }: ShoalError): ShoalError {
   return unobtainable(image, `the disk of this node is full: ${message}`);
 }
 
-function unobtainable(image: string, reason: string): ShoalError {
-  return new ShoalError('notFound', `No such image: ${canonicalTag(image)}: ${reason}`);
+function unobtainable(image: string, reason: string, isTransient = false): ShoalError {
+  const fields = { isTransient };
+  return new ShoalError('notFound', `No such image: ${canonicalTag(image)}: ${reason}`, { fields });
 }

@@ -7,7 +7,6 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 
-import { NodeClock } from '../../../../../common/platform/clock.ts';
 import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { seededRandom } from '../../../../../common/pure/random.ts';
 import { imageServer } from '../../../../../worker/executor/pushed/image-server.ts';
@@ -223,16 +222,17 @@ function node(sources, sendMissing?) {
   };
   const cluster = () => ({ manager: () => ({ unary }), openStream });
   const random = { ...seededRandom(1), u32: () => 0 };
+  let nowMs = 0;
   const server = imageServer({
     engine,
     cluster,
-    clock: new NodeClock(),
+    clock: { nowMs: () => nowMs, sleep: async (durationMs) => void (nowMs += durationMs) },
     random,
     log: new KeptLog(),
   });
   const ensure = (progress = () => undefined) =>
     server.images.ensure(`app:1@${id}`, progress, signal);
-  return { held, reports, opened, server, ensure };
+  return { engine, held, reports, opened, server, ensure };
 }
 
 describe('a node that needs a pushed image', () => {
@@ -247,6 +247,18 @@ describe('a node that needs a pushed image', () => {
     expect(lines).toContain('fetching app:1 from n2: 0B of 2.93KiB');
     expect([...rig.held]).toEqual([[id, [keeperTag(id)]]]);
     expect(rig.reports.at(-1)).toBe(true);
+  });
+
+  test('asks the only holder again after a broken transfer', async () => {
+    const reads = [dying(), dying(), pieces(tar(files()))];
+    const rig = node({ n1: () => reads[rig.opened.length - 1]() });
+    expect(await rig.ensure()).toBe(id);
+  });
+
+  test('blames no holder while its own engine is down', async () => {
+    const rig = node({ n1: pieces(tar(files())) });
+    rig.engine.load = () => Promise.reject(new ShoalError('engineUnavailable', 'no engine'));
+    await expect(rig.ensure()).rejects.toMatchObject({ code: 'engineUnavailable' });
   });
 
   test('asks for the whole archive if its engine refuses one without the layers that it has', async () => {
