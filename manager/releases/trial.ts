@@ -1,9 +1,9 @@
 // The scheduling trial of a plan. It packs the tasks greedily, and the scheduler may choose other nodes.
 import { asId } from '../../common/pure/ids.ts';
 import { shellQuote } from '../../common/pure/shell-quote.ts';
-import type { ServiceSpec } from '../../proto/gen/specs.ts';
+import { NodeAvailability, type ServiceSpec } from '../../proto/gen/specs.ts';
 import { adoptionOf } from '../volumes/rules/adoption.ts';
-import { isReporting, nodeName } from '../volumes/rules/copies.ts';
+import { isReporting, nodeName, nodeRef } from '../volumes/rules/copies.ts';
 import {
   isBound,
   needsHome,
@@ -123,7 +123,7 @@ export function trySchedule(
         sharesNodeWith: members.map((other) => other.name).filter((other) => other !== name),
         error:
           (isChanged ? error : undefined) ??
-          (why && misfitText(why, holder, view.node(asId(groupNodeId ?? '')))),
+          (why && misfitText(view, why, holder, view.node(asId(groupNodeId ?? '')))),
         warnings: name === members[0]?.name ? [...warnings, ...move] : [],
       });
     }
@@ -132,10 +132,13 @@ export function trySchedule(
 }
 
 function misfitText(
+  view: StoreView,
   why: string,
   holder: NodeRow | undefined,
   ofGroup: NodeRow | undefined,
 ): string {
+  if (holder?.spec.availability === NodeAvailability.drain)
+    return `its data is still on ${nodeName(holder)}, which is drained: try again after "shoal node drain --wait ${nodeRef(view, holder)}", or make the node active`;
   if (holder) return `its data is on ${nodeName(holder)}, where it does not fit: ${why}`;
   return ofGroup
     ? `it does not fit on ${nodeName(ofGroup)} with its placement group: ${why}; if it works apart, ${optOutText}`

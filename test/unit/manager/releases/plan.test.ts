@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { NodeAvailability } from '../../../../proto/gen/specs.ts';
 import { context, spec } from '../../../lib/manager/control-rig.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
@@ -156,6 +157,11 @@ describe('a plan', () => {
       expect.stringMatching(/^files: its data is on n1, where it does not fit/),
     ]);
     expect(lines(Warnings)).toContain('db: its constraints exclude n1, so its data is moved');
+    rig.nodeSpec('n1', { availability: NodeAvailability.drain });
+    const [{ db }, rest] = project('n1');
+    expect(lines((await rig.plan({ db: { ...db, image: 'db:2' } }, rest)).Errors)).toEqual([
+      expect.stringMatching(/^db: its data is still on n1, .* "shoal node drain --wait n1"/),
+    ]);
   });
 
   it('asks before it replaces a service or creates something external', async () => {
