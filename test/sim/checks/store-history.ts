@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import type { Manager } from '../../../manager/manager.ts';
 import type { StoreEvent } from '../../../manager/store/events.ts';
 import type { ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
+import { tables } from '../../../manager/store/tables.ts';
 import { lastStepMap } from '../../../manager/store/time/step-plan.ts';
 import type { StoreView } from '../../../manager/store/view.ts';
 import type { TimeRecord } from '../../../proto/gen/changeset.ts';
@@ -213,25 +214,9 @@ class Follower {
   /** Rebuilds the checker's copy of the rows from the store's current state, after a snapshot. */
   #restart(view: StoreView): void {
     this.#rows.clear();
-    const add = (table: Table, rows: Iterable<{ readonly id: string }>): void => {
-      for (const row of rows) this.#rows.set(`${table}/${row.id}`, row);
-    };
-    const cluster = view.cluster();
-    const authority = view.authority();
-    if (cluster !== undefined) this.#rows.set(`${Table.clusters}/${cluster.id}`, cluster);
-    if (authority !== undefined) this.#rows.set(`${Table.authorities}/${authority.id}`, authority);
-    add(Table.nodes, view.nodes());
-    add(Table.networks, view.networks());
-    add(Table.services, view.services());
-    add(Table.tasks, view.tasks());
-    add(Table.secrets, view.secrets());
-    add(Table.configs, view.configs());
-    add(Table.attachments, view.attachments());
-    for (const table of [Table.volumes, Table.stacks, Table.releaseParts, Table.slots])
-      add(table, view.rows(table));
-    add(Table.backupRepositories, view.rows(Table.backupRepositories));
-    add(Table.variableSets, view.rows(Table.variableSets));
-    add(Table.imagePins, view.rows(Table.imagePins));
+    for (const { table } of tables)
+      for (const row of table === Table.tasks ? view.tasks() : view.rows(table))
+        this.#rows.set(`${table}/${row.id}`, row);
     this.#parts.restarted(view.revision);
     this.#resumed.replaced(view.revision);
   }
