@@ -106,28 +106,40 @@ async function differsFromShipped(root: string, signal: AbortSignal): Promise<bo
   return timed > timedFilesMax ? undefined : isEdited;
 }
 
-/** Visits the entries breadth first. It enters no directory whose path matches `skipped`. */
+/**
+ * Visits the entries breadth first. It enters no directory whose path matches `skipped`.
+ *
+ * Each directory divides its share of the search among its subdirectories. One with a large share is entered even beyond
+ * `limits.directories`, so that a wide tree of uploads cannot hide a database beside it. That adds at most twice the limit on each level.
+ * A directory may also use its share of `limits.sharedEntries`, if that is more than `limits.entries`.
+ */
 export async function* walk(
   root: string,
-  limits: typeof databaseSearch,
+  limits: typeof databaseSearch & { readonly sharedEntries?: number },
   signal: AbortSignal,
   skipped?: RegExp,
 ): AsyncGenerator<Entry> {
-  const queue: (readonly string[])[] = [[]];
-  for (const parents of queue) {
+  const queue = [{ parents: [] as readonly string[], share: 1 }];
+  for (const { parents, share } of queue) {
     signal.throwIfAborted();
     await using directory = await openBeneath(`${root}/`, parents);
     if (directory === undefined) continue;
-    let count = 0;
-    for await (const dirent of await opendir(pathIn(directory))) {
-      const names = [...parents, dirent.name];
-      yield { path: names.join('/'), place: pathIn(directory, dirent.name), dirent };
-      const isEntered = dirent.isDirectory() && skipped?.test(names.join('/')) !== true;
-      if (isEntered && names.length < limits.depth && queue.length < limits.directories)
-        queue.push(names);
-      count += 1;
-      if (count >= limits.entries) break;
+    let left = Math.max(limits.entries, share * (limits.sharedEntries ?? 0));
+    const below: string[] = [];
+    for await (const dirent of await opendir(pathIn(directory), { bufferSize: 256 })) {
+      signal.throwIfAborted();
+      const path = [...parents, dirent.name].join('/');
+      yield { path, place: pathIn(directory, dirent.name), dirent };
+      const isEntered = dirent.isDirectory() && skipped?.test(path) !== true;
+      if (isEntered && parents.length + 1 < limits.depth && below.length <= 2 * limits.directories)
+        below.push(dirent.name);
+      left -= 1;
+      if (left <= 0) break;
     }
+    const each = share / below.length;
+    for (const name of below)
+      if (queue.length < limits.directories || each * 2 * limits.directories >= 1)
+        queue.push({ parents: [...parents, name], share: each });
   }
 }
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { updateCopy } from '../../../../worker/volumes/platform/trees/writable-copy.ts';
-import { readContents } from '../../../../worker/volumes/platform/volume-contents.ts';
+import { readContents, walk } from '../../../../worker/volumes/platform/volume-contents.ts';
 
 const { signal } = new AbortController();
 
@@ -28,6 +28,28 @@ test.each([
   fs.symlinkSync(own.root, join(linking.root, 'link'));
   expect(await own.read()).toMatchObject({ database, databaseFile: database && path });
   expect((await linking.read()).database).toBe('');
+});
+
+test('finds a database below a directory that lies beside many of uploads', async () => {
+  const [one, other] = [volume(), volume()];
+  // The order of a listing depends on the file system.
+  for (const [{ root, write, read }, uploads, data] of [
+    [one, 'a', 'b'],
+    [other, 'b', 'a'],
+  ]) {
+    for (const name of ['a', 'b']) fs.mkdirSync(join(root, name));
+    for (let index = 0; index < 60; index += 1) write(`${uploads}/${index}/photo`, '');
+    write(`${data}/db/app.sqlite`, 'rows');
+    expect((await read()).database).toBe('SQLite');
+  }
+});
+
+test('a walk divides its shared entries among the directories', async () => {
+  const { root, write } = volume();
+  for (let index = 0; index < 30; index += 1)
+    for (const name of ['a', 'b']) write(`${name}/${index}`, '');
+  const limits = { depth: 2, directories: 4, entries: 5, sharedEntries: 40 };
+  expect(await Array.fromAsync(walk(root, limits, signal))).toHaveLength(2 + 20 + 20);
 });
 
 test.each(['logo', '2026/12/27/upload'])('sees that a container has written %s', async (path) => {

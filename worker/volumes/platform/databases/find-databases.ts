@@ -9,7 +9,8 @@ import { databaseOfEntry, walk } from '../volume-contents.ts';
 
 /** A server is among a container's first processes, and takes its lock early. */
 const searched = { processes: 12, descriptors: 100 };
-const layerSearch = { depth: 6, directories: 64, entries: 256 };
+/** A database that is missed here is lost with its container, so the search also reads large directories. */
+const layerSearch = { depth: 6, directories: 64, entries: 256, sharedEntries: 1_000_000 };
 /** Directories whose files nobody expects to last. */
 const scratch = /(?:^|\/)(?:tmp|\.?cache|node_modules|\.pki|rpm|dnf|yum)$|^run$/;
 
