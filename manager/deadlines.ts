@@ -16,8 +16,8 @@ export const deadlines = {
   impairedStartMs: 10_000,
   /** The replacement of a drained task runs. The old task then stops, unless it is a last serving replica that another node could take. */
   drainReplacementMs: 60_000,
-  /** The replacement in a rebalance runs. It is then stopped, and the old task stays. */
-  rebalanceStartMs: 300_000,
+  /** The replacement in a rebalance advances in its start. It is then stopped, and the old task stays. */
+  rebalanceStallMs: 300_000,
   /** The scheduler confirms the node that a rebalance chose. The replacement is then given up. */
   chosenNodeMs: 10_000,
   /** An old task stops, counted from the start of the restart delay; a grace period adds time. Its replacement then starts, unless a volume holds it. */
@@ -47,15 +47,13 @@ export const deadlines = {
 
   /** A request that changes a stack advances. The leader then takes its lock away, and the request fails. */
   stackLockMs: 90_000,
-  /** Another task of a removed stack stops. The removal then keeps the volumes that are still in use. */
-  stackStopMs: 35_000,
   /** A stack's removal takes its next step. It then fails, and can be repeated. */
   removalStallMs: 55_000,
   /** A node says whether it has an image that no registry offers. It then counts as lacking the image. */
   imageSearchMs: 5000,
   /** A node or a registry says which digest an image has. The image then stays unpinned until the next attempt. */
   imagePinMs: 30_000,
-  /** A majority of the managers stores an uploaded file tree. The upload then fails. Less than `limits.clientAnswerMs`. */
+  /** A majority of the managers stores an uploaded file tree; its size adds time. The upload then fails. */
   treeCopiesMs: 45_000,
   /** A node reads an image that is to be pushed. The push then fails. */
   imageReadMs: 600_000,
@@ -70,8 +68,8 @@ export const deadlines = {
 
   /** A node lists and measures its volumes. A list then names the node as silent, and a command that needs its copy fails. */
   volumeInspectMs: 8000,
-  /** A node removes a volume. The removal then fails. With `volumeInspectMs` it is less than `limits.clientAnswerMs`. */
-  volumeRemoveMs: 45_000,
+  /** A node checks and deletes every file of a volume. The removal then fails, as it does at once if the node's session ends. */
+  volumeRemoveMs: 3_600_000,
   /** The stopping tasks of a volume end. An export then treats the volume as in use. */
   exportStopMs: 25_000,
   /** The destination of a move pulls an image. The move then begins without it. */

@@ -209,7 +209,7 @@ export const limits = {
   engineCallConnections: 64,
   /** Timeout for an engine ping and for opening the engine's event stream. */
   enginePingMs: 5000,
-  /** Timeout of an engine request that creates, starts or removes. A stop adds its grace period. */
+  /** Timeout of an engine request that starts or removes. A stop adds its grace period. */
   engineWorkMs: 180_000,
   /** Timeout for mounting the tmpfs of a task's secrets. The task then fails. */
   tmpfsMountMs: 10_000,

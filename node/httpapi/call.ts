@@ -32,6 +32,7 @@ export interface Route {
   readonly handle: RouteHandler;
   /**
    * Time limit until the response starts, in milliseconds. Undefined: as long as the client waits.
+   * With any number, `Infinity` included, interim responses keep Shoal's CLI waiting.
    */
   readonly deadlineMs: number | undefined;
 }

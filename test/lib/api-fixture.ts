@@ -79,6 +79,7 @@ export interface AskOptions {
   readonly raw?: string | Uint8Array;
   readonly headers?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal;
+  readonly keepWaiting?: () => void;
   readonly role?: Caller['role'];
   readonly scope?: Caller['scope'];
 }
@@ -138,6 +139,7 @@ export class ApiFixture {
       ...requestTarget(target),
       headers,
       body: (bytesMax: number) => Promise.resolve(body.length > bytesMax ? undefined : body),
+      keepWaiting: options.keepWaiting,
       signal: options.signal ?? new AbortController().signal,
     };
     return await this.handler(request, {

@@ -66,6 +66,8 @@ import { removeOrWait } from './container-removal.ts';
 
 /** Idle timeout of a container log that is read without `follow`. */
 const engineLogSilenceMs = 60_000;
+/** To create a container, the engine may unpack its image and copy the image's files into new volumes. It reports no progress. */
+const engineCreateMs = 900_000;
 
 /**
  * Client for the Docker Engine on a unix socket. It renegotiates the API version after each lost
@@ -122,7 +124,14 @@ export class EngineClient implements EngineApi, AsyncDisposable {
     refuseNewerFields(body, version);
     const sent = withShortMounts(body, version);
     const path = `/containers/create?name=${encodeURIComponent(name)}`;
-    return readContainerCreated(await this.#work('POST', path, signal, sent));
+    const call: EngineCall = {
+      method: 'POST',
+      path,
+      body: sent,
+      pool: 'wait',
+      limitMs: engineCreateMs,
+    };
+    return readContainerCreated(await this.#request(call, signal));
   }
 
   async inspectContainer(container: string, signal: AbortSignal): Promise<ContainerDetails> {

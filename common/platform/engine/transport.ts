@@ -7,7 +7,7 @@ import type { ActivationGuard } from './activation-guard.ts';
 import { ConnectionPool } from './connection-pool.ts';
 import { member, parseEngineJson } from './parse.ts';
 
-/** Engine connections for long requests: container stops and image pulls. */
+/** Engine connections for long requests: container creations and stops, and image pulls. */
 const maxEngineWaitConnections = 256;
 /** Engine connections for event streams and pings, which must not queue behind other requests. */
 const maxEngineStreamConnections = 16;

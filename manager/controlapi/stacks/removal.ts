@@ -32,11 +32,14 @@ import { isExpired } from '../../releases/previews.ts';
 import { deadlines } from '../../deadlines.ts';
 import { isDown } from '../../store/node-status.ts';
 import { withStallLimit } from '../../../common/run/deadline.ts';
+import { TaskGroup } from '../../../common/run/task-group.ts';
+import { stopMsMax } from '../../orchestrator/restart/plan-restart.ts';
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { currentData } from '../../releases/data-record.ts';
 import { dataPhaseOf } from '../../specs/data-hold.ts';
 
 const taskPollMs = 100;
+const renewalMs = 10_000;
 /** Marks a removal's lock, which a resumed removal takes over instead of waiting for it to expire. */
 const lockPrefix = 'rm-';
 
@@ -122,7 +125,7 @@ export async function removeStack(
       await lock.write((_, row) => stagingChange([putReleases(row, {})]));
       const reason = whyKept(view, { stack, resumed }, name);
       if (reason !== undefined) Warnings.push(`the volume ${name} stays: ${reason}`);
-      else if (await remove(`the volume ${name}`, removeVolume(parts, caller, name)))
+      else if (await remove(`the volume ${name}`, removeVolume(parts, caller, lock, name)))
         RemovedVolumes.push(name);
     }
     const KeptVolumes = existing.filter((name) => !RemovedVolumes.includes(name));
@@ -226,7 +229,11 @@ async function awaitTasks(
   } = parts;
   const progress = (): number => countStoppingTasks(view, stack);
   if (progress() === 0) return;
-  const limit = { clock, durationMs: deadlines.stackStopMs, signal, progress };
+  const durationMs = tasksOfRemoved(view, stack).reduce(
+    (most, task) => Math.max(most, stopMsMax(task)),
+    0,
+  );
+  const limit = { clock, durationMs, signal, progress };
   await withStallLimit(limit, async (stalled) => {
     while (progress() > 0 && !stalled.aborted) {
       await lock.renew();
@@ -235,13 +242,28 @@ async function awaitTasks(
   });
 }
 
+/** Keeps the lock and the request alive until `signal` aborts. */
+async function keepRenewing(clock: Clock, lock: StackLock, signal: AbortSignal): Promise<void> {
+  for (;;) {
+    await clock.sleep(renewalMs, signal);
+    // The next write reports a lost lock.
+    await lock.renew().catch((error: unknown) => {
+      if (!isShoalError(error)) throw error;
+    });
+  }
+}
+
 /** A volume without a home has independent copies, which are removed one by one. */
 async function removeVolume(
   parts: RemovalParts,
   { context }: ReleaseCaller,
+  lock: StackLock,
   name: string,
 ): Promise<void> {
   const { view } = parts.proposer;
+  // Each step of the removal has a time limit of its own.
+  await using group = new TaskGroup();
+  group.spawn('stack lock', (signal) => keepRenewing(parts.clock, lock, signal));
   const nodes = volumeRow(view, name) ? [''] : copiesOf(view, name).map(({ node }) => node.id);
   for (const node of nodes) {
     const { Kept, Failed } = await parts.volumes.remove(context, {

@@ -37,6 +37,9 @@ import { checkMayFill } from '../limits/volumes.ts';
 import { deadlines } from '../../deadlines.ts';
 import { volumesToSeed } from '../../volumes/rules/assigned.ts';
 
+/** 1 MB/s: all other managers fetch an upload at once, over one link. */
+const slowBytesPerMs = 1000;
+
 interface TreeParts extends SubmitParts {
   readonly nodeId?: string;
   readonly treeKeeper?: TreeKeeper | undefined;
@@ -84,7 +87,8 @@ export class TreeControl implements TreeApi, SeedsServer {
         uploadChange(view, { ...upload, wantedAtMs: this.#nowMs }, context.scope?.stacks),
       ),
     );
-    await this.#awaitMajority(keeper, hash, context.signal);
+    const durationMs = deadlines.treeCopiesMs + archive.length / slowBytesPerMs;
+    await this.#awaitMajority(keeper, hash, durationMs, context.signal);
   }
 
   async stackPaths({ signal, scope }: RequestContext, stack: string): Promise<StackPaths> {
@@ -142,20 +146,22 @@ export class TreeControl implements TreeApi, SeedsServer {
     return newEndSeedResponse();
   }
 
-  async #awaitMajority(keeper: TreeKeeper, hash: string, signal: AbortSignal): Promise<void> {
+  async #awaitMajority(
+    keeper: TreeKeeper,
+    hash: string,
+    durationMs: number,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { proposer, ca } = this.#parts;
     const text =
       'a majority of the managers has not stored the files yet: see their logs, and try again';
     const error = (): Error => new ShoalError('unavailable', text);
-    await withStallLimit(
-      { clock: ca.clock, durationMs: deadlines.treeCopiesMs, signal, error },
-      async (inner) => {
-        for (; ; await keeper.changed.next(inner)) {
-          const row = proposer.view.row(Table.fileTrees, hash);
-          if (row !== undefined && isOnMajority(proposer.view, row)) return;
-        }
-      },
-    );
+    await withStallLimit({ clock: ca.clock, durationMs, signal, error }, async (inner) => {
+      for (; ; await keeper.changed.next(inner)) {
+        const row = proposer.view.row(Table.fileTrees, hash);
+        if (row !== undefined && isOnMajority(proposer.view, row)) return;
+      }
+    });
   }
 
   /** Also waits for a read barrier. */

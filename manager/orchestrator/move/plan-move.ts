@@ -16,6 +16,7 @@ import {
 import { planReturn, planStandIn } from './stand-in.ts';
 import { deadlines } from '../../deadlines.ts';
 import { healthOf, isStalled } from '../../lifecycle/node-health.ts';
+import { startAdvancedAtMs } from '../../lifecycle/start-progress.ts';
 import { hasRoom } from '../../scheduler/has-room.ts';
 import { isDown } from '../../store/node-status.ts';
 import { isStopped } from '../../store/replicas.ts';
@@ -103,8 +104,9 @@ function planOptional(input: MoveInput, old: TaskRow, now: DecideTime): MovePlan
   if (old.move?.byRebalance === true && replacement !== undefined) {
     const delayMs = isUnconfirmed(replacement)
       ? deadlines.chosenNodeMs
-      : deadlines.rebalanceStartMs;
-    const waitMs = remainingMs({ sinceMs: old.move.sinceMs, delayMs }, now);
+      : deadlines.rebalanceStallMs;
+    const sinceMs = Math.max(old.move.sinceMs, startAdvancedAtMs(replacement));
+    const waitMs = remainingMs({ sinceMs, delayMs }, now);
     if (waitMs > 0) return { wakeAtMs: now.nowMs + waitMs };
   }
   const stop = others.filter((task) => isOfMove(input, task, old));

@@ -1,5 +1,6 @@
 import { TaskState, taskStateName } from '../../../proto/gen/objects.ts';
 import { healthOf, describeImpairment } from '../../lifecycle/node-health.ts';
+import { startAdvancedAtMs } from '../../lifecycle/start-progress.ts';
 import { isDrainMove, nodeAwaitedByDrain } from '../../orchestrator/move/drain-order.ts';
 import { slotIdOf, slotIn } from '../../orchestrator/slot/slot.ts';
 import { unreadinessOf } from '../../specs/readiness.ts';
@@ -11,7 +12,7 @@ import type { StoreView } from '../../store/view.ts';
 import { nodeNameOf } from '../timeline/names.ts';
 import { endOf } from './waits.ts';
 
-/** How long a start counts as normal. */
+/** How long a start without progress counts as normal. */
 const startMs = 300_000;
 
 /** Says why a drain cannot replace a last serving replica. Undefined for any other task, and while the replacement starts normally. */
@@ -31,6 +32,7 @@ export function drainObstacle(view: StoreView, task: TaskRow, nowMs: number): st
   const unready = last && unreadinessOf(last);
   const error = unready?.isLasting === true ? unready.text : last && taskError(last, view);
   if (error) return `its replacement does not start: ${error}`;
-  const isLate = last !== undefined && nowMs - last.createdAtMs > startMs;
+  const isLate =
+    last !== undefined && nowMs - Math.max(last.createdAtMs, startAdvancedAtMs(last)) > startMs;
   return isLate ? `its replacement is still ${taskStateName(shownState(last))}` : undefined;
 }

@@ -33,8 +33,8 @@ import {
 } from '../../../proto/gen/backups.ts';
 import type { CheckpointCopy } from '../../../proto/gen/objects.ts';
 
-/** Room for about 100,000 snapshots. */
-const resultBytesMax = 16_777_216;
+/** Room for `limits.decodeElements` snapshots, or files with long paths. */
+const resultBytesMax = 33_554_432;
 
 /**
  * Runs the jobs of `proto/backups.proto` on one node and one repository. A job ends when its signal

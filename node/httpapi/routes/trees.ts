@@ -33,7 +33,7 @@ export function treeRoutes({ control, clock }: ApiParts): readonly Route[] {
       const hashes = (await body()).texts('Hashes');
       return { Hashes: await control.cluster().trees.missing(context, hashes) };
     }),
-    shoalRoute('POST /shoal/trees/:hash/upload', upload, { deadlineMs: undefined }),
+    shoalRoute('POST /shoal/trees/:hash/upload', upload, { deadlineMs: Infinity }),
     shoalRoute('GET /shoal/stacks/:name/paths', ({ params, context }) =>
       control.cluster().trees.stackPaths(context, params.name),
     ),

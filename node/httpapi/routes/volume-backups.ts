@@ -30,7 +30,7 @@ export function volumeBackupRoutes({ control }: ApiParts): readonly Route[] {
     return api().files(call.context, { name: volumeNameOf(call), ref, path, isRecursive });
   };
   return [
-    shoalRoute('POST /shoal/volumes/files', files, { deadlineMs: undefined }),
+    shoalRoute('POST /shoal/volumes/files', files, { deadlineMs: Infinity }),
     route('GET /shoal/volumes/repository', ({ context }) => api().repository(context)),
     route('POST /shoal/volumes/repository', async ({ context, body }) =>
       api().setRepository(context, readRepository(await body())),

@@ -15,6 +15,9 @@ export function volumeRoutes({ control }: ApiParts): readonly Route[] {
   const api = (): VolumeApi => control.cluster().volumes;
   const change: typeof shoalRoute = (key, answer) =>
     shoalRoute(key, answer, { deadlineMs: limits.clientAnswerMs });
+  // A removal takes as long as its files need, and each of its steps has a limit.
+  const removal: typeof shoalRoute = (key, answer) =>
+    shoalRoute(key, answer, { deadlineMs: Infinity });
   return [
     shoalRoute('GET /shoal/volumes', ({ context, query }) =>
       api().list(context, { ...queryOf(query), service: query.get('service') ?? undefined }),
@@ -29,11 +32,11 @@ export function volumeRoutes({ control }: ApiParts): readonly Route[] {
       api().drainProgress(context, params.id, flagOf(query, 'keep')),
     ),
     shoalRoute('POST /shoal/volumes/move', (call) => move(control, call)),
-    change('POST /shoal/volumes/remove', async (call) => {
+    removal('POST /shoal/volumes/remove', async (call) => {
       const body = await call.body();
       return await api().remove(call.context, requestOf(body));
     }),
-    change('POST /shoal/volumes/prune', async (call) => {
+    removal('POST /shoal/volumes/prune', async (call) => {
       const body = await call.body();
       return await api().prune(call.context, {
         names: body.texts('Names'),

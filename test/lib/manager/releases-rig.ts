@@ -27,6 +27,7 @@ import {
 import { newClusterSpec, newNetworkSpec, newPlatform } from '../../../proto/gen/specs.ts';
 import { JsonFields } from '../../../common/pure/json-fields.ts';
 import { foundIdentity, isSettled } from '../../../worker/task/image-volumes.ts';
+import { VirtualClock } from '../fakes/virtual-clock.ts';
 import { DeciderRig } from '../deciders/decider-rig.ts';
 import { noCa } from '../fakes/no-signer.ts';
 import { context, ControlRig } from './control-rig.ts';
@@ -90,6 +91,8 @@ export class ReleasesRig extends DeciderRig {
   /** The nodes that were asked about host paths. */
   readonly surveyed = [];
   readonly api;
+  /** The clock of the requests to `api`. `run` does not advance it. */
+  readonly apiClock = new VirtualClock();
   /** The figures that the leader has heard. */
   traffic = new TrafficTable();
   /** What the next leader knows about the fetches of images. Without it, nothing waits for them. */
@@ -134,6 +137,7 @@ export class ReleasesRig extends DeciderRig {
       ...new ControlRig().parts,
       ca: {
         ...noCa,
+        clock: this.apiClock,
         signer: { ...noCa.signer, sha256 },
         entropy: { bytes: () => sha256(this.#newId()) },
       },

@@ -1,8 +1,10 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
+import { limits } from '../../../common/pure/limits.ts';
 import type { SnapshotEntry, SnapshotPathJob } from '../../../proto/gen/backups.ts';
 import type { Repository } from './port.ts';
 
-const listedMax = 50_000;
+/** The most that a manager decodes. */
+const listedMax = limits.decodeElements;
 
 /** Visits a path of a snapshot and what it holds, under the repository's paths. Returns the entry of the volume's top. */
 export async function walkSnapshot(

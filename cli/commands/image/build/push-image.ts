@@ -92,7 +92,9 @@ export async function pushImage(
   report: (line: string) => void,
   signal: AbortSignal,
 ): Promise<Pushed> {
-  const chunks = await api.stream(routeRequest('POST /shoal/images/push', { body }), signal);
+  // The node may read the whole image before the response starts.
+  const call = { ...routeRequest('POST /shoal/images/push', { body }), isSlow: true };
+  const chunks = await api.stream(call, signal);
   return await readPush(chunks, report);
 }
 

@@ -31,12 +31,12 @@ test.each([
 });
 
 test('finds a database below a directory that lies beside many of uploads', async () => {
-  const [one, other] = [volume(), volume()];
   // The order of a listing depends on the file system.
-  for (const [{ root, write, read }, uploads, data] of [
-    [one, 'a', 'b'],
-    [other, 'b', 'a'],
+  for (const [uploads, data] of [
+    ['a', 'b'],
+    ['b', 'a'],
   ]) {
+    const { root, write, read } = volume();
     for (const name of ['a', 'b']) fs.mkdirSync(join(root, name));
     for (let index = 0; index < 60; index += 1) write(`${uploads}/${index}/photo`, '');
     write(`${data}/db/app.sqlite`, 'rows');

@@ -4,6 +4,7 @@ import { systemCalendar } from '../../../../common/platform/calendar.ts';
 import { treeStream } from '../../../../common/pure/tree-mounts.ts';
 import { acceptedStream, connectWithHello } from '../../../../proto/streams/connect.ts';
 import { admitService } from '../../../../manager/controlapi/services/admission.ts';
+import { deadlines } from '../../../../manager/deadlines.ts';
 import { TreeArchives } from '../../../../manager/trees/tree-archives.ts';
 import {
   endSeedChange,
@@ -220,6 +221,17 @@ describe("the managers' copies", () => {
     await expect(group.run(fetchAs(group.members[1].nodeId))).rejects.toThrow(
       'no task on the node mounts',
     );
+  });
+
+  test('a larger upload waits longer for its copies', async () => {
+    group = await ManagerGroup.of(2);
+    const large = treeOf({ key: 'x'.repeat(4_000_000) });
+    const disk = group.treeDisk(2);
+    const rename = disk.rename.bind(disk);
+    disk.rename = (...args) =>
+      group.clock.sleep(deadlines.treeCopiesMs + 2000, context.signal).then(() => rename(...args));
+    await group.run(trees(1).upload(context, large.hash, large.archive));
+    expect(await group.run(trees(1).missing(context, [large.hash]))).toEqual([]);
   });
 
   test('a node whose task has ended in the store is not told that no seed is pending', async () => {

@@ -33,6 +33,9 @@ describe('move', () => {
   test('a drain keeps the last serving replica while a node could take it', async () => {
     await runScript('move/last-replica.txt');
   });
+  test('a rebalance and a drain wait for a pull that advances', async () => {
+    await runScript('move/long-pull.txt');
+  });
   test('stand-ins serve for a suspect node, whose tasks stay if it returns', async () => {
     await runScript('move/stand-in.txt');
   });

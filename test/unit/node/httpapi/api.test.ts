@@ -403,3 +403,26 @@ describe('/swarm', () => {
     });
   });
 });
+
+test.each([
+  '/shoal/volumes/remove',
+  '/shoal/volumes/prune',
+  '/shoal/volumes/files?name=data',
+  '/shoal/trees/abc/upload',
+])('POST %s may take minutes, and keeps the CLI waiting', async (path) => {
+  const slow = new ApiFixture();
+  const work = ({ signal }) => slow.clock.sleep(200_000, signal).then(() => ({}));
+  slow.control.cluster = () => ({
+    volumes: { remove: work, prune: work },
+    volumeBackups: { files: work },
+    trees: { upload: work },
+  });
+  let interim = 0;
+  const answer = slow.ask('POST', path, {
+    body: { Name: 'data' },
+    keepWaiting: () => (interim += 1),
+  });
+  await slow.clock.advance(201_000);
+  expect((await answer).status).toBeLessThan(300);
+  expect(interim).toBe(6);
+});

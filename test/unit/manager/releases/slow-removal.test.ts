@@ -1,0 +1,24 @@
+import { expect, it } from 'vitest';
+import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+
+const volumes = { data: { name: 'shop_data' } };
+const mount = { type: 'volume', source: 'data', target: '/files' };
+
+it.each([
+  ['its task uses a long grace period', { stopMs: 100_000, deleteMs: 0 }],
+  ['its node needs minutes to delete it', { stopMs: 0, deleteMs: 200_000 }],
+])("removes a stack's volume if %s", async (_, { stopMs, deleteMs }) => {
+  const rig = new ReleasesRig();
+  await rig.deploy({ app: { volumes: [mount], stop_grace_period: '2m' } }, { volumes });
+  rig.hostPaths = { n1: {} };
+  const remove = rig.api.volumes.remove.bind(rig.api.volumes);
+  rig.api.volumes.remove = (context, request) =>
+    rig.apiClock.sleep(deleteMs, context.signal).then(() => remove(context, request));
+  const removal = rig.api.stacks.remove(rig.caller, 'shop', true);
+  for (let ms = 0; ms < stopMs + deleteMs + 5000; ms += 1000) {
+    await rig.apiClock.advance(1000);
+    rig.playsNodes = ms >= stopMs;
+    rig.run(1000);
+  }
+  expect(await removal).toMatchObject({ RemovedVolumes: ['shop_data'], Warnings: [] });
+});
