@@ -28,7 +28,7 @@ export class SoakCluster {
   readonly signal: AbortSignal;
   /** The bundled `shoal`. */
   program = '';
-  #swarm: Swarm | undefined;
+  swarm: Swarm;
 
   /** @param signal ends the commands and waits in progress */
   constructor(bed: Testbed, signal: AbortSignal) {
@@ -52,7 +52,7 @@ export class SoakCluster {
       await symlink(join(logFolder, `${host.name}.log`), host.node.logPath);
       await host.startDaemon(daemonFlags);
     }
-    this.#swarm = await Swarm.form(shoalSwarm, bed.hosts.slice(0, 3), [bed.host(4)]);
+    this.swarm = await Swarm.form(shoalSwarm, bed.hosts.slice(0, 3), [bed.host(4)]);
   }
 
   /** A path in a folder that is removed with the hosts. */
@@ -112,7 +112,7 @@ export class SoakCluster {
   }
 
   async settled(): Promise<void> {
-    await this.#swarm?.settled();
+    await this.swarm.settled();
   }
 
   #command(line: string): readonly string[] {

@@ -4,9 +4,11 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 
+import { LifeSizeCluster } from '../integration/life-size/cluster.ts';
 import { Testbed } from '../integration/testbed/testbed.ts';
 import { playRound, setUp } from './acts.ts';
 import { SoakCluster } from './cluster.ts';
+import { lifeSizeWalk } from './life-size-walk.ts';
 import { Results } from './results.ts';
 import { sampleNode, writeHeapSnapshots } from './samples.ts';
 import { roundsMin, warmUpRounds } from './verdict.ts';
@@ -17,15 +19,31 @@ const { values } = parseArgs({
     minutes: { type: 'string' },
     seed: { type: 'string', default: String(Date.now() % 1_000_000_000) },
     steps: { type: 'string', default: '6' },
+    'life-size': { type: 'boolean', default: false },
     out: { type: 'string' },
     snapshots: { type: 'boolean', default: false },
     judge: { type: 'string' },
   },
 });
 
+if (!/^[1-9]\d*$/.test(values.steps)) throw new Error('--steps must be a whole number above 0');
+const steps = Number(values.steps);
+const interrupted = new AbortController();
+for (const name of ['SIGINT', 'SIGTERM']) process.on(name, () => interrupted.abort());
+
+/** @throws with the walk's violations */
+async function walkAtLifeSize(logFolder: string): Promise<void> {
+  const [seed, log] = [Number(values.seed), join(logFolder, 'walks.log')];
+  console.log(`writing to ${logFolder}`);
+  console.log(`replay: npm run soak -- --life-size --seed ${seed} --steps ${steps}`);
+  await mkdir(logFolder, { recursive: true });
+  await using cluster = await LifeSizeCluster.start({ logFolder, withSlowSyncs: true });
+  const fixed = lifeSizeWalk(cluster);
+  await takeWalk(cluster, { seed, steps, log, signal: interrupted.signal, fixed });
+  console.log('the walk has passed');
+}
+
 async function soak(results: Results, minutes: number): Promise<void> {
-  const interrupted = new AbortController();
-  for (const name of ['SIGINT', 'SIGTERM']) process.on(name, () => interrupted.abort());
   await using bed = await Testbed.start({ hosts: 4, withDaemons: false, diskBytes: 2 ** 32 });
   const cluster = new SoakCluster(bed, interrupted.signal);
   await cluster.form(results.folder);
@@ -35,10 +53,9 @@ async function soak(results: Results, minutes: number): Promise<void> {
   for (let round = 1, isLast = false; !isLast; round += 1) {
     const attempt = results.attemptIn(round, interrupted.signal);
     const seed = Number(values.seed) + round - 1;
-    const steps = Number(values.steps);
     console.log(`replay: npm run soak -- --seed ${seed} --steps ${steps} --minutes 1`);
     const log = join(results.folder, 'walks.log');
-    await attempt('walk', () => takeWalk(cluster, { seed, steps }, log));
+    await attempt('walk', () => takeWalk(cluster, { seed, steps, log, signal: cluster.signal }));
     await playRound(cluster, round, attempt);
     const mayEnd = values.minutes !== undefined || round >= roundsMin;
     isLast = interrupted.signal.aborted || (mayEnd && performance.now() > endMs);
@@ -60,13 +77,15 @@ async function soak(results: Results, minutes: number): Promise<void> {
 const folder = resolve(
   values.judge ?? values.out ?? (await mkdtemp(join(tmpdir(), 'shoal-soak-'))),
 );
-const results = new Results(folder);
-if (values.judge === undefined) {
-  const minutes = Number(values.minutes ?? 60);
-  if (!(minutes > 0)) throw new Error('--minutes must be a number above 0');
-  if (!/^[1-9]\d*$/.test(values.steps)) throw new Error('--steps must be a whole number above 0');
-  await mkdir(folder, { recursive: true });
-  results.begin();
-  await soak(results, minutes);
+if (values['life-size']) await walkAtLifeSize(folder);
+else {
+  const results = new Results(folder);
+  if (values.judge === undefined) {
+    const minutes = Number(values.minutes ?? 60);
+    if (!(minutes > 0)) throw new Error('--minutes must be a number above 0');
+    await mkdir(folder, { recursive: true });
+    results.begin();
+    await soak(results, minutes);
+  }
+  process.exitCode = results.report() ? 0 : 1;
 }
-process.exitCode = results.report() ? 0 : 1;

@@ -21,21 +21,26 @@ answer() { printf 'Status: %s\\r\\nContent-Length: %s\\r\\n\\r\\n%s' "$1" "\${#2
 [ "$DEFECT" != errors ] || answer '500 Error' defect
 [ -z "$DATABASE" ] || schema=$(${psql} 'select -min(least(id, 0)) from inserted') || answer '503 Error' 'no database'
 [ "\${schema:-0}" -ge "\${SCHEMA:-0}" ] || answer '500 Error' 'no schema'
-answer '200 OK' "version $VERSION"
+answer '200 OK' "$(echo version $({ echo "$VERSION"; cat /dev/null $VERSION_FILES; } 2>&1 | sort -u))"
 `,
   '/walk/migrate': `#!/bin/sh
 [ -z "$DEFECT" ] || exit 1
 for try in $(seq 30); do
-  ${psql} "insert into inserted values (-$SCHEMA) on conflict do nothing" && exit
+  ${psql} "alter table if exists orders add if not exists note_$SCHEMA text;
+    insert into inserted values (-$SCHEMA) on conflict do nothing" && exit
   sleep 1
 done
 exit 1
 `,
-  // A stop takes a minute at most, so that a walk stays short.
+  // A stop takes a minute at most, so that a walk stays short. With a queue, each second adds a job and changes five orders.
   '/walk/worker': `#!/bin/sh
 trap 'sleep $((STOP_SECONDS > 60 ? 60 : STOP_SECONDS)); exit 0' TERM
 [ -z "$SINGLETON" ] || ! timeout 2 nc tasks.worker 81 </dev/null || exit 9
 httpd -p 81 -h /tmp
+while [ -n "$QUEUE" ] && sleep 1; do
+  printf 'lpush jobs %s\\r\\nquit\\r\\n' "$(date +%s)" | timeout 5 nc "$QUEUE" 6379 >/dev/null
+  ${psql} 'update orders set views = views + 1 where id = any (array(select (random() * 2e6)::int from generate_series(1, 5)))'
+done &
 sleep 9999999 & wait $!
 `,
   '/walk/sidecar': `#!/bin/sh\ntrap 'exit 0' TERM\nsleep 9999999 & wait $!\n`,
@@ -44,7 +49,7 @@ sleep 9999999 & wait $!
 mkdir -p "$PGDATA"; chown 999:999 "$PGDATA"; chmod 700 "$PGDATA"
 mount=$(awk -v data="$PGDATA/" 'index(data, $5 "/") == 1 { root = $4 } END { print root }' /proc/self/mountinfo)
 export SYNC_AFTER_INITDB=1
-sed "s|^exec postgres|& -c walk.mount=$mount -c walk.image=$IMAGE -c shared_buffers=8MB|" /entrypoint >/tmp/start
+sed "s|^exec postgres|& -c walk.mount=$mount -c walk.image=$IMAGE -c shared_buffers=\${SHARED_BUFFERS:-8MB}|" /entrypoint >/tmp/start
 exec start-stop-daemon -S -c postgres -p /none -x /bin/sh -- -e /tmp/start
 `,
   '/health': `#!/bin/sh

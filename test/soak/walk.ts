@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { appendFileSync } from 'node:fs';
-import { mkdir, writeFile } from 'node:fs/promises';
+import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { seededRandom } from '../../common/pure/random.ts';
@@ -10,33 +10,63 @@ import { releaseMs } from '../walk/cluster.ts';
 import type { Outcome, Page, Receipt, Session, WalkCluster } from '../walk/cluster.ts';
 import { endWalk } from '../walk/ending.ts';
 import { isKnownFailure } from '../walk/known-failures.ts';
-import { describeStep, drawWalk, type WalkFault } from '../walk/plan.ts';
-import { databasePort, stacks } from '../walk/project.ts';
+import { describeStep, drawWalk, type Step, type WalkFault } from '../walk/plan.ts';
+import { databasePort, stacks, type Project } from '../walk/project.ts';
 import { User } from '../walk/user.ts';
 import type { SoakCluster } from './cluster.ts';
 import { drawFault, WalkFaults } from './walk-faults.ts';
+import { writeFolder } from './walk-folder.ts';
 
 /** About the time between two writes of a command. */
 const writeMs = 400;
 const isOfWalk = new RegExp(`^(?:${Object.values(stacks).join('|')})_|^orders-`);
 
+type WalkHosts = Pick<SoakCluster, 'bed' | 'swarm' | 'registry' | 'program' | 'path'>;
+
+/** A project that replaces the drawn one, and whose volumes begin with data. */
+export interface FixedProject {
+  readonly project: Project;
+  /** Adapts a drawn step. */
+  readonly stepOf: (step: Step) => Step;
+  /** Adapts the text of `compose.yaml`. */
+  readonly fileOf: (file: string) => string;
+  /** Creates the missing volumes with their data. */
+  fill(say: (text: string) => void): Promise<void>;
+  /** Says how the running stack's data differs from that. */
+  differences(): Promise<readonly string[]>;
+}
+
+interface WalkOptions {
+  readonly seed: number;
+  readonly steps: number;
+  readonly log: string;
+  readonly signal: AbortSignal;
+  readonly fixed?: FixedProject;
+}
+
 /** Takes the walk of `seed` on real hosts, and appends what happens to the file `log`. @throws with its violations */
-export async function takeWalk(
-  soak: SoakCluster,
-  { seed, steps }: { readonly seed: number; readonly steps: number },
-  log: string,
-): Promise<void> {
-  const walk = drawWalk(seededRandom(seed), { steps, fault: drawFault });
-  const cluster = new RealWalkCluster(soak, log);
+export async function takeWalk(soak: WalkHosts, options: WalkOptions): Promise<void> {
+  const { seed, steps, fixed } = options;
+  const drawn = drawWalk(seededRandom(seed), { steps, fault: drawFault, project: fixed?.project });
+  const walk = fixed
+    ? { ...drawn, project: fixed.project, steps: drawn.steps.map(fixed.stepOf) }
+    : drawn;
+  const cluster = new RealWalkCluster(soak, options);
   const user = new User(cluster, walk);
   cluster.say(`walk ${seed}: ${JSON.stringify(walk.project)}`);
   try {
+    await cluster.fill();
     for (const step of walk.steps) {
       cluster.say(describeStep(step));
       await user.take(step);
+      if (step.action.kind === 'removeAll') await cluster.fill();
       await cluster.checkOneServer();
     }
-    await endWalk(cluster, user, () => soak.settled());
+    await endWalk(cluster, user, async () => {
+      await soak.swarm.settled();
+      await cluster.checkFilledData();
+    });
+    await cluster.removeImages();
   } finally {
     for (const clients of user.clients.values()) clients.end();
     await cluster.end();
@@ -49,24 +79,24 @@ class RealWalkCluster implements WalkCluster {
   readonly nodeNames: readonly string[];
   readonly repository: string;
   readonly violations: string[] = [];
-  readonly #soak: SoakCluster;
-  readonly #log: string;
+  readonly #soak: WalkHosts;
+  readonly #options: WalkOptions;
   readonly #faults: WalkFaults;
   readonly #ended = new AbortController();
   #turn = 0;
   /** Two servers have run on one database, so nothing that follows says anything. */
   #isDamaged = false;
 
-  constructor(soak: SoakCluster, log: string) {
+  constructor(soak: WalkHosts, options: WalkOptions) {
     this.#soak = soak;
-    this.#log = log;
+    this.#options = options;
     this.#faults = new WalkFaults(soak.bed.hosts);
     this.nodeNames = soak.bed.hosts.map(({ name }) => name);
     this.repository = soak.path('backups');
   }
 
   say(text: string): void {
-    appendFileSync(this.#log, text.replace(/^/gm, `${new Date().toISOString()} `) + '\n');
+    appendFileSync(this.#options.log, text.replace(/^/gm, `${new Date().toISOString()} `) + '\n');
   }
 
   nowMs(): number {
@@ -74,7 +104,7 @@ class RealWalkCluster implements WalkCluster {
   }
 
   sleep(durationMs: number): Promise<void> {
-    const signal = AbortSignal.any([this.#soak.signal, this.#ended.signal]);
+    const signal = AbortSignal.any([this.#options.signal, this.#ended.signal]);
     return sleep(durationMs, undefined, { signal });
   }
 
@@ -86,20 +116,22 @@ class RealWalkCluster implements WalkCluster {
   }
 
   /** Without a terminal, a command prints its question and changes nothing. A yes repeats it with `--yes`. */
-  async shoal(words: readonly string[], { file = '', answer, vanishesAfter }: Session = {}) {
-    await mkdir(this.#soak.path('walk'), { recursive: true });
-    const text = file.replaceAll('"image": "', `"image": "${this.#soak.registry}/`);
-    await writeFile(this.#soak.path('walk/compose.yaml'), text);
+  async shoal(
+    words: readonly string[],
+    { file = '', files, answer, shown, vanishesAfter }: Session = {},
+  ) {
+    const text = file && (this.#options.fixed?.fileOf(file) ?? file);
+    await writeFolder(this.#soak.path('walk'), this.#soak.registry, { file: text, files });
     // A version that never listens would take the whole default timeout.
     const all =
       words[0] === 'deploy' && file.includes('"deaf"') ? [...words, '--timeout=2m'] : words;
     const limitMs = vanishesAfter === undefined ? releaseMs : 1000 + vanishesAfter * writeMs;
-    const first = await this.#run(all, limitMs);
+    const first = await this.#run(all, limitMs, shown);
     if (!first.text.includes('confirm with --') || answer?.(first.errors) !== true) return first;
     const accepts = [...first.errors.matchAll(/\[--accept (\S+)]/g)].map(
       ([, id]) => `--accept=${id}`,
     );
-    return await this.#run([...all, '--yes', ...accepts], limitMs);
+    return await this.#run([...all, '--yes', ...accepts], limitMs, shown);
   }
 
   async get(path: string): Promise<unknown> {
@@ -152,6 +184,31 @@ class RealWalkCluster implements WalkCluster {
     return left;
   }
 
+  /** Waits for the faults to end, because an import that fails would leave the walk without its data. */
+  async fill(): Promise<void> {
+    const { fixed } = this.#options;
+    if (fixed === undefined) return;
+    while (this.#faults.since(this.nowMs()).length > 0) await this.sleep(1000);
+    await this.#soak.swarm.settled();
+    await fixed.fill((text) => this.say(text));
+  }
+
+  /** Checks invariant C1 for the data of `fill`, which every backup and checkpoint has. */
+  async checkFilledData(): Promise<void> {
+    const differences = await this.#options.fixed?.differences();
+    for (const one of differences ?? []) this.fail('C1', 'generated data', one);
+    if (differences?.length === 0) this.reached('the generated data was intact');
+  }
+
+  /** The cluster would keep the walk's builds for an hour, which the samples would count as growth. */
+  async removeImages(): Promise<void> {
+    const tags = ((await this.get('/shoal/images')) ?? []).map(({ Tag }) => Tag);
+    const built = tags.filter((tag) =>
+      Object.values(stacks).some((one) => tag.startsWith(`${one}-`)),
+    );
+    for (const tag of new Set(built)) await this.shoal(['image', 'rm', tag]);
+  }
+
   /** Checks invariant C10. */
   async checkOneServer(): Promise<void> {
     const tasks = ((await this.get('/tasks')) ?? []) as readonly Task[];
@@ -187,12 +244,12 @@ class RealWalkCluster implements WalkCluster {
   }
 
   #managers() {
-    return this.#soak.bed.hosts.slice(0, 3).filter((host) => this.#faults.answers(host));
+    return this.#soak.swarm.managers.filter((host) => this.#faults.answers(host));
   }
 
   #nextAddress(): string {
     const hosts = this.#soak.bed.hosts.filter((host) => this.#faults.answers(host));
-    return hosts[(this.#turn += 1) % hosts.length].address;
+    return (hosts[(this.#turn += 1) % hosts.length] ?? this.#soak.bed.host(1)).address;
   }
 
   async #outside(...command: readonly string[]): Promise<string | undefined> {
@@ -200,18 +257,23 @@ class RealWalkCluster implements WalkCluster {
     return code === 0 ? stdout.trim() : undefined;
   }
 
-  #run(words: readonly string[], limitMs: number): Promise<Outcome & { errors: string }> {
-    const { program, signal } = this.#soak;
-    const [manager = this.#soak.entry] = this.#managers();
+  #run(
+    words: readonly string[],
+    limitMs: number,
+    shown: Session['shown'],
+  ): Promise<Outcome & { errors: string }> {
+    const { program, swarm } = this.#soak;
+    const [manager = swarm.managers[0]] = this.#managers();
     const env = {
       PATH: process.env['PATH'],
       HOME: this.#soak.path('.'),
       SHOAL_HOST: `unix://${manager.node.socketPath}`,
+      DOCKER_HOST: `unix://${manager.engine.socketPath}`,
     };
     const options = {
       cwd: this.#soak.path('walk'),
       env,
-      signal,
+      signal: this.#options.signal,
       timeout: limitMs,
       killSignal: 'SIGKILL',
     } as const;
@@ -219,7 +281,7 @@ class RealWalkCluster implements WalkCluster {
     return new Promise((resolve) => {
       const child = execFile(program, words, options, (_, out, errors) => {
         const code = child.exitCode ?? undefined;
-        this.say(`${out}${errors}${code === undefined ? 'vanishes' : `exit code ${code}`}`);
+        this.say(code === undefined ? 'vanishes' : `exit code ${code}`);
         resolve({
           code,
           text: out + errors,
@@ -227,6 +289,11 @@ class RealWalkCluster implements WalkCluster {
           isStuck: code === undefined && limitMs === releaseMs,
         });
       });
+      for (const input of [child.stdout, child.stderr])
+        createInterface({ input }).on('line', (line) => {
+          this.say(line);
+          shown?.(`${line}\n`);
+        });
       child.stdin?.end();
     });
   }

@@ -6,7 +6,7 @@ import type { Cluster } from '../lib/project-cluster.ts';
 
 /** Gives every host the registry at `127.0.0.1:port`. There it answers 429 while `file` exists, and a lookup takes `delayMs`. */
 export async function startFronts(
-  cluster: Cluster,
+  cluster: Pick<Cluster, 'bed' | 'registry'>,
   port: number,
   { file = '', delayMs = 0 },
 ): Promise<Disposable> {

@@ -27,10 +27,10 @@ export class ShoalNode implements AsyncDisposable {
   program: string = shoalProgram;
   #daemon: ChildProcess | undefined;
 
-  private constructor(engine: Dockerd, directory: string) {
+  private constructor(engine: Dockerd, directory: string, dataRoot = join(directory, 'data')) {
     this.engine = engine;
     this.directory = directory;
-    this.dataRoot = join(directory, 'data');
+    this.dataRoot = dataRoot;
     this.socketPath = join(directory, 'shoal.sock');
     this.logPath = join(directory, 'log');
   }
@@ -39,8 +39,8 @@ export class ShoalNode implements AsyncDisposable {
    * Creates a node without starting its daemon. Its files live in `directory`, which the caller
    * creates and removes.
    */
-  static at(engine: Dockerd, directory: string): ShoalNode {
-    return new ShoalNode(engine, directory);
+  static at(engine: Dockerd, directory: string, dataRoot?: string): ShoalNode {
+    return new ShoalNode(engine, directory, dataRoot);
   }
 
   /**

@@ -63,6 +63,8 @@ export interface DockerdOptions {
    * The engine's folder, which is created at start and removed at stop; a temporary one by default.
    */
   readonly directory?: string;
+  /** By default a folder in `directory`. */
+  readonly dataRoot?: string | undefined;
   readonly hostname?: string;
   /** Chooses the containerd or the classic image store, if `hasContainerdStore`. By default the engine chooses. */
   readonly prefersContainerd?: boolean | undefined;
@@ -189,7 +191,7 @@ class PrivateDockerd implements Dockerd {
     this.#change = { ...this.#change, ...change };
     const { programs = this.#options.programs, args = [] } = this.#change;
     const [program = '', ...prefix] = this.inside;
-    const data = ['--data-root', join(this.#directory, 'data')];
+    const data = ['--data-root', this.#options.dataRoot ?? join(this.#directory, 'data')];
     const run = ['--exec-root', join(this.#directory, 'exec'), '--pidfile', this.#pidPath];
     const cgroup = ['--cgroup-parent', `/${this.#cgroup}`];
     const choice = hasContainerdStore ? this.#options.prefersContainerd : undefined;

@@ -16,6 +16,11 @@ fi
 exec postgres -c listen_addresses=* -c unix_socket_directories=/tmp
 `;
 
+/** The newest major version on this machine. */
+export async function postgresVersion(): Promise<number> {
+  return Math.max(...(await readdir('/usr/lib/postgresql')).map(Number));
+}
+
 /**
  * Builds an image from this machine's PostgreSQL (Debian's `postgresql`), and loads it into the engine as `reference`.
  * @param changes further Dockerfile instructions
@@ -26,7 +31,7 @@ export async function loadPostgresImage(
   changes: readonly string[] = [],
   files: ImageFiles = {},
 ): Promise<void> {
-  const version = String(Math.max(...(await readdir('/usr/lib/postgresql')).map(Number)));
+  const version = await postgresVersion();
   const home = `/usr/lib/postgresql/${version}`;
   await loadDebianImage(socketPath, reference, {
     programs: [

@@ -1,5 +1,4 @@
 import { limitCpu, type CpuLimit } from './cpu-limit.ts';
-import { mkdir, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import {
@@ -12,6 +11,7 @@ import { ShoalNode } from '../../e2e/lib/shoal-node.ts';
 import { callSocket, type SocketAnswer } from '../../../deploy/quickstart/socket-http.ts';
 import { secretsFolder, startDockerd, type Dockerd } from '../lib/dockerd.ts';
 import type { Namespaces } from '../lib/namespaces.ts';
+import { mountDisk, type Disk } from './disk.ts';
 import { addressOf, outsideAddress, type Network } from './network.ts';
 
 /** A Docker API version that all supported clients and engines speak. */
@@ -34,6 +34,7 @@ interface HostPlace {
    * folder.
    */
   readonly diskBytes: number | undefined;
+  readonly systemDisk: Disk | undefined;
 }
 
 /** A container of the swarm on one engine. */
@@ -56,6 +57,8 @@ export class Host {
   readonly node: ShoalNode;
   /** The parent control group of the host's containers. */
   readonly cgroup: string;
+  /** Where the host's own file system is mounted, if it has one. Only its namespaces see the mount. */
+  readonly diskPath: string;
   readonly #network: Network;
   readonly #client: DockerClient;
   #isPaused = false;
@@ -69,25 +72,30 @@ export class Host {
     this.#network = place.network;
     this.#client = place.client;
     this.cgroup = place.cgroup;
+    this.diskPath = diskPathOf(place);
   }
 
   /** Starts the engine and waits until it answers; the Shoal daemon is not started. */
   static async open(place: HostPlace): Promise<Host> {
+    const { systemDisk, diskBytes } = place;
+    const disk = systemDisk ?? (diskBytes === undefined ? undefined : { bytes: diskBytes });
+    // A container can tell its host from the paths in its mount table.
+    const roots = systemDisk ? join(diskPathOf(place), hostName(place.number)) : place.directory;
     const engine = await startDockerd({
       args: place.engineArgs,
       programs: place.enginePrograms,
       prefersContainerd: place.prefersContainerd,
       directory: join(place.directory, 'engine'),
+      dataRoot: join(roots, 'engine/data'),
       hostname: hostName(place.number),
       cgroup: place.cgroup,
       connect: async (namespaces) => {
         await place.network.plug(place.number, namespaces);
         await hideSettings(namespaces, join(place.directory, 'etc'));
+        if (disk) await mountDisk(namespaces, diskPathOf(place), disk);
       },
     });
-    const host = new Host(place, engine, ShoalNode.at(engine, place.directory));
-    if (place.diskBytes !== undefined) await host.#mount(place.diskBytes);
-    return host;
+    return new Host(place, engine, ShoalNode.at(engine, place.directory, join(roots, 'data')));
   }
 
   /** Starts the Shoal daemon, on whatever its data root holds, and waits until it answers. @param options extra daemon flags */
@@ -305,19 +313,10 @@ export class Host {
     const script = `for device in $(ip -br link | grep -o '^shwg-[^ ]*'); do ip link del dev "$device"; done`;
     await runCommand([...this.engine.inside, 'sh', '-c', script], {});
   }
+}
 
-  /**
-   * Mounts the data root's file system in the host's namespaces, so that it is removed with them.
-   */
-  async #mount(bytes: number): Promise<void> {
-    const image = `${this.node.dataRoot}.ext4`;
-    await writeFile(image, '');
-    await truncate(image, bytes);
-    await mkdir(this.node.dataRoot, { mode: 0o700 });
-    await this.engine.exec('mkfs.ext4', ['-q', '-F', '-m', '0', image]);
-    await this.engine.exec('mount', ['-o', 'loop', image, this.node.dataRoot]);
-    await rm(join(this.node.dataRoot, 'lost+found'), { recursive: true, force: true });
-  }
+function diskPathOf({ directory, systemDisk }: HostPlace): string {
+  return join(directory, systemDisk ? 'disk' : 'data');
 }
 
 /** Hides /etc/docker. Engines that shared it would use the same key, and so have the same id. */

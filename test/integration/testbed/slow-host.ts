@@ -53,10 +53,10 @@ export function hangEngine({ engine }: Host): Promise<AsyncDisposable> {
   return stopProcesses([Number(readFileSync(join(dirname(engine.socketPath), 'pid'), 'utf8'))]);
 }
 
-/** Freezes the data root, which must have a file system of its own: see `diskBytes`. */
-export function hangDisk({ engine, node }: Host): Promise<AsyncDisposable> {
+/** Freezes the host's own file system: see `diskBytes` and `systemDisk`. */
+export function hangDisk({ engine, diskPath }: Host): Promise<AsyncDisposable> {
   const script = 'mountpoint -q "$1"; fsfreeze -f "$1"; echo; cat; fsfreeze -u "$1"';
-  return holdOpen([...engine.inside, 'sh', '-ec', script, 'freeze', node.dataRoot]);
+  return holdOpen([...engine.inside, 'sh', '-ec', script, 'freeze', diskPath]);
 }
 
 function stopProcesses(pids: readonly number[]): Promise<AsyncDisposable> {

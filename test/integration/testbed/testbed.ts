@@ -5,6 +5,7 @@ import { findDockerClients, outputOf, runCommand } from '../../e2e/lib/clients.t
 import { inTurns } from '../../lib/in-turns.ts';
 import { Registry } from '../lib/registry.ts';
 import { loadTestImage, testImage } from '../lib/test-image.ts';
+import type { Disk } from './disk.ts';
 import { Host } from './host.ts';
 import { cgroupOf, makeTestbedFolder, removeLeftovers, removeTestbed } from './leftovers.ts';
 import { Network, outsideAddress, type Loss, type Nat } from './network.ts';
@@ -22,6 +23,8 @@ interface TestbedOptions {
   readonly withDaemons?: boolean;
   /** Gives each data root a file system of its own, of this size, that can be filled up. */
   readonly diskBytes?: number;
+  /** Instead, gives each host one file system for the data of both the engine and Shoal, as most servers have. */
+  readonly systemDisk?: Disk;
   /** The numbers of the hosts that start the `dockerd` of the PATH even if SHOAL_TEST_ENGINE is set, for a test that upgrades it. */
   readonly oldEngines?: readonly number[];
   /** The numbers of the hosts whose engines prefer the containerd image store; see `DockerdOptions`. */
@@ -199,6 +202,7 @@ export class Testbed implements AsyncDisposable {
       prefersContainerd: options.containerdHosts?.includes(number),
       client,
       diskBytes: options.diskBytes,
+      systemDisk: options.systemDisk,
     });
     this.hosts.push(host);
     return host;

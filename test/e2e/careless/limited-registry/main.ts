@@ -1,5 +1,5 @@
 // A program that stands in front of a registry, and answers 429 while a file exists: main.ts PORT REGISTRY FILE DELAY_MS
-// The delay holds up the version check, with which an engine begins each lookup.
+// The delay holds up the version check, with which an engine begins each lookup. containerd and BuildKit begin with the manifest instead.
 import { existsSync } from 'node:fs';
 import { createServer, request as forward } from 'node:http';
 
@@ -16,7 +16,9 @@ createServer((request, response) => {
     answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers));
   });
   outgoing.on('error', () => response.destroy());
-  setTimeout(() => request.pipe(outgoing), url === '/v2/' ? Number(delayMs) : 0);
+  const skipsCheck = /containerd|buildkit/.test(headers['user-agent'] ?? '');
+  const isLookup = skipsCheck ? method === 'HEAD' && url.includes('/manifests/') : url === '/v2/';
+  setTimeout(() => request.pipe(outgoing), isLookup ? Number(delayMs) : 0);
 }).listen(Number(port), '127.0.0.1', () => {
   console.log('listening');
 });
