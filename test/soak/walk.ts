@@ -200,13 +200,18 @@ class RealWalkCluster implements WalkCluster {
     if (differences?.length === 0) this.reached('the generated data was intact');
   }
 
-  /** The cluster would keep the walk's builds for an hour, which the samples would count as growth. */
+  /** Removes the walk's builds from the cluster and from the engines that built them. The samples would count them as growth. */
   async removeImages(): Promise<void> {
     const tags = ((await this.get('/shoal/images')) ?? []).map(({ Tag }) => Tag);
     const built = tags.filter((tag) =>
       Object.values(stacks).some((one) => tag.startsWith(`${one}-`)),
     );
     for (const tag of new Set(built)) await this.shoal(['image', 'rm', tag]);
+    const filters = Object.values(stacks).map((one) => `--filter=reference=${one}-*`);
+    for (const host of this.#soak.swarm.managers) {
+      const { stdout } = await host.dockerOfEngine('images', '-q', ...filters);
+      if (stdout !== '') await host.dockerOfEngine('rmi', '-f', ...new Set(stdout.split('\n')));
+    }
   }
 
   /** Checks invariant C10. */
