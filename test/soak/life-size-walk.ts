@@ -4,6 +4,9 @@ import type { Step } from '../walk/plan.ts';
 import type { Edit } from '../walk/project.ts';
 import type { FixedProject } from './walk.ts';
 
+/** The commands take minutes, so the clients have time enough to notice an outage. */
+const restMsMax = 10_000;
+
 /** Makes a walk keep the life-size project's services, build and data. */
 export function lifeSizeWalk(cluster: LifeSizeCluster): FixedProject {
   return {
@@ -15,7 +18,8 @@ export function lifeSizeWalk(cluster: LifeSizeCluster): FixedProject {
   };
 }
 
-function stepOf(step: Step): Step {
+function stepOf(drawn: Step): Step {
+  const step = { ...drawn, restMs: Math.min(drawn.restMs, restMsMax) };
   const { action } = step;
   // The volumes can be filled again only after the removal has ended.
   if (action.kind === 'removeAll') return { ...step, vanishesAfter: undefined };

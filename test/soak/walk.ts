@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { appendFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -93,6 +93,7 @@ class RealWalkCluster implements WalkCluster {
     this.#faults = new WalkFaults(soak.bed.hosts);
     this.nodeNames = soak.bed.hosts.map(({ name }) => name);
     this.repository = soak.path('backups');
+    mkdirSync(this.repository, { recursive: true });
   }
 
   say(text: string): void {
