@@ -9,6 +9,7 @@ import type { PreparedProject } from '../stack/project.ts';
 import { SnapshotOffer } from '../stack/snapshot-offer.ts';
 import { preferredNodes } from '../stack/preferred-nodes.ts';
 import { withLogins } from '../stack/registry-auth.ts';
+import { noteText } from '../stack/render/stacks.ts';
 
 interface Shipment extends Pick<DeployArgs, 'disk' | 'archives' | 'docker'> {
   readonly project: ComposeProject;
@@ -58,7 +59,7 @@ export async function shipServices(
   using images = new ProjectImages({ context, docker, disk, locate, stack: part.name, mode });
   const plan = await buildAndPlan(context, { ...part, body, images, isPlanOnly: false }, signal);
   const offer = new SnapshotOffer(context, { plan, paths, flags });
-  const warnings = plan.Warnings.map(({ Message }) => Message);
+  const warnings = plan.Warnings.map(noteText);
   for (const note of [...warnings, ...(await offer.find(signal))])
     context.err(`! ${printable(note)}\n`);
   const parts = { plan, paths, flags, locate, archives, images, offer };
