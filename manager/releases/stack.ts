@@ -121,10 +121,13 @@ export function keptReleases(releases: StackReleases): readonly Release[] {
 }
 
 /** The default of a rollback. The release for a one-off never is: a return to it would remove or skip the application. */
-export function previousRelease(stack: StackRow): Release | undefined {
-  return keptReleases(stack.releases).findLast(
-    (one) => one !== currentRelease(stack) && !one.isForOneOff,
+export function previousRelease(view: StoreView, stack: StackRow): Release | undefined {
+  // After a release that only waited for a one-off's dependencies, the stack still runs the one before it.
+  const history = stack.releases.history.filter(
+    (one) => !one.isForOneOff || one.failure !== undefined || partsOf(view, one).some(isChanged),
   );
+  const current = currentRelease({ ...stack, releases: { ...stack.releases, history } });
+  return keptReleases(stack.releases).findLast((one) => one !== current && !one.isForOneOff);
 }
 
 export type Checkpointed = Release & { readonly checkpoint: Checkpoint };

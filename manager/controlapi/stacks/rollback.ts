@@ -25,12 +25,13 @@ import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 
 /** @throws ShoalError `notFound` if the release is not kept */
 export function rollbackTarget(
+  view: StoreView,
   name: string,
   stack: StackRow | undefined,
   to: number | undefined,
 ): Release {
   const kept = stack === undefined ? [] : keptReleases(stack.releases);
-  const target = to ? kept.find((one) => one.number === to) : stack && previousRelease(stack);
+  const target = to ? kept.find((one) => one.number === to) : stack && previousRelease(view, stack);
   if (target !== undefined) return target;
   const numbers = kept.map(({ number }) => number).join(', ') || 'none';
   const except = kept.some((one) => one.isForOneOff)

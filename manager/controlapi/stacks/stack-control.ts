@@ -232,7 +232,7 @@ export class StackControl implements StackApi {
     const { to = request.To, data } = request.Data
       ? chooseInstant(stack, row, request, this.#nowMs())
       : {};
-    const target = rollbackTarget(stack, row, to);
+    const target = rollbackTarget(staging.proposer.view, stack, row, to);
     const goalOf = (context: PlanContext): Goal =>
       data ? goalWithData(context, target, data, request) : goalWithoutData(context, target);
     const checked = await this.#plan(

@@ -79,7 +79,7 @@ function withRelease(view: StoreView, service: ServiceRow, sinceMs: number, text
   const name = stackOf(service.current.spec);
   const stack = name === '' ? undefined : view.row(Table.stacks, name);
   const release = currentRelease(stack);
-  if (!stack || release?.rollbackTo !== 0 || !previousRelease(stack)) return text;
+  if (!stack || release?.rollbackTo !== 0 || !previousRelease(view, stack)) return text;
   if (sinceMs < release.startedAtMs || sinceMs > release.endedAtMs + afterReleaseMs) return text;
   return {
     cause: `${text.cause}; that began after release ${release.number} of ${stack.id}`,

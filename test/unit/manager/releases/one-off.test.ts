@@ -8,7 +8,8 @@ import { followOneOff } from '../../../../manager/controlapi/stacks/one-off-clie
 import { deadlines } from '../../../../manager/deadlines.ts';
 import { isPlaced, taskError } from '../../../../manager/store/task-state.ts';
 import { readProject } from '../../../../node/httpapi/shapes/release-reader.ts';
-import { TaskState } from '../../../../proto/gen/objects.ts';
+import { newTaskStatus, TaskState } from '../../../../proto/gen/objects.ts';
+import { putValue } from '../../../lib/manager/store-fixture.ts';
 import { ReleasesRig, requestOf } from '../../../lib/manager/releases-rig.ts';
 
 const data = '/var/lib/postgresql/data';
@@ -204,4 +205,19 @@ test('a rollback skips the releases that only started dependencies', async () =>
   expect(await rig.rollBack({ To: 1 })).toMatchObject({ RollbackTo: 1 });
   await rig.deploy({ db: changed, web }, { volumes });
   expect(await rig.rollBack()).toMatchObject({ RollbackTo: 5 });
+});
+
+test('a rollback undoes the last deploy after a one-off has waited for a dependency', async () => {
+  const rig = new ReleasesRig();
+  await rig.deploy({ db, web }, { volumes });
+  await rig.deploy({ db, web: { ...web, image: 'web:2' } }, { volumes });
+  const [{ id, nodeId }] = rig.view.tasksOfService(rig.named('db').id);
+  const value = newTaskStatus({ state: TaskState.failed, exitCode: 1 });
+  const ops = [putValue(id, { kind: 'taskStatus', value })];
+  rig.fixture.change({ actor: `node:${nodeId}`, reason: 'status report', ops });
+  const forOneOff = { volumes, options: { ForOneOff: true } };
+  expect(await rig.deploy({ db }, forOneOff)).toMatchObject({ Number: 3, State: 'succeeded' });
+  expect(await rig.rollBack()).toMatchObject({ Number: 4, RollbackTo: 1 });
+  await rig.deploy({ db: { ...db, image: 'db:2' } }, forOneOff);
+  expect(await rig.rollBack()).toMatchObject({ RollbackTo: 4 });
 });
