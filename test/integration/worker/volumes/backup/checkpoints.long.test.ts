@@ -70,7 +70,7 @@ async function start(mounts, script = 'sleep 600') {
 function take(id, names, isDemanded = true) {
   const parts = {
     clock: new NodeClock(),
-    proposer: { view: { node: (name) => ({ spec: { name }, status: {} }) } },
+    proposer: { view: { node: (name) => ({ spec: { name }, status: {} }), nodes: () => [] } },
     streams: { openStream: (target, inner) => nodes[target.nodeId].openStream(target, inner) },
   };
   const volumes = names.map((name) => newCheckpointVolume({ name, nodeId: name[0] }));
