@@ -358,11 +358,13 @@ function roll(work: Work, settings: UpdateSettings, now: DecideTime): UpdatePlan
   };
 }
 
-/** The due slots in the order in which they are replaced. */
+/** The due slots in the order in which they are replaced. Those that serve come after those that do not. */
 function inTurn(due: readonly SlotProgress[]): readonly SlotProgress[] {
   const there = due.filter((slot) => slot.awaySinceMs === undefined);
   const away = due.filter((slot) => slot.awaySinceMs !== undefined);
-  return [...there.filter(isIdle), ...there.filter((slot) => !isIdle(slot)), ...away];
+  const serving = there.filter(({ stale }) => stale.some(isUp));
+  const starting = there.filter((slot) => !isIdle(slot) && !slot.stale.some(isUp));
+  return [...there.filter(isIdle), ...starting, ...serving, ...away];
 }
 
 /** Returns the due slots to replace now, and when to check again for more. */
