@@ -4,6 +4,7 @@ import { isStalled } from '../lifecycle/node-health.ts';
 import { isStillStopping, stopMsMax } from '../orchestrator/restart/plan-restart.ts';
 import { isWanted } from '../orchestrator/slot/slot.ts';
 import type { MissingImage } from '../orchestrator/update/image-needs.ts';
+import { awaitsRestart } from '../specs/exits.ts';
 import type { Draft } from '../store/decider.ts';
 import type { TaskRow } from '../store/rows.ts';
 import type { PartRow, StackRow } from '../store/tables/stacks.ts';
@@ -64,6 +65,13 @@ function isPulling({ view, nowMs }: Moment, part: PartRow, image?: MissingImage)
 /** The task of a removed service may still hold a network, a volume, or a lock of its program. */
 function awaitsStop({ view, stack, nowMs }: Moment, part: PartRow): boolean {
   const own = tasksOf(view, part);
+  // The container of a stopped service starts again only once it has ended.
+  const isSuspending = (task: TaskRow): boolean =>
+    task.errorCode === 'reboot' &&
+    !awaitsRestart(task) &&
+    !isStalled(view.node(task.nodeId)) &&
+    nowMs < part.updatedAtMs + stopMsMax(task);
+  if (own.filter(isWanted).some(isSuspending)) return true;
   const waiting = own.filter((task) => isWanted(task) && !isUp(task));
   if (waiting.length === 0) return false;
   const removed = tasksOfRemoved(view, stack.id);

@@ -39,6 +39,23 @@ test('a grace period does not count, also for a new leader', async () => {
   expect((await rig.finish(started)).State).toBe('succeeded');
 });
 
+test('nor does that of a container whose service was stopped', async () => {
+  const rig = new ReleasesRig();
+  await rig.deploy({ worker: worker(1) });
+  rig.playsNodes = false;
+  const Waves = [[rig.named('worker').id]];
+  await rig.api.stacks.command(rig.caller, 'shop', { Verb: 'stop', Waves });
+  rig.run();
+  const task = rig.view.tasksOfService(Waves[0][0])[0];
+  report(rig, task, { state: TaskState.running, error: 'stopped on request', errorCode: 'reboot' });
+  const started = await rig.start({ worker: worker(1) });
+  rig.run(720_000);
+  expect((await rig.status(2)).State).toBe('running');
+  report(rig, task, { state: TaskState.running });
+  rig.playsNodes = true;
+  expect((await rig.finish(started)).State).toBe('succeeded');
+});
+
 test('the grace period of one service does not prolong the failure of another', async () => {
   const { rig } = await silent(
     { worker: worker(1), web: {} },
