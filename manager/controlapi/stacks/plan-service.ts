@@ -1,4 +1,5 @@
 // Decides what a release does with one service, by admitting its spec on the plan's view.
+import { replicasUnder } from '../../store/replicas.ts';
 import type { ProjectService } from '../../../proto/ports/stack-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
@@ -276,7 +277,8 @@ function downtimeOf(
   if (isJobSpec(spec) || !hasLiveTasks(view, before)) return 'none';
   if (retargetsPort(before.current.spec, spec)) return 'brief';
   if (order === UpdateOrder.startFirst) return 'none';
-  return view.tasksOfService(before.id).filter(isLive).length > parallelism ? 'rolling' : 'brief';
+  const live = view.tasksOfService(before.id).filter(isLive).length;
+  return Math.min(live, replicasUnder(spec, before) ?? live) > parallelism ? 'rolling' : 'brief';
 }
 
 /** True if the update relies on an open port alone. */
