@@ -47,6 +47,8 @@ export const deadlines = {
 
   /** A request that changes a stack advances. The leader then takes its lock away, and the request fails. */
   stackLockMs: 90_000,
+  /** Another task of a removed stack stops. The removal then waits only for the users of its volumes, as long as their grace periods. */
+  stackStopMs: 35_000,
   /** A stack's removal takes its next step. It then fails, and can be repeated. */
   removalStallMs: 55_000,
   /** A node says whether it has an image that no registry offers. It then counts as lacking the image. */

@@ -7,6 +7,8 @@ import type { Op } from '../../../proto/gen/changeset.ts';
 import { newStackMemory, Table, DataPhase } from '../../../proto/gen/objects.ts';
 import type { StackContents, StackRemoval } from '../../../proto/http/stacks.ts';
 import { copiesOf, homeNode, nodeName } from '../../volumes/rules/copies.ts';
+import { usesOfTask } from '../../volumes/rules/mounts.ts';
+import type { TaskRow } from '../../store/rows.ts';
 import { pendingSeed } from '../../volumes/rules/file-trees.ts';
 import { slotsUsing, tasksMounting, volumeRow } from '../../volumes/rules/users.ts';
 import { otherOwnerOf, seededByStack, volumesOfStack } from '../../releases/stack-volumes.ts';
@@ -110,7 +112,7 @@ export async function removeStack(
     for (const { kind, spec, removal } of objectsOfStack(view, stack))
       await remove(`the ${kind} ${spec.name}`, lock.write(removal));
     const doomed = volumes.filter((name) => withVolumes && !spared.includes(name));
-    if (doomed.length > 0) await awaitTasks(parts, stack, lock, caller.context.signal);
+    if (doomed.length > 0) await awaitTasks(parts, { stack, doomed }, lock, caller.context.signal);
     const seeds = [...new Set([...doomed, ...seeded])].filter(
       (name) => withVolumes && !spared.includes(name) && hasUnneededSeed(view, stack, name),
     );
@@ -208,18 +210,19 @@ function noteKept(warnings: string[], what: string, error: unknown): false {
 
 /** True while a task of a removed service still runs on a node that is up. */
 export function hasStoppingTasks(view: StoreView, stack: string): boolean {
-  return countStoppingTasks(view, stack) > 0;
+  return stoppingTasks(view, stack).length > 0;
 }
 
-function countStoppingTasks(view: StoreView, stack: string): number {
+function stoppingTasks(view: StoreView, stack: string): readonly TaskRow[] {
   return tasksOfRemoved(view, stack).filter(
     (task) => !isOver(task) && !isDown(view.node(task.nodeId)),
-  ).length;
+  );
 }
 
+/** Only the users of the `doomed` volumes get their grace periods, because the wait holds the stack's lock. */
 async function awaitTasks(
   parts: RemovalParts,
-  stack: string,
+  { stack, doomed }: { readonly stack: string; readonly doomed: readonly string[] },
   lock: StackLock,
   signal: AbortSignal,
 ): Promise<void> {
@@ -227,19 +230,20 @@ async function awaitTasks(
     clock,
     proposer: { view },
   } = parts;
-  const progress = (): number => countStoppingTasks(view, stack);
-  if (progress() === 0) return;
-  const durationMs = tasksOfRemoved(view, stack).reduce(
-    (most, task) => Math.max(most, stopMsMax(task)),
-    0,
-  );
-  const limit = { clock, durationMs, signal, progress };
-  await withStallLimit(limit, async (stalled) => {
-    while (progress() > 0 && !stalled.aborted) {
-      await lock.renew();
-      await clock.sleep(taskPollMs, signal);
-    }
-  });
+  const wait = async (progress: () => number, durationMs: number): Promise<void> => {
+    await withStallLimit({ clock, durationMs, signal, progress }, async (stalled) => {
+      while (progress() > 0 && !stalled.aborted) {
+        await lock.renew();
+        await clock.sleep(taskPollMs, signal);
+      }
+    });
+  };
+  const users = (): readonly TaskRow[] =>
+    stoppingTasks(view, stack).filter((task) =>
+      usesOfTask(view, task).some(({ name }) => doomed.includes(name)),
+    );
+  await wait(() => stoppingTasks(view, stack).length, deadlines.stackStopMs);
+  if (users().length > 0) await wait(() => users().length, Math.max(...users().map(stopMsMax)));
 }
 
 /** Keeps the lock and the request alive until `signal` aborts. */
