@@ -1,32 +1,43 @@
 /** Simulates a user who runs a Compose project, under faults. */
 import { describe, expect, test } from 'vitest';
 
-import { fixedFailures, knownFailures } from '../walk/known-failures.ts';
+import { fixedFailures, knownFailures, storedWalks } from '../walk/known-failures.ts';
 import { ofCompose } from './compose/rare.ts';
 import { firstComposeSeed } from './runner/options.ts';
 import { parseReplay } from './runner/replay.ts';
-import { runWell, testFixedSeeds } from './runner/seed-tests.ts';
+import { runWell } from './runner/seed-tests.ts';
 
-/** These short runs together reach each rare event. */
-const seeds = [2004, 2012, 2014, 2018, 2027, 2030, 2032, 2044];
+/** One short run tries the draws. The stored walks do not change with them. */
+const drawnSeed = firstComposeSeed + 700_071;
 const freshSeeds = 20;
 
 describe('a simulated cluster does no harm to a Compose project', () => {
-  testFixedSeeds(
-    seeds.map((seed) => firstComposeSeed + seed),
-    ofCompose,
-  );
+  const reached = new Set<string>();
+  const failuresOf = async (replay) => {
+    const { seen } = await runWell(replay);
+    for (const name of seen) reached.add(name);
+    return [...seen].filter((name) => name.startsWith('known failure'));
+  };
+
+  test('a drawn walk', async () => {
+    await runWell(parseReplay(drawnSeed, {}));
+  });
+
+  test.each(storedWalks)('$name', async (stored) => {
+    expect(await failuresOf(stored)).toEqual([]);
+  });
 
   test.each(knownFailures)('still fails $invariant: $cause', async (known) => {
-    const { seen } = await runWell(known);
-    expect([...seen]).toContain(`known failure ${known.invariant}: ${known.cause}`);
+    expect(await failuresOf(known)).toContain(`known failure ${known.invariant}: ${known.cause}`);
   });
 
   test.each(fixedFailures)('no longer fails $invariant: $cause', async (fixed) => {
-    const { seen } = await runWell(fixed);
-    expect(
-      [...seen].filter((name) => name.startsWith(`known failure ${fixed.invariant}:`)),
-    ).toEqual([]);
+    const failures = await failuresOf(fixed);
+    expect(failures.filter((name) => name.includes(` ${fixed.invariant}:`))).toEqual([]);
+  });
+
+  test('the stored walks reach every rare thing that is declared', () => {
+    expect(ofCompose.filter((name) => !reached.has(name))).toEqual([]);
   });
 
   test(`${freshSeeds} fresh seeds`, { tags: ['long'] }, async () => {

@@ -9,7 +9,14 @@ import { optionsOf, parseReplay, replayCommand, UsageError, type Replay } from '
 import { failureReport, successLine } from './runner/report.ts';
 import { planOf, runSeed, type RunResult } from './runner/run-seed.ts';
 import { shrink } from './runner/shrink.ts';
-import { addTallies, emptyTally, tallyOf, tallyReport, type Tally } from './runner/tally.ts';
+import {
+  addTallies,
+  emptyTally,
+  stepTable,
+  tallyOf,
+  tallyReport,
+  type Tally,
+} from './runner/tally.ts';
 
 const usage = `usage: npm run sim -- [--seed N | --seeds A..B | --count N] [OPTIONS]
 
@@ -152,7 +159,7 @@ async function runAll(seeds: Seeds, given: Replay, values: Values): Promise<Tall
   if (file !== undefined) closeSync(file);
   const rate = Math.round(tally.seeds / (tally.cpuMs / 3_600_000));
   const words = `${tally.seeds} seeds, ${tally.findings.length} failed, ${rate} seeds an hour of processor time\n`;
-  if (values.quiet !== true) process.stdout.write(words);
+  if (values.quiet !== true) process.stdout.write([...stepTable(tally.counts), words].join('\n'));
   return tally;
 }
 

@@ -34,14 +34,15 @@ test.each(plantedBugs)('it finds $name', async (bug) => {
   expect(invariants).toContain(found?.invariant);
 });
 
-test.each(plantedReleaseBugs)('$invariant finds $name', async ({ parts, invariant, cause }) => {
+test.each(plantedReleaseBugs)('$invariant finds $name', async (bug) => {
+  const { parts, invariant, cause, walk } = bug;
   const tolerates = (one: Violation): boolean =>
     isKnownFailure(one) || one.invariant !== invariant || one.cause !== (cause ?? one.cause);
   let found: Violation | undefined;
   for (const seed of seeds.map((one) => firstComposeSeed + one)) {
     const options = { ...calmOptions(seed), managers: 1, workers: 1 };
     const planted = parts();
-    found = (await runSeed({ seed, options, convergenceMs, planted, tolerates })).violation;
+    found = (await runSeed({ seed, options, convergenceMs, planted, tolerates, walk })).violation;
     if (found?.invariant === invariant) break;
   }
   expect(found?.invariant).toBe(invariant);

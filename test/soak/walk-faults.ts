@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../../common/pure/random.ts';
 import type { Host } from '../integration/testbed/host.ts';
 import { hangDisk, hangEngine, pauseHost, slowSyncs } from '../integration/testbed/slow-host.ts';
+import type { StruckFault } from '../walk/faults.ts';
 import { slowFaultMs, type WalkFault, type WalkLimits } from '../walk/plan.ts';
 
 const lastsMsMax = 180_000;
@@ -37,7 +38,7 @@ export const drawFault: WalkLimits['fault'] = (random: Random) => {
 export class WalkFaults {
   readonly #hosts: readonly Host[];
   readonly #healed = new AbortController();
-  readonly #struck: { kind: string; host: Host; endedMs: number }[] = [];
+  readonly #struck: (StruckFault & { host: Host })[] = [];
   readonly #running: Promise<void>[] = [];
 
   constructor(hosts: readonly Host[]) {
@@ -48,8 +49,8 @@ export class WalkFaults {
     this.#running.push(this.#hold(fault, say));
   }
 
-  since(sinceMs: number): readonly string[] {
-    return this.#struck.filter(({ endedMs }) => endedMs >= sinceMs).map(({ kind }) => kind);
+  since(sinceMs: number): readonly StruckFault[] {
+    return this.#struck.filter(({ endedMs }) => endedMs >= sinceMs);
   }
 
   /** False while the host neither runs nor answers. */
@@ -72,7 +73,9 @@ export class WalkFaults {
     const host = this.#hosts[node % this.#hosts.length];
     await wait(afterMs);
     if (signal.aborted || this.#active().some((one) => one.host === host)) return;
-    const struck = { kind, host, endedMs: Infinity };
+    const nodes = (kind === 'slowSyncs' ? this.#hosts : [host]).map(({ name }) => name);
+    const period = { beganMs: performance.now(), endedMs: Infinity };
+    const struck = { kind, host, nodes, hasHitManager: true, ...period };
     this.#struck.push(struck);
     try {
       await using _fault = await begins[kind](host, this.#hosts, pick);

@@ -9,6 +9,7 @@ import { runCommand } from '../e2e/lib/clients.ts';
 import { releaseMs } from '../walk/cluster.ts';
 import type { Outcome, Page, Receipt, Session, WalkCluster } from '../walk/cluster.ts';
 import { endWalk } from '../walk/ending.ts';
+import type { StruckFault } from '../walk/faults.ts';
 import { isKnownFailure } from '../walk/known-failures.ts';
 import { describeStep, drawWalk, type Step, type WalkFault } from '../walk/plan.ts';
 import { databasePort, stacks, type Project } from '../walk/project.ts';
@@ -165,7 +166,7 @@ class RealWalkCluster implements WalkCluster {
     this.#faults.strike(fault, (line) => this.say(line));
   }
 
-  faultsSince(sinceMs: number): readonly string[] {
+  faultsSince(sinceMs: number): readonly StruckFault[] {
     return this.#faults.since(sinceMs);
   }
 
@@ -238,6 +239,10 @@ class RealWalkCluster implements WalkCluster {
     const text = `${invariant} (${cause}): ${detail}`;
     this.say(`${isKnown ? 'known failure' : 'VIOLATION'} ${text}`);
     if (!isKnown) this.violations.push(text);
+  }
+
+  count(name: string): void {
+    this.say(name);
   }
 
   reached(event: string): void {

@@ -1,6 +1,9 @@
+import type { Problem } from '../../proto/http/problems.ts';
 import type { WalkCluster } from './cluster.ts';
 import { Ledger, type Loss } from './ledger.ts';
 import { checkedProblems } from './advice.ts';
+import { aftermathMs, isExcused } from './excuses.ts';
+import { nodesOf, servicesBehind } from './placement.ts';
 
 export type Role = 'web' | 'db';
 
@@ -8,8 +11,13 @@ const insertMs = 2000;
 const gapMs = 1.5 * insertMs;
 /** An outage of a minute must be in `status`. The rest is the time that a manager gets to notice. */
 const outageMs = 75_000;
-/** These problems say nothing about an outage. */
-const unrelated = /^(?:release-failed|backup-|volume-(?:unprotected|anonymous|diverged))/;
+/** The problems that can stand for an outage, by the type of their subject. */
+const outageKinds = {
+  cluster: /^no-leader$/,
+  node: /^node-(?:down|impaired|error|unreachable)$/,
+  service: /^(?:service-(?:down|crashing)|route-failing|image-missing|job-undone)$/,
+  volume: /^volume-(?:home-unavailable|vanished|needs-adoption|waiting)$/,
+};
 
 interface Watch {
   /** The user expects it to serve. */
@@ -109,9 +117,29 @@ export class StackClients {
     const isDown = role === 'web' ? (await this.page()) === undefined : true;
     if (!isDown || watch.downSinceMs === undefined) return;
     watch.downSinceMs = undefined;
-    // A cluster that does not answer shows that too.
-    if (problems === undefined || problems.some(({ Kind }) => !unrelated.test(Kind)))
-      cluster.reached('an outage was in status');
-    else cluster.fail('C6', explain(), `${role} of ${stack} is down, and status does not say so`);
+    if (await this.#isReported(role, problems ?? []))
+      return cluster.reached('an outage was in status');
+    const facts = { hasAnswer: !!problems, faults: cluster.faultsSince(nowMs - aftermathMs) };
+    if (isExcused(cluster, 'C6', facts)) return;
+    const listed = problems?.map(({ Kind, Subject }) => `${Kind} ${Subject.Name}`).join(', ');
+    cluster.fail('C6', explain(), `${role} of ${stack} is down, and status lists [${listed}]`);
+  }
+
+  /** True if a problem of a fitting kind names the service, its database, or a volume or node of theirs. */
+  async #isReported(role: Role, problems: readonly Problem[]): Promise<boolean> {
+    const { cluster, stack } = this.#parts;
+    const services = servicesBehind(stack, role);
+    const names = [
+      '',
+      ...services,
+      this.ledger.last?.volume,
+      ...(await nodesOf(cluster, services)),
+    ];
+    if (role === 'web') names.push(`${stack}_migrate`);
+    return problems.some(
+      ({ Kind, Subject: { Type, Name } }) =>
+        outageKinds[Type]?.test(Kind) &&
+        (names.includes(Name) || (Type === 'volume' && Name.startsWith(`${stack}_`))),
+    );
   }
 }

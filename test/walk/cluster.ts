@@ -1,3 +1,4 @@
+import type { StruckFault } from './faults.ts';
 import type { WalkFault } from './plan.ts';
 
 /** A release and its rollback each have ten minutes, and a worker may take twelve to stop. */
@@ -10,6 +11,8 @@ export interface Session {
   readonly files?: Readonly<Record<string, string>>;
   /** Gets what the command has printed before a question. True answers yes. */
   readonly answer?: (printed: string) => boolean;
+  /** Gets the output as it appears. */
+  readonly shown?: (printed: string) => void;
   readonly vanishesAfter?: number | undefined;
 }
 
@@ -55,10 +58,8 @@ export interface WalkCluster {
   /** Inserts a row through the published port; undefined if that is not acknowledged. */
   insert(stack: string, row: number): Promise<Receipt | undefined>;
   strike(fault: WalkFault): void;
-  /** True if connections between the nodes break at random, also without a fault. */
-  readonly breaksConnections?: boolean;
-  /** The kinds of the faults that have been active at any time since then. */
-  faultsSince(sinceMs: number): readonly string[];
+  /** The faults that have been active at any time since then. */
+  faultsSince(sinceMs: number): readonly StruckFault[];
   /** Ends the faults. Slowness that lasts ends only with `isTotal`. */
   heal(how?: { readonly isTotal: boolean }): void;
   /** The containers and volumes that are on the nodes. */
@@ -67,4 +68,6 @@ export interface WalkCluster {
   fail(invariant: string, cause: string, detail: string): void;
   /** Names a rare event that the walk has reached. */
   reached(event: string): void;
+  /** Adds one to a figure of the final report. */
+  count(name: string): void;
 }

@@ -5,6 +5,7 @@ import { releaseMs, type WalkCluster } from './cluster.ts';
 import { stacks } from './project.ts';
 import type { User } from './user.ts';
 import { checkedProblems } from './advice.ts';
+import { isExcused } from './excuses.ts';
 
 const { production, preview } = stacks;
 const agreeing = { saysYes: true };
@@ -129,14 +130,13 @@ async function checkNothingLeft(cluster: WalkCluster): Promise<void> {
   cluster.fail('C9', left[0].split(' ')[0], left.join(', '));
 }
 
-/** Leaves out the true reports of lasting slowness, and of a clock's jump in the last hour. */
+/** Leaves out the problems that are true of a healed cluster. */
 async function problemsOf(cluster: WalkCluster): Promise<readonly Problem[] | undefined> {
   const problems = await checkedProblems(cluster);
-  const isTrue = {
-    'node-impaired': slownessOf(cluster) !== undefined,
-    'clock-wrong': cluster.faultsSince(cluster.nowMs() - 3_600_000).includes('clockJump'),
-  };
-  return problems?.filter(({ Kind }) => !isTrue[Kind]);
+  const faults = cluster.faultsSince(cluster.nowMs() - 3_600_000);
+  return problems?.filter(
+    ({ Kind: kind, Subject }) => !isExcused(cluster, 'C7', { kind, nodes: [Subject.Name], faults }),
+  );
 }
 
 function textOf(problems: readonly Problem[] | undefined): string {

@@ -6,6 +6,8 @@ import type { Walk } from './plan.ts';
 /** A fault of the product that the search has found, with a shrunk run that shows it. `--shrink` prints such an entry. */
 export interface KnownFailure {
   readonly invariant: string;
+  /** Other invariants that the same cause breaks. */
+  readonly also?: readonly string[];
   readonly cause: string;
   readonly seed: number;
   readonly changes: Partial<SimOptions>;
@@ -18,8 +20,13 @@ export const knownFailures: readonly KnownFailure[] = read('known-failures.jsonl
 /** Walks that once failed, and must pass. */
 export const fixedFailures: readonly KnownFailure[] = read('fixed-failures.jsonl');
 
+/** Walks that reach what those do not. Each has a `name` instead of an invariant and a cause. */
+export const storedWalks: readonly KnownFailure[] = read('stored-walks.jsonl');
+
 export function isKnownFailure({ invariant, cause }: Partial<KnownFailure>): boolean {
-  return knownFailures.some((one) => one.invariant === invariant && one.cause === cause);
+  return knownFailures.some(
+    (one) => [one.invariant, ...(one.also ?? [])].includes(invariant) && one.cause === cause,
+  );
 }
 
 function read(name: string): readonly KnownFailure[] {

@@ -1,4 +1,5 @@
 import type { Receipt, WalkCluster } from './cluster.ts';
+import { isExcused } from './excuses.ts';
 
 /** What the user has done to a stack since its database last answered. */
 export type Event = 'down' | 'rollback';
@@ -46,7 +47,8 @@ export class Ledger {
     if (receipt === undefined) return undefined;
     const found = new Set(receipt.rows);
     const missing = this.#rows.filter((one) => !found.has(one));
-    const loss = missing.length > 0 && this.#consents.length === 0 && !this.#isAtRisk;
+    const facts = { hasConsent: this.#consents.length > 0, isAtRisk: this.#isAtRisk };
+    const loss = missing.length > 0 && !isExcused(this.#cluster, 'C1', facts);
     const result = loss && this.last ? this.#lossOf(missing, this.last, receipt) : 'kept';
     if (missing.length > 0 && this.#consents.shift()) this.#cluster.reached('a loss was agreed to');
     this.#consents = this.#consents.filter((one) => !lapsed.includes(one));

@@ -1,5 +1,6 @@
 // Draws a walk: a project, and what its user and its machines do.
 import type { Random } from '../../common/pure/random.ts';
+import { Forecast } from './forecast.ts';
 import type { Database, Defect, Edit, Project, Web, Worker } from './project.ts';
 
 export interface WalkFault {
@@ -49,6 +50,8 @@ export interface Walk {
 
 export interface WalkLimits {
   readonly steps: number;
+  /** The first project, instead of a drawn one. */
+  readonly project?: Project;
   /** Draws a kind of fault with its duration, or nothing for a walk without faults. */
   readonly fault: (random: Random) => Pick<WalkFault, 'kind' | 'lastsMs'> | undefined;
 }
@@ -63,6 +66,15 @@ export const slowFaultMs = {
   slowSyncs: [20_000, 60_000, 180_000, Infinity],
   hungDisk: [10_000, 60_000, 180_000],
   hungEngine: [10_000, 90_000, 180_000, 700_000],
+};
+
+/** The durations of the faults that last until somebody repairs them. */
+export const lastingFaultMs = {
+  engineStopped: [120_000, 400_000],
+  startRefused: [120_000, 400_000],
+  unpauseHangs: [120_000, 400_000],
+  imageWithdrawn: [120_000, 400_000],
+  diskFills: [300_000, 600_000],
 };
 
 const plainKinds = [
@@ -85,6 +97,9 @@ const kinds: readonly Exclude<Action['kind'], 'fault'>[] = [
   ...plainKinds,
   ...Array.from({ length: 14 }, () => 'deploy' as const),
   ...(['preview', 'rollback', 'down', 'drain', 'drain', 'move', 'restore', 'rest'] as const),
+  ...(['copy', 'copy', 'move', 'backup', 'rollback', 'removePreview'] as const),
+  // These apply only after one other kind of step.
+  ...Array.from({ length: 12 }, () => ['rollbackData', 'undoData', 'start'] as const).flat(),
 ];
 
 const databaseImages = [
@@ -96,11 +111,11 @@ const defects = ['crashes', 'errors', 'deaf', 'unhealthy', 'noImage', 'badMigrat
 export function drawWalk(random: Random, limits: WalkLimits): Walk {
   const images = pick(random, databaseImages);
   const draw = { random: random.fork('steps'), images };
-  const project = drawProject({ random: random.fork('project'), images });
+  const project = limits.project ?? drawProject({ random: random.fork('project'), images });
   const faults = random.fork('faults');
   const variables = random.fork('variables');
   const data = random.fork('data');
-  const copies = random.fork('copies');
+  const forecast = new Forecast(project);
   const steps: Omit<Step, 'id'>[] = [];
   for (let number = 1; number <= limits.steps; number += 1) {
     const fault = faults.below(5) < 2 ? limits.fault(faults) : undefined;
@@ -111,18 +126,12 @@ export function drawWalk(random: Random, limits: WalkLimits): Walk {
       steps.push({ action, saysYes: false, restMs: pick(faults, [0, 0, 50_000]) });
     }
     const first = { kind: 'deploy', edit: {}, prune: false } as const;
-    const action = number === 1 ? first : drawAction(draw, number);
+    const action = number === 1 ? first : drawAction(draw, number, forecast);
     const storesVersion = 'edit' in action && variables.below(4) === 0;
-    const checkpoint = number > 1 && action.kind === 'deploy' && data.below(4) === 0;
+    const checkpoint = number > 1 && action.kind === 'deploy' && data.below(3) === 0;
     const flags = { ...(storesVersion && { storesVersion }), ...(checkpoint && { checkpoint }) };
-    if (number > 1 && copies.below(20) === 0) steps.push(drawStep(copies, { kind: 'copy' }));
-    // A data rollback goes first, so that the fault meets it.
-    const back = steps.findLast((one) => one.action.checkpoint || one.action.kind.endsWith('Data'));
-    if (back && data.below(back.action.checkpoint ? 2 : 4) === 0)
-      steps.push(
-        drawStep(data, { kind: back.action.kind === 'rollbackData' ? 'undoData' : 'rollbackData' }),
-      );
     steps.push(drawStep(draw.random, { ...action, ...flags }));
+    forecast.note(steps.at(-1));
   }
   return {
     project,
@@ -145,24 +154,30 @@ interface Draw {
 }
 
 function drawStep(random: Random, action: Action): Omit<Step, 'id'> {
-  const saysYes = random.below(3) > 0;
-  const vanishes = random.below(action.kind === 'deploy' ? 8 : 4) === 0;
+  const saysYes = random.below(8) > 0;
+  const vanishes = random.below(8) === 0;
   const isAway = action.kind === 'rest' || (vanishes && random.below(2) === 0);
   return {
     action,
     saysYes,
-    ...(vanishes && { vanishesAfter: 1 + random.below(3) }),
+    ...(vanishes && { vanishesAfter: 1 + random.below('edit' in action ? 6 : 3) }),
     restMs: isAway ? 90_000 : pick(random, [0, 2000, 5000, 15_000]),
   };
 }
 
 /** @param version a number that no earlier step has used */
-function drawAction(draw: Draw, version: number): Action {
+function drawAction(draw: Draw, version: number, forecast: Forecast): Action {
   const { random } = draw;
-  const kind = pick(random, kinds);
+  // Some steps do not apply, to try the refusals.
+  const isAny = random.below(20) === 0;
+  const kind = pick(
+    random,
+    isAny ? [...new Set(kinds)] : kinds.filter((one) => forecast.applies(one)),
+  );
   if (kind === 'deploy' || kind === 'preview') {
     const [first, second] = [drawEdit(draw, version), drawEdit(draw, version)];
-    const edits = [pick(random, [{}, { change: { web: { version } } }, second]), first];
+    const newSite = { change: { web: { version } } };
+    const edits = [pick(random, [{}, newSite, newSite, second]), first];
     return {
       kind,
       edit: { ...edits[0], ...edits[1], change: { ...edits[0].change, ...edits[1].change } },
@@ -217,6 +232,9 @@ function drawServices({ random, images }: Draw) {
     startSeconds,
     hasEarlyPort: startSeconds > 10 && random.below(2) === 0,
     volume: pick(random, ['', '', '', 'uploads', 'media']),
+    isBuilt: random.below(3) === 0,
+    sharesBuild: random.below(2) === 0,
+    files: pick(random, ['', '', '', '', 'readOnly', 'writable']),
   };
   const db: Database = {
     name: pick(random, ['db', 'database']),

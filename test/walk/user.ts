@@ -13,6 +13,10 @@ import {
 } from './project.ts';
 import { advisesStopFirst, judgeVerdict, specsOf, verdictOf } from './verdicts.ts';
 import { Instants } from './instants.ts';
+import { isRefusedForNow, resultOf, type Command } from './commands.ts';
+import { isExcused } from './excuses.ts';
+import { has } from './faults.ts';
+import { Operations, type Activity } from './operations.ts';
 
 const { production, preview } = stacks;
 const pollMs = 5000;
@@ -38,12 +42,13 @@ export class User {
   drained: string | undefined;
   /** What the user has done that would explain an outage. */
   suspicion = 'unexplained';
+  readonly commands: Command[] = [];
+  /** A release of a bad version may have succeeded or stayed in place. */
+  hasKeptBadVersion = false;
   readonly #cluster: WalkCluster;
   readonly #walk: Walk;
   readonly #instants: Instants;
-  /** The commands whose changes may still go on in the cluster. */
-  readonly #open = new Set<{ readonly defect: Defect | undefined }>();
-  #idleSinceMs = 0;
+  readonly #operations: Operations;
   #rows = 0;
   #hasRepository = false;
   readonly #backedUp = new Set<string>();
@@ -52,21 +57,28 @@ export class User {
     this.#cluster = cluster;
     this.#walk = walk;
     this.#instants = new Instants(cluster, () => (this.#rows += 1));
+    this.#operations = new Operations(cluster, () => this.#activity());
     this.project = walk.project;
   }
 
   /** True if no command has had an effect since then. */
   isIdleSince(sinceMs: number): boolean {
-    return this.#open.size === 0 && this.#idleSinceMs <= sinceMs;
+    return this.commands.every(({ overMs }) => overMs <= sinceMs);
   }
 
-  /** True while the release of a version goes on whose defect shows only when it runs. */
-  get isTryingBadVersion(): boolean {
-    return this.#open.values().some(({ defect }) => defect !== undefined && defect !== 'noImage');
+  /** The earlier command for which a replica may be stopped at that time: a drain of its node, or a schedule of backups. */
+  standingOrder(role: string, node: string, atMs: number): string | undefined {
+    const lines = this.commands.flatMap((one) => (one.beganMs <= atMs ? one.words.join(' ') : []));
+    if (lines.findLast((one) => one.startsWith('node drain'))?.endsWith(node)) return 'node drain';
+    const isScheduled = lines.some((one) => one.includes('--schedule *'));
+    return role === 'db' && isScheduled ? 'volume backup' : undefined;
   }
 
   async take({ action, restMs, ...manner }: Step): Promise<void> {
+    const before = this.commands.length;
     await this.#act(action, manner);
+    if (action.kind !== 'fault' && action.kind !== 'rest')
+      this.#cluster.count(`step ${action.kind}: ${resultOf(this.commands.slice(before).at(-1))}`);
     await this.#cluster.sleep(restMs);
   }
 
@@ -90,6 +102,8 @@ export class User {
     await judgeVerdict(cluster, clients, known, verdictOf(outcome));
     if (advisesStopFirst(project, verdictOf(outcome)))
       this.project = edited(project, { change: { worker: { stopsFirst: true } } });
+    if (defect !== undefined && !/was rolled back|nothing was changed/.test(outcome.text))
+      this.hasKeptBadVersion = true;
     if (outcome.code !== 0) return outcome;
     this.suspicion = defect === undefined ? 'unexplained' : `a version that ${defect}`;
     clients.expect('web', true);
@@ -104,24 +118,28 @@ export class User {
     { stack = production, defect, isStored }: Partial<Change> = {},
   ): Promise<Outcome> {
     const ends: (() => void)[] = [];
+    const begun = { beganMs: this.#cluster.nowMs(), overMs: Infinity };
+    const command: Command = { words, stack, defect, ...begun, text: '', isDeclined: false };
+    this.commands.push(command);
+    const shown = (printed: string): void => void (command.text += printed);
     const answer = (printed: string): boolean => {
       for (const { ledger } of saysYes ? this.clients.values() : [])
         if (ledger.isNamedIn(printed, stack)) ends.push(ledger.consent());
       this.#cluster.reached(`a question was answered with ${saysYes ? 'yes' : 'no'}`);
+      command.isDeclined = !saysYes;
       return saysYes;
     };
-    const open = { defect };
-    this.#open.add(open);
     const change = isStored ? { web: { version: '${SITE_VERSION}' } } : {};
     const file = composeFile(edited(this.project, { change }), stack, defect);
     const files = projectFiles(this.project, defect);
-    const outcome = await this.#cluster.shoal(words, { file, files, answer, vanishesAfter });
+    const outcome = await this.#cluster.shoal(words, { file, files, answer, shown, vanishesAfter });
+    command.outcome = outcome;
+    this.#operations.noteCommand(outcome);
     if (outcome.isStuck)
       this.#cluster.fail('C2', 'a command', `shoal ${words.join(' ')} does not end`);
     this.#cluster.spawn('a change', async () => {
       while (!(await this.#isAtRest())) await this.#cluster.sleep(pollMs);
-      this.#open.delete(open);
-      this.#idleSinceMs = this.#cluster.nowMs();
+      command.overMs = this.#cluster.nowMs();
       for (const end of ends) end();
     });
     return outcome;
@@ -178,14 +196,16 @@ export class User {
       case 'removeAll':
       case 'removePreview': {
         const stack = action.kind === 'removeAll' ? production : preview;
+        const wasServing = this.clients.get(stack)?.isExpected('web') === true;
         this.giveUp(stack);
         await this.run(['stack', 'rm', '--volumes', stack], manner, { stack });
+        if (this.commands.at(-1).isDeclined) this.clients.get(stack)?.expect('web', wasServing);
         return this.clients.get(stack)?.ledger.note('down');
       }
       case 'drain':
         return await this.#drain(node, manner);
       case 'move':
-        return volume && (await this.run(['volume', 'move', volume, node], manner));
+        return volume && (await this.#move(volume, action.node, manner));
       case 'schedule':
         return await this.schedule('* * * * *');
       case 'backup':
@@ -198,13 +218,17 @@ export class User {
     }
   }
 
-  /** A release that has changed nothing may ask to be repeated, or to move a volume first. */
+  /** A release that has changed nothing may have to be repeated, or ask to move a volume first. */
   async #release(
     words: readonly string[],
     manner: Manner,
     change?: Partial<Change>,
   ): Promise<Outcome> {
     let outcome = await this.run(words, manner, change);
+    for (let round = 0; round < 3 && isRefusedForNow(outcome); round += 1) {
+      await this.#cluster.sleep(pollMs);
+      outcome = await this.run(words, manner, change);
+    }
     for (let round = 0; round < 2 && outcome.text.includes('nothing was changed'); round += 1) {
       const move = /, but volume .*: run "shoal (volume move [^"]+)"/.exec(outcome.text)?.[1];
       if (move === undefined && !verdictOf(outcome).includes('--accept')) break;
@@ -275,6 +299,15 @@ export class User {
     await this.run(['node', 'drain', node], manner);
   }
 
+  /** Takes the next node that is neither the home nor drained. */
+  async #move(volume: string, index: number, manner: Manner): Promise<void> {
+    const { nodeNames } = this.#cluster;
+    const nodes = nodeNames.map((_, at) => nodeNames[(index + at) % nodeNames.length]);
+    const home = this.clients.get(production)?.ledger.last?.node;
+    const node = nodes.find((one) => one !== home && one !== this.drained) ?? nodes[0];
+    await this.run(['volume', 'move', volume, node], manner);
+  }
+
   async #backUp(volume: string, manner: Manner): Promise<void> {
     if (!this.#hasRepository) await this.#setRepository([]);
     if ((await this.run(['volume', 'backup', volume], manner)).code === 0)
@@ -294,10 +327,20 @@ export class User {
   /** True if the cluster says that it has no release and no volume operation in progress. */
   async #isAtRest(): Promise<boolean> {
     const all = await this.#cluster.get('/shoal/stacks');
+    this.#operations.noteStacks(all ?? []);
     if (all?.every(({ Release }) => !/^(?:running|rolling-back)$/.test(Release?.State)) !== true)
       return false;
     const volumes = await this.#cluster.get('/shoal/volumes');
+    this.#operations.noteVolumes(volumes ?? []);
     return volumes?.every(({ Operation }) => !Operation || Operation.EndedAt) === true;
+  }
+
+  /** Without an open command, a drain or a schedule may have acted at any time since the last one. */
+  #activity(): Activity {
+    const open = this.commands.filter(({ overMs }) => overMs === Infinity);
+    const sinceMs = (open[0] ?? this.commands.at(-1))?.beganMs ?? 0;
+    const hasSchema = this.clients.values().every((one) => one.lackedSchemaAtMs < sinceMs);
+    return { sinceMs, hasOverlap: open.length > 1, isGood: hasSchema && !this.hasKeptBadVersion };
   }
 
   #clientsOf(stack: string): StackClients {
@@ -319,7 +362,7 @@ export class User {
     const sinceMs = this.#cluster.nowMs() - 60_000;
     if (lackedSchemaAtMs >= sinceMs) return 'no schema';
     if (this.suspicion !== 'unexplained') return this.suspicion;
-    if (this.#cluster.faultsSince(sinceMs).includes('hungDisk')) return 'a hung disk';
+    if (this.#cluster.faultsSince(sinceMs).some((one) => has(one, 'disk'))) return 'a hung disk';
     return this.isIdleSince(sinceMs) ? 'unexplained' : 'a change in progress';
   }
 
@@ -327,7 +370,8 @@ export class User {
   async #judgeLoss(stack: string, { cause, volume, detail }: Loss): Promise<void> {
     const release = (await this.#cluster.get(`/shoal/stacks/${stack}`))?.Release;
     const isRollback = release?.State.startsWith('roll') && /volume|image/.test(cause);
-    if (isRollback && release.Failure.Cause.includes(volume)) return;
+    if (isRollback && isExcused(this.#cluster, 'C1', { text: release.Failure.Cause, volume }))
+      return;
     this.#cluster.fail('C1', isRollback ? 'an automatic rollback' : cause, detail);
   }
 }

@@ -1,6 +1,9 @@
 // Judges the verdict of a deploy by what the stack's clients see.
 import type { StackClients } from './clients.ts';
 import type { Outcome, WalkCluster } from './cluster.ts';
+import { aftermathMs, isExcused } from './excuses.ts';
+import { codeOf } from './failure-codes.ts';
+import { nodesOf, servicesBehind } from './placement.ts';
 import type { Defect, Project } from './project.ts';
 
 export interface Deploy {
@@ -14,13 +17,9 @@ export interface Deploy {
   readonly hasWarned: boolean;
 }
 
-/** How long a fault still has effects after its end. */
-const aftermathMs = 60_000;
 const serveMs = 20_000;
 /** Without faults, a release has sent its first probe after this time. */
 const probedMs = 10_000;
-/** Shoal cannot tell these faults from a program that fails. */
-const likeCrashes = /^(?:containerExit|containerRemoved|unhealthy|exitWhileAway)$/;
 
 /** What the services of a stack are to run; undefined without an answer. */
 export async function specsOf(cluster: WalkCluster, stack: string): Promise<string | undefined> {
@@ -47,10 +46,6 @@ export function advisesStopFirst({ worker }: Project, verdict: string): boolean 
   );
 }
 
-/** A checkpoint needs unbroken streams to all its nodes at once. */
-const cutCheckpoint =
-  /nothing was changed, because the checkpoint failed: node n\d+: the (?:connection was lost|session of the node ended)/;
-
 /** Checks invariants C3 and C4. */
 export async function judgeVerdict(
   cluster: WalkCluster,
@@ -68,15 +63,21 @@ export async function judgeVerdict(
     // As after a success, the user looks at the site. A rare visitor could miss that it served between two releases.
     await clients.page();
   }
-  if (deploy.defect !== undefined || clients.lackedSchemaAtMs >= deploy.beganMs) {
-    cluster.reached('a bad version failed');
-    return;
-  }
-  if (advisesStopFirst(deploy.project, verdict)) return;
-  if (cluster.breaksConnections && cutCheckpoint.test(verdict)) return;
-  const cause = blameOf(verdict, cluster.faultsSince(deploy.beganMs - aftermathMs));
-  if (cause === undefined) cluster.reached('a verdict named a machine');
-  else cluster.fail('C4', cause, verdict);
+  const { stack, project, defect, beganMs } = deploy;
+  if (defect !== undefined) cluster.reached('a bad version failed');
+  // The note on hidden data and the figures of the traffic may name nodes too.
+  const [text] = verdict.replace(/the rollback hides .*\); /, '').split(/; \d+ requests? served/);
+  const facts = {
+    text,
+    isGood: defect === undefined,
+    lacksSchema: clients.lackedSchemaAtMs >= beganMs,
+    isAdvised: advisesStopFirst(project, verdict),
+    services: [`${stack}_${/: (\w+) /.exec(text)?.[1]}`],
+    nodes: cluster.nodeNames,
+    faults: cluster.faultsSince(beganMs - aftermathMs),
+  };
+  const cause = `${codeOf(text)} ${facts.faults.length > 0 ? 'after' : 'without'} a fault`;
+  if (!isExcused(cluster, 'C4', facts)) cluster.fail('C4', cause, verdict);
 }
 
 async function checkServes(
@@ -84,14 +85,10 @@ async function checkServes(
   clients: StackClients,
   { stack, project, defect, beganMs, hasWarned }: Deploy,
 ): Promise<void> {
-  // A release only warns unless the site worked when it began. A backup may have stopped its database just then.
   const hadData =
     clients.lackedSchemaAtMs < beganMs - aftermathMs &&
     clients.hadDatabase(beganMs, Math.min(cluster.nowMs(), beganMs + probedMs));
-  const isCalm =
-    (!project.db || hadData) && cluster.faultsSince(beganMs - aftermathMs).length === 0;
-  if (defect === 'errors' && hasWarned && !(isCalm && clients.hasServedSince('web', beganMs)))
-    return;
+  const hadWorked = (!project.db || hadData) && clients.hasServedSince('web', beganMs);
   const [endedMs, wanted] = [cluster.nowMs(), `version ${project.web.version}`];
   let page: string | undefined;
   for (; cluster.nowMs() < endedMs + serveMs; await cluster.sleep(2000)) {
@@ -99,7 +96,16 @@ async function checkServes(
     if (page === wanted && (!project.db || clients.hasServedSince('db', endedMs)))
       return cluster.reached('a release succeeded and served');
   }
-  if (defect === undefined && cluster.faultsSince(endedMs - aftermathMs).length > 0) return;
+  const [isGood, services] = [defect === undefined, servicesBehind(stack, 'web')];
+  const facts = {
+    isGood,
+    hadWorked,
+    hasWarned: hasWarned && defect === 'errors',
+    services,
+    nodes: await nodesOf(cluster, services),
+    faults: cluster.faultsSince((isGood ? endedMs : beganMs) - aftermathMs),
+  };
+  if (isExcused(cluster, 'C3', facts)) return;
   const schema = clients.lackedSchemaAtMs >= beganMs ? 'no schema' : 'unexplained';
   const what = page === wanted ? 'its database is down' : `its site gives ${page ?? 'errors'}`;
   cluster.fail('C3', `succeeded: ${defect ?? schema}`, `${stack} has succeeded, but ${what}`);
@@ -110,17 +116,4 @@ async function checkRestored(cluster: WalkCluster, { stack, specs }: Deploy): Pr
   if (specs === undefined || now === undefined) return;
   if (now === specs) cluster.reached('a rollback restored the specs');
   else cluster.fail('C3', 'rolled back: other specs', `${stack} had\n${specs}\nand has\n${now}`);
-}
-
-/** Why a good version has failed; undefined if the verdict does not blame the version. */
-function blameOf(verdict: string, faults: readonly string[]): string | undefined {
-  // The figures of the traffic may name nodes too.
-  const [reason] = verdict.split(/; \d+ requests? served/);
-  if (
-    faults.length > 0 &&
-    /\b(?:n\d+|nodes?|engine|registry|pull(?:ed)?|fetch(?:ed)?)\b/.test(reason)
-  )
-    return undefined;
-  if (faults.some((kind) => likeCrashes.test(kind))) return undefined;
-  return faults.length > 0 ? 'the fault of a machine' : 'unexplained';
 }

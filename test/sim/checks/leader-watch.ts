@@ -50,6 +50,7 @@ export class LeaderWatch {
     const { nodes, options, peers, ways } = this.#world;
     // A new leader needs free disk space to append to the log.
     if (!ways.isWhole || options.faults.includes('fullDisk')) return false;
+    if (nodes.some(({ space }) => space.freeBytes === 0)) return false;
     // With a bare majority, an election needs four messages in a row to arrive.
     if (peers.noise.lost > lostMax) return false;
     const running = nodes.filter(runs);

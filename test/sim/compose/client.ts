@@ -4,6 +4,8 @@ import { User } from '../../walk/user.ts';
 import type { Nemesis } from '../faults/nemesis.ts';
 import type { World } from '../world.ts';
 import { SimWalkCluster } from './cluster.ts';
+import { Downtime } from './downtime.ts';
+import { Replicas } from './replicas.ts';
 import { StopRules } from './stop-rules.ts';
 
 /** Takes the Compose user's walk through a simulated cluster. It ends with the faults healed and the stacks removed. */
@@ -19,7 +21,10 @@ export class ComposeClient {
     this.#walk = walk;
     this.#cluster = new SimWalkCluster(world, nemesis);
     this.#user = new User(this.#cluster, walk);
-    this.stops = new StopRules(world, nemesis, this.#user);
+    const replicas = new Replicas(world);
+    this.stops = new StopRules(world, this.#cluster, this.#user, replicas);
+    const downtime = new Downtime(world, this.#cluster, this.#user, replicas);
+    this.#cluster.visited = (visit) => world.spawn('downtime', () => downtime.note(visit));
   }
 
   /** @param inspect runs once the faults are healed and the stack serves */

@@ -1,12 +1,16 @@
 import { CliError } from '../../../cli/commands/context.ts';
 import type { Outcome, Page, Receipt, Session, WalkCluster } from '../../walk/cluster.ts';
+import { aftermathMs } from '../../walk/excuses.ts';
+import { has, type StruckFault } from '../../walk/faults.ts';
 import type { WalkFault } from '../../walk/plan.ts';
 import { databasePort } from '../../walk/project.ts';
 import { Visitor } from '../clients/visitor.ts';
 import type { Nemesis } from '../faults/nemesis.ts';
+import type { SimNode } from '../machines/sim-node.ts';
 import type { FaultKind } from '../runner/options.ts';
 import type { World } from '../world.ts';
 import { SimApi } from './api.ts';
+import type { Visit } from './downtime.ts';
 import { runShoal } from './shoal.ts';
 
 const { signal } = new AbortController();
@@ -15,6 +19,8 @@ const { signal } = new AbortController();
 export class SimWalkCluster implements WalkCluster {
   readonly nodeNames: readonly string[];
   readonly repository = 'rest:http://backups.invalid/';
+  /** Called after each request for a site. */
+  visited: (visit: Visit) => void = () => undefined;
   readonly #world: World;
   readonly #nemesis: Nemesis;
   readonly #api: SimApi;
@@ -53,16 +59,20 @@ export class SimWalkCluster implements WalkCluster {
   }
 
   async visit(stack: string): Promise<Page | undefined> {
+    const [node, beganMs] = [this.#nextNode(), this.nowMs()];
     const text = await this.#send(
+      node,
       80,
       `GET / HTTP/1.1\r\nHost: ${stack}.test\r\nConnection: close\r\n\r\n`,
     );
     const [, status, body] = /^HTTP\/1\.1 (\d+) .*?\r\n\r\n(.*)$/s.exec(text) ?? [];
-    return status === undefined ? undefined : { status: Number(status), body };
+    const page = status === undefined ? undefined : { status: Number(status), body };
+    if (node !== undefined) this.visited({ stack, node: node.name, beganMs, page });
+    return page;
   }
 
   async insert(stack: string, row: number): Promise<Receipt | undefined> {
-    const text = await this.#send(databasePort(stack), String(row));
+    const text = await this.#send(this.#nextNode(), databasePort(stack), String(row));
     return text.endsWith('}') ? JSON.parse(text) : undefined;
   }
 
@@ -75,12 +85,8 @@ export class SimWalkCluster implements WalkCluster {
     });
   }
 
-  get breaksConnections(): boolean {
-    return this.#world.options.linkBreaks > 0;
-  }
-
-  faultsSince(sinceMs: number): readonly string[] {
-    return this.#nemesis.faultsSince(sinceMs).map(({ kind }) => kind);
+  faultsSince(sinceMs: number): readonly StruckFault[] {
+    return this.#nemesis.faultsSince(sinceMs);
   }
 
   heal(how?: { readonly isTotal: boolean }): void {
@@ -97,18 +103,29 @@ export class SimWalkCluster implements WalkCluster {
     ]);
   }
 
+  /** A container that stays frozen breaks several invariants, and only the simulator knows why. */
   fail(invariant: string, cause: string, detail: string): void {
-    this.#world.fail(invariant, detail, cause);
+    const isFrozen =
+      this.#world.seen.has('an unpause hung') &&
+      this.faultsSince(this.nowMs() - aftermathMs).some((one) => has(one, 'freeze'));
+    this.#world.fail(invariant, detail, isFrozen ? 'a frozen container' : cause);
   }
 
   reached(event: string): void {
     this.#world.seen.add(event);
   }
 
+  count(name: string): void {
+    this.#world.count(name);
+  }
+
   /** Clients take turns among the nodes that answer, as behind a load balancer. */
-  async #send(port: number, request: string): Promise<string> {
+  #nextNode(): SimNode | undefined {
     const nodes = this.#world.nodes.filter(({ isOn, processes }) => isOn && !processes.isPaused);
-    const node = nodes[(this.#visits += 1) % nodes.length];
+    return nodes[(this.#visits += 1) % nodes.length];
+  }
+
+  async #send(node: SimNode | undefined, port: number, request: string): Promise<string> {
     const visit = node && (await this.#visitor.visit(node.address, port, request));
     return visit?.kind === 'answered' ? visit.text : '';
   }

@@ -122,10 +122,12 @@ class Terminal {
   readonly closed = Promise.withResolvers<undefined>();
   readonly context: CommandContext;
   readonly #world: World;
+  readonly #shown: Session['shown'];
   #isClosed = false;
 
-  constructor(world: World, api: DaemonApi, { answer, vanishesAfter = Infinity }: Session) {
+  constructor(world: World, api: DaemonApi, { answer, shown, vanishesAfter = Infinity }: Session) {
     this.#world = world;
+    this.#shown = shown;
     const { clock } = world;
     let [writes, questionAt] = [0, 0];
     const send = (how: 'call' | 'stream') => async (request, inner) => {
@@ -171,6 +173,7 @@ class Terminal {
 
   print(printed: string): void {
     this.text += printed;
+    this.#shown?.(printed);
     for (const line of printed.split('\n')) if (line !== '') this.#world.trace.add('user', line);
   }
 }

@@ -1,88 +1,79 @@
+import type { WalkCluster } from '../../walk/cluster.ts';
+import { givenUpMs, isExcused } from '../../walk/excuses.ts';
+import { isOn } from '../../walk/faults.ts';
 import type { User } from '../../walk/user.ts';
-import type { Nemesis } from '../faults/nemesis.ts';
-import type { SimNode } from '../machines/sim-node.ts';
 import type { World } from '../world.ts';
-import type { Process, Programs } from './programs.ts';
+import type { Process } from './programs.ts';
+import type { Replicas } from './replicas.ts';
 
 /** How long after the stop of a last replica its successor must have started. */
 const successorMs = 60_000;
 const slowSuccessorMs = 180_000;
 /** A manager can know of a fault that has lasted this long. */
 const noticeMs = 30_000;
-/** A host that returns within this time keeps its containers. */
-const pauseMsMax = 20_000;
 
 /** Checks invariant C5 at each call that stops a container: Shoal causes no outage. */
 export class StopRules {
   readonly #world: World;
-  readonly #nemesis: Nemesis;
-  readonly #programs: Programs;
+  readonly #cluster: WalkCluster;
   readonly #user: User;
-  readonly #stopping = new WeakSet<Process>();
-  /** When a program of each stack and role last started. */
-  readonly #startedAtMs = new Map<string, number>();
+  readonly #replicas: Replicas;
 
-  constructor(world: World, nemesis: Nemesis, user: User) {
+  constructor(world: World, cluster: WalkCluster, user: User, replicas: Replicas) {
     this.#world = world;
-    this.#nemesis = nemesis;
-    this.#programs = world.programs;
+    this.#cluster = cluster;
     this.#user = user;
-    this.#programs.started = (process) =>
-      this.#startedAtMs.set(keyOf(process), world.clock.nowMs());
+    this.#replicas = replicas;
   }
 
-  asked(node: SimNode, container: string): void {
-    const { running } = this.#programs;
-    const process = running.find(
-      (one) => one.node === node && [one.container.id, one.container.name].includes(container),
-    );
-    if (process?.isServing !== true || this.#stopping.has(process)) return;
-    this.#stopping.add(process);
-    if (!this.#isWanted(process) || process.container.health === 'unhealthy') return;
+  asked(container: string): void {
+    const run = this.#replicas.running(container);
+    if (run === undefined || run.stoppedMs !== undefined) return;
+    run.stoppedMs = this.#world.clock.nowMs();
+    const { process } = run;
+    const { stack, role, isServing } = process;
+    if (!isServing || (role !== 'web' && role !== 'db')) return;
+    if (this.#isExcused(process, { isUnhealthy: process.container.health === 'unhealthy' })) return;
     this.#checkPause(process);
-    const others = running.filter(
-      (one) => keyOf(one) === keyOf(process) && !this.#stopping.has(one),
-    );
-    if (others.length === 0 && !this.#user.isTryingBadVersion)
-      this.#world.spawn('successor', () => this.#awaitSuccessor(process));
+    const isLast = this.#replicas
+      .runsOf(stack, role)
+      .every(({ stoppedMs, endedMs }) => stoppedMs !== undefined || endedMs < Infinity);
+    if (isLast) this.#world.spawn('successor', () => this.#awaitSuccessor(process));
   }
 
-  #isWanted({ stack, role }: Process): boolean {
-    return (
-      (role === 'web' || role === 'db') && this.#user.clients.get(stack)?.isExpected(role) === true
-    );
+  #isExcused({ stack, role }: Process, facts: object): boolean {
+    const isWanted = this.#user.clients.get(stack)?.isExpected(role);
+    return isExcused(this.#cluster, 'C5', { isWanted, ...facts });
   }
 
   #checkPause({ node, container, role }: Process): void {
-    const sinceMs = this.#world.clock.nowMs() - 2 * noticeMs;
-    const [fault, another] = this.#nemesis.faultsSince(sinceMs);
-    if (fault?.kind !== 'hostPause' || another !== undefined || fault.node !== node) return;
-    const isShort = fault.endedMs - fault.beganMs < pauseMsMax;
-    // A scheduled backup stops a database, and a drain goes on after its command.
-    const isUnasked = role === 'web' && this.#user.drained !== node.name;
+    const nowMs = this.#world.clock.nowMs();
+    const [fault, another] = this.#cluster.faultsSince(nowMs - 2 * noticeMs);
+    if (fault?.kind !== 'hostPause' || another !== undefined || !isOn(fault, [node.name])) return;
+    const isShort = fault.endedMs - fault.beganMs < givenUpMs;
+    const isUnasked = this.#user.standingOrder(role, node.name, nowMs) === undefined;
     if (!isShort || !isUnasked || !this.#user.isIdleSince(fault.beganMs)) return;
     const detail = `${container.name} is stopped, because ${node.name} has paused`;
     this.#world.fail('C5', detail, 'a host has paused');
   }
 
   async #awaitSuccessor(process: Process): Promise<void> {
+    const { stack, role } = process;
     const stoppedMs = this.#world.clock.nowMs();
-    const isFaulty = this.#nemesis.faultsSince(stoppedMs).length > 0;
+    const isFaulty = this.#cluster.faultsSince(stoppedMs).length > 0;
     const byFault = isFaulty ? 'the successor is on a faulty machine' : 'no successor';
     const cause = this.#user.drained === process.node.name ? 'a drain' : byFault;
     const isSlow = this.#world.nodes.some(({ syncMs, wokeUp }) => syncMs > 0 || wokeUp);
     const limitMs = isSlow ? slowSuccessorMs : successorMs;
     await this.#world.sleep(limitMs);
-    if ((this.#startedAtMs.get(keyOf(process)) ?? -1) >= stoppedMs)
+    if (this.#replicas.runsOf(stack, role).some(({ startedMs }) => startedMs >= stoppedMs))
       return void this.#world.seen.add('a last replica was stopped for a successor');
-    const faults = this.#nemesis.faultsSince(stoppedMs - noticeMs);
-    if (!this.#isWanted(process) || faults.some(({ beganMs }) => beganMs > stoppedMs - noticeMs))
-      return;
+    const sinceMs = stoppedMs - noticeMs;
+    const faults = this.#cluster.faultsSince(sinceMs).filter(({ beganMs }) => beganMs > sinceMs);
+    // A site starts after its database.
+    const nodes = [role, 'db'].flatMap((one) => this.#replicas.nodesOf(stack, one, stoppedMs));
+    if (this.#isExcused(process, { faults, nodes })) return;
     const detail = `${process.container.name} was the last replica, and has no successor ${limitMs} ms after its stop`;
-    this.#world.fail('C5', detail, cause);
+    this.#cluster.fail('C5', cause, detail);
   }
-}
-
-function keyOf({ stack, role }: Process): string {
-  return `${stack} ${role}`;
 }

@@ -11,6 +11,7 @@ import type { World } from '../world.ts';
 import type { Begin, End } from './fault.ts';
 
 const filling = { steps: 12, stepMs: 15_000, percents: [85, 88, 91, 95, 99, 100, 100] };
+export const filledMs: number = filling.steps * filling.stepMs;
 
 /** Faults that last until a person repairs them. A reboot ends none of them. */
 export function brokenMachines(

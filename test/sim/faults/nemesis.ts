@@ -1,4 +1,5 @@
 import { seededRandom, type Random } from '../../../common/pure/random.ts';
+import type { StruckFault } from '../../walk/faults.ts';
 import { Admin } from '../clients/admin.ts';
 import { diskFaults } from './disk.ts';
 import { engineFaults } from './engine.ts';
@@ -7,6 +8,7 @@ import { brokenMachines } from './lasting.ts';
 import { machineFaults } from './machine.ts';
 import { managerFaults } from './managers.ts';
 import { membershipFaults } from './membership.ts';
+import { watchReach } from './reach.ts';
 import { slowMachines } from './slow.ts';
 import { intrude } from '../clients/intruder.ts';
 import { Owner } from '../clients/owner.ts';
@@ -21,15 +23,6 @@ import { bootClone } from '../clients/clone.ts';
  */
 const calmLinkMs = 5;
 
-/** A fault that has begun. */
-export interface Struck {
-  readonly kind: FaultKind;
-  readonly node: SimNode;
-  readonly beganMs: number;
-  /** Infinity while it lasts. */
-  endedMs: number;
-}
-
 /** Injects the plan's faults, which may overlap, and heals all of them at the end. */
 export class Nemesis {
   readonly #world: World;
@@ -37,7 +30,7 @@ export class Nemesis {
   readonly #ends = new Set<End>();
   /** The ends of the faults that last through the final checks. */
   readonly #lasting = new Set<End>();
-  readonly #struck: Struck[] = [];
+  readonly #struck: StruckFault[] = [];
   readonly #rejoining = new Set<SimNode>();
   readonly #admin: Admin;
   readonly #begins: Readonly<Record<FaultKind, Begin>>;
@@ -96,7 +89,7 @@ export class Nemesis {
   }
 
   /** The faults that have been active at any time since then. */
-  faultsSince(sinceMs: number): readonly Struck[] {
+  faultsSince(sinceMs: number): readonly StruckFault[] {
     return this.#struck.filter(({ endedMs }) => endedMs >= sinceMs);
   }
 
@@ -124,12 +117,13 @@ export class Nemesis {
 
   #begin(node: SimNode, { id, kind, lastsMs, pick }: Omit<Fault, 'atMs' | 'node'>): void {
     const { trace, clock } = this.#world;
+    const reach = watchReach(this.#world, node, kind);
     const end = this.#begins[kind](node, seededRandom(pick));
     if (end === undefined) return;
     this.#world.seen.add(`fault ${kind}`);
     this.#world.count(`fault ${kind}`);
     trace.add(node.name, `fault ${id} ${kind}`);
-    const struck = { kind, node, beganMs: clock.nowMs(), endedMs: Infinity };
+    const struck = { kind, ...reach(), beganMs: clock.nowMs(), endedMs: Infinity };
     this.#struck.push(struck);
     const once = (): void => {
       if (!this.#ends.delete(once)) return;

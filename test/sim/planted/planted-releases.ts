@@ -4,6 +4,7 @@ import { TaskState } from '../../../proto/gen/objects.ts';
 import type { Problem } from '../../../proto/http/problems.ts';
 import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import type { StackApi } from '../../../proto/ports/stack-api.ts';
+import type { Action, Walk } from '../../walk/plan.ts';
 import { override } from './override.ts';
 import { noPlantedParts, type PlantedParts } from './planted-parts.ts';
 import { losesStops, withDecider } from './planted.ts';
@@ -15,7 +16,12 @@ export interface PlantedReleaseBug {
   /** The cause that it must name, if that matters. */
   readonly cause?: string;
   readonly parts: () => PlantedParts;
+  /** The walk that shows it, if the drawn ones rarely do. */
+  readonly walk?: Walk;
 }
+
+const update = { kind: 'deploy', edit: { change: { web: { version: 1 } } }, prune: false } as const;
+const engineHangs = { kind: 'hungEngine', node: 1, afterMs: 0, lastsMs: 30_000, pick: 0 };
 
 export const plantedReleaseBugs: readonly PlantedReleaseBug[] = [
   {
@@ -48,12 +54,15 @@ export const plantedReleaseBugs: readonly PlantedReleaseBug[] = [
     name: 'a scheduler that places no successor',
     invariant: 'C5',
     cause: 'no successor',
-    parts: () => withDecider('scheduler', placesNoSuccessor),
+    parts: () => withDecider('scheduler', delaysSuccessors(Infinity)),
   },
   {
     name: 'a status that lists nothing while no successor is placed',
     invariant: 'C6',
-    parts: () => ({ ...withDecider('scheduler', placesNoSuccessor), api: listsProblems(() => []) }),
+    parts: () => ({
+      ...withDecider('scheduler', delaysSuccessors(Infinity)),
+      api: listsProblems(() => []),
+    }),
   },
   {
     name: 'a status that forgets no problem',
@@ -67,7 +76,7 @@ export const plantedReleaseBugs: readonly PlantedReleaseBug[] = [
   {
     name: 'a stack that no deploy repairs, because no successor is placed',
     invariant: 'C8',
-    parts: () => withDecider('scheduler', placesNoSuccessor),
+    parts: () => withDecider('scheduler', delaysSuccessors(Infinity)),
   },
   {
     name: 'a removal that keeps the volumes',
@@ -83,7 +92,106 @@ export const plantedReleaseBugs: readonly PlantedReleaseBug[] = [
     cause: 'in one stack',
     parts: () => ({ ...noPlantedParts, engine: (engine) => hidesStopped(losesStops(engine)) }),
   },
+  {
+    name: 'a verdict that blames another node than the faulty one',
+    invariant: 'C4',
+    cause: 'node lost after a fault',
+    parts: () => reportsAs('succeeded', 'failed', 'web failed: node n0 is down'),
+    walk: walkOf('', { kind: 'fault', fault: engineHangs }, update),
+  },
+  {
+    name: 'a scheduler that places no successor of a bad version',
+    invariant: 'C5',
+    cause: 'no successor',
+    parts: () => withDecider('scheduler', delaysSuccessors(70_000)),
+    walk: walkOf('uploads', { ...update, defect: 'crashes' }),
+  },
+  {
+    name: 'a status that names another service than the one that is down',
+    invariant: 'C6',
+    parts: () => {
+      const Subject = { Type: 'service', ID: '', Name: 'shop_worker' } as const;
+      const api = listsProblems((all) => all.map((one) => ({ ...one, Subject })));
+      return { ...withDecider('scheduler', delaysSuccessors(100_000)), api };
+    },
+    walk: walkOf('uploads', update),
+  },
+  {
+    name: 'a scheduler that makes a stop-first update wait',
+    invariant: 'C14',
+    cause: 'a stop-first update: web',
+    parts: () => withDecider('scheduler', delaysSuccessors(45_000)),
+    walk: walkOf('uploads', update),
+  },
+  {
+    name: 'an engine that ends the old container when the plan says "no downtime"',
+    invariant: 'C14',
+    cause: 'no cause',
+    parts: () => ({ ...noPlantedParts, engine: stopsFirst() }),
+    walk: walkOf('', update),
+  },
+  {
+    name: 'an engine that shows a paused container as running',
+    invariant: 'C15',
+    parts: () => ({ ...noPlantedParts, engine: hidesPauses }),
+    walk: walkOf('uploads', { ...update, checkpoint: true }),
+  },
 ];
+
+/** Deploys a site with one replica, and then takes the actions. */
+function walkOf(volume: string, ...actions: readonly Action[]): Walk {
+  const program = { isChecked: false, startSeconds: 2, hasEarlyPort: false };
+  return {
+    project: { web: { image: 'site:1', version: 0, replicas: 1, volume, ...program } },
+    visitMs: 1000,
+    steps: [{ ...update, edit: {} }, ...actions].map((action, index) => ({
+      id: `c${index + 1}`,
+      action,
+      saysYes: true,
+      restMs: 15_000,
+    })),
+  };
+}
+
+function stopsFirst(): PlantedParts['engine'] {
+  let stopLast: ((signal: AbortSignal) => Promise<void>) | undefined;
+  return (engine) =>
+    override(engine, {
+      createContainer: async (name, body, signal) => {
+        await stopLast?.(signal).catch(() => undefined);
+        stopLast = (later) => engine.stopContainer(name, 0, later);
+        return await engine.createContainer(name, body, signal);
+      },
+    });
+}
+
+function hidesPauses(engine: EngineApi): EngineApi {
+  return override(engine, {
+    inspectContainer: async (container, signal) => {
+      const details = await engine.inspectContainer(container, signal);
+      const Status = details.State.Status.replace('paused', 'running');
+      return { ...details, State: { ...details.State, Status } };
+    },
+  });
+}
+
+/** Decides nothing for a while, once any task has been told to end. */
+function delaysSuccessors(delayMs: number): (decider: Decider) => Decider {
+  let wakeAtMs: number | undefined;
+  return (decider) =>
+    override(decider, {
+      decide: (view, key, now, budget) => {
+        if ([...view.tasks()].some(isEnding)) wakeAtMs ??= now.nowMs + delayMs;
+        if (wakeAtMs === undefined || now.nowMs >= wakeAtMs)
+          return decider.decide(view, key, now, budget);
+        return wakeAtMs === Infinity ? noDecision : { ...noDecision, wakeAtMs };
+      },
+    });
+}
+
+function isEnding({ desiredState, reportedState }): boolean {
+  return desiredState > TaskState.running && reportedState === TaskState.running;
+}
 
 function dropsMounts(engine: EngineApi): EngineApi {
   return override(engine, {
@@ -121,24 +229,12 @@ function hidesStopped(engine: EngineApi): EngineApi {
   });
 }
 
-/** Stops deciding once any task has been told to end. */
-function placesNoSuccessor(decider: Decider): Decider {
-  let isOver = false;
-  return override(decider, {
-    decide: (view, key, now, budget) => {
-      isOver ||= [...view.tasks()].some(
-        (task) => task.desiredState > TaskState.running && task.reportedState === TaskState.running,
-      );
-      return isOver ? noDecision : decider.decide(view, key, now, budget);
-    },
-  });
-}
-
-function reportsAs(real: string, State: string): PlantedParts {
+function reportsAs(real: string, State: string, Cause?: string): PlantedParts {
   return withStacks((stacks) => ({
     status: async (...all) => {
       const status = await stacks.status(...all);
-      return status.State === real && status.Number > 1 ? { ...status, State } : status;
+      const failure = Cause && { Failure: { Service: 'web', Cause, TimedOut: false, TaskIDs: [] } };
+      return status.State === real && status.Number > 1 ? { ...status, State, ...failure } : status;
     },
   }));
 }

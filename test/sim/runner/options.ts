@@ -166,13 +166,15 @@ function withComposeUser(options: SimOptions): SimOptions {
   const others = { clients: 0, sharedClients: 0, stackClients: 0, jobClients: 0, volumeClients: 0 };
   const managers = oneOf(random, [1, 1, 3]);
   const slow = slowFaults.filter(() => options.faults.length > 0 && random.below(2) === 0);
+  const repairs = random.fork('lasting');
+  const lasting = lastingFaults.filter(() => options.faults.length > 0 && repairs.below(3) === 0);
   return {
     ...options,
     ...others,
     managers,
     workers: managers === 1 ? 1 + random.below(2) : 0,
     composeSteps: oneOf(random, [6, 8, 12, 16]),
-    faults: [...options.faults.filter((kind) => kind !== 'drain'), ...slow],
+    faults: [...options.faults.filter((kind) => kind !== 'drain'), ...slow, ...lasting],
     probes: oneOf(random, [0, 1, 1]),
     chaosMs: 0,
     maintenance: 0,

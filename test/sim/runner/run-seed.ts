@@ -152,7 +152,7 @@ function newWorld(request: RunRequest, options: SimOptions, { walk }: Plan): Wor
     callAsked: (node, call, container) => {
       if (call === 'stop' || call === 'remove') stops.asked(node, call, container);
       if (['stop', 'kill', 'remove'].includes(call))
-        scenarios.get(world)?.compose?.stops.asked(node, container);
+        scenarios.get(world)?.compose?.stops.asked(container);
       if (call !== 'stop') return;
       const calmMs = scenarios.get(world)?.nemesis.calmMs ?? 0;
       checkStop(world, node, container, calmMs);

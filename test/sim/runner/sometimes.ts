@@ -1,4 +1,4 @@
-import { faultKinds } from './options.ts';
+import { faultKinds, lastingFaults, slowFaults } from './options.ts';
 import { ofVolumes } from '../volumes/rare.ts';
 
 /**
@@ -20,7 +20,9 @@ export const ofStacks: readonly string[] = [
 
 /** Rare events that a long run must reach, as a coverage check. */
 export const sometimes: readonly string[] = [
-  ...faultKinds.map((kind) => `fault ${kind}`),
+  ...faultKinds
+    .filter((kind) => ![...slowFaults, ...lastingFaults].includes(kind))
+    .map((kind) => `fault ${kind}`),
   ...[1, 3, 5, 7].map((count) => `managers at first: ${count}`),
   'manager started from a snapshot',
   'a clone was refused',

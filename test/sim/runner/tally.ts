@@ -1,4 +1,5 @@
 import type { RunResult } from './run-seed.ts';
+import { results } from '../../walk/commands.ts';
 import { ofCompose } from '../compose/rare.ts';
 import { sometimes as ofOtherClients } from './sometimes.ts';
 
@@ -80,12 +81,10 @@ export function tallyReport(tally: Tally, isCompose: boolean): string {
     '|---|---|---|---|---|---|',
     `| ${seeds} | ${findings.length} | ${steps} | ${(virtualMs / 3_600_000).toFixed(1)} | ${cpuHours.toFixed(2)} | ${Math.round(seeds / cpuHours)} |`,
     '',
-    '| operation or fault | times |',
-    '|---|---|',
-    ...Object.keys(counts)
-      .toSorted()
-      .map((name) => `| ${name} | ${counts[name]} |`),
-    '',
+    ...countTable(counts, 'operation or fault | times', /^(?!step |excuse |downtime )/),
+    ...stepTable(counts),
+    ...countTable(counts, 'cause of downtime | seconds', /^downtime /),
+    ...countTable(counts, 'excuse | times', /^excuse /),
     '| sometimes | seeds |',
     '|---|---|',
     ...sometimes.map((name) => `| ${name} | ${seen[name] ?? 0} |`),
@@ -99,4 +98,21 @@ export function tallyReport(tally: Tally, isCompose: boolean): string {
     ...findings.map(({ seed, invariant, detail }) => `FOUND ${invariant} seed ${seed}: ${detail}`),
     '',
   ].join('\n');
+}
+
+function countTable(counts: Tally['counts'], heads: string, prefix: RegExp): readonly string[] {
+  const names = Object.keys(counts).filter((name) => prefix.test(name));
+  const rows = names.toSorted().map((name) => `| ${name.replace(prefix, '')} | ${counts[name]} |`);
+  return rows.length === 0 ? [] : [`| ${heads} |`, '|---|---|', ...rows, ''];
+}
+
+/** What has become of each kind of the Compose user's steps. */
+export function stepTable(counts: Tally['counts']): readonly string[] {
+  const kinds = new Set(Object.keys(counts).flatMap((one) => /^step (\w+):/.exec(one)?.[1] ?? []));
+  const rows = [...kinds].toSorted().map((kind) => {
+    const cells = results.map((result) => counts[`step ${kind}: ${result}`] ?? 0);
+    return `| ${kind} | ${cells.join(' | ')} |`;
+  });
+  const heads = [`| step | ${results.join(' | ')} |`, `|---|${'---|'.repeat(results.length)}`];
+  return rows.length === 0 ? [] : [...heads, ...rows, ''];
 }

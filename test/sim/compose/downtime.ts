@@ -1,0 +1,201 @@
+import type { Page, WalkCluster } from '../../walk/cluster.ts';
+import type { Command } from '../../walk/commands.ts';
+import { isExcused } from '../../walk/excuses.ts';
+import { disabling, has, hindersManagers, isOn, type StruckFault } from '../../walk/faults.ts';
+import type { User } from '../../walk/user.ts';
+import type { World } from '../world.ts';
+import { variableOf } from './images.ts';
+import type { Process } from './programs.ts';
+import type { Replicas } from './replicas.ts';
+
+/** How long visitors may fail for each cause. The site's own start comes on top, and slow machines stretch the bound. */
+const boundsMs = {
+  /** From the fault's start. */
+  'a fault at a replica that another node can run': 45_000,
+  /** From the fault's start. */
+  'a container that ended': 30_000,
+  /** From the last pause. */
+  'a pause': 15_000,
+  /** These count from the fault's end. */
+  'a fault at the data, or without a spare node': 45_000,
+  'a fault of the managers': 45_000,
+  'a fault at the node of the visit': 20_000,
+  /** These count from the end of the last replica. */
+  'a stop that was asked for': 45_000,
+  'a stop-first update': 30_000,
+  /** From its first start: 90 s to judge it, and the rollback. */
+  'a bad version': 150_000,
+};
+
+/** A cause that the simulator knows, with the time from which its bound counts. */
+interface Cause {
+  readonly name: keyof typeof boundsMs;
+  readonly fromMs: number;
+  /** The kind of fault, the defect or the verb. */
+  readonly what: string;
+}
+
+export interface Visit {
+  readonly stack: string;
+  readonly node: string;
+  readonly beganMs: number;
+  readonly page: Page | undefined;
+}
+
+/** The commands that say that tasks stop. */
+const stopping =
+  /^(?:compose (?:re)?start|node drain|volume (?:move|restore|backup|adopt|recover)|stack rollback \S+ --data)/;
+/** A replica leaves the load balancing up to this long before its stop. */
+const drainMs = 10_000;
+/** No bound is longer. */
+const memoryMs = 1_200_000;
+
+/** Checks invariant C14: each failed visit is charged to a cause, and no cause exceeds its bound. */
+export class Downtime {
+  readonly #world: World;
+  readonly #cluster: WalkCluster;
+  readonly #user: User;
+  readonly #replicas: Replicas;
+  /** The stacks whose last visit has failed. */
+  readonly #outages = new Map<string, { sinceMs: number; lastMs: number; cause?: Cause }>();
+  readonly #reported = new WeakSet<object>();
+
+  constructor(world: World, cluster: WalkCluster, user: User, replicas: Replicas) {
+    this.#world = world;
+    this.#cluster = cluster;
+    this.#user = user;
+    this.#replicas = replicas;
+  }
+
+  async note(visit: Visit): Promise<void> {
+    const { stack, beganMs, page } = visit;
+    if (page?.status === 200) return void this.#outages.delete(stack);
+    const nowMs = this.#world.clock.nowMs();
+    const outage = this.#outages.get(stack) ?? { sinceMs: beganMs, lastMs: beganMs - 1000 };
+    const seconds = Math.round((nowMs - outage.lastMs) / 1000);
+    this.#outages.set(stack, Object.assign(outage, { lastMs: nowMs }));
+    if (this.#isUsersOwn(visit)) return void this.#outages.delete(stack);
+    const covers = (one: Cause) => beganMs <= this.#endOf(one, stack);
+    let cause = this.#causesOf(visit).find(covers);
+    if (cause === undefined) {
+      await this.#world.sleep(drainMs);
+      cause = this.#ofStops(stack, 'web').find(covers);
+    }
+    this.#world.count(`downtime ${cause?.name ?? 'beyond a bound'}`, seconds);
+    if (cause !== undefined) outage.cause = cause;
+    if (cause !== undefined || this.#reported.has(outage)) return;
+    this.#reported.add(outage);
+    const answer = page === undefined ? 'no answer' : `${page.status} ${page.body.trim()}`;
+    const detail = `${stack} has failed for ${Math.round((nowMs - outage.sinceMs) / 1000)} s, last on ${visit.node} with ${answer}`;
+    const last = outage.cause && `${outage.cause.name}: ${outage.cause.what}`;
+    this.#cluster.fail('C14', last ?? 'no cause', detail);
+  }
+
+  /** Only the user's next command can end these outages. */
+  #isUsersOwn({ stack, page }: Visit): boolean {
+    const isWanted = this.#user.clients.get(stack)?.isExpected('web') === true;
+    const isKept = page?.body === 'defect' && this.#user.hasKeptBadVersion;
+    return isExcused(this.#cluster, 'C14', { isWanted, isKept, page: page?.body });
+  }
+
+  #endOf({ name, fromMs }: Cause, stack: string): number {
+    const { engineCallMs, linkBreaks, refusedCalls, lostAnswers } = this.#world.options;
+    const isSlow = this.#cluster.faultsSince(fromMs).some((one) => has(one, 'slow'));
+    const isNoisy = engineCallMs >= 1000 || linkBreaks + refusedCalls + lostAnswers >= 0.02;
+    const addedMs = (isSlow ? 120_000 : 0) + (isNoisy ? 30_000 : 0);
+    return fromMs + boundsMs[name] + addedMs + this.#replicas.startMsOf(stack, fromMs);
+  }
+
+  #causesOf(visit: Visit): readonly Cause[] {
+    const roles = visit.page?.body === 'no database' ? (['db'] as const) : (['web', 'db'] as const);
+    const faults = this.#cluster.faultsSince(visit.beganMs - memoryMs);
+    return [
+      ...this.#ofBadVersions(visit.stack),
+      ...roles.flatMap((role) => this.#ofStops(visit.stack, role)),
+      ...faults.flatMap((fault) => roles.flatMap((role) => this.#ofFault(fault, visit, role))),
+    ];
+  }
+
+  /** A version that never gets ready harms no visitor, unless the old one had to stop first. */
+  #ofBadVersions(stack: string): readonly Cause[] {
+    return this.#user.commands.flatMap((command) => {
+      const { defect, beganMs } = command;
+      if (defect === undefined || command.stack !== stack) return [];
+      const first = this.#replicas
+        .runsOf(stack)
+        .find((run) => run.startedMs >= beganMs && defectOf(run.process) === defect);
+      const harms = defect === 'errors' || /down until/.test(command.text);
+      const what = defect === 'deaf' || defect === 'unhealthy' ? 'never ready' : defect;
+      return first && harms ? { name: 'a bad version', fromMs: first.startedMs, what } : [];
+    });
+  }
+
+  #ofStops(stack: string, role: Process['role']): readonly Cause[] {
+    return this.#replicas.runsOf(stack, role).flatMap(({ process, stoppedMs: fromMs }) => {
+      if (fromMs === undefined) return [];
+      const open = this.#user.commands.filter(
+        ({ beganMs, overMs }) => beganMs <= fromMs && fromMs <= overMs,
+      );
+      if (open.some((one) => one.stack === stack && announces(one, process)))
+        return { name: 'a stop-first update', fromMs, what: role };
+      const what =
+        open.map(({ words }) => stopping.exec(words.join(' '))?.[0]).find(Boolean) ??
+        this.#user.standingOrder(role, process.node.name, fromMs);
+      return what === undefined ? [] : { name: 'a stop that was asked for', fromMs, what };
+    });
+  }
+
+  #ofFault(fault: StruckFault, { stack, node }: Visit, role: Process['role']): readonly Cause[] {
+    const { kind, beganMs, endedMs } = fault;
+    const lacksRegistry = this.#cluster.faultsSince(beganMs).some((one) => has(one, 'registry'));
+    const what = lacksRegistry && has(fault, 'silence') ? 'no registry' : kind;
+    const replicas = this.#replicas;
+    const isHit = isOn(fault, replicas.nodesOf(stack, role, beganMs));
+    const isChanging = replicas.isChanging(stack, role, beganMs);
+    const causes: Cause[] = [];
+    if (replicas.servicesOf(stack, role).some((name) => fault.services?.includes(name)))
+      causes.push({ name: 'a container that ended', fromMs: beganMs, what });
+    if (isHit && has(fault, 'freeze'))
+      causes.push({ name: 'a pause', fromMs: replicas.pausedMs(stack), what });
+    if (isHit && has(fault, ...disabling))
+      causes.push(
+        replicas.isTied(stack, role) || !this.#hasSpareNode(fault)
+          ? { name: 'a fault at the data, or without a spare node', fromMs: endedMs, what }
+          : { name: 'a fault at a replica that another node can run', fromMs: beganMs, what },
+      );
+    if (isChanging && hindersManagers(fault))
+      causes.push({ name: 'a fault of the managers', fromMs: this.#leaderlessUntil(fault), what });
+    if (
+      isOn(fault, [node]) &&
+      (has(fault, 'proxy') || (isChanging && has(fault, 'silence', 'disk')))
+    )
+      causes.push({ name: 'a fault at the node of the visit', fromMs: endedMs, what });
+    return causes;
+  }
+
+  #hasSpareNode(fault: StruckFault): boolean {
+    const faults = this.#cluster.faultsSince(fault.beganMs).filter((one) => has(one, ...disabling));
+    return this.#cluster.nodeNames.some(
+      (node) => node !== this.#user.drained && !faults.some((one) => isOn(one, [node])),
+    );
+  }
+
+  /** Two of three managers elect a leader without the third. */
+  #leaderlessUntil(fault: StruckFault): number {
+    const faults = this.#cluster.faultsSince(fault.beganMs).filter(hindersManagers);
+    const hit = new Set(faults.flatMap(({ nodes }) => nodes));
+    return 2 * hit.size < this.#world.options.managers ? fault.beganMs : fault.endedMs;
+  }
+}
+
+function defectOf({ container }: Process): string {
+  return variableOf(container.body.Env, 'DEFECT');
+}
+
+/** True if the command's plan says that the service will be down, or removes it. */
+function announces({ text }: Command, { container, stack, role }: Process): boolean {
+  const name = container.name.split('.')[0].slice(stack.length + 1);
+  // No plan knows that a `VOLUME` of the image will take over the data's path.
+  const words = role === 'db' ? '(?:down until|mounts -|image )' : 'down until';
+  return new RegExp(`^(?:\\S+ ${name} .*${words}|- ${name} )`, 'm').test(text);
+}
