@@ -9,7 +9,9 @@ const patterns = {
   engine: /\bengine\b/i,
   'node lost':
     /\bis down\b|was removed|connection was lost|session|not connected|may still run on node/,
-  conflict: /took over|during the second pass|is in use|uses volume/,
+  'too large': /too much to copy/,
+  preempted: /took over/,
+  conflict: /during the second pass|is in use|uses volume/,
   killed: /exited with code 137/,
   task: /exited with code|keeps ending|unhealthy|could not start|task failed/,
   route: /requests|GET \//,

@@ -24,6 +24,11 @@ export class Operations {
     this.#activity = activity;
   }
 
+  /** A removed stack numbers its releases from 1 again. */
+  forget(stack: string): void {
+    for (const one of this.#judged) if (one.includes(` of ${stack}: `)) this.#judged.delete(one);
+  }
+
   noteStacks(stacks: readonly StackSummary[]): void {
     for (const { Name, Release } of stacks) {
       if (Release === undefined) continue;
@@ -46,8 +51,10 @@ export class Operations {
     }
   }
 
-  /** A backup that only pauses is no operation of its volume. */
+  /** A backup that only pauses is no operation of its volume, and a release shows no checkpoint of another stack. */
   noteCommand({ text }: Outcome): void {
+    const [, id, cause] = /^(release \d+ of \S+) .*checkpoint failed: (.*)/m.exec(text) ?? [];
+    if (cause !== undefined) this.#judge('checkpoint', id, cause);
     const [, volume, reason] = /the backup of (\S+) failed: (.*)/.exec(text) ?? [];
     if (reason !== undefined) this.#judge('backup', volume, reason);
   }
@@ -59,8 +66,13 @@ export class Operations {
     const [cluster, activity] = [this.#cluster, this.#activity()];
     const faults = cluster.faultsSince(activity.sinceMs - aftermathMs);
     const all = { ...activity, kind, text, faults, nodes: cluster.nodeNames, ...facts };
-    if (isExcused(cluster, 'C15', all)) return;
-    const isPassing = ['node lost', 'engine'].includes(codeOf(text));
-    cluster.fail('C15', isPassing ? 'a passing error' : `${kind}: ${codeOf(text)}`, detail);
+    if (!isExcused(cluster, 'C15', all)) cluster.fail('C15', causeOf(kind, text), detail);
   }
+}
+
+function causeOf(kind: string, text: string): string {
+  const code = codeOf(text);
+  if (['node lost', 'engine', 'preempted'].includes(code)) return 'a passing error';
+  const isLimit = kind === 'checkpoint' && ['timeout', 'too large'].includes(code);
+  return `${kind}: ${isLimit ? 'its limits' : code}`;
 }

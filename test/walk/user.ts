@@ -135,6 +135,7 @@ export class User {
     const outcome = await this.#cluster.shoal(words, { file, files, answer, shown, vanishesAfter });
     command.outcome = outcome;
     this.#operations.noteCommand(outcome);
+    if (outcome.code === 0 && words.includes('--volumes')) this.#operations.forget(stack);
     if (outcome.isStuck)
       this.#cluster.fail('C2', 'a command', `shoal ${words.join(' ')} does not end`);
     this.#cluster.spawn('a change', async () => {

@@ -92,7 +92,8 @@ async function checkServes(
   const [endedMs, wanted] = [cluster.nowMs(), `version ${project.web.version}`];
   let page: string | undefined;
   for (; cluster.nowMs() < endedMs + serveMs; await cluster.sleep(2000)) {
-    page = await clients.page();
+    // Visits take turns among the nodes, and C14 judges one that fails alone.
+    page = (await clients.page()) ?? (await clients.page());
     if (page === wanted && (!project.db || clients.hasServedSince('db', endedMs)))
       return cluster.reached('a release succeeded and served');
   }

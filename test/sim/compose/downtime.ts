@@ -165,10 +165,7 @@ export class Downtime {
       );
     if (isChanging && hindersManagers(fault))
       causes.push({ name: 'a fault of the managers', fromMs: this.#leaderlessUntil(fault), what });
-    if (
-      isOn(fault, [node]) &&
-      (has(fault, 'proxy') || (isChanging && has(fault, 'silence', 'disk')))
-    )
+    if (isOn(fault, [node]) && (has(fault, 'proxy') || (isChanging && has(fault, ...disabling))))
       causes.push({ name: 'a fault at the node of the visit', fromMs: endedMs, what });
     return causes;
   }
