@@ -72,6 +72,8 @@ export const deadlines = {
   volumeInspectMs: 8000,
   /** A node checks and deletes every file of a volume. The removal then fails, as it does at once if the node's session ends. */
   volumeRemoveMs: 3_600_000,
+  /** The disk or the engine of that node answers again. The removal then fails. */
+  volumeRemoveStallMs: 45_000,
   /** The stopping tasks of a volume end. An export then treats the volume as in use. */
   exportStopMs: 25_000,
   /** The destination of a move pulls an image. The move then begins without it. */

@@ -13,15 +13,14 @@ import { whyOutlasts } from '../../volumes/rules/previews.ts';
 import { slotsUsing, tasksMounting, volumeRow } from '../../volumes/rules/users.ts';
 import { isStored } from '../stacks/contents.ts';
 import { refused } from '../volumes/checks.ts';
-import { removeLeftovers } from '../volumes/remove-copies.ts';
+import { awaitRemoval, removeLeftovers } from '../volumes/remove-copies.ts';
 import { forgetChange } from '../volumes/remove-volume.ts';
 import { askNodes, type VolumeParts } from '../volumes/survey.ts';
 import type { PreviewState } from './expiry-steps.ts';
 import { discardChange, listedKept, withPair } from '../volumes/remove-pair.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
-import { deadlines } from '../../deadlines.ts';
 
-export interface RemovalParts extends Pick<VolumeParts, 'channelTo'> {
+export interface RemovalParts extends Pick<VolumeParts, 'channelTo' | 'ca'> {
   readonly proposer: ProposerPort;
   readonly writer: LeaderWriter;
   readonly signal: AbortSignal;
@@ -116,8 +115,9 @@ async function expireCopy(
   if (details.previewId !== state.preview.id) return false;
   try {
     const request = newRemoveVolumeRequest({ name, pairId, onlyPreviewId: state.preview.id });
-    const options = { signal, deadlineMs: deadlines.volumeRemoveMs };
-    const { kept } = await nodeVolumesClient(channelTo(node.id)).removeVolume(request, options);
+    const { kept } = await awaitRemoval(parts, node.id, signal, (options) =>
+      nodeVolumesClient(channelTo(node.id)).removeVolume(request, options),
+    );
     return !kept;
   } catch (error) {
     if (!isShoalError(error) || signal.aborted) throw error;

@@ -69,7 +69,7 @@ export class PreviewExpiry {
     const { id } = state.stack;
     while (await this.#write(id, removalStep, signal)) signal.throwIfAborted();
     if (hasStoppingTasks(proposer.view, id)) return 'its tasks are still stopping';
-    const parts = { ...this.#parts, writer: this.#writer, signal };
+    const parts = { ...this.#parts, writer: this.#writer, ca: this.#parts, signal };
     await expireImages(parts, id);
     const kept: string[] = [];
     let obstacle: string | undefined;

@@ -6,6 +6,25 @@ import { nodeVolumesClient } from '../../../proto/rpc/volumes.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
 import { answeredCopy, type Survey, type VolumeParts } from './survey.ts';
 import { deadlines } from '../../deadlines.ts';
+import { asId } from '../../../common/pure/ids.ts';
+import { withStallLimit } from '../../../common/run/deadline.ts';
+import { isStalled } from '../../lifecycle/node-health.ts';
+
+type RemoverParts = Pick<VolumeParts, 'channelTo' | 'ca' | 'proposer'>;
+
+/** Runs a call that deletes files. A node reports no progress, so the call goes on while its disk and its engine answer. */
+export function awaitRemoval<Result>(
+  { ca: { clock }, proposer }: RemoverParts,
+  nodeId: string,
+  signal: AbortSignal,
+  call: (options: Readonly<{ signal: AbortSignal; deadlineMs: number }>) => Promise<Result>,
+): Promise<Result> {
+  const progress = (): unknown => isStalled(proposer.view.node(asId(nodeId))) || clock.nowMs();
+  const limit = { clock, durationMs: deadlines.volumeRemoveStallMs, signal, progress };
+  return withStallLimit(limit, (inner) =>
+    call({ signal: inner, deadlineMs: deadlines.volumeRemoveMs }),
+  );
+}
 
 /** The copies that are volumes of an engine. */
 export function listedCopies({ Name, Copies }: ClusterVolume): readonly ListedCopy[] {
@@ -44,7 +63,7 @@ export async function removeNamed(
 
 /** Removes stale and partial copies, and replaced contents. Each node checks again that its copy is one, and of at most the generation of `home`. */
 export async function removeLeftovers(
-  parts: Pick<VolumeParts, 'channelTo'>,
+  parts: RemoverParts,
   {
     home: { lineage, generation },
     copies,
@@ -68,19 +87,21 @@ export async function removeLeftovers(
 }
 
 async function removeOn(
-  { channelTo }: Pick<VolumeParts, 'channelTo'>,
+  parts: RemoverParts,
   { Volume: name, NodeID, State, Kept, Replaced = [] }: ListedCopy,
   condition: Partial<RemoveVolumeRequest>,
   signal: AbortSignal,
 ): Promise<ShoalError | undefined> {
   try {
-    const client = nodeVolumesClient(channelTo(NodeID));
-    const options = { signal, deadlineMs: deadlines.volumeRemoveMs };
+    const client = nodeVolumesClient(parts.channelTo(NodeID));
     const onlyStale = condition.onlyStale !== undefined;
-    if (Kept !== undefined) await client.removeKept({ name, copyId: Kept.ID, onlyStale }, options);
-    else if (State === 'replaced')
-      await client.removeReplaced({ name, ids: Replaced.map(({ ID }) => ID) }, options);
-    else await client.removeVolume(newRemoveVolumeRequest({ name, ...condition }), options);
+    await awaitRemoval(parts, NodeID, signal, async (options) => {
+      if (Kept !== undefined)
+        await client.removeKept({ name, copyId: Kept.ID, onlyStale }, options);
+      else if (State === 'replaced')
+        await client.removeReplaced({ name, ids: Replaced.map(({ ID }) => ID) }, options);
+      else await client.removeVolume(newRemoveVolumeRequest({ name, ...condition }), options);
+    });
     return undefined;
   } catch (error) {
     if (!isShoalError(error) || signal.aborted) throw error;

@@ -1,3 +1,4 @@
+import type { Clock } from '../../../common/ports/clock.ts';
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import type { VolumeQuery } from '../../../proto/ports/volume-api.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
@@ -19,6 +20,7 @@ import { deadlines } from '../../deadlines.ts';
 
 export interface VolumeParts extends SubmitParts {
   readonly channelTo: (nodeId: string) => RpcChannel;
+  readonly ca: { readonly clock: Clock };
   readonly wallMs: () => number;
 }
 

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { awaitRemoval } from '../../../../manager/controlapi/volumes/remove-copies.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
 const volumes = { data: { name: 'shop_data' } };
@@ -21,4 +22,18 @@ it.each([
     rig.run(1000);
   }
   expect(await removal).toMatchObject({ RemovedVolumes: ['shop_data'], Warnings: [] });
+});
+
+it('waits for a deletion only while the engine of its node answers', async () => {
+  const rig = new ReleasesRig();
+  const parts = { ca: { clock: rig.apiClock }, proposer: { view: rig.view } };
+  let failure;
+  awaitRemoval(parts, 'n1', new AbortController().signal, ({ signal, deadlineMs }) =>
+    rig.apiClock.sleep(deadlineMs, signal),
+  ).catch((error) => (failure = error));
+  await rig.apiClock.advance(100_000);
+  expect(failure).toBeUndefined();
+  rig.nodeDescription('n1', { engineAvailable: false });
+  await rig.apiClock.advance(46_000);
+  expect(failure?.code).toBe('timeout');
 });
