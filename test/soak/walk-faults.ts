@@ -37,11 +37,13 @@ export const drawFault: WalkLimits['fault'] = (random: Random) => {
 /** The faults of one walk on real hosts. A host has one at a time. */
 export class WalkFaults {
   readonly #hosts: readonly Host[];
+  readonly #managers: readonly Host[];
   readonly #healed = new AbortController();
   readonly #struck: (StruckFault & { host: Host })[] = [];
   readonly #running: Promise<void>[] = [];
 
-  constructor(hosts: readonly Host[]) {
+  constructor(hosts: readonly Host[], managers: readonly Host[]) {
+    this.#managers = managers;
     this.#hosts = hosts;
   }
 
@@ -75,7 +77,7 @@ export class WalkFaults {
     if (signal.aborted || this.#active().some((one) => one.host === host)) return;
     const nodes = (kind === 'slowSyncs' ? this.#hosts : [host]).map(({ name }) => name);
     const period = { beganMs: performance.now(), endedMs: Infinity };
-    const struck = { kind, host, nodes, hasHitManager: true, ...period };
+    const struck = { kind, host, nodes, hasHitManager: this.#managers.includes(host), ...period };
     this.#struck.push(struck);
     try {
       await using _fault = await begins[kind](host, this.#hosts, pick);

@@ -91,7 +91,7 @@ class RealWalkCluster implements WalkCluster {
   constructor(soak: WalkHosts, options: WalkOptions) {
     this.#soak = soak;
     this.#options = options;
-    this.#faults = new WalkFaults(soak.bed.hosts);
+    this.#faults = new WalkFaults(soak.bed.hosts, soak.swarm.managers);
     this.nodeNames = soak.bed.hosts.map(({ name }) => name);
     this.repository = soak.path('backups');
     mkdirSync(this.repository, { recursive: true });

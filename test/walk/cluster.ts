@@ -58,6 +58,8 @@ export interface WalkCluster {
   /** Inserts a row through the published port; undefined if that is not acknowledged. */
   insert(stack: string, row: number): Promise<Receipt | undefined>;
   strike(fault: WalkFault): void;
+  /** True if calls are slow or break at random, also without a fault. */
+  readonly isNoisy?: boolean;
   /** The faults that have been active at any time since then. */
   faultsSince(sinceMs: number): readonly StruckFault[];
   /** Ends the faults. Slowness that lasts ends only with `isTotal`. */

@@ -48,7 +48,7 @@ const ofMachines: Record<string, Excuse> = {
   'a node was given up': blames('node lost', disabling, givenUpMs),
   'a node was removed': blames('node lost', ['removal']),
   'a node is named as impaired, and was': blames('node impaired', ['slow', 'engine', 'disk']),
-  'an engine was stalled': blames('engine', ['engine', 'containers', 'freeze'], stalledMs),
+  'an engine was stalled': blames('engine', ['engine', 'containers', 'freeze', 'disk'], stalledMs),
   'a disk was full': blames('disk full', ['full']),
   'the registry did not serve the image': blames('pull', ['registry']),
   'a fault ended a container of the service that failed': (facts) =>

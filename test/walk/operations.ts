@@ -66,12 +66,14 @@ export class Operations {
     const [cluster, activity] = [this.#cluster, this.#activity()];
     const faults = cluster.faultsSince(activity.sinceMs - aftermathMs);
     const all = { ...activity, kind, text, faults, nodes: cluster.nodeNames, ...facts };
-    if (!isExcused(cluster, 'C15', all)) cluster.fail('C15', causeOf(kind, text), detail);
+    const isCalm = faults.length === 0 && !cluster.isNoisy;
+    if (!isExcused(cluster, 'C15', all)) cluster.fail('C15', causeOf(kind, text, isCalm), detail);
   }
 }
 
-function causeOf(kind: string, text: string): string {
+function causeOf(kind: string, text: string, isCalm: boolean): string {
   const code = codeOf(text);
+  if (isCalm && code !== 'too large') return `${kind}: ${code}`;
   if (['node lost', 'engine', 'preempted'].includes(code)) return 'a passing error';
   const isLimit = kind === 'checkpoint' && ['timeout', 'too large'].includes(code);
   return `${kind}: ${isLimit ? 'its limits' : code}`;

@@ -15,7 +15,10 @@ export async function nodesOf(
   const [services, tasks, nodes] = lists;
   const ids = new Set(services.filter(({ Spec }) => names.includes(Spec.Name)).map(({ ID }) => ID));
   return tasks
-    .filter(({ ServiceID, Status }) => ids.has(ServiceID) && Status.State !== 'shutdown')
+    .filter(
+      ({ ServiceID, NodeID, Status }) =>
+        ids.has(ServiceID) && NodeID && !/shutdown|failed/.test(Status.State),
+    )
     .flatMap(
       ({ NodeID }) =>
         nodes.find(({ ID }) => ID === NodeID)?.Description?.Hostname ?? cluster.nodeNames,

@@ -14,7 +14,7 @@ import {
 import { advisesStopFirst, judgeVerdict, specsOf, verdictOf } from './verdicts.ts';
 import { Instants } from './instants.ts';
 import { isRefusedForNow, resultOf, type Command } from './commands.ts';
-import { isExcused } from './excuses.ts';
+import { aftermathMs, isExcused } from './excuses.ts';
 import { has } from './faults.ts';
 import { Operations, type Activity } from './operations.ts';
 
@@ -43,8 +43,8 @@ export class User {
   /** What the user has done that would explain an outage. */
   suspicion = 'unexplained';
   readonly commands: Command[] = [];
-  /** A release of a bad version may have succeeded or stayed in place. */
-  hasKeptBadVersion = false;
+  /** The stacks in which a bad version has succeeded or stayed in place. A rollback can return to it. */
+  readonly withBadVersion = new Set<string>();
   readonly #cluster: WalkCluster;
   readonly #walk: Walk;
   readonly #instants: Instants;
@@ -68,9 +68,18 @@ export class User {
 
   /** The earlier command for which a replica may be stopped at that time: a drain of its node, or a schedule of backups. */
   standingOrder(role: string, node: string, atMs: number): string | undefined {
-    const lines = this.commands.flatMap((one) => (one.beganMs <= atMs ? one.words.join(' ') : []));
-    if (lines.findLast((one) => one.startsWith('node drain'))?.endsWith(node)) return 'node drain';
-    const isScheduled = lines.some((one) => one.includes('--schedule *'));
+    // What an order has begun goes on for a while after its withdrawal.
+    const stands = (given: string, withdrawn: string): boolean =>
+      this.commands
+        .findLast(({ words, beganMs, overMs, outcome }) =>
+          words.join(' ').endsWith(withdrawn)
+            ? outcome?.code === 0 && overMs + aftermathMs <= atMs
+            : words.join(' ').endsWith(given) && beganMs <= atMs,
+        )
+        ?.words.join(' ')
+        .endsWith(given) === true;
+    if (stands(`drain ${node}`, `active ${node}`)) return 'node drain';
+    const isScheduled = stands('* *', '--schedule none');
     return role === 'db' && isScheduled ? 'volume backup' : undefined;
   }
 
@@ -102,8 +111,6 @@ export class User {
     await judgeVerdict(cluster, clients, known, verdictOf(outcome));
     if (advisesStopFirst(project, verdictOf(outcome)))
       this.project = edited(project, { change: { worker: { stopsFirst: true } } });
-    if (defect !== undefined && !/was rolled back|nothing was changed/.test(outcome.text))
-      this.hasKeptBadVersion = true;
     if (outcome.code !== 0) return outcome;
     this.suspicion = defect === undefined ? 'unexplained' : `a version that ${defect}`;
     clients.expect('web', true);
@@ -138,10 +145,13 @@ export class User {
     if (outcome.code === 0 && words.includes('--volumes')) this.#operations.forget(stack);
     if (outcome.isStuck)
       this.#cluster.fail('C2', 'a command', `shoal ${words.join(' ')} does not end`);
+    if (defect !== undefined && outcome.code === 0) this.withBadVersion.add(stack);
     this.#cluster.spawn('a change', async () => {
       while (!(await this.#isAtRest())) await this.#cluster.sleep(pollMs);
       command.overMs = this.#cluster.nowMs();
       for (const end of ends) end();
+      if (defect !== undefined && /DEFECT=\w/.test(await specsOf(this.#cluster, stack)))
+        this.withBadVersion.add(stack);
     });
     return outcome;
   }
@@ -341,7 +351,11 @@ export class User {
     const open = this.commands.filter(({ overMs }) => overMs === Infinity);
     const sinceMs = (open[0] ?? this.commands.at(-1))?.beganMs ?? 0;
     const hasSchema = this.clients.values().every((one) => one.lackedSchemaAtMs < sinceMs);
-    return { sinceMs, hasOverlap: open.length > 1, isGood: hasSchema && !this.hasKeptBadVersion };
+    return {
+      sinceMs,
+      hasOverlap: open.length > 1,
+      isGood: hasSchema && !open.some(({ stack }) => this.withBadVersion.has(stack)),
+    };
   }
 
   #clientsOf(stack: string): StackClients {

@@ -1,7 +1,7 @@
 import { CliError } from '../../../cli/commands/context.ts';
 import type { Outcome, Page, Receipt, Session, WalkCluster } from '../../walk/cluster.ts';
 import { aftermathMs } from '../../walk/excuses.ts';
-import { has, type StruckFault } from '../../walk/faults.ts';
+import { has, isOn, type StruckFault } from '../../walk/faults.ts';
 import type { WalkFault } from '../../walk/plan.ts';
 import { databasePort } from '../../walk/project.ts';
 import { Visitor } from '../clients/visitor.ts';
@@ -25,6 +25,8 @@ export class SimWalkCluster implements WalkCluster {
   readonly #nemesis: Nemesis;
   readonly #api: SimApi;
   readonly #visitor: Visitor;
+  /** When each stack and volume last had a paused container on a node whose unpause hangs. */
+  readonly #frozenAtMs = new Map<string, number>();
   #visits = 0;
   #faults = 0;
 
@@ -72,6 +74,7 @@ export class SimWalkCluster implements WalkCluster {
   }
 
   async insert(stack: string, row: number): Promise<Receipt | undefined> {
+    this.#noteFrozen();
     const text = await this.#send(this.#nextNode(), databasePort(stack), String(row));
     return text.endsWith('}') ? JSON.parse(text) : undefined;
   }
@@ -83,6 +86,11 @@ export class SimWalkCluster implements WalkCluster {
       await this.sleep(afterMs);
       this.#nemesis.inject({ ...fault, id, lastsMs, kind: kind as FaultKind });
     });
+  }
+
+  get isNoisy(): boolean {
+    const { engineCallMs, linkBreaks, refusedCalls, lostAnswers } = this.#world.options;
+    return engineCallMs >= 1000 || linkBreaks + refusedCalls + lostAnswers > 0;
   }
 
   faultsSince(sinceMs: number): readonly StruckFault[] {
@@ -105,9 +113,9 @@ export class SimWalkCluster implements WalkCluster {
 
   /** A container that stays frozen breaks several invariants, and only the simulator knows why. */
   fail(invariant: string, cause: string, detail: string): void {
-    const isFrozen =
-      this.#world.seen.has('an unpause hung') &&
-      this.faultsSince(this.nowMs() - aftermathMs).some((one) => has(one, 'freeze'));
+    const isFrozen = [...this.#frozenAtMs].some(
+      ([stack, atMs]) => detail.includes(stack) && atMs >= this.nowMs() - aftermathMs,
+    );
     this.#world.fail(invariant, detail, isFrozen ? 'a frozen container' : cause);
   }
 
@@ -119,9 +127,16 @@ export class SimWalkCluster implements WalkCluster {
     this.#world.count(name);
   }
 
+  #noteFrozen(): void {
+    const freezes = this.faultsSince(this.nowMs()).filter((one) => has(one, 'freeze'));
+    for (const { node, container, stack, volume } of this.#world.programs.running)
+      if (container.isPaused && freezes.some((one) => isOn(one, [node.name])))
+        this.#frozenAtMs.set(stack, this.nowMs()).set(volume || stack, this.nowMs());
+  }
+
   /** Clients take turns among the nodes that answer, as behind a load balancer. */
   #nextNode(): SimNode | undefined {
-    const nodes = this.#world.nodes.filter(({ isOn, processes }) => isOn && !processes.isPaused);
+    const nodes = this.#world.nodes.filter((one) => one.isOn && !one.processes.isPaused);
     return nodes[(this.#visits += 1) % nodes.length];
   }
 

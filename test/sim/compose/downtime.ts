@@ -47,6 +47,8 @@ const stopping =
   /^(?:compose (?:re)?start|node drain|volume (?:move|restore|backup|adopt|recover)|stack rollback \S+ --data)/;
 /** A replica leaves the load balancing up to this long before its stop. */
 const drainMs = 10_000;
+const releaseTimeoutMs = 600_000;
+const recoveryMs = 240_000;
 /** No bound is longer. */
 const memoryMs = 1_200_000;
 
@@ -58,7 +60,7 @@ export class Downtime {
   readonly #replicas: Replicas;
   /** The stacks whose last visit has failed. */
   readonly #outages = new Map<string, { sinceMs: number; lastMs: number; cause?: Cause }>();
-  readonly #reported = new WeakSet<object>();
+  readonly #reported = new WeakMap<object, string>();
 
   constructor(world: World, cluster: WalkCluster, user: User, replicas: Replicas) {
     this.#world = world;
@@ -83,18 +85,27 @@ export class Downtime {
     }
     this.#world.count(`downtime ${cause?.name ?? 'beyond a bound'}`, seconds);
     if (cause !== undefined) outage.cause = cause;
-    if (cause !== undefined || this.#reported.has(outage)) return;
-    this.#reported.add(outage);
+    if (cause !== undefined) return;
+    const last = outage.cause ? `${outage.cause.name}: ${outage.cause.what}` : 'no cause';
+    const name = this.#outlasts(outage.cause) ? `${last}, long after its end` : last;
+    if (this.#reported.get(outage) === name) return;
+    this.#reported.set(outage, name);
     const answer = page === undefined ? 'no answer' : `${page.status} ${page.body.trim()}`;
     const detail = `${stack} has failed for ${Math.round((nowMs - outage.sinceMs) / 1000)} s, last on ${visit.node} with ${answer}`;
-    const last = outage.cause && `${outage.cause.name}: ${outage.cause.what}`;
-    this.#cluster.fail('C14', last ?? 'no cause', detail);
+    this.#cluster.fail('C14', name, detail);
+  }
+
+  /** Even a known failure must end with its fault, or at the timeout of its release. */
+  #outlasts(cause: Cause | undefined): boolean {
+    const sinceMs = this.#world.clock.nowMs() - recoveryMs;
+    if (cause === undefined || this.#cluster.faultsSince(sinceMs).length > 0) return false;
+    return cause.fromMs + (cause.name === 'a bad version' ? releaseTimeoutMs : 0) < sinceMs;
   }
 
   /** Only the user's next command can end these outages. */
   #isUsersOwn({ stack, page }: Visit): boolean {
     const isWanted = this.#user.clients.get(stack)?.isExpected('web') === true;
-    const isKept = page?.body === 'defect' && this.#user.hasKeptBadVersion;
+    const isKept = page?.body === 'defect' && this.#user.withBadVersion.has(stack);
     return isExcused(this.#cluster, 'C14', { isWanted, isKept, page: page?.body });
   }
 
