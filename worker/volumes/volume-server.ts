@@ -211,7 +211,10 @@ export class VolumeServer implements NodeVolumesServer {
   #requireIdle(name: string): void {
     const activity = this.#parts.copies.activityOf(name);
     if (activity !== undefined)
-      throw new ShoalError('failedPrecondition', `volume ${name} is busy: ${activity.text}`);
+      throw new ShoalError(
+        'failedPrecondition',
+        `volume ${name} is busy: ${activity.text}; try again when that has ended`,
+      );
   }
 
   async #find(names: readonly string[], signal: AbortSignal): Promise<readonly HostVolume[]> {

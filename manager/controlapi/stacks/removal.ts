@@ -90,7 +90,11 @@ export async function removeStack(
     if (resumed) checkNothingNew(now, stack, resumed);
     const held = row?.releases.lock;
     if (held === undefined || (resumed && held.id.startsWith(lockPrefix))) return [];
-    throw new ShoalError('conflict', `another request is changing the stack ${stack}: try again`);
+    const when = held.id.startsWith(lockPrefix) ? ' when its removal has ended' : '';
+    throw new ShoalError(
+      'conflict',
+      `another request is changing the stack ${stack}: try again${when}`,
+    );
   };
   const work = async (): Promise<StackRemoval> => {
     const [volumes, seeded] = [volumesOfStack(view, stack), seededByStack(view, stack)];
