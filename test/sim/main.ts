@@ -119,12 +119,12 @@ function checkValues(values: Values): void {
 }
 
 function findKnown(name: string): Replay {
-  const known = [...knownFailures, ...fixedFailures].find(
-    (one) => `${one.invariant} ${one.cause}` === name,
+  const all = new Map(
+    [...knownFailures, ...fixedFailures].map((one) => [`${one.invariant} ${one.cause}`, one]),
   );
-  if (known !== undefined) return known;
+  if (all.has(name)) return all.get(name);
   throw new UsageError(
-    `the known failures are: ${knownFailures.map((one) => `${one.invariant} ${one.cause}`).join('; ')}`,
+    [`no stored failure is named "${name}". These are:`, ...all.keys()].join('\n  '),
   );
 }
 

@@ -2,31 +2,19 @@
 import { mkdir, mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { parseArgs } from 'node:util';
 
 import { LifeSizeCluster } from '../integration/life-size/cluster.ts';
 import { Testbed } from '../integration/testbed/testbed.ts';
 import { playRound, setUp } from './acts.ts';
 import { SoakCluster } from './cluster.ts';
+import { readFlags } from './flags.ts';
 import { lifeSizeWalk } from './life-size-walk.ts';
 import { Results } from './results.ts';
 import { sampleNode, writeHeapSnapshots } from './samples.ts';
 import { roundsMin, warmUpRounds } from './verdict.ts';
 import { takeWalk } from './walk.ts';
 
-const { values } = parseArgs({
-  options: {
-    minutes: { type: 'string' },
-    seed: { type: 'string', default: String(Date.now() % 1_000_000_000) },
-    steps: { type: 'string', default: '6' },
-    'life-size': { type: 'boolean', default: false },
-    out: { type: 'string' },
-    snapshots: { type: 'boolean', default: false },
-    judge: { type: 'string' },
-  },
-});
-
-if (!/^[1-9]\d*$/.test(values.steps)) throw new Error('--steps must be a whole number above 0');
+const values = readFlags();
 const steps = Number(values.steps);
 const interrupted = new AbortController();
 for (const name of ['SIGINT', 'SIGTERM']) process.on(name, () => interrupted.abort());
@@ -82,7 +70,6 @@ else {
   const results = new Results(folder);
   if (values.judge === undefined) {
     const minutes = Number(values.minutes ?? 60);
-    if (!(minutes > 0)) throw new Error('--minutes must be a number above 0');
     await mkdir(folder, { recursive: true });
     results.begin();
     await soak(results, minutes);

@@ -19,6 +19,10 @@ export function failureReport(result: RunResult, replay: Replay): string {
 }
 
 export function successLine(result: RunResult): string {
-  const { seed, steps, virtualMs, digest } = result;
-  return `seed ${seed}: ${steps} steps, ${Math.round(virtualMs / 1000)} virtual s, trace ${digest}\n`;
+  const { seed, steps, virtualMs, digest, seen } = result;
+  const known = [...seen].filter((name) => name.startsWith('known failure'));
+  return (
+    known.map((name) => `${name}\n`).join('') +
+    `seed ${seed}: ${steps} steps, ${Math.round(virtualMs / 1000)} virtual s, trace ${digest}\n`
+  );
 }

@@ -30,7 +30,7 @@ it('waits for a deletion only while the engine of its node answers', async () =>
   let failure;
   awaitRemoval(parts, 'n1', new AbortController().signal, ({ signal, deadlineMs }) =>
     rig.apiClock.sleep(deadlineMs, signal),
-  ).catch((error) => (failure = error));
+  ).catch((error: unknown) => (failure = error));
   await rig.apiClock.advance(100_000);
   expect(failure).toBeUndefined();
   rig.nodeDescription('n1', { engineAvailable: false });
