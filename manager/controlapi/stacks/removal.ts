@@ -90,11 +90,7 @@ export async function removeStack(
     if (resumed) checkNothingNew(now, stack, resumed);
     const held = row?.releases.lock;
     if (held === undefined || (resumed && held.id.startsWith(lockPrefix))) return [];
-    const when = held.id.startsWith(lockPrefix) ? ' when its removal has ended' : '';
-    throw new ShoalError(
-      'conflict',
-      `another request is changing the stack ${stack}: try again${when}`,
-    );
+    throw lockedError(stack, held.id);
   };
   const work = async (): Promise<StackRemoval> => {
     const [volumes, seeded] = [volumesOfStack(view, stack), seededByStack(view, stack)];
@@ -151,6 +147,13 @@ export async function removeStack(
     return { Services, RemovedVolumes, KeptVolumes, Warnings };
   };
   return await lock.hold(prepare, work, submitAnyway);
+}
+
+function lockedError(stack: string, lockId: string): ShoalError {
+  const advice = lockId.startsWith(lockPrefix)
+    ? 'try again when its removal has ended'
+    : 'try again';
+  return new ShoalError('conflict', `another request is changing the stack ${stack}: ${advice}`);
 }
 
 /** Drops the removed volumes from the stack's slots. An inherited host name stays, because a host path may have data under it. */
