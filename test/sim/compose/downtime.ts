@@ -84,7 +84,9 @@ export class Downtime {
       cause = this.#ofStops(stack, 'web').find(covers);
     }
     this.#world.count(`downtime ${cause?.name ?? 'beyond a bound'}`, seconds);
-    if (cause !== undefined) outage.cause = cause;
+    // A fault at one visitor's node does not explain the whole outage.
+    if (cause?.name === 'a fault at the node of the visit') outage.cause ??= cause;
+    else outage.cause = cause ?? outage.cause;
     if (cause !== undefined) return;
     const last = outage.cause ? `${outage.cause.name}: ${outage.cause.what}` : 'no cause';
     const name = this.#outlasts(outage.cause) ? `${last}, long after its end` : last;
