@@ -78,6 +78,7 @@ export class Downtime {
     this.#outages.set(stack, Object.assign(outage, { lastMs: nowMs }));
     if (this.#isUsersOwn(visit)) return void this.#outages.delete(stack);
     const covers = (one: Cause) => beganMs <= this.#endOf(one, stack);
+    const spent = outage.cause;
     let cause = this.#causesOf(visit).find(covers);
     if (cause === undefined) {
       await this.#world.sleep(drainMs);
@@ -88,8 +89,8 @@ export class Downtime {
     if (cause?.name === 'a fault at the node of the visit') outage.cause ??= cause;
     else outage.cause = cause ?? outage.cause;
     if (cause !== undefined) return;
-    const last = outage.cause ? `${outage.cause.name}: ${outage.cause.what}` : 'no cause';
-    const name = this.#outlasts(outage.cause) ? `${last}, long after its end` : last;
+    const last = spent ? `${spent.name}: ${spent.what}` : 'no cause';
+    const name = this.#outlasts(spent) ? `${last}, long after its end` : last;
     if (this.#reported.get(outage) === name) return;
     this.#reported.set(outage, name);
     const answer = page === undefined ? 'no answer' : `${page.status} ${page.body.trim()}`;
