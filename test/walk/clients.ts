@@ -3,6 +3,7 @@ import type { WalkCluster } from './cluster.ts';
 import { Ledger, type Loss } from './ledger.ts';
 import { checkedProblems } from './advice.ts';
 import { aftermathMs, isExcused } from './excuses.ts';
+import { has, isOn } from './faults.ts';
 import { nodesOf, servicesBehind } from './placement.ts';
 
 export type Role = 'web' | 'db';
@@ -136,9 +137,12 @@ export class StackClients {
       ...(await nodesOf(cluster, services)),
     ];
     if (role === 'web') names.push(`${stack}_migrate`);
+    const faults = cluster.faultsSince(cluster.nowMs());
+    const isFull = (node: string, cause: string): boolean =>
+      /disk.* full/.test(cause) && faults.some((one) => has(one, 'full') && isOn(one, [node]));
     return problems.some(
-      ({ Kind, Subject: { Type, Name } }) =>
-        outageKinds[Type]?.test(Kind) &&
+      ({ Kind, Cause, Subject: { Type, Name } }) =>
+        (outageKinds[Type]?.test(Kind) || (Type === 'node' && isFull(Name, Cause))) &&
         (names.includes(Name) || (Type === 'volume' && Name.startsWith(`${stack}_`))),
     );
   }

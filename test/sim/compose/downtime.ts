@@ -130,7 +130,7 @@ export class Downtime {
     ];
   }
 
-  /** A version that never gets ready harms no visitor, unless the old one had to stop first. */
+  /** A version that never gets ready harms no visitor, unless the old one had to stop first or was lost. */
   #ofBadVersions(stack: string): readonly Cause[] {
     return this.#user.commands.flatMap((command) => {
       const { defect, beganMs } = command;
@@ -140,8 +140,20 @@ export class Downtime {
         .find((run) => run.startedMs >= beganMs && defectOf(run.process) === defect);
       const harms = defect === 'errors' || /down until/.test(command.text);
       const what = defect === 'deaf' || defect === 'unhealthy' ? 'never ready' : defect;
-      return first && harms ? { name: 'a bad version', fromMs: first.startedMs, what } : [];
+      const fromMs = harms ? first?.startedMs : first && this.#aloneSinceMs(command);
+      return fromMs === undefined ? [] : { name: 'a bad version', fromMs, what };
     });
+  }
+
+  /** The end of the faults that have left an unfinished release without its old replicas. */
+  #aloneSinceMs({ stack, beganMs, overMs }: Command): number | undefined {
+    const old = this.#replicas.runsOf(stack, 'web').findLast(({ process }) => process.isServing);
+    if (overMs < Infinity || old === undefined || old.stoppedMs !== undefined) return undefined;
+    const ends = this.#cluster
+      .faultsSince(old.endedMs)
+      .filter((one) => has(one, 'containers', 'crash') && isOn(one, [old.process.node.name]))
+      .map(({ endedMs }) => endedMs);
+    return ends.length === 0 ? undefined : Math.max(beganMs, ...ends);
   }
 
   #ofStops(stack: string, role: Process['role']): readonly Cause[] {
