@@ -21,6 +21,7 @@ export interface PlantedReleaseBug {
 }
 
 const update = { kind: 'deploy', edit: { change: { web: { version: 1 } } }, prune: false } as const;
+const db = { name: 'db', image: 'store:1', version: 0, volume: 'data', backupMode: 'pause' };
 const engineHangs = { kind: 'hungEngine', node: 1, afterMs: 0, lastsMs: 30_000, pick: 0 };
 
 export const plantedReleaseBugs: readonly PlantedReleaseBug[] = [
@@ -91,6 +92,11 @@ export const plantedReleaseBugs: readonly PlantedReleaseBug[] = [
     invariant: 'C10',
     cause: 'in one stack',
     parts: () => ({ ...noPlantedParts, engine: (engine) => hidesStopped(losesStops(engine)) }),
+    walk: walkOf(
+      '',
+      { ...update, edit: { add: { db } } },
+      { ...update, edit: { change: { db: { version: 1 } } } },
+    ),
   },
   {
     name: 'a verdict that blames another node than the faulty one',
