@@ -95,7 +95,7 @@ export const plantedReleaseBugs: readonly PlantedReleaseBug[] = [
     walk: walkOf(
       '',
       { ...update, edit: { add: { db } } },
-      { ...update, edit: { change: { db: { version: 1 } } } },
+      { ...update, prune: true, edit: { change: { db: { name: 'database' } } } },
     ),
   },
   {
