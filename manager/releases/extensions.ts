@@ -1,10 +1,14 @@
 // The default timeout of a release starts again after a grace period, and after a pull that advances.
-import { newReleaseExtension, TaskState, type Release } from '../../proto/gen/objects.ts';
+import {
+  newReleaseExtension,
+  RestartPhase,
+  TaskState,
+  type Release,
+} from '../../proto/gen/objects.ts';
 import { isStalled } from '../lifecycle/node-health.ts';
 import { isStillStopping, stopMsMax } from '../orchestrator/restart/plan-restart.ts';
 import { isWanted } from '../orchestrator/slot/slot.ts';
 import type { MissingImage } from '../orchestrator/update/image-needs.ts';
-import { awaitsRestart } from '../specs/exits.ts';
 import type { Draft } from '../store/decider.ts';
 import type { TaskRow } from '../store/rows.ts';
 import type { PartRow, StackRow } from '../store/tables/stacks.ts';
@@ -68,7 +72,7 @@ function awaitsStop({ view, stack, nowMs }: Moment, part: PartRow): boolean {
   // The container of a stopped service starts again only once it has ended.
   const isSuspending = (task: TaskRow): boolean =>
     task.errorCode === 'reboot' &&
-    !awaitsRestart(task) &&
+    (task.restart?.phase ?? RestartPhase.restartDone) === RestartPhase.restartDone &&
     !isStalled(view.node(task.nodeId)) &&
     nowMs < part.updatedAtMs + stopMsMax(task);
   if (own.filter(isWanted).some(isSuspending)) return true;
