@@ -7,7 +7,7 @@ import { hasReached } from '../../proto/http/stop-start.ts';
 import { isStalled } from '../lifecycle/node-health.ts';
 import { deployedStack } from '../specs/deployed.ts';
 import { isKeptStopped } from '../specs/stopped.ts';
-import { isDown } from '../store/node-status.ts';
+import { nodeIs } from '../store/node-status.ts';
 import { isStopped } from '../store/replicas.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import { isLive, isPlaced } from '../store/task-state.ts';
@@ -84,7 +84,9 @@ export function awaitedBy(
   const running = view
     .tasksOfService(service.id)
     .filter(
-      (task) => !isKeptStopped(view, task) && !(isPlaced(task) && isDown(view.node(task.nodeId))),
+      (task) =>
+        !isKeptStopped(view, task) &&
+        !(isPlaced(task) && nodeIs(view.node(task.nodeId), 'suspect', 'down')),
     );
   // A restart stops no replica for a stalled node, and keeps none stopped for it.
   const stalled = running.filter((task) => verb === 'restart' && isStalled(view.node(task.nodeId)));

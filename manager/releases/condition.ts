@@ -39,7 +39,7 @@ import { reportedCode, taskCode } from '../specs/task-code.ts';
 import type { ConditionCause, ServiceCondition } from '../../proto/http/conditions.ts';
 import { shortList } from '../../proto/http/doctor-report.ts';
 import type { Patience } from './patience.ts';
-import { isDown } from '../store/node-status.ts';
+import { nodeIs } from '../store/node-status.ts';
 import { isParked } from '../lifecycle/course.ts';
 import { isStillStopping } from '../orchestrator/restart/plan-restart.ts';
 
@@ -297,7 +297,8 @@ type Obstacle = readonly [cause: ConditionCause, text: string];
 /** What keeps the first of the tasks from running. The text may be empty. */
 function obstacleOf(view: StoreView, [task]: readonly TaskRow[]): Obstacle {
   if (task === undefined) return ['starting', ''];
-  if (isPlaced(task) && isDown(view.node(task.nodeId))) return ['node-down', 'its node is down'];
+  if (isPlaced(task) && nodeIs(view.node(task.nodeId), 'suspect', 'down'))
+    return ['node-down', 'its node is down'];
   if (lacksEngine(view, task)) return ['node-down', `a task ${engineDoubt(view, task)}`];
   const hold = volumeHoldOf(view, task);
   if (hold?.kind === 'vanished') return ['volume', hold.reason];

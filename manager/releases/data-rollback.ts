@@ -5,7 +5,7 @@ import { shortList } from '../../proto/http/doctor-report.ts';
 import { isStalled, healthOf } from '../lifecycle/node-health.ts';
 import { mustStop } from '../lifecycle/overlap.ts';
 import { nodeNameOf } from '../reports/timeline/names.ts';
-import { isDown } from '../store/node-status.ts';
+import { nodeIs } from '../store/node-status.ts';
 import type { TaskRow } from '../store/rows.ts';
 import type { StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
@@ -37,9 +37,9 @@ export function dataObstacles(view: StoreView, stack: string, data: DataRollback
   const nodeIds = new Set([...volumes, ...unstoppedTasks(view, stack)].map(({ nodeId }) => nodeId));
   const away = [...nodeIds].flatMap((id) => {
     const node = view.node(asId<'node'>(id));
-    if (!isDown(node) && !isStalled(node)) return [];
+    if (!nodeIs(node, 'suspect', 'down') && !isStalled(node)) return [];
     const what = volumes.find(({ nodeId }) => nodeId === id)?.name ?? `a task of ${stack}`;
-    return `node ${nodeNameOf(view, id)}, which has ${what}, is ${isDown(node) ? 'down' : 'impaired'}: see "shoal status"`;
+    return `node ${nodeNameOf(view, id)}, which has ${what}, is ${nodeIs(node, 'suspect', 'down') ? 'down' : 'impaired'}: see "shoal status"`;
   });
   const gap = whyIncomplete(view, { id: data.checkpointId, volumes });
   const moved = volumes.find(

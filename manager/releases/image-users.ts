@@ -3,7 +3,7 @@ import { digestOf } from '../../common/pure/image-reference.ts';
 import { isTerminal, isUp } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { keptSpecs } from './stack.ts';
-import { isDown } from '../store/node-status.ts';
+import { nodeIs } from '../store/node-status.ts';
 
 /** The names of the services that run a pushed image or can roll back to it, by `name:tag@id`. */
 export function imageUsers(view: StoreView): ReadonlyMap<string, readonly string[]> {
@@ -33,5 +33,5 @@ export function nodesRunning(view: StoreView, imageId: string): ReadonlySet<stri
     .flatMap(({ id }) => view.tasksOfService(id))
     .filter((task) => digestOf(task.revision?.spec.task?.container?.image ?? '') === imageId);
   const nodes = tasks.filter(isUp).flatMap(({ nodeId }) => view.node(asId<'node'>(nodeId)) ?? []);
-  return new Set(nodes.filter((node) => !isDown(node)).map(({ id }) => id));
+  return new Set(nodes.filter((node) => !nodeIs(node, 'suspect', 'down')).map(({ id }) => id));
 }

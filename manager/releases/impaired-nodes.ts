@@ -8,7 +8,7 @@ import { isWanted } from '../orchestrator/slot/slot.ts';
 import { nodeName } from '../volumes/rules/copies.ts';
 import type { Condition } from './condition.ts';
 import { nodeHold } from '../lifecycle/update-hold.ts';
-import { isDown } from '../store/node-status.ts';
+import { nodeIs } from '../store/node-status.ts';
 import { stackOf, tasksOfRemoved } from './stack.ts';
 
 /** Names the impaired nodes on which a service's tasks fail, start or stop, so that a verdict does not blame the version alone. */
@@ -46,6 +46,6 @@ function strandedTasks(view: StoreView, { id, current: { spec } }: ServiceRow): 
     )
     .flatMap(({ nodeId }) => view.node(nodeId) ?? []);
   return [...new Set(nodes)]
-    .filter((node) => isDown(node) || isStalled(node))
+    .filter((node) => nodeIs(node, 'suspect', 'down') || isStalled(node))
     .map((node) => `an earlier task may still run on node ${nodeName(node)}`);
 }

@@ -18,7 +18,26 @@ export function shownStatus(status: NodeStatus): NodeStatus {
   return newNodeStatus({ ...status, state: NodeState.nodeDown, message });
 }
 
-/** True when the node is down or was removed, so its tasks can neither be stopped nor report their state. */
+/**
+ * - `connecting`: the node has no session yet, and is not overdue.
+ * - `restored`: the node has not connected since the cluster was restored from a backup.
+ * - `suspect`: the node is silent and shown as down, but may only have paused.
+ * - `down`: the node is given up, or was removed.
+ */
+type Liveness = 'connected' | 'connecting' | 'restored' | 'suspect' | 'down';
+
+/** True when the node is in one of the states. */
+export function nodeIs(node: NodeRow | undefined, ...states: readonly Liveness[]): boolean {
+  return states.includes(node === undefined ? 'down' : livenessOf(node.status));
+}
+
+function livenessOf({ state, mayReturn }: NodeStatus): Liveness {
+  if (state === NodeState.nodeDown) return mayReturn ? 'suspect' : 'down';
+  if (state === NodeState.nodeDisconnected) return 'restored';
+  return state === NodeState.nodeReady ? 'connected' : 'connecting';
+}
+
+/** True when the node is suspect, down or removed, so its tasks can neither be stopped nor report their state. */
 export function isDown(node: NodeRow | undefined): boolean {
   return node === undefined || node.status.state === NodeState.nodeDown;
 }

@@ -9,7 +9,6 @@ import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { Op } from '../../proto/gen/changeset.ts';
 import {
-  NodeState,
   Table,
   VolumeOperationKind,
   VolumeOperationState,
@@ -41,6 +40,7 @@ import { hasVanished } from './rules/vanished.ts';
 import { isLeaving } from './rules/standby/conversions.ts';
 import { activeStandby } from './rules/standby/pairs.ts';
 import { setPlainHome } from './rules/standby/lost.ts';
+import { nodeIs } from '../store/node-status.ts';
 
 /** Volume moves, restores and backups with stopped tasks that the leader runs at once. */
 const maxVolumeOperations = 4;
@@ -187,7 +187,7 @@ export class VolumeKeeper {
       const { view } = this.#parts.proposer;
       const busy = volumes.find((row) => tasksMounting(view, row.id, row.home.nodeId).length > 0);
       if (busy === undefined) return true;
-      if ((homeNode(view, busy)?.status.state ?? NodeState.nodeDown) === NodeState.nodeDown)
+      if (nodeIs(homeNode(view, busy), 'suspect', 'down'))
         throw new ShoalError('unavailable', `node ${homeName(view, busy)} is down`);
       return false;
     };

@@ -28,6 +28,13 @@ describe('the tree', () => {
     );
   });
 
+  test('volumes and releases ask nodeIs or healthOf, which tell a suspect node from a dead one', () => {
+    const rawState = /\b(?:NodeState|isDown|shownStatus|mayReturn)\b/;
+    const ruled = files.filter(({ path }) => /^manager\/(?:volumes|releases)\//.test(path));
+    expect(ruled.length).toBeGreaterThan(10);
+    expect(ruled.filter(({ text }) => rawState.test(text)).map(({ path }) => path)).toEqual([]);
+  });
+
   test('production code has no variable at module level', () => {
     const production = files.filter((file) => folderOf(file.path)?.codeClass !== 'test');
     const mutable = production.filter((file) => moduleVariable.test(file.text));

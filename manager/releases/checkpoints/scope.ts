@@ -9,7 +9,7 @@ import {
 import { MountType, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { OmissionKind } from '../../../proto/http/checkpoints.ts';
 import { describeImpairment, isStalled } from '../../lifecycle/node-health.ts';
-import { isDown } from '../../store/node-status.ts';
+import { nodeIs } from '../../store/node-status.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { activeOperation } from '../../volumes/rules/changes.ts';
@@ -97,7 +97,7 @@ function isCreated(view: StoreView, row: VolumeRow): boolean {
 function obstacleOf(view: StoreView, row: VolumeRow): string | undefined {
   const [node, place] = [homeNode(view, row), `volume ${row.id} is on ${homeName(view, row)}`];
   if (node === undefined) return `${place}, which was removed`;
-  if (isDown(node)) return `${place}, which is down`;
+  if (nodeIs(node, 'suspect', 'down')) return `${place}, which is down`;
   if (isStalled(node)) return `${place}, and ${describeImpairment(node)}`;
   if (!node.status.description?.capabilities.includes(Capability.checkpoints))
     return `${place}, which needs a newer version of Shoal`;

@@ -5,7 +5,7 @@ import { isShoalError, type ErrorFields, ShoalError } from '../../../common/pure
 import type { Sha256 } from '../../../common/pure/hmac.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { newResticRepository, type ResticRepository } from '../../../proto/gen/backups.ts';
-import { NodeState, type BackupRepositorySpec } from '../../../proto/gen/objects.ts';
+import { type BackupRepositorySpec } from '../../../proto/gen/objects.ts';
 import { backupRepository } from '../rules/backups.ts';
 import { nodeName } from '../rules/copies.ts';
 import type { ProposerPort } from '../../proposer/port.ts';
@@ -15,6 +15,7 @@ import { withCommonFormat } from '../rules/old-restic.ts';
 import { NodeBackupClient } from './node-client.ts';
 import { volumeRepository } from './repositories.ts';
 import { healthOf } from '../../lifecycle/node-health.ts';
+import { nodeIs } from '../../store/node-status.ts';
 
 const retryMs = 1000;
 /** How often the end of a session renews a job's time for retries. */
@@ -116,7 +117,7 @@ export class NodeJobs {
     if (node === undefined)
       throw new ShoalError('unavailable', `node ${this.#node.nodeName} was removed`);
     const name = nodeName(node);
-    if (node.status.state === NodeState.nodeDown)
+    if (nodeIs(node, 'suspect', 'down'))
       throw new ShoalError('unavailable', `node ${name} is down`);
     if (node.status.description?.capabilities.includes(Capability.volumes) === false)
       throw new ShoalError('notImplemented', `node ${name} runs an older release: upgrade it`);

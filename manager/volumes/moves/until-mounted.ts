@@ -7,7 +7,7 @@ import { homeName, homeNode } from '../rules/copies.ts';
 import { liveReports, pairReportOf, standbyName, standbyNode } from '../rules/standby/pairs.ts';
 import type { MoveRunnerParts } from './move-runner.ts';
 import { deadlines } from '../../deadlines.ts';
-import { isDown } from '../../store/node-status.ts';
+import { nodeIs } from '../../store/node-status.ts';
 
 const pollMs = 250;
 
@@ -36,7 +36,7 @@ export async function untilMounted(
 
 function troubleOf(view: StoreView, row: VolumeRow): string | undefined {
   const of = (node: NodeRow | undefined, name: string): string | undefined => {
-    if (isDown(node)) return `node ${name} is down`;
+    if (nodeIs(node, 'suspect', 'down')) return `node ${name} is down`;
     const error = pairReportOf(node, row)?.error || node?.status.description?.standby?.error;
     return error ? `node ${name}: ${error}` : undefined;
   };

@@ -22,7 +22,7 @@ import { isDifferent } from '../rules/standby/trust.ts';
 import { pickStandby, whyNotStandby, whyOtherOwners } from './standby-node.ts';
 import { readyStandby, sizesOf, whyStandbyNeeded } from './standby-swap.ts';
 import { deadlines } from '../../deadlines.ts';
-import { isDown } from '../../store/node-status.ts';
+import { nodeIs } from '../../store/node-status.ts';
 
 /** A fault that follows the standby from node to node must not fill their disks with its former copies. */
 const keptCopiesMax = 2;
@@ -68,7 +68,9 @@ export function planCare(group: CaredGroup): Draft | undefined {
 
 /** The node that would replace the standby, or why there is none. */
 export function nextStandby(view: StoreView, pairs: readonly VolumeRow[]): NodeRow | string {
-  const failing = pairs.find((row) => isBehind(view, row) && !isDown(standbyNode(view, row)));
+  const failing = pairs.find(
+    (row) => isBehind(view, row) && !nodeIs(standbyNode(view, row), 'suspect', 'down'),
+  );
   return pickStandby(view, pairs, sizesOf(pairs), ({ id, status }) => {
     if (pairs.some(({ home }) => home.standby?.nodeId === id)) return 'it has the standby now';
     const kept = status.description?.standby?.kept ?? [];
@@ -129,11 +131,13 @@ function followRejoin(group: CaredGroup): Draft | undefined {
     // A clone may have the generation of the copy, and other content.
     const check = isDifferent(row) ? pair.check : undefined;
     const next = { ...pair, check, epoch: pair.epoch + 1 };
-    const homeId = isDown(homeNode(view, row)) && heir(homeName(view, row), pair.homeCopyId);
+    const homeId =
+      nodeIs(homeNode(view, row), 'suspect', 'down') && heir(homeName(view, row), pair.homeCopyId);
     if (homeId)
       return putHome(id, { ...home, nodeId: homeId, standby: { ...next, isDoubted: true } });
     const nodeId =
-      isDown(standbyNode(view, row)) && heir(standbyName(view, row), pair.standbyCopyId);
+      nodeIs(standbyNode(view, row), 'suspect', 'down') &&
+      heir(standbyName(view, row), pair.standbyCopyId);
     return nodeId ? putHome(id, { ...home, standby: { ...next, nodeId } }) : [];
   });
   return ops.length === 0 ? undefined : draftOf(group, 'standby copy found', '', ops);

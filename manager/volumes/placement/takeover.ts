@@ -14,7 +14,7 @@ import { whyUntrusted, type Obstacle } from '../rules/standby/trust.ts';
 import { volumeGroup } from '../rules/users.ts';
 import { whyNoCopy } from '../rules/standby/room.ts';
 import { managersMin } from './pair-offer.ts';
-import { isDown } from '../../store/node-status.ts';
+import { nodeIs } from '../../store/node-status.ts';
 
 /** Why the standby must not take over unasked. A takeover kills a home that is only frozen, so it has to be of use. */
 export function whyNoTakeover(view: StoreView, row: VolumeRow): Obstacle | undefined {
@@ -83,7 +83,8 @@ function onlyImageHolder(view: StoreView, row: VolumeRow): Obstacle | undefined 
     if (container?.pushedImage !== true) continue;
     const [name, id] = [canonicalTag(container.image), digestOf(container.image)];
     const holders = holdersOfContent(view, { kind: 'image', id, name, services: [] });
-    if (holders.some((node) => node.id !== row.home.nodeId && !isDown(node))) continue;
+    if (holders.some((node) => node.id !== row.home.nodeId && !nodeIs(node, 'suspect', 'down')))
+      continue;
     const why = `no running node besides ${homeName(view, row)} has image ${name}`;
     return { why, remedy: `run "shoal push ${name}" again` };
   }

@@ -34,7 +34,7 @@ import { planFailover } from './failover.ts';
 import { dataChange, hasVanished } from '../rules/vanished.ts';
 import { isPaired } from '../rules/standby/pairs.ts';
 import { setPlainHome } from '../rules/standby/lost.ts';
-import { isDown } from '../../store/node-status.ts';
+import { nodeIs } from '../../store/node-status.ts';
 
 const volumePrefix = 'volume/';
 const servicePrefix = serviceKey('');
@@ -96,7 +96,11 @@ export class VolumeDecider implements Decider {
       noteData(view, volume, now) ??
       noteMachine(view, volume);
     if (draft !== undefined) return { sets: [draft], wakeAtMs: undefined, more: true };
-    return (isDown(homeNode(view, volume)) ? planFailover : planEviction)(view, volume, now);
+    return (nodeIs(homeNode(view, volume), 'suspect', 'down') ? planFailover : planEviction)(
+      view,
+      volume,
+      now,
+    );
   }
 }
 

@@ -17,7 +17,7 @@ import { isHostPath } from './policy.ts';
 import { possibleUsers } from './users.ts';
 import { strayImages } from './standby/stray.ts';
 import { holderId, otherMachines } from '../../store/node-machines.ts';
-import { isDown } from '../../store/node-status.ts';
+import { nodeIs } from '../../store/node-status.ts';
 
 /** Where a volume without a home gets one. */
 export type Adoption =
@@ -96,7 +96,7 @@ export function newerCopy(view: StoreView, volume: VolumeRow): ReportedCopy | un
  */
 export function twinsOfLostHome(view: StoreView, volume: VolumeRow): readonly ReportedCopy[] {
   const { generation, nodeId } = volume.home;
-  if (!isDown(homeNode(view, volume))) return [];
+  if (!nodeIs(homeNode(view, volume), 'suspect', 'down')) return [];
   return liveCopies(view, volume).filter(
     (one) => generationOf(one) === generation && one.node.id !== nodeId && isReporting(one.node),
   );

@@ -1,9 +1,10 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
-import { CopyState, NodeState, Table, type VolumeCopy } from '../../../proto/gen/objects.ts';
+import { CopyState, Table, type VolumeCopy } from '../../../proto/gen/objects.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
+import { nodeIs } from '../../store/node-status.ts';
 
 /** A copy as its node last reported it. */
 export interface ReportedCopy {
@@ -35,9 +36,7 @@ export function homeNode(view: StoreView, { home }: VolumeRow): NodeRow | undefi
 
 /** True when the node has a session and its engine responds, so its inventory is current. */
 export function isReporting(node: NodeRow | undefined): node is NodeRow {
-  return (
-    node?.status.state === NodeState.nodeReady && node.status.description?.engineAvailable === true
-  );
+  return nodeIs(node, 'connected') && node?.status.description?.engineAvailable === true;
 }
 
 /**

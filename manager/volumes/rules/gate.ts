@@ -34,7 +34,7 @@ import { isFenced } from './standby/fenced.ts';
 import { isPaired } from './standby/pairs.ts';
 import { unreportedPairHold } from './standby/stray-hold.ts';
 import { firstPairHold } from './standby/wanted.ts';
-import { isDown } from '../../store/node-status.ts';
+import { nodeIs } from '../../store/node-status.ts';
 
 /** What a task's volumes require of its placement. */
 export interface Gate {
@@ -82,7 +82,7 @@ export function gateOf(view: StoreView, task: TaskRow): Gate {
 export function volumeHoldOf(view: StoreView, task: TaskRow): VolumeHold | undefined {
   if (!isLive(task) || usesOfTask(view, task).length === 0) return undefined;
   if (isPlaced(task)) {
-    const holdOf = isDown(view.node(task.nodeId)) ? lostHomeHold : vanishedHold;
+    const holdOf = nodeIs(view.node(task.nodeId), 'suspect', 'down') ? lostHomeHold : vanishedHold;
     const rows = homedRows(view, boundUses(view, task));
     const ofPair = firstOf(rows.filter(isPaired), (row) => lostHomeHold(view, row));
     // A report that lags, as after a restart of the daemon, says nothing about a task that runs.
@@ -168,7 +168,7 @@ function predecessorHold(view: StoreView, task: TaskRow, use: VolumeUse): Volume
   const isInSlot = view
     .tasksOfSlot(task.serviceId, task.slot)
     .filter((other) => isPlaced(other) && !isTerminal(other))
-    .some((other) => !isDown(view.node(other.nodeId)) && !isFenced(view, other));
+    .some((other) => !nodeIs(view.node(other.nodeId), 'suspect', 'down') && !isFenced(view, other));
   const isStopping = (other: TaskRow): boolean =>
     other.desiredState > TaskState.running &&
     usesOfTask(view, other).some(({ name, isReadOnly }) => name === use.name && !isReadOnly);
@@ -185,7 +185,9 @@ function hasDisplacedTask(view: StoreView, { id: name, home }: VolumeRow): boole
     copyOn(node, name) !== undefined || node.status.description?.engineAvailable === false;
   return view
     .nodes()
-    .filter((node) => node.id !== home.nodeId && !isDown(node) && mayHaveCopy(node))
+    .filter(
+      (node) => node.id !== home.nodeId && !nodeIs(node, 'suspect', 'down') && mayHaveCopy(node),
+    )
     .flatMap(({ id }) => tasksMounting(view, name, id))
     .filter((task) => !isFenced(view, task))
     .flatMap((task) => usesOfTask(view, task))

@@ -16,7 +16,7 @@ import { slotUsesOf, volumeRow } from './users.ts';
 import { allowsWriters, isShipped, replicasAtMost } from './writers.ts';
 import { sharedServices } from '../../specs/shares.ts';
 import { deviceHolders } from './device-holders.ts';
-import { isDown } from '../../store/node-status.ts';
+import { nodeIs } from '../../store/node-status.ts';
 
 export interface Member {
   readonly service: ServiceRow;
@@ -82,7 +82,7 @@ export function missedTarget({ targets }: Member, nodeId: string): string | unde
 
 /** True for a node that is neither down nor drained. */
 export function isOpen(node: NodeRow | undefined): boolean {
-  return !isDown(node) && node?.spec.availability !== NodeAvailability.drain;
+  return !nodeIs(node, 'suspect', 'down') && node?.spec.availability !== NodeAvailability.drain;
 }
 
 /** True for data that each node has of its own. A copy of shipped files counts only if the user has chosen that policy. */

@@ -8,7 +8,7 @@ import { missedTarget, isOpen, memberOf, type Member } from './group-member.ts';
 import { isGrouped, isHub, isRequired, membersWith } from './groups.ts';
 import { cannotLeave, keepsVolumes } from './holds.ts';
 import { unreachedNodes } from '../../specs/paths.ts';
-import { isDown } from '../../store/node-status.ts';
+import { nodeIs } from '../../store/node-status.ts';
 
 /** What only some callers know. */
 export interface GroupFacts {
@@ -74,7 +74,9 @@ export function awaitsGroup(view: StoreView, task: TaskRow, node: NodeRow): bool
   const place = isOpen(node) ? undefined : placeAround(view, task);
   if (place === undefined) return false;
   const others = place.members.filter(({ service }) => service.id !== task.serviceId);
-  return others.some((one) => (isDown(node) ? one.pins.includes(node.id) : isLeaving(one, node)));
+  return others.some((one) =>
+    nodeIs(node, 'suspect', 'down') ? one.pins.includes(node.id) : isLeaving(one, node),
+  );
 }
 
 function placeAround(view: StoreView, task: TaskRow): GroupPlace | undefined {
@@ -106,7 +108,12 @@ function allows(unit: Unit, node: NodeRow, facts: GroupFacts): boolean {
 
 function isLeaving({ volumes }: Member, node: NodeRow): boolean {
   const here = volumes.filter(({ home }) => home.nodeId === node.id);
-  return !isDown(node) && !keepsVolumes(node) && here.length > 0 && !here.some(cannotLeave);
+  return (
+    !nodeIs(node, 'suspect', 'down') &&
+    !keepsVolumes(node) &&
+    here.length > 0 &&
+    !here.some(cannotLeave)
+  );
 }
 
 function bestNode(

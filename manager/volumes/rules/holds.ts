@@ -4,7 +4,6 @@ import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import {
   Conversion,
   CopyState,
-  NodeState,
   VolumeOperationKind,
   VolumeOperationState,
   type VolumeCopy,
@@ -44,7 +43,7 @@ import { hasSurvivingImage, laterPairHold, strayHold } from './standby/stray-hol
 import { isDifferent } from './standby/trust.ts';
 import type { VolumeHold } from './volume-hold.ts';
 import { isDisputed } from '../../store/node-machines.ts';
-import { isDown } from '../../store/node-status.ts';
+import { nodeIs } from '../../store/node-status.ts';
 import {
   chooseCopy,
   orMove,
@@ -100,10 +99,9 @@ export function lostHomeHold(view: StoreView, row: VolumeRow): VolumeHold | unde
     volume,
     kind: 'home-unavailable',
     reason: `${describeVolume(volume)} is on ${name}, ${state}`,
-    remedy:
-      node?.status.mayReturn === true
-        ? awaitReturn(name)
-        : `${wait}${orAdoptTwin(view, row)}, or ${node !== undefined && isDown(node) ? '' : `shut ${name} down and `}${withoutHome(view, row)}`,
+    remedy: nodeIs(node, 'suspect')
+      ? awaitReturn(name)
+      : `${wait}${orAdoptTwin(view, row)}, or ${node !== undefined && nodeIs(node, 'down') ? '' : `shut ${name} down and `}${withoutHome(view, row)}`,
   });
   const ofRestore = clusterRestoreHold(view, row);
   if (ofRestore !== undefined) return ofRestore;
@@ -111,8 +109,11 @@ export function lostHomeHold(view: StoreView, row: VolumeRow): VolumeHold | unde
   if (isOnlyInImages(view, row)) return operationHold(view, row) ?? strayHold(view, row);
   if (isPaired(row)) return pairHold(view, row);
   if (node === undefined) return hold('which was removed', `join ${name} again`);
-  if (node.status.state !== NodeState.nodeReady) {
-    return hold(isDown(node) ? 'which is down' : 'which is not connected', bringBack(name));
+  if (!nodeIs(node, 'connected')) {
+    return hold(
+      nodeIs(node, 'suspect', 'down') ? 'which is down' : 'which is not connected',
+      bringBack(name),
+    );
   }
   if (node.status.description?.engineAvailable !== true) {
     // The data is within reach, and its server may still run.

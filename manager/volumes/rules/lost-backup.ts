@@ -5,7 +5,7 @@ import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { backupRepository } from './backups.ts';
 import { isLoopbackHost } from './own-storage.ts';
-import { isDown } from '../../store/node-status.ts';
+import { nodeIs } from '../../store/node-status.ts';
 
 /** A volume's row, or the repository's for the cluster's own backups. */
 type BackedUp = Partial<Pick<VolumeRow, 'backups' | 'operation'>>;
@@ -27,7 +27,7 @@ export function lostBackup(
     operation?.state === VolumeOperationState.operationDone &&
     operation.snapshot === success.snapshot &&
     operation.toNodeId !== id;
-  if (!isDown(node) || isElsewhere) return undefined;
+  if (!nodeIs(node, 'suspect', 'down') || isElsewhere) return undefined;
   const isRemoved = node === undefined;
   return { place: `on ${name}, which ${isRemoved ? 'was removed' : 'is down'}`, isRemoved };
 }

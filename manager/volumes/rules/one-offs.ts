@@ -14,7 +14,7 @@ import { isOfStopped } from '../../specs/stopped.ts';
 import { isStoppedForReboot } from '../../specs/exits.ts';
 import { isEndedOneOff } from '../../specs/job.ts';
 import { isFenced } from './standby/fenced.ts';
-import { isDown } from '../../store/node-status.ts';
+import { nodeIs } from '../../store/node-status.ts';
 
 /** A writable mount that reaches the directory of another task's database. */
 export interface Clash {
@@ -89,7 +89,7 @@ function isBeforeStart(view: StoreView, { version }: SpecRevisionRow, server: Ta
 
 function mayRun(view: StoreView, task: TaskRow): boolean {
   if (!isPlaced(task) || isTerminal(task)) return false;
-  return !isDown(view.node(task.nodeId)) && !isFenced(view, task);
+  return !nodeIs(view.node(task.nodeId), 'suspect', 'down') && !isFenced(view, task);
 }
 
 /** SQLite has no server, and a stray dump among a project's files makes no database. */

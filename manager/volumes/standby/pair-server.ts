@@ -30,7 +30,7 @@ import { pairReportOf, standbyGroup, standbyNode } from '../rules/standby/pairs.
 import { changePairs } from '../rules/standby/transitions.ts';
 import { pairsOn } from '../rules/standby/room.ts';
 import { deadlines } from '../../deadlines.ts';
-import { isDown } from '../../store/node-status.ts';
+import { nodeIs } from '../../store/node-status.ts';
 
 /** How often a watch reads the groups again, which also depend on tasks, and checks the quorum while a home is down. */
 const pollMs = 2000;
@@ -152,7 +152,7 @@ export class PairServer implements StandbysServer {
     const { proposer, clock } = this.#parts;
     const lost = pairsOn(proposer.view, nodeId)
       .map((row) => ({ id: row.home.nodeId, node: homeNode(proposer.view, row) }))
-      .filter(({ node }) => isDown(node));
+      .filter(({ node }) => nodeIs(node, 'suspect', 'down'));
     if (lost.length === 0 || !(await hasQuorum(this.#parts, signal))) return;
     const untilMs = clock.nowMs();
     for (const { id, node } of lost) {

@@ -12,14 +12,18 @@ import { homeNode, nodeName, nodeRef } from '../copies.ts';
 import { volumeRow } from '../users.ts';
 import { activeStandby, pairReportOf, standbyNode } from './pairs.ts';
 import { allGivenUp } from './stray.ts';
-import { isDown } from '../../../store/node-status.ts';
+import { nodeIs } from '../../../store/node-status.ts';
 
 /** A node of the active pair that is not down, and whose copy is not known to be unusable. The home comes first. */
 export function survivorOf(view: StoreView, row: VolumeRow | undefined): NodeRow | undefined {
   if (row === undefined || activeStandby(row) === undefined) return undefined;
   return [homeNode(view, row), standbyNode(view, row)].find((node) => {
     const { wait = '', disk = '' } = pairReportOf(node, row) ?? {};
-    return !isDown(node) && wait !== 'copy-missing' && !['Inconsistent', 'Diskless'].includes(disk);
+    return (
+      !nodeIs(node, 'suspect', 'down') &&
+      wait !== 'copy-missing' &&
+      !['Inconsistent', 'Diskless'].includes(disk)
+    );
   });
 }
 

@@ -1,7 +1,6 @@
 // Reads the pair of a volume with a standby: its nodes, their reports, and the volumes that share its fate.
 import { asId } from '../../../../common/pure/ids.ts';
 import {
-  NodeState,
   StandbyPhase,
   Table,
   type PairReport,
@@ -12,6 +11,7 @@ import type { VolumeRow } from '../../../store/tables/volumes.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { homeNode, nodeName } from '../copies.ts';
 import { tiedVolumes } from '../group-volumes.ts';
+import { nodeIs } from '../../../store/node-status.ts';
 
 /** The volume's standby while the pair holds the data that counts. */
 export function activeStandby(row: VolumeRow | undefined): VolumeStandby | undefined {
@@ -52,7 +52,7 @@ export function liveReports(
   row: VolumeRow,
 ): { readonly home: PairReport | undefined; readonly standby: PairReport | undefined } {
   const of = (node: NodeRow | undefined): PairReport | undefined =>
-    node?.status.state === NodeState.nodeReady ? pairReportOf(node, row) : undefined;
+    nodeIs(node, 'connected') ? pairReportOf(node, row) : undefined;
   return { home: of(homeNode(view, row)), standby: of(standbyNode(view, row)) };
 }
 

@@ -7,7 +7,7 @@ import type { VolumeRow } from '../../../store/tables/volumes.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { isReporting } from '../copies.ts';
 import { pairReportOf } from './pairs.ts';
-import { isDown } from '../../../store/node-status.ts';
+import { nodeIs } from '../../../store/node-status.ts';
 
 /** What stays free beside the copies, for DRBD's metadata and the engine. */
 const spareBytes = 128 * 1024 * 1024;
@@ -15,7 +15,7 @@ const spareBytes = 128 * 1024 * 1024;
 /** Returns why the node, be it the home or the standby, cannot reserve `bytes` more. The text does not name the node. */
 export function whyNoCopy(view: StoreView, node: NodeRow, bytes: number): string | undefined {
   const { capabilities = [], standby } = node.status.description ?? {};
-  if (isDown(node)) return 'it is down';
+  if (nodeIs(node, 'suspect', 'down')) return 'it is down';
   if (!isReporting(node)) return 'it or its Docker Engine does not respond';
   if (!capabilities.includes(Capability.standbys)) return 'it runs an older release of Shoal';
   if (standby === undefined) return 'it has not reported yet whether it has DRBD';

@@ -1,13 +1,13 @@
 // The state of a pair in words, from its row and the reports of its two nodes.
 import { shellQuote } from '../../../../common/pure/shell-quote.ts';
-import { NodeState, StandbyPhase, type PairReport } from '../../../../proto/gen/objects.ts';
+import { StandbyPhase, type PairReport } from '../../../../proto/gen/objects.ts';
 import type { NodeRow } from '../../../store/rows.ts';
 import type { VolumeRow } from '../../../store/tables/volumes.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { homeName, homeNode, nodeRefOf } from '../copies.ts';
 import { isDifferent, whyUntrusted } from './trust.ts';
 import { isInSync, liveReports, standbyGroup, standbyName, standbyNode } from './pairs.ts';
-import { isDown } from '../../../store/node-status.ts';
+import { nodeIs } from '../../../store/node-status.ts';
 
 export interface StandbyState {
   /** While `waiting`, no node serves the volume, or its home holds all writes. */
@@ -96,12 +96,12 @@ function passing(reason: string): Fault {
 }
 
 function isAway({ node }: Side): boolean {
-  return node?.status.state !== NodeState.nodeReady;
+  return !nodeIs(node, 'connected');
 }
 
 function absenceOf({ name, node }: Side): Fault {
   if (node === undefined) return { reason: `${name} was removed`, remedy: `join ${name} again` };
-  const reason = `${name} is ${isDown(node) ? 'down' : 'not connected'}`;
+  const reason = `${name} is ${nodeIs(node, 'suspect', 'down') ? 'down' : 'not connected'}`;
   return { reason, remedy: `bring back ${name}` };
 }
 

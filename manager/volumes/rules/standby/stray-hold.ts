@@ -1,6 +1,5 @@
 import { limits } from '../../../../common/pure/limits.ts';
 import { shellQuote } from '../../../../common/pure/shell-quote.ts';
-import { NodeState } from '../../../../proto/gen/objects.ts';
 import { clusterRestore } from '../../../store/cluster-restore.ts';
 import type { VolumeRow } from '../../../store/tables/volumes.ts';
 import type { StoreView } from '../../../store/view.ts';
@@ -10,7 +9,7 @@ import { volumeRow } from '../users.ts';
 import type { VolumeHold } from '../volume-hold.ts';
 import { survivorOf } from './lost.ts';
 import { nodesOfLaterPair, strayImages } from './stray.ts';
-import { isDown } from '../../../store/node-status.ts';
+import { nodeIs } from '../../../store/node-status.ts';
 import { recoverCommands } from '../remedies.ts';
 
 type AdoptionHold = Record<'volume' | 'reason' | 'remedy', string> & {
@@ -20,7 +19,10 @@ type AdoptionHold = Record<'volume' | 'reason' | 'remedy', string> & {
 /** True if a node that is not down has an image of the volume, which may be newer than any snapshot. */
 export function hasSurvivingImage(view: StoreView, row: VolumeRow): boolean {
   const strays = strayImages(view, row.id);
-  return survivorOf(view, row) !== undefined || strays.some(({ node }) => !isDown(node));
+  return (
+    survivorOf(view, row) !== undefined ||
+    strays.some(({ node }) => !nodeIs(node, 'suspect', 'down'))
+  );
 }
 
 /** The hold of a plain volume that a pair has probably replaced since the state was saved. */
@@ -47,10 +49,9 @@ export function unreportedPairHold(view: StoreView, volume: string): VolumeHold 
   const isReplaced = (nodeId: string): boolean =>
     clusterRestore(view)?.formerNodes.some((one) => one.id === nodeId && one.successorId !== '') ===
     true;
-  // Only a restore from a backup sets a node's state to `disconnected`.
   const nodes = view
     .nodes()
-    .filter(({ id, status }) => status.state === NodeState.nodeDisconnected && !isReplaced(id))
+    .filter((node) => nodeIs(node, 'restored') && !isReplaced(node.id))
     .filter(({ status }) => status.description?.standby?.error === '')
     .map((node) => nodeName(node))
     .toSorted()
