@@ -43,6 +43,15 @@ export const deadlines = {
   /** A node checks a new floating address. The node then counts as unchecked. */
   addressCheckMs: 8000,
 
+  // ---- Steps on nodes (`runStep`) ----
+
+  /** A step gets past transient errors. Time in which its node is suspect does not count. Its operation then fails. */
+  stepStallMs: 60_000,
+  /** The same for a job that runs and fails, as on a repository that is out of reach. */
+  failedJobMs: 10_000,
+  /** A step that keeps tasks stopped gets past its interruptions, counted from the first, or its stalled node answers. It then fails, and the tasks start again. */
+  blockingStallMs: 40_000,
+
   // ---- Deploys and images ----
 
   /** A request that changes a stack advances. The leader then takes its lock away, and the request fails. */

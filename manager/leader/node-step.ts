@@ -1,0 +1,132 @@
+// The one way in which a manager waits for a node, and repeats work on it.
+import type { Clock } from '../../common/ports/clock.ts';
+import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { asId } from '../../common/pure/ids.ts';
+import { withStallLimit } from '../../common/run/deadline.ts';
+import { deadlines } from '../deadlines.ts';
+import { describeImpairment, isStalled } from '../lifecycle/node-health.ts';
+import { nodeIs } from '../store/node-status.ts';
+import type { NodeRow } from '../store/rows.ts';
+import type { StoreView } from '../store/view.ts';
+import { nodeName } from '../volumes/rules/copies.ts';
+
+const pauseMs = 1000;
+/** How often an interruption renews a step's time, and how often a conflict is repeated. */
+const renewalsMax = 10;
+
+export interface StepParts {
+  readonly proposer: { readonly view: Pick<StoreView, 'node'> };
+  readonly clock: Clock;
+}
+
+export interface StepPolicy {
+  /**
+   * - `never`: the step is not idempotent.
+   * - `bounded`: a transient error repeats it, until its time is up or a node is given up.
+   * - `until-removed`: it has no time limit, and also waits for a node that is given up, as past a point of no return.
+   */
+  readonly repeat: 'never' | 'bounded' | 'until-removed';
+  /** Also repeats a step that a concurrent change has spoilt. */
+  readonly repeatsConflicts?: boolean;
+  /** True while the step keeps tasks stopped or a stack locked. `deadlines.blockingStallMs` then applies. */
+  readonly isBlocking?: () => boolean;
+}
+
+interface Step extends StepPolicy {
+  /** `nodeName` names a node that was removed. */
+  readonly nodes: readonly { readonly nodeId: string; readonly nodeName?: string }[];
+  readonly signal: AbortSignal;
+}
+
+/** An attempt that has called `advanced` renews the step's time if it fails. */
+type Attempt<Result> = (signal: AbortSignal, advanced: () => void) => Promise<Result>;
+
+/**
+ * Runs `attempt` once none of the step's nodes is suspect.
+ * @throws the last attempt's error, or ShoalError `unavailable` for a node that is given up or removed
+ */
+export async function runStep<Result>(
+  parts: StepParts,
+  step: Step,
+  attempt: Attempt<Result>,
+): Promise<Result> {
+  const { clock } = parts;
+  let [sinceMs, blockedMs, renewals] = [clock.nowMs(), Infinity, 0];
+  const hasBlockedTooLong = (): boolean => {
+    if (step.isBlocking?.() === true) blockedMs = Math.min(blockedMs, clock.nowMs());
+    return clock.nowMs() - blockedMs >= deadlines.blockingStallMs;
+  };
+  for (; ; await clock.sleep(pauseMs, step.signal)) {
+    const absence = absenceOf(parts, step);
+    if (absence !== undefined) {
+      if (hasBlockedTooLong()) throw absence;
+      sinceMs = clock.nowMs();
+      continue;
+    }
+    let hasAdvanced = false;
+    try {
+      return await watched(parts, step, (signal) => attempt(signal, () => (hasAdvanced = true)));
+    } catch (error) {
+      step.signal.throwIfAborted();
+      if (step.repeat === 'never' || !isShoalError(error)) throw error;
+      const mayRenew = renewals < renewalsMax && stalledNode(parts, step) === undefined;
+      const isSpoilt = error.code === 'conflict' && step.repeatsConflicts === true && mayRenew;
+      if (!isSpoilt && !isTransient(error)) throw error;
+      if (step.repeat === 'until-removed') continue;
+      if (mayRenew && (hasAdvanced || isSpoilt || isInterruption(error)))
+        [sinceMs, renewals] = [clock.nowMs(), renewals + 1];
+      if (hasBlockedTooLong() || clock.nowMs() - sinceMs >= retryTimeMs(error)) throw error;
+    }
+  }
+}
+
+/** True for an error that may pass by itself. */
+export function isTransient({ code, facts }: ShoalError): boolean {
+  return code !== 'diskFull' && (facts.retry === 'later' || facts.retry === 'safe');
+}
+
+/** A lost connection, a broken engine call or a preemption says nothing about the work itself. */
+function isInterruption({ code, fields }: ShoalError): boolean {
+  return fields['isCutOff'] === true || code === 'engineUnavailable' || code === 'cancelled';
+}
+
+/** The field `isOutcome` marks the error of a job that ran. One that ran into a time limit would do so again. */
+function retryTimeMs(error: ShoalError): number {
+  if (error.fields['isOutcome'] !== true || isInterruption(error)) return deadlines.stepStallMs;
+  return error.code === 'timeout' ? 0 : deadlines.failedJobMs;
+}
+
+/** Returns the absence that the step waits for, and throws one that ends it. */
+function absenceOf({ proposer }: StepParts, { nodes, repeat }: Step): ShoalError | undefined {
+  let absence: ShoalError | undefined;
+  for (const { nodeId, nodeName: name = nodeId } of nodes) {
+    const node = proposer.view.node(asId<'node'>(nodeId));
+    if (node === undefined) throw new ShoalError('unavailable', `node ${name} was removed`);
+    if (!nodeIs(node, 'suspect', 'down')) continue;
+    absence = new ShoalError('unavailable', `node ${nodeName(node)} is down`);
+    if (nodeIs(node, 'down') && repeat !== 'until-removed') throw absence;
+  }
+  return absence;
+}
+
+function stalledNode({ proposer }: StepParts, { nodes }: Step): NodeRow | undefined {
+  return nodes.map(({ nodeId }) => proposer.view.node(asId<'node'>(nodeId))).find(isStalled);
+}
+
+/** Nodes report no progress, so a blocking attempt goes on while their disks and engines answer. */
+function watched<Result>(
+  parts: StepParts,
+  step: Step,
+  work: (signal: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+  const [{ clock }, { isBlocking, signal }] = [parts, step];
+  if (isBlocking === undefined) return work(signal);
+  const progress = (): unknown => (stalledNode(parts, step) && isBlocking()) || clock.nowMs();
+  const error = (): Error => {
+    const node = stalledNode(parts, step);
+    const text = `node ${node ? nodeName(node) : ''} is impaired: ${describeImpairment(node)}`;
+    return new ShoalError('timeout', text, { fields: { isOutcome: true } });
+  };
+  const durationMs = deadlines.blockingStallMs;
+  return withStallLimit({ clock, durationMs, signal, progress, error }, work);
+}
