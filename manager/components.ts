@@ -66,7 +66,7 @@ import { PairServer } from './volumes/standby/pair-server.ts';
 import type { ClockReading } from './specs/clock-vote.ts';
 import { ClusterClock } from './time/cluster-clock.ts';
 import { TimeKeeper } from './time/time-keeper.ts';
-import { Disturbances } from './orchestrator/update/disturbances.ts';
+import { Disturbances } from './orchestrator/verdict/disturbances.ts';
 import { probeCalls } from './releases/driver/probe-calls.ts';
 import { CheckpointKeeper } from './releases/driver/checkpoint-keeper.ts';
 import { ImagePinner } from './controlapi/images/pin-job.ts';

@@ -10,6 +10,8 @@ import {
 } from '../orchestrator/slot/slot.ts';
 import { isInProgress } from '../orchestrator/slot/update-state.ts';
 import { isPaused } from '../orchestrator/update/update-status.ts';
+import type { Evidence } from '../orchestrator/verdict/evidence.ts';
+import { verdictOf } from '../orchestrator/verdict/verdict.ts';
 import { volumeHoldOf } from '../volumes/rules/gate.ts';
 import { openCanary } from '../specs/open-canary.ts';
 import { isStopped, replicasOf } from '../store/replicas.ts';
@@ -38,13 +40,11 @@ import { unreadinessOf } from '../specs/readiness.ts';
 import { reportedCode, taskCode } from '../specs/task-code.ts';
 import type { ConditionCause, ServiceCondition } from '../../proto/http/conditions.ts';
 import { shortList } from '../../proto/http/doctor-report.ts';
-import type { Patience } from './patience.ts';
+import type { WarmUp } from './exemptions.ts';
 import { nodeIs } from '../store/node-status.ts';
 import { isParked } from '../lifecycle/course.ts';
 import { isStillStopping } from '../orchestrator/restart/plan-restart.ts';
 
-/** A shell's exit codes for a program that is missing or not executable. */
-const notRunnable: ReadonlySet<number> = new Set([126, 127]);
 /** Tasks that a verdict names. */
 const tasksNamed = 5;
 
@@ -77,10 +77,13 @@ export interface Watch {
   readonly needsEngine?: boolean;
   /** The nodes whose tasks do not count. */
   readonly skipped?: ReadonlySet<string> | undefined;
-  /** Asked only about a crash loop. Without it, no exit is excused. */
-  readonly patience?: (() => Patience) | undefined;
+  /** Asked only about a crash loop. Without it, no exit is exempt. */
+  readonly warmUp?: (() => WarmUp) | undefined;
   readonly nowMs: number;
 }
+
+/** Evidence, with the condition if the verdict is to fail, and the words if it is to wait. */
+type Symptom = Evidence & { readonly failure: Condition; readonly note?: string };
 
 const settled = { message: '', isStarted: true, isUp: true, taskIds: [] };
 export const ready: Condition = { ...settled, state: 'ready', cause: 'serving' };
@@ -127,19 +130,17 @@ export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch):
   const completed = ended.filter(({ reportedState }) => reportedState === TaskState.complete);
   if (wanted > 0 && completed.length >= wanted && stale.length === 0) return done;
   const crashes = tasks.filter(isFresh).flatMap((task) => crashesOf(task, watch));
-  const unready = lastingObstacle(service, tasks.filter(isFresh));
-  if (unready !== undefined) return unready;
   const dead = ended.filter((task) => isTerminal(task) && !completed.includes(task));
-  // A canary that its traffic has failed is stopped, so its ending is not the cause.
-  if (dead.length > 0 && !(isPaused(service.lifecycle) && service.lifecycle?.traffic?.fault)) {
-    // A task whose crash has paused the update is shut down, so the crash is the cause.
-    const ending = endingOf(dead.map((task) => crashesOf(task, watch)[0] ?? task));
-    return failed('ended', `${stale.length > 0 ? 'a new' : 'its'} task ${ending}`, dead);
-  }
-  if (isPaused(service.lifecycle)) return paused(service, crashes, tasks.filter(isFresh));
-  const excuse = isCrashLoop(crashes) ? excuseOf(service, crashes, watch) : '';
-  if (excuse === undefined)
-    return failed('crash-loop', `its task keeps ending, and ${endingOf(crashes)}`, crashes);
+  const fatal =
+    lastingObstacle(service, tasks.filter(isFresh)) ??
+    endedForGood(service, dead, { watch, isNew: stale.length > 0 }) ??
+    (isPaused(service.lifecycle) ? paused(service, crashes, tasks.filter(isFresh)) : undefined);
+  const verdict = verdictOf<Symptom>(
+    fatal ? [{ kind: 'fatal', failure: fatal }] : crashLoopOf(service, crashes, watch),
+    watch.nowMs,
+  );
+  if (verdict.outcome === 'fail') return verdict.cause.failure;
+  const note = verdict.outcome === 'wait' ? verdict.cause.note : '';
   if (service.lifecycle !== undefined && (openCanary(service.lifecycle)?.sinceMs ?? 0) > 0)
     return starting('canary', service.lifecycle.message, []);
   const fresh = heads.filter((task) => isFresh(task) && !completed.includes(task));
@@ -159,7 +160,7 @@ export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch):
     others.length === 0 && stale.length > 0 ? ['updating', ''] : obstacleOf(view, others);
   const why = crashes.length > 0 ? `the last one ${endingOf(crashes)}` : obstacle;
   return {
-    ...starting(cause, [count, why, excuse].filter(Boolean).join('; '), [...others, ...crashes]),
+    ...starting(cause, [count, why, note].filter(Boolean).join('; '), [...others, ...crashes]),
     isStarted,
   };
 }
@@ -173,19 +174,27 @@ function lastingObstacle(service: ServiceRow, fresh: readonly TaskRow[]): Condit
   return why && failed(why.cause, why.text, tasks);
 }
 
-/** Says why the release waits despite a crash loop; undefined if it does not. */
-function excuseOf(
-  service: ServiceRow,
-  crashes: readonly TaskRow[],
-  watch: Watch,
-): string | undefined {
+function endedForGood(
+  { lifecycle }: ServiceRow,
+  dead: readonly TaskRow[],
+  { watch, isNew }: { readonly watch: Watch; readonly isNew: boolean },
+): Condition | undefined {
+  // A canary that its traffic has failed is stopped, so its ending is not the cause.
+  if (dead.length === 0 || (isPaused(lifecycle) && lifecycle?.traffic?.fault)) return undefined;
+  // A task whose crash has paused the update is shut down, so the crash is the cause.
+  const ending = endingOf(dead.map((task) => crashesOf(task, watch)[0] ?? task));
+  return failed('ended', `${isNew ? 'a new' : 'its'} task ${ending}`, dead);
+}
+
+function crashLoopOf(service: ServiceRow, crashes: readonly TaskRow[], watch: Watch): Symptom[] {
   const [last] = crashes.toSorted((left, right) => right.appliedAtMs - left.appliedAtMs);
-  if (last === undefined || reportedCode(last) !== 'exited' || notRunnable.has(last.exitCode))
-    return undefined;
-  const { untilMs = 0, names = [] } = watch.patience?.() ?? {};
-  if (last.appliedAtMs >= untilMs) return undefined;
-  const logs = `shoal service logs ${service.current.spec.name}`;
-  return `it is tried again while ${shortList(names)} may still be starting: see "${logs}"`;
+  if (last === undefined || !isCrashLoop(crashes)) return [];
+  const { untilMs: warmUpUntilMs, names = [] } = watch.warmUp?.() ?? {};
+  const lastExit =
+    reportedCode(last) === 'exited' ? { code: last.exitCode, atMs: last.appliedAtMs } : undefined;
+  const failure = failed('crash-loop', `its task keeps ending, and ${endingOf(crashes)}`, crashes);
+  const note = `it is tried again while ${shortList(names)} may still be starting: see "shoal service logs ${service.current.spec.name}"`;
+  return [{ kind: 'crash-loop', lastExit, warmUpUntilMs, failure, note }];
 }
 
 function paused(

@@ -7,13 +7,14 @@ import {
   type Release,
   type ReleaseFault,
 } from '../../proto/gen/objects.ts';
+import type { Evidence } from '../orchestrator/verdict/evidence.ts';
 import { isScheduled } from '../specs/cron-labels.ts';
 import { isSameVersion } from '../specs/same-container.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { PartRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 import { conditionOf, done, failed, ready, type Condition } from './condition.ts';
-import { isFailedOneShot, patienceIn, type Patience } from './patience.ts';
+import { isFailedOneShot, warmUpIn, type WarmUp } from './exemptions.ts';
 import { isMember, partsOf, serviceOfPart, isChanged } from './stack.ts';
 import { standbyCondition } from './standby-progress.ts';
 import { withImpairedNodes } from './impaired-nodes.ts';
@@ -34,7 +35,7 @@ export interface PartProgress {
   /** False if the release succeeds without this service. */
   readonly isNeeded: boolean;
   /** True for a one-shot whose failure is older than the release. */
-  readonly isExcused?: boolean;
+  readonly isExempt?: boolean;
 }
 
 /** Judges the services of a release that moves forward, in the order of their dependencies. */
@@ -47,7 +48,7 @@ export function progressOf(view: StoreView, release: Release, nowMs: number): Pa
   const changed = partsOf(view, release).filter(isChanged);
   // An engine restart must not roll changes back.
   const needsEngine = changed.length === 0;
-  const patienceOf = patienceIn(view, parts, release);
+  const warmUpOf = warmUpIn(view, parts, release);
   const judged = new Map<string, PartProgress>();
   for (const part of parts) {
     const { name, action, dependsOn } = part.spec;
@@ -59,10 +60,10 @@ export function progressOf(view: StoreView, release: Release, nowMs: number): Pa
     const runsJobs = release.rollbackTo === 0;
     const isRequired = demands.get(name)?.some(({ required }) => required) ?? false;
     // An update has an old version to return to, so it fails fast.
-    const patience =
-      action === PartAction.partUpdate && !release.data ? undefined : () => patienceOf(part);
+    const warmUp =
+      action === PartAction.partUpdate && !release.data ? undefined : () => warmUpOf(part);
     const judgement = hasSpec
-      ? judge(view, { part, service, runsJobs, isRequired, needsEngine, patience, nowMs })
+      ? judge(view, { part, service, runsJobs, isRequired, needsEngine, warmUp, nowMs })
       : undefined;
     const ofStandbys =
       service && judgement && standbyCondition(view, service, judgement, { ...release, nowMs });
@@ -71,7 +72,7 @@ export function progressOf(view: StoreView, release: Release, nowMs: number): Pa
         ? failed('release-step', 'someone rolled it back during the release')
         : (ofStandbys ?? judgement);
     // A release that changes nothing else exists to judge this service.
-    const isExcused =
+    const isExempt =
       release.hasFallback &&
       changed.some((other) => other !== part) &&
       !isRequired &&
@@ -79,8 +80,8 @@ export function progressOf(view: StoreView, release: Release, nowMs: number): Pa
       isFailedOneShot(view, part, release.startedAtMs);
     const isNeeded =
       ofStandbys !== undefined ||
-      (!isExcused && isNeededBy(demands.get(name) ?? [], service, condition));
-    judged.set(name, { part, service, condition, awaits, isNeeded, isExcused });
+      (!isExempt && isNeededBy(demands.get(name) ?? [], service, condition));
+    judged.set(name, { part, service, condition, awaits, isNeeded, isExempt });
   }
   return [...judged.values()];
 }
@@ -125,7 +126,7 @@ interface Subject {
   readonly runsJobs: boolean;
   readonly isRequired?: boolean;
   readonly needsEngine?: boolean;
-  readonly patience?: (() => Patience) | undefined;
+  readonly warmUp?: (() => WarmUp) | undefined;
   readonly nowMs: number;
 }
 
@@ -166,7 +167,7 @@ export function isSettled({ condition, isNeeded }: PartProgress): boolean {
   return !isNeeded || condition?.state === 'ready' || condition?.state === 'done';
 }
 
-export function hasFailed({ condition, isNeeded }: PartProgress): boolean {
+function hasFailed({ condition, isNeeded }: PartProgress): boolean {
   return isNeeded && condition?.state === 'failed';
 }
 
@@ -177,8 +178,26 @@ export function messageOf({ condition, awaits }: PartProgress): string {
   return `waits for ${awaits.name} to ${verb}`;
 }
 
-/** The verdict on a service that has failed, or is not ready at the deadline. */
-export function faultOf(progress: PartProgress, timeoutMs: number): ReleaseFault {
+/** Evidence, with what the release records if it fails for it. */
+export type ReleaseEvidence = Evidence & { readonly fault: ReleaseFault };
+
+/** The evidence of the services that have not settled. Those that are not up come first, so that a verdict names them. */
+export function evidenceOf(
+  open: readonly PartProgress[],
+  {
+    timeoutMs,
+    atMs,
+  }: { readonly timeoutMs: number; readonly atMs: (progress: PartProgress) => number },
+): readonly ReleaseEvidence[] {
+  const down = open.filter(({ condition }) => condition?.isUp === false);
+  return [...new Set([...down, ...open])].map((one) => ({
+    kind: hasFailed(one) ? 'fatal' : 'unready',
+    deadlineMs: atMs(one),
+    fault: faultOf(one, timeoutMs),
+  }));
+}
+
+function faultOf(progress: PartProgress, timeoutMs: number): ReleaseFault {
   const { name } = progress.part.spec;
   const timedOut = progress.condition?.state !== 'failed';
   const what = timedOut ? `is not ready after ${timeoutMs / 1000} s` : 'failed';

@@ -38,16 +38,12 @@ function sumOf(tallies: readonly RequestTally[]): RequestTally | undefined {
   });
 }
 
-/** A release does not time out while a canary runs. Its time starts again at the promotion. */
-export function releaseDeadlineMs(
-  release: Release,
-  all: readonly PartProgress[],
-  nowMs: number,
-): number {
-  const starts = updatesOf(all).map((status) =>
+/** Cluster time at which a canary of the release last ran; 0 if none has. */
+export function canaryEndMs(all: readonly PartProgress[], nowMs: number): number {
+  const ends = updatesOf(all).map((status) =>
     (openCanary(status)?.sinceMs ?? 0) > 0 ? nowMs : (status.traffic?.canary?.endedAtMs ?? 0),
   );
-  return Math.max(release.startedAtMs, ...starts) + release.timeoutMs;
+  return Math.max(0, ...ends);
 }
 
 function updatesOf(all: readonly PartProgress[]): readonly ServiceLifecycle[] {

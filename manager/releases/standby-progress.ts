@@ -1,5 +1,4 @@
 // A release waits for the standbys that it adds or grows. One that has fallen behind since does not hold up later releases.
-import type { Release } from '../../proto/gen/objects.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { activeOperation } from '../volumes/rules/changes.ts';
@@ -77,10 +76,9 @@ function waitOf(view: StoreView, name: string, bytes: number, sinceMs: number): 
   return report && report.sizeBytes < bytes ? { message: text('is growing') } : undefined;
 }
 
-/** A release does not time out while data is copied into a pair. Its time starts again afterwards. */
-export function conversionDeadlineMs(
+/** Cluster time at which the services' data was last being copied into a pair; 0 if it never was. */
+export function conversionEndMs(
   view: StoreView,
-  { timeoutMs }: Release,
   all: readonly { readonly service: ServiceRow | undefined }[],
   nowMs: number,
 ): number {
@@ -92,5 +90,5 @@ export function conversionDeadlineMs(
     const isCopying = activeOperation(row) && row.home.established && !blockedMoveHold(view, row);
     return isCopying ? nowMs : operation.endedAtMs;
   });
-  return Math.max(0, ...ends) + timeoutMs;
+  return Math.max(0, ...ends);
 }

@@ -199,7 +199,7 @@ function advancing(progress: PartProgress): http.ServiceProgress {
     ...(progress.condition?.isRepeating && {
       Warning: `${name} exits with code 0 and is restarted. If it should stay up, run its program in the foreground`,
     }),
-    ...(progress.isExcused && {
+    ...(progress.isExempt && {
       Warning: `${name} is unchanged and was failing before this release: see "shoal service logs ${progress.service?.current.spec.name}"`,
     }),
   };

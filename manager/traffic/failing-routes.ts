@@ -6,11 +6,12 @@ import { isServing } from '../specs/serving.ts';
 import type { StoreView } from '../store/view.ts';
 import {
   allFailed,
-  judgeRoute,
   manyRequests,
   momentMs,
+  outageMs,
   recentMs,
   servedIn,
+  strengthOf,
 } from './route-judge.ts';
 import {
   noTaskVersion,
@@ -122,11 +123,11 @@ export class FailingRoutes {
     };
     const [short, long] = [read(recentMs), read(trafficWindowMsMax)];
     const { windowMs, figures } = short.figures.requests >= manyRequests ? short : long;
-    const verdict = judgeRoute(failingSinceMs === undefined ? 'degraded' : 'stillDegraded', {
+    const strength = strengthOf(failingSinceMs === undefined ? 'degraded' : 'stillDegraded', {
       latest: { attempts: figures.requests, failures: figures.errors },
       totals: [{ attempts: long.figures.requests, failures: long.figures.errors }],
     });
-    route.failingSinceMs = verdict === 'failing' ? (failingSinceMs ?? nowMs) : undefined;
+    route.failingSinceMs = strength === 'proven' ? (failingSinceMs ?? nowMs) : undefined;
     if (route.failingSinceMs !== undefined)
       return { serviceId, forMs: nowMs - route.failingSinceMs, windowMs, figures };
     if (failingSinceMs !== undefined) route.recoveredMs = nowMs - windowMs;
@@ -167,8 +168,8 @@ function outageOf(
 ): FailingRoute | undefined {
   if (streak === undefined) return undefined;
   const { firstMs, lastMs } = streak;
-  const evidence = { latest: allFailed(failuresOf(streak)), forMs: lastMs - firstMs };
-  if (judgeRoute('outage', evidence) !== 'failing') return undefined;
+  const strength = strengthOf('outage', { latest: allFailed(failuresOf(streak)) });
+  if (strength !== 'proven' || lastMs - firstMs < outageMs) return undefined;
   const hasNewTask = view
     .tasksOfService(serviceId)
     .some((task) => isServing(view, task) && clusterMs - upSinceMs(task) < nowMs - lastMs);

@@ -1,4 +1,4 @@
-// Decides whether a route fails. `shoal status`, updates and releases gather the evidence, and have no thresholds of their own.
+// The statistics that say whether a route does worse than before, for `shoal status`, updates and releases.
 import { trafficWindowMsMax, type TrafficFigures } from './traffic-view.ts';
 
 /** Attempts to serve a request, and how many of them failed. Both may be fractional. */
@@ -17,6 +17,8 @@ export const fewRequests = 3;
 export const manyRequests = 20;
 /** A route with fewer requests in a minute is quiet. */
 export const quietBelow = 300;
+/** A restart or a wake is shorter than an outage. */
+export const outageMs = 40_000;
 /** A release may remove a page, or add a slow one. */
 const changeLimit = 0.2;
 /** Fewer failures are never significant. The proxy ejects a task after as many, so more would come slowly. */
@@ -30,8 +32,6 @@ interface Rule {
   /** The failures that prove it. With `isTested`, they do only if nothing was served, and otherwise the rise must be significant. */
   readonly failures: number;
   readonly isTested?: true;
-  /** How long it must last. */
-  readonly lastingMs: number;
 }
 
 type Question =
@@ -44,47 +44,43 @@ type Question =
   | 'release';
 
 export const rules: Readonly<Record<Question, Rule>> = {
-  // `shoal status`. A restart or a wake is shorter than an outage.
-  outage: { limit: 0, failures: fewRequests, lastingMs: 40_000 },
-  degraded: { limit: 0.1, failures: manyRequests, lastingMs: 0 },
-  stillDegraded: { limit: 0.05, failures: 0, lastingMs: 0 },
-  // An update's new tasks. A server may accept connections before its application has loaded.
-  errors: { limit: 0, failures: Infinity, isTested: true, lastingMs: momentMs },
-  newlyRefused: { limit: changeLimit, failures: fewRequests, isTested: true, lastingMs: recentMs },
-  newlyStalled: { limit: changeLimit, failures: 2, isTested: true, lastingMs: 25_000 },
-  // The routes of a released stack. A database that counts as ready may still be recovering.
-  release: { limit: changeLimit, failures: fewRequests, lastingMs: 90_000 },
+  // `shoal status`.
+  outage: { limit: 0, failures: fewRequests },
+  degraded: { limit: 0.1, failures: manyRequests },
+  stillDegraded: { limit: 0.05, failures: 0 },
+  // An update's new tasks.
+  errors: { limit: 0, failures: Infinity, isTested: true },
+  newlyRefused: { limit: changeLimit, failures: fewRequests, isTested: true },
+  newlyStalled: { limit: changeLimit, failures: 2, isTested: true },
+  // The routes of a released stack.
+  release: { limit: changeLimit, failures: fewRequests },
 };
 
-export interface Evidence {
+export interface Samples {
   /** How the route does now. */
   readonly latest: Sample;
   /** How it did before the change. Without it, no failure is normal. */
   readonly before?: Sample;
   /** Larger samples, of which one must prove the fault. By default `latest` must. */
   readonly totals?: readonly Sample[];
-  /** For how long it has failed at least. */
-  readonly forMs?: number;
   /** The user's limit, which applies if it is higher than the rule's. */
   readonly maxErrors?: number;
 }
 
-/** A route that looks worse is `early` until that has lasted, and then `unproven` until the sample is large enough. */
-export function judgeRoute(
-  question: Question,
-  evidence: Evidence,
-): 'fine' | 'early' | 'unproven' | 'failing' {
-  const { latest, before, totals = [latest], forMs = 0, maxErrors = 0 } = evidence;
+/** A route that looks worse is `unproven` until the sample is large enough. */
+export type Strength = 'fine' | 'unproven' | 'proven';
+
+export function strengthOf(question: Question, samples: Samples): Strength {
+  const { latest, before, totals = [latest], maxErrors = 0 } = samples;
   const rule = rules[question];
   const limit = Math.max(rule.limit, maxErrors);
   if (!hasAttempts(latest) || riseOf(latest, before) <= limit + 1e-9) return 'fine';
-  if (forMs < rule.lastingMs) return 'early';
   const hasEnough = totals.some(({ failures }) => Math.round(failures) >= rule.failures);
   const hasServed = totals.some(({ attempts, failures }) => attempts - failures >= 0.5);
   const isProven = rule.isTested
     ? (hasEnough && !hasServed) || totals.some((one) => isSignificant(one, before, limit))
     : hasEnough;
-  return isProven ? 'failing' : 'unproven';
+  return isProven ? 'proven' : 'unproven';
 }
 
 /** The requests that got a status below 400. */

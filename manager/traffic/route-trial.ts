@@ -6,7 +6,7 @@ import type { StoreView } from '../store/view.ts';
 import { fewRequests, momentMs } from './route-judge.ts';
 import type { ProbeCall, StartProbe } from './route-probes.ts';
 
-type TaskFilter = (view: StoreView, task: TaskRow) => boolean;
+export type TaskFilter = (view: StoreView, task: TaskRow) => boolean;
 
 /** Probes tasks of one service in turn, by default the serving ones, until one gives a good status. */
 export class RouteTrial {

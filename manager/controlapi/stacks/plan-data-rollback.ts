@@ -35,7 +35,7 @@ import { serviceNamed } from '../services/service.ts';
 import type { Goal, PlanContext } from './plan.ts';
 import { goalOfRelease } from './rollback.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
-import { isSameUnforced } from '../../releases/patience.ts';
+import { isSameUnforced } from '../../releases/exemptions.ts';
 import { stopsStack } from '../../specs/data-hold.ts';
 
 /** Chooses a checkpoint, or the data that an earlier rollback has replaced. @throws ShoalError `notFound` */

@@ -27,7 +27,7 @@ export interface CanaryPlan {
 
 interface CanaryOptions {
   readonly canary: Canary;
-  /** How long the canary may outlast its time while the judgement is in doubt. */
+  /** How long the canary may outlast its time while the verdict is to wait. */
   readonly extraMs: number;
   /** The canary gets all requests in that time, so that it is not promoted untried. */
   readonly wantsAll: boolean;

@@ -23,7 +23,8 @@ import {
   settleSteps,
   type UpdateStep,
 } from './slot-steps.ts';
-import { sampleWaitMs, type Doubt, type UpdateWatch } from './update-watch.ts';
+import type { UpdateWatch } from './update-watch.ts';
+import { noDelays, verdictOf, type Delays } from '../verdict/verdict.ts';
 import { settingsOf, type UpdateSettings } from './update-config.ts';
 import {
   automaticRollback,
@@ -199,15 +200,17 @@ function proceed(given: Work, now: DecideTime): UpdatePlan {
   if (culprit !== undefined)
     return giveUp(work, { settings, cause: dueToTask(culprit.id), taskId: culprit.id }, now);
   const isJudged = settings.failureAction !== UpdateFailureAction.updateContinue;
-  const judgement = (isJudged ? work.judge?.judge(status) : undefined) ?? { kind: 'fine' };
-  if (judgement.kind === 'failed') {
-    const traffic = status.traffic && { ...status.traffic, fault: judgement.cause };
-    const cause = `because ${judgement.cause}`;
+  const verdict = verdictOf((isJudged && work.judge?.evidence(status)) || [], now.clusterMs);
+  if (verdict.outcome === 'fail') {
+    const { text: fault = '' } = verdict.cause;
+    const traffic = status.traffic && { ...status.traffic, fault };
+    const cause = `because ${fault}`;
     return giveUp({ ...work, status: { ...status, traffic } }, { settings, cause }, now);
   }
-  const plan = advance(work, { settings, doubt: judgement }, now);
-  // A judgement also changes when its windows move on, which no report announces.
-  const againMs = judgement.kind === 'fine' ? undefined : now.nowMs + 1000;
+  const delays = verdict.outcome === 'wait' ? verdict.delays : noDelays;
+  const plan = advance(work, { settings, delays }, now);
+  // The evidence also changes when its windows move on, which no report announces.
+  const againMs = verdict.outcome === 'wait' ? now.nowMs + 1000 : undefined;
   return {
     ...plan,
     status: plan.status === work.before ? undefined : plan.status,
@@ -215,34 +218,26 @@ function proceed(given: Work, now: DecideTime): UpdatePlan {
   };
 }
 
-/** Continues an update that has not failed. Suspect new tasks delay its next step, and unseen ones its completion. */
+/** Continues an update that has not failed. */
 function advance(
   work: Work,
-  { settings, doubt }: { readonly settings: UpdateSettings; readonly doubt: Doubt },
+  { settings, delays }: { readonly settings: UpdateSettings; readonly delays: Delays },
   now: DecideTime,
 ): UpdatePlan {
-  const waitMs = sampleWaitMs[doubt.kind];
-  const extraMs = doubt.kind === 'untried' || doubt.kind === 'unseen' ? 0 : waitMs;
+  const { nextSlotMs, promotionMs: extraMs, completionMs } = delays;
   const canary = openCanary(work.status);
   if (canary !== undefined && work.hold !== undefined && work.slots.some(hasOldTask)) {
     const { restMs } = work.hold;
     return { ...nothing, status: work.status, wakeAtMs: restMs && now.nowMs + restMs };
   }
   if (canary !== undefined) {
-    const plan = planCanary(
-      work,
-      {
-        canary,
-        extraMs: doubt.kind === 'untried' ? waitMs : extraMs,
-        wantsAll: doubt.wantsAll === true,
-      },
-      now,
-    );
+    const wantsAll = extraMs > 0 && work.judge?.wantsAll(work.status) === true;
+    const plan = planCanary(work, { canary, extraMs, wantsAll }, now);
     return { ...nothing, ...plan, more: openCanary(plan.status) === undefined };
   }
-  const rolled = roll(work, { ...settings, delayMs: Math.max(settings.delayMs, extraMs) }, now);
+  const rolled = roll(work, { ...settings, delayMs: Math.max(settings.delayMs, nextSlotMs) }, now);
   // During the overlap, the old task still answers for the new one.
-  const monitorMs = Math.max(overlapMs(work, settings) + settings.monitorMs, waitMs);
+  const monitorMs = Math.max(overlapMs(work, settings) + settings.monitorMs, completionMs);
   const isAtEnd = !rolled.more && isDone(work, rolled.steps);
   const ended = isAtEnd ? complete(work, { ...settings, monitorMs }, now) : undefined;
   return {

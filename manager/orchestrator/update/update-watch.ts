@@ -12,15 +12,16 @@ import {
   type ServiceLifecycle,
   type UpdateTraffic,
 } from '../../../proto/gen/objects.ts';
+import { mayMigrate } from '../../lifecycle/tie.ts';
+import { isServing } from '../../specs/serving.ts';
 import { maxErrorsDefault } from '../../specs/rollout-labels.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import { hasFeature } from '../../store/levels.ts';
-import type { ServiceRow } from '../../store/rows.ts';
+import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import {
   allFailed,
   hasAttempts,
-  judgeRoute,
   manyRequests,
   minus,
   momentMs,
@@ -30,6 +31,7 @@ import {
   sampleOf,
   servedIn,
   shareOf,
+  strengthOf,
   windowsMs,
   worstOf,
   type Sample,
@@ -43,7 +45,9 @@ import {
   type TrafficReading,
   type TrafficView,
 } from '../../traffic/traffic-view.ts';
-import type { Disturbances } from './disturbances.ts';
+import type { Disturbances } from '../verdict/disturbances.ts';
+import type { Evidence, FailedRequests } from '../verdict/evidence.ts';
+import { exemptionMs, lastingMs } from '../verdict/verdict.ts';
 
 /** The figures of one leader term. Totals can be compared only within a term. */
 export interface TrafficSource {
@@ -53,30 +57,13 @@ export interface TrafficSource {
   readonly startProbe?: StartProbe;
 }
 
-/**
- * `suspect`: the new tasks look worse, but that may be chance. `failing`: they stall or refuse requests, but may still be starting. `untried`: the
- * route has traffic, and they have served none. `unseen`: they have had too little. `disturbed`: the failures may not be theirs.
- */
-export interface Doubt {
-  readonly kind: 'fine' | 'suspect' | 'failing' | 'untried' | 'unseen' | 'disturbed';
-  /** The new tasks have served nothing, and one of them could bear the whole route. */
-  readonly wantsAll?: boolean;
-}
+/** `text` continues a sentence after "because". */
+type UpdateEvidence = Evidence & { readonly text?: string };
+type Measured = Omit<FailedRequests, 'kind' | 'confirmedMs'> & { readonly text: string };
 
-export type Judgement = Doubt | { readonly kind: 'failed'; readonly cause: string };
-
-/** The longest time that an update waits for a sample that is large enough to tell. */
-export const sampleWaitMs: Readonly<Record<Doubt['kind'], number>> = {
-  fine: 0,
-  suspect: 30_000,
-  failing: 60_000,
-  untried: 30_000,
-  unseen: 30_000,
-  disturbed: 600_000,
-};
 const none: Sample = { attempts: 0, failures: 0 };
 
-/** Counts the traffic of one service's update, and has it judged. An instance is valid for one `decide` call. */
+/** Counts the traffic of one service's update, and gathers the evidence against its new tasks. An instance is valid for one `decide` call. */
 export class UpdateWatch {
   readonly #source: TrafficSource;
   readonly #view: StoreView;
@@ -146,31 +133,69 @@ export class UpdateWatch {
   }
 
   /** Missing figures only make the samples smaller, so they cannot fail an update. */
-  judge(status: ServiceLifecycle): Judgement {
-    const { traffic } = status;
-    if (traffic === undefined || !isJudged(status)) return { kind: 'fine' };
+  evidence(status: ServiceLifecycle): readonly UpdateEvidence[] {
+    const { traffic, specVersion } = status;
+    if (traffic === undefined || !isJudged(status)) return [];
     const { disturbances } = this.#source;
     const [view, service, now] = [this.#view, this.#service, this.#now];
     const { startedAtMs, lastOld, maxErrors } = traffic;
-    const inquiry = { view, service, now, startedAtMs, hasOldTasks: lastOld === undefined };
-    const awaitsMigration = (): boolean =>
-      disturbances.awaitsMigration(inquiry, status.specVersion, this.#release() !== undefined);
-    if (awaitsMigration()) return { kind: 'disturbed' };
+    const inquiry = {
+      view,
+      service,
+      now,
+      startedAtMs,
+      hasOldTasks: !lastOld,
+      of: 'update',
+    } as const;
+    this.#calmMs = disturbances.calmMs(inquiry);
+    const measured =
+      this.#calmMs <= 0
+        ? []
+        : [
+            ...this.#errors(status, traffic),
+            this.#regression(status, 'newlyStalled', maxErrors),
+            this.#regression(status, 'newlyRefused', maxErrors),
+          ];
+    const isProven = measured.some(({ strength }) => strength === 'proven');
+    const isTried = (latest: StoreView, task: TaskRow): boolean =>
+      task.revision.version >= specVersion && isServing(latest, task) && mayMigrate(latest, task);
+    // Outside a release, no deadline ends the wait for a migration.
+    const mayWait = this.#release() !== undefined || this.#elapsedMs(traffic) < exemptionMs;
+    const { confirmedMs, note } = disturbances.inquire(inquiry, {
+      isFailing: isProven || this.#isFailing(maxErrors),
+      isProven,
+      writers: mayWait ? { key: String(specVersion), isTried } : undefined,
+    });
+    this.#calmMs = disturbances.calmMs(inquiry);
+    const reason = this.#calmMs < recentMs ? 'disturbed' : this.#shortage(status);
+    return [
+      ...measured.map((one): UpdateEvidence => ({
+        ...one,
+        kind: 'requests',
+        confirmedMs,
+        text: one.text + note,
+      })),
+      ...(reason ? [{ kind: 'no-sample', reason } as const] : []),
+    ];
+  }
+
+  /** True if the new tasks have served nothing, and one of them could bear the whole route. Call `evidence` first. */
+  wantsAll(status: ServiceLifecycle): boolean {
+    return (
+      this.#calmMs >= recentMs &&
+      servedIn(this.#fresh(status, Infinity)) < 0.5 &&
+      this.#read(trafficWindowMsMax).sum.requests < quietBelow &&
+      hasFeature(this.#view, 'clientVerdicts')
+    );
+  }
+
+  /** True while any version of the route fails requests, also those that a retry hides. */
+  #isFailing(maxErrors: number): boolean {
     const recent = this.#read(2 * momentMs).sum;
     const { attempts, failures } = sampleOf(recent);
     const hidden = recent.retried + recent.newlyStalled;
     const latest = { attempts: attempts + hidden, failures: failures + hidden };
-    if (judgeRoute('errors', { latest, maxErrors }) !== 'fine') disturbances.inquire(inquiry);
-    this.#calmMs = disturbances.calmMs(inquiry);
-    if (this.#calmMs <= 0) return { kind: 'disturbed' };
-    const judgement = this.#judgeErrors(status, traffic);
-    if (judgement.kind !== 'failed')
-      return this.#calmMs < recentMs ? { kind: 'disturbed' } : judgement;
-    const { isPending, note } = disturbances.inquire(inquiry);
-    disturbances.suspectMigration(inquiry, status.specVersion);
-    if (awaitsMigration() || isPending || disturbances.calmMs(inquiry) <= 0)
-      return { kind: 'disturbed' };
-    return { kind: 'failed', cause: judgement.cause + note };
+    return strengthOf('errors', { latest, maxErrors }) !== 'fine';
   }
 
   #release(): Release | undefined {
@@ -179,7 +204,7 @@ export class UpdateWatch {
     return history?.findLast(({ state }) => state === ReleaseState.releaseRunning);
   }
 
-  #judgeErrors(status: ServiceLifecycle, traffic: UpdateTraffic): Judgement {
+  #errors(status: ServiceLifecycle, traffic: UpdateTraffic): readonly Measured[] {
     const { maxErrors, lastOld } = traffic;
     const windows = windowsMs.map((windowMs) => this.#sides(status, windowMs));
     // The old tasks count with their worst window, so that an outage which has just begun or ended is not held against the new ones.
@@ -194,65 +219,50 @@ export class UpdateWatch {
       { fresh: all, old: worstOf(lastOld ? [old] : [old, allOld]) },
       ...windows.map(({ fresh }) => ({ fresh, old })),
     ];
-    const forMs = isLasting(windows, lastOld ?? none, maxErrors) ? Infinity : 0;
-    const verdicts = pairs.map((pair) =>
-      judgeRoute('errors', { latest: pair.fresh, before: pair.old, forMs, maxErrors }),
-    );
-    const proof = pairs[verdicts.indexOf('failing')];
-    if (proof !== undefined) return { kind: 'failed', cause: causeOf(proof, maxErrors) };
-    const isWorse = verdicts.some((verdict) => verdict !== 'fine');
-    return this.#judgeAnswers(status, { maxErrors, isSuspect: hasAttempts(old) && isWorse });
+    const forMs = worseForMs(windows, lastOld ?? none, maxErrors);
+    const agoMs =
+      windowsMs[windows.findIndex(({ fresh }) => fresh.failures >= 0.5)] ?? trafficWindowMsMax;
+    return pairs
+      .filter((pair) => hasAttempts(pair.old))
+      .map((pair) => {
+        const strength = strengthOf('errors', { latest: pair.fresh, before: pair.old, maxErrors });
+        return { rule: 'errors', strength, forMs, agoMs, text: causeOf(pair, maxErrors) };
+      });
   }
 
-  /** Judges what is no error: requests that got no response or a 4xx status, and the lack of a sample. */
-  #judgeAnswers(
-    status: ServiceLifecycle,
-    { maxErrors, isSuspect }: { readonly maxErrors: number; readonly isSuspect: boolean },
-  ): Judgement {
-    const regressions = (['newlyStalled', 'newlyRefused'] as const).map((kind) =>
-      this.#regression(status, kind, maxErrors),
-    );
-    const failure = regressions.find((one) => one.kind === 'failed');
-    if (failure !== undefined) return failure;
+  #shortage(status: ServiceLifecycle): 'untried' | 'unseen' | undefined {
     const all = this.#fresh(status, Infinity);
     const { sum, lastActiveMs = -Infinity } = this.#read(trafficWindowMsMax);
-    const isUntried = servedIn(all) < 0.5;
-    const wantsAll =
-      isUntried && sum.requests < quietBelow && hasFeature(this.#view, 'clientVerdicts');
-    if (regressions.some(({ kind }) => kind === 'failing')) return { kind: 'failing', wantsAll };
-    if (isSuspect) return { kind: 'suspect', wantsAll };
-    if (isUntried && this.#now.nowMs - lastActiveMs < recentMs)
-      return { kind: 'untried', wantsAll };
+    if (servedIn(all) < 0.5 && this.#now.nowMs - lastActiveMs < recentMs) return 'untried';
     const isUnseen = sum.requests >= manyRequests && all.requests + all.retried < manyRequests;
-    return { kind: isUnseen ? 'unseen' : 'fine' };
+    return isUnseen ? 'unseen' : undefined;
   }
 
-  /** Judges the requests that the new tasks stall or refuse, although the old tasks served their paths. The proxies make that comparison. */
+  /** Measures the requests that the new tasks stall or refuse, although the old tasks served their paths. The proxies make that comparison. */
   #regression(
     status: ServiceLifecycle,
     kind: 'newlyStalled' | 'newlyRefused',
     maxErrors: number,
-  ): Judgement {
+  ): Measured {
     const sample = (windowMs: number): Sample => {
       const figures = this.#fresh(status, windowMs);
       return { attempts: servedIn(figures) + figures[kind], failures: figures[kind] };
     };
-    const [{ lastingMs }, isStall] = [rules[kind], kind === 'newlyStalled'];
-    const [recent, all, old] = [sample(recentMs), sample(Infinity), this.#old(status, lastingMs)];
+    const [spanMs, isStall] = [lastingMs[kind], kind === 'newlyStalled'];
+    const [recent, all, old] = [sample(recentMs), sample(Infinity), this.#old(status, spanMs)];
     const totals = [recent, sample(trafficWindowMsMax), all];
     // A client that still waits sends no second request.
     if (isStall && this.#fresh(status, Infinity).hanging > 0)
       totals.push(allFailed(rules[kind].failures));
     const isOutage = isStall && servedIn(old) < 0.5 && old.abandoned >= 0.5;
-    const forMs = !isOutage && minus(all, sample(lastingMs)).failures >= 0.5 ? lastingMs : 0;
+    const forMs = !isOutage && minus(all, sample(spanMs)).failures >= 0.5 ? spanMs : 0;
     const latest = hasAttempts(recent) ? recent : all;
-    const verdict = judgeRoute(kind, { latest, totals, forMs, maxErrors });
-    if (verdict !== 'failing') return { kind: verdict === 'fine' ? 'fine' : 'failing' };
+    const strength = strengthOf(kind, { latest, totals, maxErrors });
     const count = `${Math.round(all.failures)} of ${Math.round(all.attempts)} requests`;
-    const cause = isStall
+    const text = isStall
       ? `the new tasks left ${count} unanswered, which the old tasks did not`
       : `the new tasks answered ${count} with a 4xx status, for paths that the old tasks served`;
-    return { kind: 'failed', cause };
+    return { rule: kind, strength, forMs, agoMs: recentMs, text };
   }
 
   #tally(traffic: UpdateTraffic): RequestTally {
@@ -344,10 +354,10 @@ function less(left: RequestTally, right: RequestTally): RequestTally {
 }
 
 /**
- * True when the new tasks were worse in the last two periods in which they had requests, and not only in the last second. An outage that
+ * For how long the new tasks have been worse at least; 0 unless they were in the last two periods in which they had requests. An outage that
  * begins together with a new task looks like that task's fault for one period.
  */
-function isLasting(windows: readonly Sides[], lastOld: Sample, limit: number): boolean {
+function worseForMs(windows: readonly Sides[], lastOld: Sample, limit: number): number {
   const periods = windows.map(({ fresh, old }, index) => ({
     index,
     fresh: minus(fresh, windows[index - 1]?.fresh ?? none),
@@ -357,9 +367,9 @@ function isLasting(windows: readonly Sides[], lastOld: Sample, limit: number): b
   const isWorse = latest.every(({ index, fresh }) => {
     const since = periods.slice(0, index + 1).map(({ old }) => old);
     const before = worstOf([lastOld, ...since]);
-    return judgeRoute('errors', { latest: fresh, before, maxErrors: limit }) !== 'fine';
+    return strengthOf('errors', { latest: fresh, before, maxErrors: limit }) !== 'fine';
   });
-  return isWorse && latest.some(({ index }) => index > 0);
+  return isWorse ? (windowsMs[(latest.at(-1)?.index ?? 0) - 1] ?? 0) : 0;
 }
 
 function causeOf({ fresh, old }: Sides, limit: number): string {

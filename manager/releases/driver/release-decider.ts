@@ -10,21 +10,21 @@ import {
   type ReleaseFault,
 } from '../../../proto/gen/objects.ts';
 import { scanCost } from '../../orchestrator/slot/chunks.ts';
-import { isInProgress } from '../../orchestrator/slot/update-state.ts';
+import { verdictOf } from '../../orchestrator/verdict/verdict.ts';
 import { fetchPollMs, type ImageFetches } from '../../orchestrator/update/image-needs.ts';
 import { isStalled } from '../../lifecycle/node-health.ts';
 import { needsOfRelease } from '../needed-fetches.ts';
 import {
   afterFailure,
-  faultOf,
+  evidenceOf,
   faultWith,
-  hasFailed,
   isSettled,
   progressOf,
   restorationOf,
   type PartProgress,
+  type ReleaseEvidence,
 } from '../progress.ts';
-import { releaseDeadlineMs, releaseTally, withFinalTally } from '../release-traffic.ts';
+import { releaseTally, withFinalTally } from '../release-traffic.ts';
 import { nextSharedHomes } from '../shared-homes.ts';
 import {
   activeRelease,
@@ -40,7 +40,7 @@ import {
 import { verdictDraft } from '../verdict.ts';
 import { undoneGuardsText } from '../../specs/lost-guards.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
-import { clusterRestore, isRestoring } from '../../store/cluster-restore.ts';
+import { isRestoring } from '../../store/cluster-restore.ts';
 import {
   noDecision,
   type Budget,
@@ -59,8 +59,8 @@ import { attempt, errorText } from '../../controlapi/stacks/draft.ts';
 import type { TrafficSource } from '../../orchestrator/update/update-watch.ts';
 import { RouteWatch } from './route-watch.ts';
 import { forwardStep, givingUpStep, restoringStep, undoingStep, type Scope } from './steps.ts';
-import { conversionDeadlineMs } from '../standby-progress.ts';
-import { countsFromMs, extensionFor, extensionStepMs } from '../extensions.ts';
+import { deadlineOf } from '../deadline.ts';
+import { extensionFor, extensionStepMs } from '../extensions.ts';
 import { fillCopy } from './copy-steps.ts';
 import { nextCommandStep } from './command-steps.ts';
 import { earlier } from '../../orchestrator/slot/decision-time.ts';
@@ -72,8 +72,6 @@ import { awaitData } from './data-rollback.ts';
 /** A new service that has failed stays this long, so that the client can read its logs. */
 const logGraceMs = 3000;
 const commandPollMs = 200;
-/** A rollback gets at least this long, however short the release's timeout was. */
-const rollbackMsMin = 120_000;
 /** No event announces the outcome of a probe. */
 const routePollMs = 200;
 
@@ -193,20 +191,21 @@ function nextExtension(scope: Scope, images?: ImageFetches): Draft | undefined {
 
 /** Holds the first step until the nodes have every new image, so that a failed pull leaves all services untouched. */
 function awaitImages({ view, stack, release, nowMs }: Scope, images?: ImageFetches): Next {
-  const missing = needsOfRelease(view, release).flatMap(({ part, needs }) => {
-    const image = images?.missing(view, needs);
-    return image === undefined ? [] : { ...image, name: part.spec.name };
+  const deadlineMs = deadlineOf(view, release, [], nowMs).atMs();
+  const evidence = needsOfRelease(view, release).flatMap(({ part, needs }): ReleaseEvidence[] => {
+    const [{ name }, image] = [part.spec, images?.missing(view, needs)];
+    if (image === undefined) return [];
+    if (image.hasFailed)
+      return [
+        { kind: 'fatal', fault: faultWith(name, `${name} cannot be released: ${image.text}`) },
+      ];
+    const cause = `${name} is not ready after ${release.timeoutMs / 1000} s: waiting for ${image.text}`;
+    return [{ kind: 'unready', deadlineMs, fault: { ...faultWith(name, cause), timedOut: true } }];
   });
-  const first = missing.find((image) => image.hasFailed) ?? missing[0];
-  if (first === undefined) return undefined;
-  const { name, text, hasFailed: isFinal } = first;
-  const deadlineMs = Math.max(countsFromMs(release), restoredAtMs(view)) + release.timeoutMs;
-  if (!isFinal && nowMs < deadlineMs) return nowMs + fetchPollMs;
-  const cause = isFinal
-    ? `${name} cannot be released: ${text}`
-    : `${name} is not ready after ${release.timeoutMs / 1000} s: waiting for ${text}`;
-  const fault = { ...faultWith(name, cause), timedOut: !isFinal };
-  return verdictDraft(stack, afterFailure(release, fault, nowMs));
+  const verdict = verdictOf(evidence, nowMs);
+  if (verdict.outcome !== 'fail')
+    return verdict.outcome === 'wait' ? nowMs + fetchPollMs : undefined;
+  return verdictDraft(stack, afterFailure(release, verdict.cause.fault, nowMs));
 }
 
 /** Holds the first step until the store says which quiet routes work. */
@@ -223,32 +222,20 @@ function advance(scope: Scope, now: DecideTime, routes?: RouteWatch): Next {
   const fail = (fault: ReleaseFault): Draft =>
     verdictDraft(stack, withFinalTally(afterFailure(release, fault, nowMs), all));
   const all = progressOf(view, release, nowMs);
-  const failed = all.find(hasFailed);
-  if (failed !== undefined) return fail(faultOf(failed, release.timeoutMs));
   const open = all.filter((progress) => !isSettled(progress));
-  const [first] = open;
-  // A service that has finished its update has met its own deadline, also if a task restarts later.
-  const deadlineOf = ({ part, service }: Partial<PartProgress> = {}): number => {
-    const isOwn = service?.job !== undefined || isInProgress(service?.lifecycle);
-    return Math.max(commonMs, countsFromMs(release, isOwn ? part : undefined) + release.timeoutMs);
-  };
-  const commonMs = Math.max(
-    releaseDeadlineMs(release, all, nowMs),
-    conversionDeadlineMs(view, release, all, nowMs),
-    restoredAtMs(view) + release.timeoutMs,
+  const deadline = deadlineOf(view, release, all, nowMs);
+  const deadlineMs = Math.min(deadline.atMs(), ...open.map(deadline.atMs));
+  const ofRoutes = routes?.evidence({ view, release, now }, all) ?? [];
+  const verdict = verdictOf(
+    [...evidenceOf(open, deadline), ...ofRoutes.map((one) => ({ ...one, deadlineMs }))],
+    nowMs,
   );
-  const deadlineMs = Math.min(deadlineOf(), ...open.map((one) => deadlineOf(one)));
-  const ofRoutes = routes?.judge({ view, release, now }, all, nowMs >= deadlineMs);
-  if (ofRoutes !== undefined) return ofRoutes === 'wait' ? nowMs + routePollMs : fail(ofRoutes);
-  if (first === undefined) {
+  if (verdict.outcome === 'fail') return fail(verdict.cause.fault);
+  if (verdict.outcome === 'succeed') {
     const probed = routes?.probed(release) ?? [];
     return succeed({ ...scope, release: { ...release, tally: releaseTally(all), probed } });
   }
-  if (nowMs >= deadlineMs) {
-    const late = open.filter((one) => nowMs >= deadlineOf(one));
-    const slowest = late.find(({ condition }) => condition?.isUp === false) ?? late[0] ?? first;
-    return fail(faultOf(slowest, release.timeoutMs));
-  }
+  if (verdict.cause.kind !== 'unready') return nowMs + routePollMs;
   const { draft, refused } = firstAdmitted(open, (part) => forwardStep(scope, part));
   if (draft !== undefined) return nextSharedHomes(view, release, nowMs) ?? draft;
   // A service that is written later may give up the port or route that this one needs.
@@ -257,11 +244,6 @@ function advance(scope: Scope, now: DecideTime, routes?: RouteWatch): Next {
     return wakeAtMs(open, deadlineMs, nowMs);
   const { name } = refused.part.spec;
   return fail(faultWith(name, `${name} cannot be released: ${errorText(refused.error)}`));
-}
-
-/** A release that was in progress in a backup gets its whole timeout again. */
-function restoredAtMs(view: StoreView): number {
-  return clusterRestore(view)?.changedAtMs ?? 0;
 }
 
 function isStarting(all: readonly PartProgress[]): boolean {
@@ -323,12 +305,13 @@ function rollBack(scope: Scope): Next {
   // A renamed service gives back what it took over before its predecessor returns.
   const handBack = nextRemoval(scope, (part) => predecessorsOf(parts, part).length > 0);
   if (handBack !== undefined) return handBack;
-  const timeoutMs = Math.max(release.timeoutMs, rollbackMsMin);
-  const deadlineMs =
-    Math.max(release.failedAtMs, countsFromMs(release), restoredAtMs(view)) + timeoutMs;
-  const isLate = nowMs >= deadlineMs;
   const judged = restorationOf(view, release, nowMs);
-  const all = isLate ? judged.map((progress) => ({ ...progress, awaits: undefined })) : judged;
+  const open = judged.filter((progress) => !isSettled(progress));
+  const deadline = deadlineOf(view, release, judged, nowMs);
+  const evidence = evidenceOf(open, deadline);
+  // A service that has failed does not end the rollback of the others.
+  const isWaiting = evidence.some((one) => verdictOf([one], nowMs).outcome === 'wait');
+  const all = isWaiting ? judged : judged.map((progress) => ({ ...progress, awaits: undefined }));
   const { draft, refused } = firstAdmitted(all, (part) =>
     checkedStepBack(scope, part, restoringStep(scope, part)),
   );
@@ -337,24 +320,24 @@ function rollBack(scope: Scope): Next {
   if (refused !== undefined) {
     // An added service, or one that is restored later, may hold a port or a route.
     if (removal !== undefined && isCollision(refused.error)) return removal;
-    if (isLate || !isStarting(all))
+    if (!isWaiting || !isStarting(all))
       return givingUpStep(scope, refused.part, errorText(refused.error));
   }
-  const open = all.filter((progress) => !isSettled(progress));
-  if (!isLate && !open.every(hasFailed)) return wakeAtMs(open, deadlineMs, nowMs);
+  if (isWaiting) return wakeAtMs(open, deadline.atMs(), nowMs);
   if (removal !== undefined) return removal;
-  const broken = open.find(hasFailed) ?? open[0];
-  const ended: Release = broken
-    ? {
-        ...release,
-        state: ReleaseState.releaseRollbackFailed,
-        rollbackFailure: faultOf(broken, timeoutMs),
-      }
-    : {
-        ...release,
-        state: ReleaseState.releaseRolledBack,
-        failure: withUndoneGuards(release.failure, parts),
-      };
+  const result = verdictOf(evidence, nowMs);
+  const ended: Release =
+    result.outcome === 'fail'
+      ? {
+          ...release,
+          state: ReleaseState.releaseRollbackFailed,
+          rollbackFailure: result.cause.fault,
+        }
+      : {
+          ...release,
+          state: ReleaseState.releaseRolledBack,
+          failure: withUndoneGuards(release.failure, parts),
+        };
   const verdict = verdictDraft(stack, withFinalTally({ ...ended, endedAtMs: nowMs }, all));
   return { ...verdict, reads: [...verdict.reads, ...partsOf(view, release).map(readStep)] };
 }

@@ -1,17 +1,18 @@
-// Holds the verdict of a release while a route of its stack fails. An update judges only its own route, and only by its visitors.
+// Gathers the evidence about the routes of a released stack. An update watches only its own route, and only its visitors.
 import { ProbeLabel } from '../../../common/pure/labels.ts';
 import {
   newProbedRoute,
   PartAction,
   type ProbedRoute,
   type Release,
-  type ReleaseFault,
 } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import { mayMigrate } from '../../lifecycle/tie.ts';
 import { isWanted } from '../../orchestrator/slot/slot.ts';
-import type { Inquiry } from '../../orchestrator/update/disturbances.ts';
+import type { Inquiry } from '../../orchestrator/verdict/disturbances.ts';
+import type { Evidence } from '../../orchestrator/verdict/evidence.ts';
+import { slowPageMs } from '../../orchestrator/verdict/verdict.ts';
 import type { TrafficSource } from '../../orchestrator/update/update-watch.ts';
 import { isGoodStatus, probeOf } from '../../specs/route-probe.ts';
 import type { DecideTime } from '../../store/decider.ts';
@@ -25,24 +26,22 @@ import {
   allFailed,
   fewRequests,
   hasAttempts,
-  judgeRoute,
   manyRequests,
   momentMs,
   quietBelow,
   recentMs,
   sampleOf,
+  strengthOf,
   windowsMs,
-  type Evidence,
   type Sample,
+  type Samples,
 } from '../../traffic/route-judge.ts';
 import { RouteTrial } from '../../traffic/route-trial.ts';
 import { trafficWindowMsMax, type TrafficReading } from '../../traffic/traffic-view.ts';
-import { faultWith, isSettled, type PartProgress } from '../progress.ts';
+import { faultWith, isSettled, type PartProgress, type ReleaseEvidence } from '../progress.ts';
 import { probedOf } from '../route-probes.ts';
 import { isMember, partsOf, serviceOfPart, servicesOfStack } from '../stack.ts';
 
-/** A page that has worked gets this long to answer, because a new task's caches are cold. */
-const slowPageMs = 25_000;
 const probeAdvice = ` (the label ${ProbeLabel.path} sets another path, or "off")`;
 
 interface Moment {
@@ -57,10 +56,8 @@ interface Route extends Moment, Inquiry {
   readonly changed: readonly PartRow[];
 }
 
-/** What speaks against a route. */
-interface Complaint extends Evidence {
-  readonly cause: string;
-}
+/** What visitors or probes have shown, with the words for a verdict. */
+type Observation = (Samples | Evidence) & { readonly cause: string };
 
 /** Watches one release, on the monotonic clock. A new leader starts again, and takes the visitors' figures that it then sees for normal. */
 export class RouteWatch {
@@ -70,9 +67,6 @@ export class RouteWatch {
   readonly #visitors = new Map<string, Sample>();
   readonly #before = new Map<string, RouteTrial>();
   readonly #after = new Map<string, RouteTrial>();
-  /** The probes that ask how a failing route fails, which the visitors' figures do not say. */
-  readonly #failing = new Map<string, RouteTrial>();
-  readonly #migratingAtMs = new Map<string, number>();
   #settledAtMs: number | undefined;
 
   constructor(source: TrafficSource, moment: Moment) {
@@ -108,63 +102,59 @@ export class RouteWatch {
     });
   }
 
-  /** Judges the routes once each service has settled, or waits only for its probe. Returns undefined if they give no reason to wait or to fail. */
-  judge(
-    moment: Moment,
-    all: readonly PartProgress[],
-    isLate: boolean,
-  ): ReleaseFault | 'wait' | undefined {
+  /** Routes are evidence once each service has settled, or waits only for its probe. */
+  evidence(moment: Moment, all: readonly PartProgress[]): readonly ReleaseEvidence[] {
     const open = all.filter((progress) => !isSettled(progress));
     if (!open.every(({ service }) => service && heldTask(moment.view, service))) {
       this.#settledAtMs = undefined;
-      return undefined;
+      return [];
     }
-    if (all.some(({ part }) => turnsOff(moment.view, part))) return undefined;
+    if (all.some(({ part }) => turnsOff(moment.view, part))) return [];
     this.#settledAtMs ??= moment.now.nowMs;
-    const verdicts = routesOf(moment).flatMap((route) => {
+    return routesOf(moment).flatMap((route) => {
       if (route.changed.length === 0) return [];
-      const found =
-        open.length > 0
-          ? [ofHeldTask(route)]
-          : [this.#ofVisitors(route, isLate), this.#ofProbes(route, isLate)];
-      return found.map((one) => (typeof one === 'object' ? this.#weigh(route, one, isLate) : one));
+      const seen =
+        open.length > 0 ? [ofHeldTask(route)] : [this.#ofVisitors(route), this.#ofProbes(route)];
+      return this.#withDisturbances(
+        route,
+        seen.flatMap((one) => one ?? []),
+      );
     });
-    return verdicts.find((one) => typeof one === 'object') ?? verdicts.find(Boolean);
   }
 
-  #weigh(route: Route, complaint: Complaint, isLate: boolean): ReleaseFault | 'wait' | undefined {
-    if (judgeRoute('release', complaint) === 'fine') return undefined;
-    const { isPending, note } = this.#source.disturbances.inquire(route);
-    const { part, now } = route;
-    if (this.#awaitsMigration(route)) this.#migratingAtMs.set(part.spec.name, now.nowMs);
-    const migratedMs = now.nowMs - (this.#migratingAtMs.get(part.spec.name) ?? -Infinity);
-    const forMs = isPending
-      ? 0
-      : Math.min(this.#settledMs(route), migratedMs, this.#source.disturbances.calmMs(route));
-    const verdict = judgeRoute('release', { ...complaint, forMs: isLate ? Infinity : forMs });
-    if (verdict !== 'failing') return verdict === 'unproven' ? undefined : 'wait';
-    const held = heldTask(route.view, route.service);
-    return {
-      ...faultWith(part.spec.name, complaint.cause + note),
-      taskIds: held ? [held.id] : [],
-    };
-  }
-
-  /** A changed service may be migrating its data, so it gets the release's whole timeout. */
-  #awaitsMigration({ view, part, service, changed, now }: Route): boolean {
+  #withDisturbances(route: Route, seen: readonly Observation[]): readonly ReleaseEvidence[] {
+    const { view, part, service, changed } = route;
+    const { disturbances } = this.#source;
+    const strengths = seen.map((one) => ('kind' in one ? 'fine' : strengthOf('release', one)));
+    const isFailing = strengths.some((strength) => strength !== 'fine');
     const held = heldTask(view, service);
-    const probe = probeOf(service.current.spec);
-    if (!probe || !changed.some((one) => writesData(view, one))) return false;
-    const writer = held && mayMigrate(view, held) ? held : undefined;
-    const key = writer?.id ?? part.spec.name;
-    const trial =
-      this.#failing.get(key) ??
-      new RouteTrial(probe, this.#source.startProbe, writer && ((_, { id }) => id === key));
-    this.#failing.set(key, trial);
-    return trial.suggestsMigration(view, service, now.nowMs);
+    const key = held && mayMigrate(view, held) ? held.id : '';
+    const isTried = key ? (_: StoreView, { id }: TaskRow): boolean => id === key : undefined;
+    const { confirmedMs, note } = disturbances.inquire(route, {
+      isFailing,
+      isProven: strengths.includes('proven'),
+      writers:
+        isFailing && changed.some((one) => writesData(view, one)) ? { key, isTried } : undefined,
+    });
+    const forMs = disturbances.undisturbedMs(route, this.#settledMs(route));
+    const taskIds = held ? [held.id] : [];
+    return seen.map((one, index) => {
+      const fault = { ...faultWith(part.spec.name, one.cause + note), taskIds };
+      if ('kind' in one) return { ...one, fault };
+      const strength = strengths[index] ?? 'fine';
+      return {
+        kind: 'requests',
+        rule: 'release',
+        strength,
+        forMs,
+        agoMs: recentMs,
+        confirmedMs,
+        fault,
+      };
+    });
   }
 
-  #ofVisitors(route: Route, isLate: boolean): Complaint | 'wait' | undefined {
+  #ofVisitors(route: Route): Observation | undefined {
     const { part, now } = route;
     const [before, maxErrors] = [this.#visitors.get(part.spec.name), maxErrorsOf(part)];
     const changed = route.changed.filter((one) => one !== part);
@@ -179,27 +169,33 @@ export class RouteWatch {
     // At first, the figures may be of requests from before the services settled.
     if (latest === undefined || sinceMs < momentMs) {
       const { lastActiveMs = -Infinity } = this.#read(route, recentMs);
-      return !isLate && Math.max(sinceMs, now.nowMs - lastActiveMs) < recentMs ? 'wait' : undefined;
+      const isInUse = Math.max(sinceMs, now.nowMs - lastActiveMs) < recentMs;
+      return isInUse ? { kind: 'no-sample', reason: 'settling', cause: '' } : undefined;
     }
     const count = `${Math.round(minute.failures)} of its last ${Math.round(minute.attempts)} requests`;
     const cause = causeOf(route, `has failed ${count}`);
     return { latest, before, totals: [minute], maxErrors, cause };
   }
 
-  #ofProbes(route: Route, isLate: boolean): Complaint | 'wait' | undefined {
+  #ofProbes(route: Route): Observation | undefined {
     const { view, release, part, service, now } = route;
     const before = probedOf(release, part)?.before;
     const trial = this.#trial(this.#after, route, service.current.spec);
     if (!trial?.poll(view, service, now.nowMs, isGoodStatus(before))) return undefined;
     const { status, probe } = trial;
-    // The first probe gets its time, also past the deadline.
-    const isOverdue = isLate && isGoodStatus(before) && this.#settledMs(route) > slowPageMs;
-    if (status === undefined && !isOverdue) return 'wait';
     const answer = !status
       ? `has not answered GET ${probe.path}`
       : `has answered GET ${probe.path} with status ${status} instead of ${before}`;
+    const cause = causeOf(route, answer) + probeAdvice;
+    if (status === undefined)
+      return {
+        kind: 'probe',
+        forMs: this.#settledMs(route),
+        hasWorked: isGoodStatus(before),
+        cause,
+      };
     // The trial goes on until a probe passes, so time proves the fault. A page that hangs allows only few probes.
-    return { latest: allFailed(fewRequests), cause: causeOf(route, answer) + probeAdvice };
+    return { latest: allFailed(fewRequests), cause };
   }
 
   /** Returns the route's trial, and begins one if the route has too few visitors, was tried before, or moves to another service. */
@@ -244,7 +240,14 @@ function routesOf(moment: Moment, serviceOf = serviceOfPart): readonly Route[] {
   return parts.flatMap((part) => {
     const service = serviceOf(view, part);
     return service?.current.spec.route
-      ? { ...moment, startedAtMs: release.startedAtMs, part, service, changed }
+      ? {
+          ...moment,
+          of: 'release' as const,
+          startedAtMs: release.startedAtMs,
+          part,
+          service,
+          changed,
+        }
       : [];
   });
 }
@@ -257,7 +260,7 @@ function heldTask(view: StoreView, { id }: ServiceRow): TaskRow | undefined {
 }
 
 /** The node repeats the probe for as long as it holds the task. */
-function ofHeldTask({ view, release, part, service }: Route): Complaint | undefined {
+function ofHeldTask({ view, release, part, service }: Route): Observation | undefined {
   const detail = heldTask(view, service)?.readiness?.detail;
   if (detail === undefined) return undefined;
   const cause = `${part.spec.name} failed: ${detail} instead of ${probedOf(release, part)?.before}${probeAdvice}`;

@@ -12,7 +12,7 @@ import { dependenciesOf } from '../../store/dependency-label.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { rules as routeRules } from '../../traffic/route-judge.ts';
+import { outageMs } from '../../traffic/route-judge.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { idOf, type Finding, type ProblemSources } from './finding.ts';
 
@@ -125,7 +125,7 @@ export function hasEndedWithCause({ view, nowMs }: ProblemSources, finding: Find
     .flatMap(({ id }) => view.tasksOfService(id))
     .filter((task) => isServing(view, task) && tieOf(view, task).home !== 'free')
     .filter((task) => endedWith(upSinceMs(task)))
-    .some((task) => !wasStoppedAfter(view, task, sinceMs + routeRules.outage.lastingMs));
+    .some((task) => !wasStoppedAfter(view, task, sinceMs + outageMs));
 }
 
 /** True if the task's slot ran until Shoal stopped it after `atMs`, as for a backup. That stop explains no older problem. */

@@ -33,7 +33,7 @@ import { noCa } from '../fakes/no-signer.ts';
 import { context, ControlRig } from './control-rig.ts';
 import { putValue } from './store-fixture.ts';
 import { StoreProposer } from './store-proposer.ts';
-import { Disturbances } from '../../../manager/orchestrator/update/disturbances.ts';
+import { Disturbances } from '../../../manager/orchestrator/verdict/disturbances.ts';
 import { checkpointDraft, takingRelease } from '../../../manager/releases/checkpoints/steps.ts';
 import { checkpointScope } from '../../../manager/releases/checkpoints/scope.ts';
 import { keptReleases } from '../../../manager/releases/stack.ts';

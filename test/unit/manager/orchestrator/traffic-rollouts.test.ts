@@ -291,6 +291,29 @@ describe('a release', () => {
     expect(await rig.status(Number)).toMatchObject({ State });
   });
 
+  test.each([2, 20, 200])(
+    'outlasts a pause that ends before its node is silent, at %i requests a second',
+    async (perSecond) => {
+      const rig = await Rig.start(1, {}, { perSecond, startProbe: () => ({ outcome: 0 }) });
+      const { Number } = await rig.release(project('web:v2-e0', 1), 0.5);
+      const call = { outcome: 'pending' };
+      Object.assign(rig, { outage: 1, startProbe: () => call });
+      rig.load(2);
+      call.outcome = 0;
+      rig.load(1);
+      rig.outage = 0;
+      rig.load(60);
+      expect(await rig.status(Number)).toMatchObject({ State: 'succeeded' });
+    },
+  );
+
+  test('that fails is not exempted by calls that break now and then', async () => {
+    let calls = 0;
+    const startProbe = () => ({ outcome: (calls += 1) % 2 ? 'unreachable' : 0 });
+    const rig = await Rig.start(2, {}, { perSecond: 20, startProbe });
+    expect(await rig.release(project('web:e100', 2), 25)).toMatchObject({ State: 'rolled-back' });
+  });
+
   test('that fails beside a node that stays silent names the node', async () => {
     const startProbe = () => ({ outcome: 'unreachable' });
     const rig = await Rig.start(2, {}, { perSecond: 20, startProbe });

@@ -18,7 +18,7 @@ const startMsMax = 300_000;
 const loopGapMs = 120_000;
 
 /** The time that the other services of a release get to come up. */
-export interface Patience {
+export interface WarmUp {
   /** Cluster time before which an exit with an error does not make a crash loop. */
   readonly untilMs: number;
   /** The services that may not accept connections yet. */
@@ -26,14 +26,14 @@ export interface Patience {
 }
 
 /**
- * Returns a function that gives a part its patience. Many projects lack `depends_on`, so a service may need any
+ * Returns a function that gives the warm-up that a part may wait for. Many projects lack `depends_on`, so a service may need any
  * other that the release has started, except its own dependents. `parts` are in the order of their dependencies.
  */
-export function patienceIn(
+export function warmUpIn(
   view: StoreView,
   parts: readonly PartRow[],
   { extensions }: Release,
-): (part: PartRow) => Patience {
+): (part: PartRow) => WarmUp {
   let times: ReadonlyMap<string, number> | undefined;
   return (part) => {
     times ??= new Map(parts.map((one) => [one.spec.name, warmAtMs(view, one)]));
