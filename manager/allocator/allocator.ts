@@ -25,6 +25,7 @@ import { planSubnet } from './plan-subnet.ts';
 import { planTasks } from './plan-tasks.ts';
 import { lacksTunnel, planTunnels } from './plan-tunnels.ts';
 import { portName } from './spaces.ts';
+import { commonHosts } from '../specs/routes.ts';
 
 /** The single work-queue key for allocating the tunnel addresses of all nodes. */
 const tunnelsKey = 'cluster';
@@ -82,7 +83,7 @@ export class Allocator implements Decider {
 
   #keysOfService(event: ServiceEvent, view: StoreView): readonly string[] {
     const { before, after } = event;
-    if (after === undefined) return this.#starved(view);
+    if (after === undefined) return [...this.#starved(view), ...awaitingHosts(view, before)];
     const isNews = before === undefined ? !needsNothing(after) : event.facets.includes(Facet.spec);
     const own = isNews ? [`service/${event.key}`] : [];
     const isFreeing = before !== undefined && givesBack(before, after);
@@ -107,6 +108,14 @@ export class Allocator implements Decider {
     const index = this.#indexOf(view);
     return [...index.refusedServices, ...index.waitingServices].map((id) => `service/${id}`);
   }
+}
+
+/** Returns the keys of the services that name a host of a removed service. */
+function awaitingHosts(view: StoreView, removed: ServiceRow | undefined): readonly string[] {
+  const route = removed?.current.spec.route;
+  return (route ? view.servicesWithRoutes() : [])
+    .filter(({ current }) => commonHosts(route, current.spec.route).length > 0)
+    .map(({ id }) => `service/${id}`);
 }
 
 function tunnelKeys(view: StoreView): readonly string[] {

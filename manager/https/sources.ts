@@ -4,6 +4,7 @@ import { RouteTls, type HttpRoute } from '../../proto/gen/specs.ts';
 import type { StoreEvent } from '../store/events.ts';
 import { servedRoute } from '../specs/routes.ts';
 import type { StoreView } from '../store/view.ts';
+import { affectsRoutes, reservedRoutes } from '../releases/reserved-routes.ts';
 
 /** Where the certificate of a host comes from. */
 export type CertificateSource = Pick<HttpRoute, 'tls' | 'tlsSecret'>;
@@ -15,7 +16,10 @@ const precedence: readonly RouteTls[] = [RouteTls.secret, RouteTls.auto, RouteTl
  * `auto`, `auto` wins over `internal`, and then the lower service id wins.
  */
 export function certificateSources(view: StoreView): ReadonlyMap<string, CertificateSource> {
-  const routes = view.servicesWithRoutes().flatMap((row) => servedRoute(view, row) ?? []);
+  const routes = [
+    ...view.servicesWithRoutes().flatMap((row) => servedRoute(view, row) ?? []),
+    ...reservedRoutes(view).values(),
+  ];
   const sources = new Map<string, CertificateSource>();
   for (const tls of precedence) {
     for (const route of routes.filter((each) => each.tls === tls))
@@ -27,10 +31,8 @@ export function certificateSources(view: StoreView): ReadonlyMap<string, Certifi
 }
 
 /** True if an event can change which certificates are needed or served. */
-export function affectsCertificates({ table, before, after }: StoreEvent): boolean {
-  if (table === Table.services) {
-    const hasRoute = (before?.current.spec.route ?? after?.current.spec.route) !== undefined;
-    return hasRoute && before?.current !== after?.current;
-  }
+export function affectsCertificates(event: StoreEvent): boolean {
+  const { table } = event;
+  if (affectsRoutes(event)) return true;
   return table === Table.certificates || table === Table.clusters || table === Table.secrets;
 }

@@ -34,7 +34,7 @@ export function routeOwner(view: StoreView, host: string, path: string): string 
 
 /**
  * Returns a service's route with only the hosts that it has claimed; undefined if there are none. An automatic rollback can restore a
- * host that another service has taken in the meantime.
+ * host that another service has taken in the meantime, and a renamed service starts before it gets its hosts.
  */
 export function servedRoute(view: StoreView, { id, current }: ServiceRow): HttpRoute | undefined {
   const { route } = current.spec;
@@ -43,12 +43,30 @@ export function servedRoute(view: StoreView, { id, current }: ServiceRow): HttpR
   return hosts.length === 0 ? undefined : { ...route, hosts };
 }
 
-/** Returns the claims that give a service the free hosts of `route`, and release those that `route` does not name. */
-export function routeClaims(view: StoreView, id: string, route: HttpRoute | undefined): Claim[] {
+/** Returns the hosts that both routes name with the same path. */
+export function commonHosts(one: HttpRoute | undefined, other: HttpRoute | undefined): string[] {
+  return one && one.path === other?.path
+    ? one.hosts.filter((host) => other.hosts.includes(host))
+    : [];
+}
+
+/**
+ * Returns the claims that give a service the free hosts of `route`, and release those that `route` does not name.
+ *
+ * @param removedIds the services that the same change set removes first
+ */
+export function routeClaims(
+  view: StoreView,
+  id: string,
+  route: HttpRoute | undefined,
+  removedIds?: ReadonlySet<string>,
+): Claim[] {
+  const isFree = (owner?: string): boolean =>
+    owner === undefined || removedIds?.has(owner) === true;
   const wanted = route?.hosts.map((host) => host + route.path) ?? [];
   return [
     ...wanted
-      .filter((key) => view.claimOwner(routeSpace, key) === undefined)
+      .filter((key) => isFree(view.claimOwner(routeSpace, key)))
       .map((key) => take(routeSpace, key, id)),
     ...view
       .claimsOf(id)

@@ -214,6 +214,8 @@ export const featureLevel = {
   resticVersions: 6,
   /** An image that a release left without a digest is pinned after its tasks have started. */
   latePins: 6,
+  /** A pruned service keeps its route while its successor starts. */
+  routeHandovers: 6,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

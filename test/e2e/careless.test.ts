@@ -26,6 +26,7 @@ import { verbSteps } from './careless/verb-steps.ts';
 import { Cluster } from './lib/project-cluster.ts';
 import { sharedHostSteps } from './team/shared-host-steps.ts';
 import { digestSteps } from './careless/digest-steps.ts';
+import { renameSteps } from './careless/rename-steps.ts';
 
 const cluster = new Cluster({ site: loadSiteImage });
 
@@ -40,6 +41,10 @@ describe('having it before giving up the old one', () => {
 
 describe('ready means reachable', () => {
   readySteps(cluster);
+});
+
+describe('a renamed site', { tags: ['long'] }, () => {
+  renameSteps(cluster);
 });
 
 describe('first starts', () => {

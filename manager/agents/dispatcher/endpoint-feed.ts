@@ -11,6 +11,7 @@ import { presenceOn } from './presence.ts';
 import { isSamePeer, isSameRouteSettings, peerOf } from './topology.ts';
 import { servesTraffic } from '../../specs/serving.ts';
 import { isSameMember } from '../../specs/floating.ts';
+import { affectsRoutes } from '../../releases/reserved-routes.ts';
 
 /**
  * The key for the topology in an endpoint feed. Every other key is a service id or an attachment
@@ -19,12 +20,15 @@ import { isSameMember } from '../../specs/floating.ts';
 export const topologyKey = 'topology';
 /** Stands for `topologyKey` when the topology only gains a peer. */
 export const joinKey = 'join';
+/** Stands for the sets of all reserved routes, whose ids begin with it. */
+export const reservedKey = 'reserved/';
 
 /** Creates a feed of changes to the endpoint sets and the topology. */
 export function endpointFeed(view: () => StoreView): Feed<string> {
   const feed: Feed<string> = new Feed((event) => {
     if (event.table === Table.nodes && presenceOn(event.before) !== presenceOn(event.after))
       for (const id of setsOn(view(), asId<'node'>(event.key))) feed.add(id);
+    if (affectsRoutes(event)) feed.add(reservedKey);
     return keyOf(event);
   });
   return feed;

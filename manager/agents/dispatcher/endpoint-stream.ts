@@ -1,18 +1,19 @@
 import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
-import { newNetworkUpdate } from '../../../proto/gen/dispatcher.ts';
+import { newEndpointSet, newNetworkUpdate } from '../../../proto/gen/dispatcher.ts';
 import type {
   EndpointSet,
   EndpointsMessage,
   NetworkUpdate,
 } from '../../../proto/gen/dispatcher.ts';
 import type { StoreView } from '../../store/view.ts';
-import { joinKey, topologyKey } from './endpoint-feed.ts';
+import { joinKey, reservedKey, topologyKey } from './endpoint-feed.ts';
 import { endpointMessages } from './endpoint-messages.ts';
 import { endpointSetOf } from './endpoint-set.ts';
 import type { Feed } from './feed.ts';
 import { overlaySetIds, overlaySetOf } from './overlay-set.ts';
 import { topologyFor } from './topology.ts';
+import { reservedRoutes } from '../../releases/reserved-routes.ts';
 
 /** Every node works for each join, so joins in quick succession are sent together. A new node's path tests last 5 s. */
 const joinBatch = { fromPeers: 5, msPerPeer: 150, maxMs: 1500 };
@@ -60,7 +61,7 @@ export async function* streamEndpoints(
     : view()
         .servicesWithPorts()
         .map(({ id }) => id);
-  const all = { ...updateOf(stream, [topologyKey, ...ids], known), complete: true };
+  const all = { ...updateOf(stream, [topologyKey, reservedKey, ...ids], known), complete: true };
   told({ version, revision: version });
   yield* endpointMessages(all, { appliesTo: 0, version });
   let joinsDueMs = 0;
@@ -93,8 +94,12 @@ function updateOf(
 ): NetworkUpdate {
   const put: EndpointSet[] = [];
   const remove: string[] = [];
-  for (const id of keys.filter((key) => key !== topologyKey)) {
-    const set = readsNetworks ? overlaySetOf(view(), id) : publishedSetOf(view(), id);
+  const sets = new Map(
+    readsNetworks && keys.includes(reservedKey) ? reservedSets(view(), known) : [],
+  );
+  for (const id of keys.filter((key) => key !== topologyKey && key !== reservedKey))
+    sets.set(id, readsNetworks ? overlaySetOf(view(), id) : publishedSetOf(view(), id));
+  for (const [id, set] of sets) {
     if (set !== undefined) {
       known.add(id);
       put.push(set);
@@ -103,6 +108,18 @@ function updateOf(
   const topology =
     readsNetworks && keys.includes(topologyKey) ? topologyFor(view(), nodeId) : undefined;
   return newNetworkUpdate({ topology, put, remove });
+}
+
+/** Yields undefined for each reserved route that the node has, and then a set without endpoints for each present one. */
+function* reservedSets(
+  view: StoreView,
+  known: ReadonlySet<string>,
+): Iterable<readonly [string, EndpointSet | undefined]> {
+  for (const id of known) if (id.startsWith(reservedKey)) yield [id, undefined];
+  for (const [name, route] of reservedRoutes(view)) {
+    const id = reservedKey + name;
+    yield [id, newEndpointSet({ serviceId: id, serviceName: id, version: view.revision, route })];
+  }
 }
 
 /** A node without the `networks` capability serves no HTTP routes either. */

@@ -68,6 +68,8 @@ export interface AdmissionParts extends TreeAdmission, WriterAdmission {
   readonly scope?: StackScope | undefined;
   /** For a plan: the spec's image will be pushed first. */
   readonly isImagePending?: boolean;
+  /** For a release: the services whose hosts the spec may name, although it gets them only later. */
+  readonly outgoingIds?: ReadonlySet<string>;
   readonly secrets?: SecretCertificates | undefined;
 }
 
@@ -99,7 +101,7 @@ export function admitService(
     : createWrite(view, id, spec);
   checkPortsFree(view, spec, id);
   const specChange = { id, before, after: spec };
-  const route = guardRoute(view, specChange);
+  const route = guardRoute(view, specChange, parts.outgoingIds);
   const unpins = isAlone && !isBack ? unpinOps(view, spec, before) : [];
   const change = {
     reason: row && !isBack ? serviceUpdateReason(row, spec) : `service ${request.kind}`,

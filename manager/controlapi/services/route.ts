@@ -6,7 +6,7 @@ import { checkWildcards } from '../../https/dns-zones.ts';
 import { guardLabelsOf } from '../../specs/guard-labels.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { routeLabels, parseRouteLabels } from '../../specs/route-labels.ts';
-import { routeClaims, routeOwner } from '../../specs/routes.ts';
+import { commonHosts, routeClaims, routeOwner } from '../../specs/routes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { guardPublishedPorts, guardRoutePorts, type Guard } from '../routes/route-ports.ts';
 import { withSecretId } from '../routes/route-secret.ts';
@@ -47,9 +47,13 @@ export function withRoute(view: StoreView, spec: ServiceSpec, current?: ServiceS
  *
  * @throws ShoalError `invalidSpec {field}` if a host or a port is taken
  */
-export function guardRoute(view: StoreView, change: SpecChange): Guard {
+export function guardRoute(
+  view: StoreView,
+  change: SpecChange,
+  outgoingIds?: ReadonlySet<string>,
+): Guard {
   const { route } = change.after;
-  if (route !== undefined) checkHostsFree(view, change, route);
+  if (route !== undefined) checkHostsFree(view, change, route, outgoingIds);
   const published = guardPublishedPorts(view, change);
   const { reads, claims, ops } = guardRoutePorts(view, change);
   return {
@@ -60,11 +64,17 @@ export function guardRoute(view: StoreView, change: SpecChange): Guard {
 }
 
 /** A host that the spec already names passes, so that a service which lost it in a rollback can still be updated. */
-function checkHostsFree(view: StoreView, { id, before }: SpecChange, route: HttpRoute): void {
-  const known = before?.route?.path === route.path ? before.route.hosts : [];
+function checkHostsFree(
+  view: StoreView,
+  { id, before }: SpecChange,
+  route: HttpRoute,
+  outgoingIds?: ReadonlySet<string>,
+): void {
+  const known = commonHosts(before?.route, route);
   for (const host of route.hosts) {
     const owner = routeOwner(view, host, route.path);
-    if (owner === undefined || owner === id || known.includes(host)) continue;
+    if (owner === undefined || owner === id || known.includes(host) || outgoingIds?.has(owner))
+      continue;
     const name = view.service(asId<'service'>(owner))?.current.spec.name ?? owner;
     const label = route.guards?.redirectFrom.includes(host)
       ? GuardLabel.redirectFrom

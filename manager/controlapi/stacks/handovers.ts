@@ -1,11 +1,11 @@
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import type { Mount, ServiceSpec } from '../../../proto/gen/specs.ts';
+import { UpdateOrder, type Mount, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isLive } from '../../store/task-state.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { withImageMounts } from '../../volumes/rules/slots.ts';
 import type { StoreView } from '../../store/view.ts';
 import { removeServiceChange, serviceNamed } from '../services/service.ts';
-import { attempt } from './draft.ts';
+import { attempt, type PlanDraft } from './draft.ts';
 import { VolumeLabel } from '../../../common/pure/labels.ts';
 import { isData, placeOf, writtenBy } from '../../releases/data-record.ts';
 import { overlaps } from '../../releases/host-paths.ts';
@@ -16,19 +16,32 @@ import {
   type ServicePlan,
   type WantedService,
 } from './plan-service.ts';
+import { heirsOf } from './plan-routes.ts';
+import { shortList } from '../../../proto/http/doctor-report.ts';
+import { settingsOf } from '../../orchestrator/update/update-config.ts';
+import { routeClaims } from '../../specs/routes.ts';
+import { hasFeature } from '../../store/levels.ts';
+import { stopsFirst } from '../../volumes/rules/mounts.ts';
 
 /**
  * Plans services beside those that the project no longer has. A pruned service normally goes once
- * the release has succeeded. It goes before a service that takes over its port, route, VIP or data.
+ * the release has succeeded. It goes before a service that takes over its port, VIP or data,
+ * and before one that takes over its route but cannot run beside it.
  */
 export class Handovers {
   /** The services that the project no longer has. */
   readonly others: ServicePlan[];
   readonly #stored: StoreView;
 
-  constructor(stored: StoreView, others: readonly ServicePlan[]) {
+  constructor(draft: PlanDraft, stored: StoreView, others: readonly ServicePlan[]) {
     this.#stored = stored;
     this.others = [...others];
+    // The members are admitted as if the hosts of the pruned services were free.
+    const claims = others.flatMap(({ id, action }) =>
+      action === 'remove' ? routeClaims(draft.view, id, undefined) : [],
+    );
+    if (claims.length > 0)
+      draft.apply({ reason: '', reads: [], claims, ops: [], result: undefined });
   }
 
   plan(context: ServiceContext, wanted: WantedService): ServicePlan | ShoalError {
@@ -37,7 +50,7 @@ export class Handovers {
     for (const other of this.others) {
       const data = contestedData(whole(wanted.spec), before && whole(before), whole(other.spec));
       if (data === undefined && !sharePort(wanted.spec, other.spec)) continue;
-      if (other.action === 'remove') this.#removeFirst(context, other, wanted);
+      if (other.action === 'remove') this.#removeFirst(context.draft, other, wanted);
       else if (data && this.#stored.tasksOfService(asId<'service'>(other.id)).some(isLive)) {
         const message = `${other.name} is not in the project and still writes to ${data}: pass --prune, or set x-shoal.volumes to shared if both may write`;
         return new ShoalError('conflict', message);
@@ -51,12 +64,39 @@ export class Handovers {
           action === 'remove' && dependsOn.length === 0 && plan.fields['holder'] === spec.name,
       );
       if (holder === undefined) return plan;
-      this.#removeFirst(context, holder, wanted);
+      this.#removeFirst(context.draft, holder, wanted);
     }
   }
 
-  #removeFirst({ draft }: ServiceContext, other: ServicePlan, { name }: WantedService): void {
-    if (other.dependsOn.some(({ Service }) => Service === name)) return;
+  /**
+   * Decides when the routes of the pruned services pass to the planned `members`.
+   *
+   * @param fits tells whether the members can run beside the services that stay until the verdict
+   */
+  passRoutes(draft: PlanDraft, members: readonly ServicePlan[], fits: () => boolean): void {
+    let hasRoom: boolean | undefined;
+    for (const [index, other] of this.others.entries()) {
+      const heirs = heirsOf(this.#stored, other, members);
+      if (heirs.length === 0 || other.action !== 'remove') continue;
+      const starting = heirs.filter(({ action }) => action !== 'unchanged');
+      const stays = starting.every(
+        ({ spec }) =>
+          !other.leavesFirst && mayOverlap(this.#stored, other.spec, spec) && (hasRoom ??= fits()),
+      );
+      const names = heirs.map(({ name }) => name);
+      if (!stays) for (const heir of starting) this.#removeFirst(draft, other, heir);
+      else if (!other.leavesFirst)
+        this.others[index] = {
+          ...other,
+          heirs: names,
+          changes: [`once its route has passed to ${shortList(names)}, without downtime`],
+        };
+    }
+  }
+
+  #removeFirst(draft: PlanDraft, { id }: ServicePlan, { name }: { readonly name: string }): void {
+    const other = this.others.find((one) => one.id === id);
+    if (other === undefined || other.dependsOn.some(({ Service }) => Service === name)) return;
     if (other.dependsOn.length === 0) draft.apply(removeServiceChange(draft.view, other.id));
     const successor = {
       Service: name,
@@ -74,6 +114,20 @@ export class Handovers {
       leavesFirst: true,
     };
   }
+}
+
+/** Follows the order of an update from `old` to `next`. Two services that write the same data never overlap. */
+function mayOverlap(view: StoreView, old: ServiceSpec, next: ServiceSpec): boolean {
+  return (
+    hasFeature(view, 'routeHandovers') &&
+    settingsOf(view, next, undefined).order === UpdateOrder.startFirst &&
+    !stopsFirst(view, old) &&
+    !writtenBy(next).some((mount) => isData(next, mount) && writes(old, mount))
+  );
+}
+
+function writes(writer: ServiceSpec | undefined, mount: Mount): boolean {
+  return writtenBy(writer).some((own) => overlaps(placeOf(own), placeOf(mount)));
 }
 
 function sharePort(one: ServiceSpec, other: ServiceSpec): boolean {
@@ -94,8 +148,6 @@ function contestedData(
 ): string | undefined {
   const isExclusive = spec.labels.get(VolumeLabel.policy) === 'exclusive';
   if (!isExclusive || isJobSpec(spec) || isJobSpec(other)) return undefined;
-  const writes = (writer: ServiceSpec | undefined, mount: Mount): boolean =>
-    writtenBy(writer).some((own) => overlaps(placeOf(own), placeOf(mount)));
   return writtenBy(spec).find(
     (mount) => isData(spec, mount) && writes(other, mount) && !writes(before, mount),
   )?.source;

@@ -51,6 +51,8 @@ export interface ServicePlan
   readonly downtime: PlannedService['Downtime'];
   readonly isReadinessUnknown?: boolean;
   readonly isFinished?: boolean;
+  /** The services that get this pruned service's route with the verdict. */
+  readonly heirs?: readonly string[];
 }
 
 /** True if a failed release gives the service its old spec again. The `dependsOn` of a pruned service are its successors. */

@@ -39,8 +39,11 @@ export function warnOfUntriedRemovals(draft: PlanDraft, services: readonly Servi
   const removed = services.filter(
     (one) => one.action === 'remove' && !one.leavesFirst && !one.before?.job,
   );
-  const sites = services.filter(({ action, spec }) => action !== 'remove' && spec.route);
-  if (removed.length === 0 || sites.length === 0) return;
+  const sites = services.filter(
+    ({ name, action, spec }) =>
+      action !== 'remove' && spec.route && !removed.every(({ heirs }) => heirs?.includes(name)),
+  );
+  if (sites.length === 0) return;
   const [gone, left] = [removed, sites].map((some) => shortList(some.map(({ name }) => name)));
   const Message = `the release removes ${gone} after it has tried the routes, and succeeds even if that breaks one: check ${left} afterwards`;
   draft.warnings.push({ Message });

@@ -56,6 +56,7 @@ import { admitVariables, checkVariableChanges } from '../variables/plan-variable
 import { nodeHold } from '../../lifecycle/update-hold.ts';
 import { copyOf } from '../../specs/stack-copy.ts';
 import { openDatabase } from '../../specs/open-database.ts';
+import { checkHeirs, withMovedRoutes } from './plan-routes.ts';
 
 /** The change set of a release's verdict also prunes. */
 const removalsMax = 200;
@@ -161,14 +162,7 @@ function withRouteSecret(spec: ServiceSpec, files: StoredFiles): ServiceSpec {
 
 export function planGoal(context: PlanContext, goal: Goal): Planned {
   const { draft, stored } = context;
-  const wanted = inDependencyOrder(goal.services, draft.errors);
-  const names = new Set(wanted.map(({ spec }) => spec.name.toLowerCase()));
-  const absent = servicesOfStack(stored, draft.stack)
-    .filter(({ current }) => goal.isAlone !== true && !names.has(current.spec.name.toLowerCase()))
-    .map((row) => planOther(draft.stack, row, goal));
-  const handovers = new Handovers(stored, absent);
-  const members = planMembers(context, wanted, handovers);
-  const { others } = handovers;
+  const { members, others } = planServices(context, goal);
   const services = [...members, ...others];
   const kind = context.runsJobs ? 'deploy' : 'rollback';
   const [{ expires }, copied] = [goal, draft.copy?.unfilled];
@@ -225,6 +219,34 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   return { plan, services: placed, creations: draft.creations, copy };
 }
 
+/** Plans the services of the goal, and the others that the stack has. */
+function planServices(
+  context: PlanContext,
+  goal: Goal,
+): Record<'members' | 'others', readonly ServicePlan[]> {
+  const { draft, stored } = context;
+  const wanted = inDependencyOrder(goal.services, draft.errors);
+  const names = new Set(wanted.map(({ spec }) => spec.name.toLowerCase()));
+  const absent = servicesOfStack(stored, draft.stack)
+    .filter(({ current }) => goal.isAlone !== true && !names.has(current.spec.name.toLowerCase()))
+    .map((row) => planOther(draft.stack, row, goal));
+  const handovers = new Handovers(draft, stored, absent);
+  const members = withMovedRoutes(stored, planMembers(context, wanted, handovers));
+  const { others } = handovers;
+  // A data rollback stops every service.
+  handovers.passRoutes(
+    draft,
+    members,
+    () =>
+      goal.data === undefined &&
+      trial(context, members, others)
+        .values()
+        .every(({ error }) => error === undefined),
+  );
+  checkHeirs(draft, stored, members, others);
+  return { members, others };
+}
+
 /** An update waits for a stalled home, but a service that makes way for its successor would stop at once. */
 function checkReplaced({ draft, stored }: PlanContext, services: readonly ServicePlan[]): void {
   for (const { name, action, before } of services.filter(isRestorable)) {
@@ -239,29 +261,37 @@ function checkReplaced({ draft, stored }: PlanContext, services: readonly Servic
 
 /** A first trial finds the data. If there are placement groups, a second one tries them on their nodes. */
 function planNodes(
-  { draft, survey }: PlanContext,
+  context: PlanContext,
   members: readonly ServicePlan[],
   others: readonly ServicePlan[],
 ): GroupPlan & { readonly outcomes: ReadonlyMap<string, TrialOutcome> } {
-  const replacedIds = new Set(
-    [...members, ...others].filter(isRestorable).flatMap(({ before }) => before?.id ?? []),
-  );
-  const trial = (nodes?: GroupPlan['nodes']): ReadonlyMap<string, TrialOutcome> => {
-    const services = members.map((one) => ({
-      ...one,
-      isChanged: one.action !== 'unchanged',
-      groupNodeId: nodes?.get(one.id)?.id,
-    }));
-    return trySchedule(draft.view, services, replacedIds, survey);
-  };
-  const first = trial();
+  const { draft } = context;
+  const first = trial(context, members, others);
   const grouped = planGroups(draft, members, first);
-  const outcomes = grouped.nodes.size === 0 ? first : trial(grouped.nodes);
+  const outcomes =
+    grouped.nodes.size === 0 ? first : trial(context, members, others, grouped.nodes);
   for (const [Service, { error, warnings }] of outcomes) {
     if (error !== undefined) draft.errors.push({ Service, Message: error });
     draft.warnings.push(...warnings.map((Message) => ({ Service, Message })));
   }
   return { ...grouped, outcomes };
+}
+
+function trial(
+  { draft, survey }: PlanContext,
+  members: readonly ServicePlan[],
+  others: readonly ServicePlan[],
+  nodes?: GroupPlan['nodes'],
+): ReadonlyMap<string, TrialOutcome> {
+  const replacedIds = new Set(
+    [...members, ...others].filter(isRestorable).flatMap(({ before }) => before?.id ?? []),
+  );
+  const services = members.map((one) => ({
+    ...one,
+    isChanged: one.action !== 'unchanged',
+    groupNodeId: nodes?.get(one.id)?.id,
+  }));
+  return trySchedule(draft.view, services, replacedIds, survey);
 }
 
 function volumeNodes(outcomes: readonly TrialOutcome[]): Record<string, string> {

@@ -68,6 +68,7 @@ import { checkedStepBack, checkFetched, nextRecord } from './data-steps.ts';
 import { copiesOn, nextExpiry } from '../checkpoints/retention.ts';
 import { awaitCheckpoint } from '../checkpoints/steps.ts';
 import { awaitData } from './data-rollback.ts';
+import { routeHandovers } from './route-handover.ts';
 
 /** A new service that has failed stays this long, so that the client can read its logs. */
 const logGraceMs = 3000;
@@ -289,7 +290,7 @@ function succeed({ view, stack, release, nowMs }: Scope): Draft {
     ended,
     pruned.map(({ part }) => part.spec.name),
   );
-  const all = [verdict, ...pruned];
+  const all = [verdict, ...pruned, ...routeHandovers(view, release)];
   return {
     reason: verdict.reason,
     reads: [...all.flatMap(({ reads }) => reads), ...partsOf(view, release).map(readStep)],

@@ -28,6 +28,7 @@ import { isSameSpec } from '../../reports/timeline/spec-changes.ts';
 import { admitService, type AdmissionParts } from '../../controlapi/services/admission.ts';
 import { removeServiceChange } from '../../controlapi/services/service.ts';
 import { VerbLabel } from '../../../common/pure/labels.ts';
+import { outgoingIds } from './route-handover.ts';
 
 /** A release in progress, as the decider sees it. */
 export interface Scope {
@@ -59,7 +60,11 @@ export function forwardStep(scope: Scope, part: PartRow): Draft {
     ? ({ kind: 'update', ref: present.id, version: present.current.version, spec } as const)
     : ({ kind: 'create', id: asId<'service'>(serviceId), spec } as const);
   const declaresPolicy = spec.volumes?.isDeclared === true;
-  const change = admitService(view, request, { ...admissionOf(scope), declaresPolicy });
+  const change = admitService(view, request, {
+    ...admissionOf(scope),
+    declaresPolicy,
+    outgoingIds: outgoingIds(view, release),
+  });
   const ops = release.rollbackTo === 0 ? change.ops : withoutRun(change.ops, spec, present);
   const reason = reasonWith(`service ${request.kind}`, reasonAs('byRelease', release.number));
   const all = [...ops, ...endHold(scope.stack, serviceId)];

@@ -14,6 +14,8 @@ interface VisitOptions {
   /** The number of the host that the request enters by. */
   readonly via?: number;
   readonly port?: number;
+  /** The file of a root certificate. With it, the request uses HTTPS. */
+  readonly rootFile?: string;
   readonly path?: string;
   readonly limitSeconds?: number;
   /** Further arguments of curl. */
@@ -24,13 +26,22 @@ interface VisitOptions {
 export async function visit(
   { bed }: Cluster,
   name: string,
-  { via = 1, port = 80, path = '/', limitSeconds = 10, curl = [] }: VisitOptions = {},
+  { via = 1, port = 80, path = '/', limitSeconds = 10, curl = [], rootFile }: VisitOptions = {},
 ): Promise<Visit> {
   const atMs = Date.now();
-  const url = `http://${bed.host(via).address}:${port}${path}`;
+  const { address } = bed.host(via);
+  const target = rootFile
+    ? [
+        '--cacert',
+        rootFile,
+        '--resolve',
+        `${name}.test:443:${address}`,
+        `https://${name}.test${path}`,
+      ]
+    : [`http://${address}:${port}${path}`];
   const flags = ['-s', '--noproxy', '*', '-m', String(limitSeconds), '-w', '%{http_code}'];
   const { stdout } = await runCommand(
-    [...bed.outside, 'curl', ...flags, '-H', `Host: ${name}.test`, ...curl, url],
+    [...bed.outside, 'curl', ...flags, '-H', `Host: ${name}.test`, ...curl, ...target],
     {},
     (limitSeconds + 30) * 1000,
   );

@@ -32,7 +32,11 @@ describe.each([false, true])('a renamed service (a new leader at every step: %s)
     'host path': mounting('/srv/pg'),
     port: { ports: [{ target: 80, published: '8080' }] },
     'host port': { ports: [{ target: 80, published: '8080', mode: 'host' }], ...on('n1') },
-    route: { expose: ['80'], 'x-shoal': { route: 'shop.example.com' } },
+    route: {
+      expose: ['80'],
+      'x-shoal': { route: 'shop.example.com' },
+      deploy: { update_config: { order: 'stop-first' } },
+    },
   };
 
   it.each(Object.keys(shared))('takes over the %s, and gives it back', async (what) => {

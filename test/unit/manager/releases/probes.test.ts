@@ -158,12 +158,14 @@ test('the plan says that no probe follows a removal', async () => {
 });
 
 test.each([0, 60])(
-  'a renamed service that fails gives the route back, after %i s of visits',
+  'a renamed service that fails does not get the route, after %i s of visits',
   async (seconds) => {
     const rig = Object.assign(new Rig(), { answer: 200 });
     await rig.release({ web: { ...site(0).web, image: 'app:200' } });
     rig.visit(seconds);
-    rig.answer = undefined;
+    rig.startProbe = (_, { taskId = '' }) => ({
+      outcome: Number(rig.view.task(taskId)?.revision.spec.task.container.image.slice(4, 7) ?? 0),
+    });
     const renamed = (image) =>
       rig.release({ site: { ...site(0).web, image } }, { options: { Prune: true } });
     expect((await renamed('app:500')).State).toBe('rolled-back');

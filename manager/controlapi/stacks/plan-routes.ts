@@ -1,0 +1,53 @@
+// What a plan says about the hosts that pass from one service to another.
+import { shortList } from '../../../proto/http/doctor-report.ts';
+import { probeOf } from '../../specs/route-probe.ts';
+import { commonHosts, servedRoute } from '../../specs/routes.ts';
+import { hasHealthCheck } from '../../specs/serving.ts';
+import type { StoreView } from '../../store/view.ts';
+import type { PlanDraft } from './draft.ts';
+import type { ServicePlan } from './plan-service.ts';
+
+/** The other members that name a host which `holder` serves now. */
+export function heirsOf(
+  stored: StoreView,
+  holder: ServicePlan,
+  members: readonly ServicePlan[],
+): readonly ServicePlan[] {
+  const served = holder.before && servedRoute(stored, holder.before);
+  return members.filter(
+    ({ id, spec }) => id !== holder.id && commonHosts(served, spec.route).length > 0,
+  );
+}
+
+/** A service that stays gives up a host with its update, before the next one can claim it. */
+export function withMovedRoutes(
+  stored: StoreView,
+  members: readonly ServicePlan[],
+): readonly ServicePlan[] {
+  return members.map((one) => {
+    const names = heirsOf(stored, one, members)
+      .filter(({ spec }) => commonHosts(one.spec.route, spec.route).length === 0)
+      .map(({ name }) => name);
+    const changes = [...one.changes, `its route passes to ${shortList(names)}`];
+    return names.length === 0 ? one : { ...one, changes, downtime: 'brief' };
+  });
+}
+
+/** Notes a successor that nothing judges, and one that would never get its route. A failed release that stays in place leaves the latter. */
+export function checkHeirs(
+  draft: PlanDraft,
+  stored: StoreView,
+  members: readonly ServicePlan[],
+  others: readonly ServicePlan[],
+): void {
+  for (const other of others)
+    for (const { name: Service, spec } of heirsOf(stored, other, members)) {
+      if (other.action === 'orphan') {
+        const Message = `${other.name} is not in the project and still has its route: pass --prune`;
+        draft.errors.push({ Service, Message });
+      } else if (!probeOf(spec) && !hasHealthCheck(spec)) {
+        const Message = `without a health check or a probe, it gets the route of ${other.name} even if it answers with errors`;
+        draft.warnings.push({ Service, Message });
+      }
+    }
+}
