@@ -22,6 +22,7 @@ import type { StoreView } from '../store/view.ts';
 import { tallyText } from '../traffic/rollout-words.ts';
 import { conflictWarning } from './file-conflicts.ts';
 import { needsOfRelease } from './needed-fetches.ts';
+import { outagesOf, type OutageSources } from './outage.ts';
 import { messageOf, progressOf, restorationOf, type PartProgress } from './progress.ts';
 import {
   activeRelease,
@@ -142,11 +143,11 @@ function failureOf({ service, cause, timedOut, taskIds }: ReleaseFault): http.Re
 }
 
 export function releaseStatus(
-  view: StoreView,
+  sources: OutageSources,
   stack: StackRow,
   release: Release,
-  nowMs: number,
 ): http.ReleaseStatus {
+  const { view, nowMs } = sources;
   const summary = releaseSummary(view, stack, release);
   if (release.state === ReleaseState.releaseRollingBack)
     return { ...summary, Services: restorationOf(view, release, nowMs).map(restoring) };
@@ -155,8 +156,14 @@ export function releaseStatus(
     const names = new Set(fetching.map(({ part }) => part.spec.name));
     const isTaking = summary.Checkpoint?.State === 'taking';
     const awaited = isTaking ? 'taking a checkpoint' : 'fetching its image';
+    const outages = new Map(
+      outagesOf(sources, stack).map(({ progress, cause, remedy, taskId }) => [
+        progress.part.spec.name,
+        { Outage: { Cause: cause, Remedy: remedy, TaskID: taskId } },
+      ]),
+    );
     const Services = progressOf(view, release, nowMs)
-      .map(advancing)
+      .map((one) => ({ ...advancing(one), ...outages.get(one.part.spec.name) }))
       .map((one) => ({ ...one, Message: dataProgress(view, stack) ?? one.Message }))
       .map((one) =>
         isTaking || names.has(one.Name) ? { ...one, Message: one.Message || awaited } : one,

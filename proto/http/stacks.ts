@@ -276,6 +276,15 @@ export interface ServiceProgress {
   readonly Message: string;
   /** Why a service that is ready may not work as intended. */
   readonly Warning?: string | undefined;
+  /** Present once the running release has kept the service down, or its route failing, for 30 s. */
+  readonly Outage?: ServiceOutage | undefined;
+}
+
+interface ServiceOutage {
+  readonly Cause: string;
+  readonly Remedy: string;
+  /** The task whose log shows what the service is doing. */
+  readonly TaskID?: string | undefined;
 }
 
 /** A stack, also one that `docker stack deploy` has made. */

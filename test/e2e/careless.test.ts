@@ -6,7 +6,7 @@
  */
 import { describe } from 'vitest';
 
-import { evidenceSteps, probeSteps } from './careless/evidence-steps.ts';
+import { evidenceSteps, outageSteps, probeSteps } from './careless/evidence-steps.ts';
 import { failoverSteps } from './careless/failover-steps.ts';
 import { faultSteps } from './careless/fault-steps.ts';
 import { imageSteps } from './careless/image-steps.ts';
@@ -87,6 +87,7 @@ describe('verdicts by what clients see', () => {
 describe('probes, calls and machines', { tags: ['long'] }, () => {
   probeSteps(cluster);
   evidenceSteps(cluster);
+  outageSteps(cluster);
 });
 
 describe('sidecars and hooks', () => {

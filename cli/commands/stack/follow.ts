@@ -117,6 +117,7 @@ function awaitEnd(
   const explained = new Set<string>();
   const input = { name, number: String(number) };
   const noteUnchanged = unchangedNotes(context, sayOnce);
+  const noteOutages = outageNotes(context);
   let upSinceMs: number | undefined;
   const observe = async (): Promise<Observation<ReleaseStatus>> => {
     const status = await callRoute(
@@ -130,6 +131,7 @@ function awaitEnd(
     const changed = status.Services.filter(({ Changed, State }) => Changed || State === 'failed');
     if (screen === undefined) for (const one of changed) sayOnce(progressLine(one));
     noteUnchanged(status);
+    await noteOutages(status, signal);
     const isUp = status.Services.every(({ State }) => State === 'ready' || State === 'done');
     upSinceMs =
       isUp && status.State === 'running' ? (upSinceMs ?? context.clock.nowMs()) : undefined;
@@ -168,7 +170,23 @@ function unchangedNotes(
   };
 }
 
-/** Prints a failed task's status and the end of its log. */
+/** Returns a function that says once which site is down, what its task is doing, and how to go back. */
+function outageNotes(
+  context: CommandContext,
+): (status: ReleaseStatus, signal: AbortSignal) => Promise<void> {
+  const said = new Set<string>();
+  return async ({ Services }, signal) => {
+    for (const { Name, Message, Outage } of Services) {
+      if (Outage === undefined || said.has(Outage.Cause)) continue;
+      said.add(Outage.Cause);
+      context.err(`Warning: ${printable([Outage.Cause, Message].filter(Boolean).join(': '))}\n`);
+      context.err(`${printable(Outage.Remedy)}\n`);
+      if (Outage.TaskID !== undefined) await printTask(context, Name, Outage.TaskID, signal);
+    }
+  };
+}
+
+/** Prints a task's status and the end of its log. */
 async function printTask(
   context: CommandContext,
   service: string,

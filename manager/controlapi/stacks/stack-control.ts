@@ -20,6 +20,7 @@ import { afterFailure, faultWith } from '../../releases/progress.ts';
 import { activeRelease, checkStackName, readReleases, releaseTitle } from '../../releases/stack.ts';
 import { verdictDraft } from '../../releases/verdict.ts';
 import { listStacks, releaseStatus, stackDetails } from '../../releases/views.ts';
+import type { OutageSources } from '../../releases/outage.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { PendingView } from '../../store/pending-view.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -97,6 +98,7 @@ export interface StackParts extends SubmitParts {
   readonly certificates?: RouteCertificates | undefined;
   readonly wallMs: () => number;
   readonly newServiceId: () => string;
+  readonly failingRoutes?: () => OutageSources['failingRoutes'];
   /** Returns a private view on which a plan tries its changes. If absent, plans throw. */
   readonly pendingView?: () => PendingView;
 }
@@ -140,7 +142,8 @@ export class StackControl implements StackApi {
     const release = stack?.releases.history.find((one) => one.number === number);
     if (stack === undefined || release === undefined)
       throw new ShoalError('notFound', `stack ${name} has no release ${number}`);
-    return releaseStatusFor(view, context, releaseStatus(view, stack, release, this.#nowMs()));
+    const sources = { view, nowMs: this.#nowMs(), failingRoutes: this.#parts.failingRoutes?.() };
+    return releaseStatusFor(view, context, releaseStatus(sources, stack, release));
   }
 
   async compare(context: RequestContext, ref: string, range: SpecRange): Promise<SpecComparison> {

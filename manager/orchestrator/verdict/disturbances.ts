@@ -22,7 +22,6 @@ import { exemptionMs } from './verdict.ts';
 /** A node that has not answered a call after this time is silent. Its heartbeats show that much later. */
 const silentMs = 2000;
 const retryMs = 400;
-const spansMax = 32;
 
 export interface Inquiry {
   readonly view: StoreView;
@@ -46,6 +45,8 @@ interface Symptoms {
 }
 
 interface Findings {
+  /** For how long the route has been watched, not counting disturbances. */
+  readonly watchedMs: number;
   /** See `FailedRequests.confirmedMs`. */
   readonly confirmedMs: number;
   /** Continues a verdict with what else is wrong. Mostly empty. */
@@ -57,14 +58,13 @@ interface Watched {
   readonly startedAtMs: number;
   exemptSinceMs?: number | undefined;
   confirmedMs: number;
-  /** The time of the previous poll, if that confirmed the failures too. */
-  confirmedAtMs?: number | undefined;
+  watchedMs: number;
+  lastPoll?: { readonly atMs: number; readonly confirms: boolean };
   migration?: { readonly key: string; readonly trial: RouteTrial };
 }
 
 interface History extends Partial<Record<Inquiry['of'], Watched>> {
-  /** The disturbances, oldest first. Each includes the time that clients need to recover. */
-  spans: readonly { readonly fromMs: number; readonly toMs: number }[];
+  disturbedAtMs?: number;
 }
 
 interface Ping {
@@ -87,16 +87,8 @@ export class Disturbances {
 
   /** For how long the route's requests have been evidence again. Negative while they are not, and Infinity if they always were. */
   calmMs({ service, now, startedAtMs }: Inquiry): number {
-    const calmMs = now.nowMs - (this.#routes.get(service.id)?.spans.at(-1)?.toMs ?? -Infinity);
-    return calmMs + recentMs > now.clusterMs - startedAtMs ? Infinity : calmMs;
-  }
-
-  /** The part of the last `windowMs` that had no disturbance. */
-  undisturbedMs({ service, now: { nowMs } }: Inquiry, windowMs: number): number {
-    const overlaps = (this.#routes.get(service.id)?.spans ?? []).map(
-      ({ fromMs, toMs }) => Math.min(toMs, nowMs) - Math.max(fromMs, nowMs - windowMs),
-    );
-    return overlaps.reduce((rest, ms) => rest - Math.max(0, ms), windowMs);
+    const agoMs = now.nowMs - (this.#routes.get(service.id)?.disturbedAtMs ?? -Infinity);
+    return agoMs > now.clusterMs - startedAtMs ? Infinity : agoMs - recentMs;
   }
 
   /** Looks for a disturbance while the route fails requests. Call it once for each decision. */
@@ -108,23 +100,21 @@ export class Disturbances {
     if (isDisturbed) watched.exemptSinceMs ??= nowMs;
     if (migration === 'likely') watched.exemptSinceMs = undefined;
     const mayExempt = nowMs - (watched.exemptSinceMs ?? nowMs) < exemptionMs;
-    if (migration === 'likely' || (isDisturbed && mayExempt)) extend(history, nowMs);
-    const stands = symptoms.isProven && this.calmMs(inquiry) > 0;
+    if (migration === 'likely' || (isDisturbed && mayExempt)) history.disturbedAtMs = nowMs;
+    const isCalm = this.calmMs(inquiry) > 0;
+    const stands = symptoms.isProven && isCalm;
     const confirms = stands && migration === 'none' && !(isPending && mayExempt);
-    // A longer gap between two polls may be the leader's own pause.
-    const addedMs = confirms ? Math.min(momentMs, nowMs - (watched.confirmedAtMs ?? nowMs)) : 0;
-    watched.confirmedMs = stands ? watched.confirmedMs + addedMs : 0;
-    watched.confirmedAtMs = confirms ? nowMs : undefined;
-    return { confirmedMs: confirms ? watched.confirmedMs : 0, note };
+    addPoll(watched, { atMs: nowMs, isCalm, stands, confirms });
+    return { watchedMs: watched.watchedMs, confirmedMs: confirms ? watched.confirmedMs : 0, note };
   }
 
   #stateOf({ view, service, of, startedAtMs }: Inquiry): readonly [History, Watched] {
-    const history: History = this.#routes.get(service.id) ?? { spans: [] };
+    const history: History = this.#routes.get(service.id) ?? {};
     const known = history[of];
     if (known?.startedAtMs === startedAtMs) return [history, known];
     for (const id of this.#routes.keys()) if (!view.service(id)) this.#routes.delete(id);
     this.#routes.set(service.id, history);
-    history[of] = { startedAtMs, confirmedMs: 0 };
+    history[of] = { startedAtMs, confirmedMs: 0, watchedMs: 0 };
     return [history, history[of]];
   }
 
@@ -187,10 +177,17 @@ export class Disturbances {
   }
 }
 
-function extend(history: History, nowMs: number): void {
-  const ended = history.spans.filter(({ toMs }) => toMs < nowMs);
-  const { fromMs = nowMs } = history.spans[ended.length] ?? {};
-  history.spans = [...ended, { fromMs, toMs: nowMs + recentMs }].slice(-spansMax);
+function addPoll(
+  watched: Watched,
+  poll: Readonly<{ atMs: number; isCalm: boolean; stands: boolean; confirms: boolean }>,
+): void {
+  const { lastPoll = poll } = watched;
+  // A longer gap between two polls may be the leader's own pause.
+  const gapMs = Math.min(momentMs, poll.atMs - lastPoll.atMs);
+  if (poll.isCalm) watched.watchedMs += gapMs;
+  if (poll.confirms && lastPoll.confirms) watched.confirmedMs += gapMs;
+  if (!poll.stands) watched.confirmedMs = 0;
+  watched.lastPoll = poll;
 }
 
 function siblingsOf(view: StoreView, service: ServiceRow): readonly ServiceRow[] {

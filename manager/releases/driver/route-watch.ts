@@ -130,13 +130,16 @@ export class RouteWatch {
     const held = heldTask(view, service);
     const key = held && mayMigrate(view, held) ? held.id : '';
     const isTried = key ? (_: StoreView, { id }: TaskRow): boolean => id === key : undefined;
-    const { confirmedMs, note } = disturbances.inquire(route, {
+    const {
+      watchedMs: forMs,
+      confirmedMs,
+      note,
+    } = disturbances.inquire(route, {
       isFailing,
       isProven: strengths.includes('proven'),
       writers:
         isFailing && changed.some((one) => writesData(view, one)) ? { key, isTried } : undefined,
     });
-    const forMs = disturbances.undisturbedMs(route, this.#settledMs(route));
     const taskIds = held ? [held.id] : [];
     return seen.map((one, index) => {
       const fault = { ...faultWith(part.spec.name, one.cause + note), taskIds };

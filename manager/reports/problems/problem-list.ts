@@ -19,7 +19,7 @@ import { missedJobFindings } from './missed-jobs.ts';
 import { notifierFindings } from './notifiers.ts';
 import { pathFindings } from './paths.ts';
 import { refusalFindings } from './refusals.ts';
-import { releaseFindings } from './releases.ts';
+import { releaseFindings, withReleaseOutages } from './releases.ts';
 import { repeatsServiceDown, routeFindings } from './routes.ts';
 import { serviceFindings } from './services.ts';
 import {
@@ -92,8 +92,7 @@ export class ProblemList {
       yield* anonymousVolumeFindings(sources),
       yield* groupFindings(sources),
     ];
-    const findings = found
-      .flat()
+    const findings = withReleaseOutages(sources, found.flat())
       .filter((one, _, all) => !isLeftToRestore(sources, one) && !repeatsServiceDown(one, all))
       .filter((one, _, all) => !repeatsMissingStandby(sources, one, all))
       .filter((one) => !hasEndedWithCause(sources, one))

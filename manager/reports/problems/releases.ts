@@ -9,7 +9,8 @@ import {
 } from '../../releases/stack.ts';
 import { releaseSentence } from '../../releases/verdict.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
-import type { Finding, ProblemSources } from './finding.ts';
+import { idOf, serviceSubject, type Finding, type ProblemSources } from './finding.ts';
+import { outagesOf } from '../../releases/outage.ts';
 import { commandStatus } from '../../releases/commands.ts';
 import {
   dataProgress,
@@ -35,6 +36,35 @@ export function releaseFindings(sources: ProblemSources): readonly Finding[] {
     .flatMap((stack) =>
       [findingOf(sources, stack) ?? [], commandFindings(sources, stack).slice(0, 1)].flat(),
     );
+}
+
+/** Names the release, and the way back, in the problem of a service that it has taken down. That problem then also appears sooner. */
+export function withReleaseOutages(
+  sources: ProblemSources,
+  findings: readonly Finding[],
+): readonly Finding[] {
+  let all = findings;
+  for (const stack of sources.view.rows(Table.stacks)) {
+    for (const { progress, service, isDown, sinceMs, cause, remedy } of outagesOf(sources, stack)) {
+      const kind = isDown ? 'service-down' : 'route-failing';
+      const own: Finding = {
+        kind,
+        subject: serviceSubject(service),
+        cause: messageOf(progress),
+        remedy,
+        sinceMs,
+      };
+      const known = all.find((one) => idOf(one) === idOf(own));
+      const named = {
+        ...(known ?? own),
+        cause: `${cause}: ${(known ?? own).cause}`,
+        remedy: known ? `${remedy}; otherwise ${known.remedy}` : remedy,
+        suggest: undefined,
+      };
+      all = [...all.filter((one) => one !== known), named];
+    }
+  }
+  return all;
 }
 
 function findingOf({ view, nowMs }: ProblemSources, stack: StackRow): Finding | undefined {

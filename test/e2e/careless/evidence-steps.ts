@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 
 import { loadNginxImage } from '../../integration/lib/server-images.ts';
+import { pauseHost } from '../../integration/testbed/slow-host.ts';
 import type { Cluster } from '../lib/project-cluster.ts';
 import { deploy, deploySite, web } from './site.ts';
 import { visit, Visitor } from './visitor.ts';
@@ -113,5 +114,55 @@ export function evidenceSteps(cluster: Cluster): void {
     expect(visitor.failures.length).toBeGreaterThan(20);
     expect(code).toBe(0);
     await cluster.must('shoal stack rm cut');
+  });
+}
+
+export function outageSteps(cluster: Cluster): void {
+  test('a good version outlasts a short pause of its host', options, async () => {
+    const host = cluster.bed.host(3);
+    const placement = { constraints: [`node.hostname==${host.name}`] };
+    const release = (ms: number) =>
+      deploySite(cluster, 'paused', {
+        environment: { VERSION: String(ms) },
+        deploy: { placement },
+      });
+    expect(await release(0)).toMatchObject({ code: 0 });
+    await using visitor = new Visitor(cluster, 'paused', { everyMs: 80 });
+    for (const ms of [3000, 2500]) {
+      const next = release(ms);
+      await expect
+        .poll(() => visitor.visits.at(-1)?.body, { ...patiently, interval: 50 })
+        .toMatch(new RegExp(`^${ms} `));
+      await sleep(500);
+      {
+        await using _paused = await pauseHost(host);
+        await sleep(ms);
+      }
+      const { code, stdout } = await next;
+      console.log(stdout);
+      expect(code).toBe(0);
+    }
+    expect(visitor.failures.length).toBeGreaterThan(0);
+    await cluster.must('shoal stack rm paused');
+  });
+
+  test('a site whose new version opens no port is said to be down', options, async () => {
+    const release = (keys = {}) => {
+      const site = web(cluster, 'mute', { volumes: ['data:/data'], ...keys });
+      return deploy(cluster, 'mute', { services: { web: site }, volumes: { data: {} } });
+    };
+    expect(await release()).toMatchObject({ code: 0 });
+    const next = release({ command: ['sh', '-c', 'echo migrating; exec sleep 900'], init: true });
+    const notice = /mute.test is down during release 2.*port 8000.*"shoal stack rollback mute"/s;
+    await expect
+      .poll(async () => (await cluster.run('shoal status')).stdout, patiently)
+      .toMatch(notice);
+    console.log(await cluster.must('shoal stack rollback mute'));
+    expect(await visit(cluster, 'mute')).toMatchObject({ status: 200 });
+    const { stdout } = await next;
+    console.log(stdout);
+    expect(stdout).toMatch(notice);
+    expect(stdout).toContain('| migrating');
+    await cluster.must('shoal stack rm --volumes --yes mute');
   });
 }

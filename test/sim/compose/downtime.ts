@@ -1,3 +1,4 @@
+import { checkedProblems } from '../../walk/advice.ts';
 import type { Page, WalkCluster } from '../../walk/cluster.ts';
 import type { Command } from '../../walk/commands.ts';
 import { isExcused } from '../../walk/excuses.ts';
@@ -25,6 +26,8 @@ const boundsMs = {
   'a stop-first update': 30_000,
   /** From its first start: 90 s to judge it, and the rollback. */
   'a bad version': 150_000,
+  /** The release's timeout, and the rollback. The version may be migrating, or a machine may be at fault. */
+  'a bad version whose outage is said': 660_000,
 };
 
 /** A cause that the simulator knows, with the time from which its bound counts. */
@@ -48,6 +51,7 @@ const stopping =
 /** A replica leaves the load balancing up to this long before its stop. */
 const drainMs = 10_000;
 const releaseTimeoutMs = 600_000;
+const noticeMs = 30_000;
 const recoveryMs = 240_000;
 /** No bound is longer. */
 const memoryMs = 1_200_000;
@@ -61,6 +65,7 @@ export class Downtime {
   /** The stacks whose last visit has failed. */
   readonly #outages = new Map<string, { sinceMs: number; lastMs: number; cause?: Cause }>();
   readonly #reported = new WeakMap<object, string>();
+  readonly #said = new WeakSet<Command>();
 
   constructor(world: World, cluster: WalkCluster, user: User, replicas: Replicas) {
     this.#world = world;
@@ -77,6 +82,7 @@ export class Downtime {
     const seconds = Math.round((nowMs - outage.lastMs) / 1000);
     this.#outages.set(stack, Object.assign(outage, { lastMs: nowMs }));
     if (this.#isUsersOwn(visit)) return void this.#outages.delete(stack);
+    if (nowMs - outage.sinceMs > noticeMs) await this.#readNotice(stack);
     const covers = (one: Cause) => beganMs <= this.#endOf(one, stack);
     const spent = outage.cause;
     let cause = this.#causesOf(visit).find(covers);
@@ -96,6 +102,16 @@ export class Downtime {
     const answer = page === undefined ? 'no answer' : `${page.status} ${page.body.trim()}`;
     const detail = `${stack} has failed for ${Math.round((nowMs - outage.sinceMs) / 1000)} s, last on ${visit.node} with ${answer}`;
     this.#cluster.fail('C14', name, detail);
+  }
+
+  /** The deploy of a bad version must name the way back. Without its client, `status` must. */
+  async #readNotice(stack: string): Promise<void> {
+    const command = this.#user.commands.findLast((one) => one.stack === stack && one.defect);
+    if (command?.overMs !== Infinity || this.#said.has(command)) return;
+    const problems = command.outcome ? await checkedProblems(this.#cluster) : [];
+    const texts = [command.text, ...(problems ?? []).map(({ Remedy }) => Remedy)];
+    if (texts.join().includes(`go back now, run "shoal stack rollback ${stack}"`))
+      this.#said.add(command);
   }
 
   /** Even a known failure must end with its fault, or at the timeout of its release. */
@@ -141,8 +157,20 @@ export class Downtime {
       const harms = defect === 'errors' || /down until/.test(command.text);
       const what = defect === 'deaf' || defect === 'unhealthy' ? 'never ready' : defect;
       const fromMs = harms ? first?.startedMs : first && this.#aloneSinceMs(command);
-      return fromMs === undefined ? [] : { name: 'a bad version', fromMs, what };
+      if (fromMs === undefined) return [];
+      const mayWait = what === 'never ready' || this.#isDisturbedSince(fromMs);
+      const isSaid = mayWait && this.#said.has(command);
+      return {
+        name: isSaid ? 'a bad version whose outage is said' : 'a bad version',
+        fromMs,
+        what,
+      };
     });
+  }
+
+  #isDisturbedSince(fromMs: number): boolean {
+    const faults = this.#cluster.faultsSince(fromMs);
+    return this.#world.options.linkBreaks >= 0.02 || faults.some((one) => has(one, ...disabling));
   }
 
   /** The end of the faults that have left an unfinished release without its old replicas. */

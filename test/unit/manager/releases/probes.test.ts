@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 
 import { awaitedProbe } from '../../../../manager/releases/route-probes.ts';
+import { withReleaseOutages } from '../../../../manager/reports/problems/releases.ts';
 import { routeFindings } from '../../../../manager/reports/problems/routes.ts';
 import { newTaskReadiness, newTaskStatus, TaskState } from '../../../../proto/gen/objects.ts';
 import { putValue } from '../../../lib/manager/store-fixture.ts';
@@ -104,7 +105,7 @@ test("visitors do not end the migration of an image's volume", async () => {
   expect((await rig.status(2)).State).toBe('succeeded');
 });
 
-async function updatingWriter(order, status) {
+async function updatingWriter(order, status, next = order === 'stop-first' ? 'web:2' : 'web:hang') {
   const rig = Object.assign(new Rig(), { answer: 200 });
   const web = (image) => ({
     image,
@@ -114,7 +115,7 @@ async function updatingWriter(order, status) {
   const more = { volumes: { data: { name: 'shop_data' } } };
   await rig.release({ web: web('web:1') }, more);
   rig.visit(30);
-  await rig.start({ web: web(order === 'stop-first' ? 'web:2' : 'web:hang') }, more);
+  await rig.start({ web: web(next) }, more);
   rig.run(2000);
   return Object.assign(rig, { answer: status });
 }
@@ -142,6 +143,40 @@ test.each([
   rig.fixture.change({ ops: [putValue(id, { kind: 'taskStatus', value })] });
   rig.run(150_000);
   expect((await rig.status(2)).State).toBe(state);
+});
+
+test('a site that its release keeps down is named after 30 s, with the way back', async () => {
+  const rig = await updatingWriter('stop-first', 200, 'web:hang');
+  const said = async () => ({
+    outage: (await rig.status(2)).Services[0].Outage,
+    problems: withReleaseOutages({ view: rig.view, nowMs: rig.fixture.wallMs }, []),
+  });
+  rig.run(25_000);
+  expect(await said()).toEqual({ outage: undefined, problems: [] });
+  rig.run(5000);
+  const Cause = 'the site a.test is down during release 2 of stack shop';
+  const remedy = expect.stringContaining('to go back now, run "shoal stack rollback shop"');
+  expect(await said()).toMatchObject({
+    outage: { Cause, Remedy: remedy },
+    problems: [
+      { kind: 'service-down', cause: expect.stringContaining(`${Cause}: 0 of 1`), remedy },
+    ],
+  });
+});
+
+test('a site whose old task serves is named only if it has begun to fail requests', async () => {
+  const rig = new Rig();
+  await rig.release(site(200));
+  await rig.release({ ...site(200), web: { ...site(200).web, image: 'web:hang' } });
+  const causes = (...times) => {
+    const failingRoutes = times.map((forMs) => ({ serviceId: rig.named('web').id, forMs }));
+    const sources = { view: rig.view, nowMs: rig.fixture.wallMs, failingRoutes };
+    return withReleaseOutages(sources, []).map(({ cause }) => cause);
+  };
+  expect([causes(), causes(10_000), causes(600_000)].flat()).toEqual([]);
+  expect(causes(40_000)).toEqual([
+    expect.stringContaining('a.test fails requests during release 2'),
+  ]);
 });
 
 test('the plan says that no probe follows a removal', async () => {

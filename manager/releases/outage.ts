@@ -1,0 +1,107 @@
+// The outages that a running release has caused. It may wait out its whole timeout for a migration, so the user must learn of them.
+import { ReleaseState, TaskState, type Release } from '../../proto/gen/objects.ts';
+import { shortList } from '../../proto/http/doctor-report.ts';
+import { mayMigrate } from '../lifecycle/tie.ts';
+import { isWanted } from '../orchestrator/slot/slot.ts';
+import { isServing, isWorking, mustStayUp } from '../specs/serving.ts';
+import type { ServiceRow, TaskRow } from '../store/rows.ts';
+import type { StackRow } from '../store/tables/stacks.ts';
+import type { StoreView } from '../store/view.ts';
+import type { FailingRoute } from '../traffic/failing-routes.ts';
+import { progressOf, type PartProgress } from './progress.ts';
+import { activeRelease, partsOf, predecessorsOf, releaseTitle } from './stack.ts';
+
+/** An ordinary stop-first update is over sooner. */
+const noticeMs = 30_000;
+
+export interface OutageSources {
+  readonly view: StoreView;
+  /** Cluster time. */
+  readonly nowMs: number;
+  readonly failingRoutes?: readonly FailingRoute[] | undefined;
+}
+
+export interface Outage {
+  readonly progress: PartProgress;
+  readonly service: ServiceRow;
+  /** No task serves. Otherwise the tasks fail their requests. */
+  readonly isDown: boolean;
+  readonly sinceMs: number;
+  readonly cause: string;
+  readonly remedy: string;
+  /** The task whose log shows what it is doing. */
+  readonly taskId: string | undefined;
+}
+
+export function outagesOf(sources: OutageSources, stack: StackRow): readonly Outage[] {
+  const { view, nowMs, failingRoutes = [] } = sources;
+  const release = activeRelease(stack);
+  // A data rollback stops the stack on purpose, and reports its own progress.
+  if (release?.state !== ReleaseState.releaseRunning || release.data || !release.hasFallback)
+    return [];
+  const written = partsOf(view, release).filter(({ step }) => step !== undefined);
+  const changedAtMs = Math.min(...written.map(({ updatedAtMs }) => updatedAtMs));
+  if (nowMs < changedAtMs + noticeMs) return [];
+  const all = progressOf(view, release, nowMs);
+  const remedy = remedyOf(view, stack, all);
+  return all.flatMap((progress) => {
+    const { service, part } = progress;
+    const isNew = part.step && !part.before && predecessorsOf(written, part).length === 0;
+    if (service === undefined || service.job !== undefined || isNew) return [];
+    const tasks = view.tasksOfService(service.id);
+    const isDown = !tasks.some((task) => isServing(view, task));
+    const { forMs = -Infinity } = failingRoutes.find((one) => one.serviceId === service.id) ?? {};
+    const sinceMs = isDown ? downSinceMs(sources, progress, tasks) : nowMs - forMs;
+    // A route that failed before the first change has another cause.
+    if (sinceMs < release.startedAtMs || nowMs < sinceMs + noticeMs) return [];
+    const cause = causeOf(stack, release, service, isDown);
+    const taskId = tasks.findLast((task) => isWanted(task) && hasContainer(task))?.id;
+    return { progress, service, isDown, sinceMs, cause, remedy, taskId };
+  });
+}
+
+/** Infinity unless the release has replaced the tasks of a site, or of a service with data, which a site may need. */
+function downSinceMs(
+  { view, nowMs }: OutageSources,
+  { part, condition }: PartProgress,
+  tasks: readonly TaskRow[],
+): number {
+  const wanted = tasks.filter(isWanted);
+  const isMissed = wanted.some(
+    (task) => mustStayUp(task.revision.spec) || (hasContainer(task) && mayMigrate(view, task)),
+  );
+  if (!part.step || condition?.state !== 'starting' || condition.cause === 'node-down')
+    return Infinity;
+  if (!isMissed || wanted.some((task) => isWorking(view, task, nowMs))) return Infinity;
+  // A stop-first update takes the traffic from the old task when it creates the new one.
+  const replacedAtMs = Math.max(...wanted.map(({ createdAtMs }) => createdAtMs));
+  const ends = tasks
+    .filter(({ runningSinceMs }) => runningSinceMs > 0)
+    .map((task) => (isWanted(task) || task.error !== '' ? task.appliedAtMs : replacedAtMs));
+  return Math.max(part.updatedAtMs, ...ends);
+}
+
+function causeOf(stack: StackRow, release: Release, service: ServiceRow, isDown: boolean): string {
+  const { name, route } = service.current.spec;
+  const subject = route?.hosts.length ? `the site ${shortList(route.hosts)}` : name;
+  return `${subject} ${isDown ? 'is down' : 'fails requests'} during ${releaseTitle(stack.id, release)}`;
+}
+
+function remedyOf(view: StoreView, stack: StackRow, all: readonly PartProgress[]): string {
+  const back = `to go back now, run "shoal stack rollback ${stack.id}"`;
+  const writers = all.filter(
+    ({ part, service }) =>
+      part.step &&
+      service &&
+      view
+        .tasksOfService(service.id)
+        .some((task) => isWanted(task) && hasContainer(task) && mayMigrate(view, task)),
+  );
+  if (writers.length === 0) return back;
+  const names = shortList(writers.map(({ part }) => part.spec.name));
+  return `wait if "shoal stack logs ${stack.id}" shows that ${names} migrates data; ${back}, which leaves the data as it is`;
+}
+
+function hasContainer({ reportedState }: TaskRow): boolean {
+  return reportedState === TaskState.starting || reportedState === TaskState.running;
+}
