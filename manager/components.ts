@@ -70,6 +70,7 @@ import { Disturbances } from './orchestrator/verdict/disturbances.ts';
 import { probeCalls } from './releases/driver/probe-calls.ts';
 import { CheckpointKeeper } from './releases/driver/checkpoint-keeper.ts';
 import { ImagePinner } from './controlapi/images/pin-job.ts';
+import { SpareKeeper } from './controlapi/images/spare-job.ts';
 
 /** What the components need of the running manager. */
 interface Lifecycle {
@@ -485,6 +486,10 @@ export class Components {
         keepImagesArchived({ ...parts, channelTo: (id) => this.#calls.channelTo(id) }, signal),
       'image pins': (signal) =>
         new ImagePinner({ ...parts, channelTo: (id) => this.#calls.channelTo(id) }, term).run(
+          signal,
+        ),
+      'spare images': (signal) =>
+        new SpareKeeper({ ...parts, channelTo: (id) => this.#calls.channelTo(id) }, term).run(
           signal,
         ),
       previews: (signal) =>

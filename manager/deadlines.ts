@@ -64,6 +64,10 @@ export const deadlines = {
   imageSearchMs: 5000,
   /** A node or a registry says which digest an image has. The image then stays unpinned until the next attempt. */
   imagePinMs: 30_000,
+  /** A node says whether it has an image. Its last answer then stands. */
+  spareCheckMs: 10_000,
+  /** A node pulls a spare image. Other images then go first. */
+  sparePullMs: 1_800_000,
   /** A majority of the managers stores an uploaded file tree; its size adds time. The upload then fails. */
   treeCopiesMs: 45_000,
   /** A node reads an image that is to be pushed. The push then fails. */

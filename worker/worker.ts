@@ -77,6 +77,7 @@ import { HealthWatch } from './usage/health-watch.ts';
 import type { DiskProbe } from '../common/ports/disk-probe.ts';
 import { routeProbeCalls } from './agent/route-probes.ts';
 import { imageOriginCalls } from './executor/image-origins.ts';
+import { sparePullCalls } from './executor/pulled/spare-pulls.ts';
 
 /** The capabilities that every worker of this release has, regardless of its host. */
 const capabilities = [
@@ -183,14 +184,14 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   const hooks = { statusChanged, planned, addressError: () => addressError };
   const { guard, networks, ports } = newDataPlane(parts, journal, hooks, deadBackends, () => agent);
   await networks.probe(new AbortController().signal);
-  const servers = newServers(parts, journal, statusChanged, () => ({ agent, executor }));
-  const { pulledImages, imageCollector } = await newImageCare(parts, journal, servers, () => agent);
+  const servers = newServers(parts, journal, statusChanged, () => ({ agent, executor, ...care }));
+  const care: ImageCare = await newImageCare(parts, journal, servers, () => agent);
   const watches = newWatches(parts, journal, statusChanged, () => executor);
   const executor: DockerExecutor = new DockerExecutor({
     ...parts,
     ...newResolvers(parts, journal, networks),
     pushedImages: servers.pushed?.images,
-    pulledImages,
+    pulledImages: care.pulledImages,
     ...watches,
     trees: servers.volumes?.trees,
     networks,
@@ -206,7 +207,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     ingressPorts: ports,
     deadBackends,
     portWatch: newPortWatch(parts, journal, executor),
-    imageCollector,
+    imageCollector: care.imageCollector,
     ...watches,
     imageKeeper: servers.pushed?.keeper,
     volumes: servers.volumes,
@@ -226,7 +227,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     connect: parts.connect,
     replaceManager: parts.replaceManager,
     describe: (description) => {
-      const diskNearlyFull = imageCollector?.isNearlyFull === true;
+      const diskNearlyFull = care.imageCollector?.isNearlyFull === true;
       const paths = deadBackends.pathReport;
       const memoryPressure = watches.memoryWatch?.report;
       const described = parts.describe({ ...description, diskNearlyFull, paths, memoryPressure });
@@ -268,7 +269,7 @@ function newServers(
   parts: WorkerParts,
   journal: Journal,
   inventoryChanged: () => void,
-  later: () => { readonly agent: Agent; readonly executor: DockerExecutor },
+  later: () => ImageCare & { readonly agent: Agent; readonly executor: DockerExecutor },
 ): Servers {
   const { engineImages: engine, imageArchives: archives, random, clock, log } = parts;
   const executor = (): DockerExecutor => later().executor;
@@ -297,7 +298,13 @@ function newServers(
   ];
   const streams = new StreamServer({ handlers, clock, log });
   const origins = engine ? imageOriginCalls(parts.engine, engine) : [];
-  return { streams, pushed, volumes, fetches: [...imageFetchCalls(executor), ...origins] };
+  const spares = sparePullCalls(() => ({ ...parts, ...later(), labels: labels() }));
+  return {
+    streams,
+    pushed,
+    volumes,
+    fetches: [...imageFetchCalls(executor), ...origins, ...spares],
+  };
 }
 
 function newSessionServers(
@@ -446,12 +453,17 @@ function newLogServer(
   });
 }
 
+interface ImageCare {
+  readonly pulledImages?: PulledImages;
+  readonly imageCollector?: ImageCollector;
+}
+
 async function newImageCare(
   parts: WorkerParts,
   journal: Journal,
   { streams }: Servers,
   agent: () => Agent,
-): Promise<{ readonly pulledImages?: PulledImages; readonly imageCollector?: ImageCollector }> {
+): Promise<ImageCare> {
   const { imageStore: store } = parts;
   if (store === undefined) return {};
   const pulled = await PulledImages.open({ ...parts, store });

@@ -1,11 +1,16 @@
 // Recognises the sentences that come without a code or a field: from a node or daemon before 0.4.0, or stored below level 4. A caller
-// tries the code first. Only the last two functions, which word timeline entries, also read what a current cluster stores.
+// tries the code first. Only `isMissingImage` and the last two functions, which word timeline entries, also read what a current cluster stores.
 // A pattern describes a released text, so never change one.
 
 /** The code of a task's error that has one of swarm mode's texts. */
 export function swarmErrorCode(error: string): 'unhealthy' | 'exited' | undefined {
   if (error.endsWith('unhealthy container')) return 'unhealthy';
   return error.startsWith('task: non-zero exit') ? 'exited' : undefined;
+}
+
+/** True for swarm mode's error of a task whose image is missing. It has no code. */
+export function isMissingImage(error: string): boolean {
+  return error.startsWith('No such image: ');
 }
 
 /** True for the error of a task that is being stopped as unhealthy. */

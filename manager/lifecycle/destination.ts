@@ -60,6 +60,8 @@ export interface Room {
   readonly isHealthy: (node: NodeRow) => boolean;
   /** True when the services have room on the node together. */
   readonly fits: (services: readonly ServiceRow[], node: NodeRow) => boolean;
+  /** How many of the services fail over and have their image on the node. */
+  readonly images: (services: readonly ServiceRow[], node: NodeRow) => number;
 }
 
 /** The first that applies: a hold, the volumes' home, the preassigned node, the node that has rebooted, the sticky node, the group's node. */

@@ -11,6 +11,7 @@ import { noLoad, withTasks, type NodeLoad } from './node-index.ts';
 import { demandOf } from './place-group.ts';
 import type { Room } from '../lifecycle/destination.ts';
 import { healthOf } from '../lifecycle/node-health.ts';
+import { imagesForFailover } from '../lifecycle/image-holders.ts';
 
 const idle = { occupants: 0, serviceTasks: 0, totalTasks: 0, failures: 0, failedAtMs: 0 };
 /** Replicas of one service that are tried. */
@@ -48,6 +49,7 @@ export function roomFacts(view: StoreView): Room {
   return {
     fits: (services, node) => whyNotTogether(view, services, node) === undefined,
     isHealthy: (node) => healthOf(node) === 'healthy',
+    images: (services, node) => imagesForFailover(view, services, node),
   };
 }
 

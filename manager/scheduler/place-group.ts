@@ -11,8 +11,10 @@ import { neededAddresses } from './filters/port-addresses.ts';
 import { hostPortsOf } from './host-port.ts';
 import type { NodeLoad } from './node-index.ts';
 import { arrange } from './spread.ts';
-import { reluctances, type NodeScore } from './node-score.ts';
+import { reluctanceOf, reluctances, type NodeScore } from './node-score.ts';
 import type { UnplacedGroup } from './unplaced-tasks.ts';
+import { failoverOf, imageHolders } from '../lifecycle/image-holders.ts';
+import { healthOf } from '../lifecycle/node-health.ts';
 
 /** The assignment of a task to a node. */
 export interface Placed {
@@ -28,7 +30,7 @@ export interface GroupPlacement {
   /** The tasks that got a node; always a prefix of the group. */
   readonly placed: readonly Placed[];
   /**
-   * Why the remaining tasks fit on no node. Empty if all were placed or the budget ran out first.
+   * Why the remaining tasks fit on no node. Empty if all were placed, or the rest needs another decision.
    */
   readonly explanation: string;
 }
@@ -53,6 +55,8 @@ export function placeGroup(
 ): GroupPlacement {
   const [first] = tasks.rows();
   if (first === undefined) return { placed: [], explanation: '' };
+  const atHolder = placeAtHolder(nodes, first);
+  if (atHolder !== undefined) return atHolder;
   const demand = demandOf(nodes.view, first.serviceId, first.revision.spec);
   const pipeline = new FilterPipeline(demand);
   const preferences = demand.spec.placement?.spreadPreferences ?? [];
@@ -70,6 +74,27 @@ export function placeGroup(
     if (!budget.spend(1)) break;
   }
   return { placed, explanation: '' };
+}
+
+/**
+ * Places a task that should not depend on a registry on a node that has its image. Until a pull has failed, that applies only to a
+ * service's last replica and to nodes that are not avoided, so that replicas spread as usual.
+ */
+function placeAtHolder(nodes: Nodes, task: TaskRow): GroupPlacement | undefined {
+  const failover = failoverOf(nodes.view, task);
+  if (failover === undefined) return undefined;
+  const scores = [...nodes.inOrder(task.revision.version)].filter(
+    (score) => reluctanceOf(score) <= (failover === 'pullFailed' ? 2 : 0),
+  );
+  const hasReplica = ({ row, serviceTasks }: NodeScore): boolean =>
+    serviceTasks > 0 && healthOf(row) === 'healthy';
+  if (failover === 'nodeLost' && scores.some(hasReplica)) return undefined;
+  const holders = imageHolders(nodes.view, task);
+  return scores
+    .values()
+    .filter(({ row }) => holders.has(row.id))
+    .map(({ row }) => confirm(nodes, task, row.id))
+    .find(({ placed }) => placed.length > 0);
 }
 
 /** Confirms a task on one node, by default its preassigned one, or explains why the node cannot run it. */

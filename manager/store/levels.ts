@@ -47,7 +47,7 @@ const levels: readonly Level[] = [
   {
     level: 6,
     release: '0.6.0',
-    story: 'An image that is pinned after its tasks have started.',
+    story: 'An image that is pinned after its tasks have started; spare copies of pulled images.',
   },
 ];
 
@@ -216,6 +216,8 @@ export const featureLevel = {
   latePins: 6,
   /** A pruned service keeps its route while its successor starts. */
   routeHandovers: 6,
+  /** A second node holds the pulled image of a service that could fail over. */
+  spareImages: 6,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

@@ -22,6 +22,7 @@ import { tasks } from './tables/tasks.ts';
 import { variableSets } from './tables/variable-sets.ts';
 import { volumes } from './tables/volumes.ts';
 import { imagePins } from './tables/image-pins.ts';
+import { pulledImages } from './tables/pulled-images.ts';
 
 type TableName = Exclude<keyof typeof Table, 'tableUnspecified'>;
 
@@ -48,6 +49,7 @@ interface Registry {
   readonly slots: typeof slots;
   readonly acceptedRisks: typeof acceptedRisks;
   readonly imagePins: typeof imagePins;
+  readonly pulledImages: typeof pulledImages;
   readonly services: typeof services;
   readonly tasks: typeof tasks;
 }
@@ -75,6 +77,7 @@ const registry: Registry = {
   slots,
   acceptedRisks,
   imagePins,
+  pulledImages,
   services,
   tasks,
 };

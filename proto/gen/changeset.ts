@@ -27,6 +27,8 @@ import {
   type NodeTunnel,
   type Notifier,
   type NotifierState,
+  type PulledImage,
+  type PulledImageStatus,
   type PushedImage,
   type PushedImageSpec,
   readAcceptedRisk,
@@ -55,6 +57,8 @@ import {
   readNodeTunnel,
   readNotifier,
   readNotifierState,
+  readPulledImage,
+  readPulledImageStatus,
   readPushedImage,
   readPushedImageSpec,
   readRegistryLogin,
@@ -144,6 +148,8 @@ import {
   writeNodeTunnel,
   writeNotifier,
   writeNotifierState,
+  writePulledImage,
+  writePulledImageStatus,
   writePushedImage,
   writePushedImageSpec,
   writeRegistryLogin,
@@ -895,7 +901,8 @@ export type CreateObject =
   | { readonly kind: 'slot'; readonly value: StoredSlot }
   | { readonly kind: 'acceptedRisk'; readonly value: AcceptedRisk }
   | { readonly kind: 'variableSet'; readonly value: VariableSet }
-  | { readonly kind: 'imagePin'; readonly value: ImagePin };
+  | { readonly kind: 'imagePin'; readonly value: ImagePin }
+  | { readonly kind: 'pulledImage'; readonly value: PulledImage };
 
 export interface Create {
   readonly object: CreateObject | undefined;
@@ -1063,13 +1070,19 @@ export function writeCreate(writer: Writer, value: Create): void {
       writer.finish(mark);
       break;
     }
+    case 'pulledImage': {
+      const mark = writer.begin(7682);
+      writePulledImage(writer, value.object.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 16, 17, 18, 19, 20, 21, 22, 110, 120, 200, 570, 900];
+const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 16, 17, 18, 19, 20, 21, 22, 110, 120, 200, 570, 900, 960];
 
 export function readCreate(reader: Reader): Create {
   const value: Draft<Create> = {
@@ -1217,6 +1230,12 @@ export function readCreate(reader: Reader): Create {
         reader.leave(outerEnd);
         break;
       }
+      case 7682: {
+        const outerEnd = reader.enter('pulledImage');
+        value.object = { kind: 'pulledImage', value: readPulledImage(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, createFields, unknown);
     }
@@ -1329,7 +1348,8 @@ export type PutValue =
   | { readonly kind: 'nodeMachines'; readonly value: NodeMachines }
   | { readonly kind: 'variableSetSpec'; readonly value: VariableSetSpec }
   | { readonly kind: 'releaseVariables'; readonly value: VariableRecord }
-  | { readonly kind: 'imagePinSpec'; readonly value: ImagePinSpec };
+  | { readonly kind: 'imagePinSpec'; readonly value: ImagePinSpec }
+  | { readonly kind: 'pulledImageStatus'; readonly value: PulledImageStatus };
 
 /** Replaces one facet whole; a put without a value deletes the facet. */
 export interface Put {
@@ -1639,13 +1659,19 @@ export function writePut(writer: Writer, value: Put): void {
       writer.finish(mark);
       break;
     }
+    case 'pulledImageStatus': {
+      const mark = writer.begin(7682);
+      writePulledImageStatus(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46, 47, 48, 55, 56, 57, 70, 71, 72, 73, 80, 95, 110, 120, 200, 210, 550, 570, 571, 900];
+const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46, 47, 48, 55, 56, 57, 70, 71, 72, 73, 80, 95, 110, 120, 200, 210, 550, 570, 571, 900, 960];
 
 export function readPut(reader: Reader): Put {
   const value: Draft<Put> = {
@@ -1934,6 +1960,12 @@ export function readPut(reader: Reader): Put {
       case 7202: {
         const outerEnd = reader.enter('imagePinSpec');
         value.value = { kind: 'imagePinSpec', value: readImagePinSpec(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 7682: {
+        const outerEnd = reader.enter('pulledImageStatus');
+        value.value = { kind: 'pulledImageStatus', value: readPulledImageStatus(reader) };
         reader.leave(outerEnd);
         break;
       }

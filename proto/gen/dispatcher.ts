@@ -1082,6 +1082,8 @@ export interface Assignment {
   readonly operatorShares: boolean;
   /** The task belongs to a stack, and an operator may run its spec. */
   readonly isOpenToOperators: boolean;
+  /** The node runs its copy of the image, if it has one, without pulling the tag again. */
+  readonly keepsImage: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1118,6 +1120,7 @@ export function newAssignment(fields: Partial<Assignment> = {}): Assignment {
     closesStdin: fields.closesStdin ?? false,
     operatorShares: fields.operatorShares ?? false,
     isOpenToOperators: fields.isOpenToOperators ?? false,
+    keepsImage: fields.keepsImage ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1208,10 +1211,11 @@ export function writeAssignment(writer: Writer, value: Assignment): void {
   if (value.closesStdin) writer.bool(4000, value.closesStdin);
   if (value.operatorShares) writer.bool(4240, value.operatorShares);
   if (value.isOpenToOperators) writer.bool(4248, value.isOpenToOperators);
+  if (value.keepsImage) writer.bool(7680, value.keepsImage);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 23, 30, 48, 100, 101, 110, 120, 340, 490, 500, 530, 531];
+const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 23, 30, 48, 100, 101, 110, 120, 340, 490, 500, 530, 531, 960];
 
 export function readAssignment(reader: Reader): Assignment {
   const value: Draft<Assignment> = {
@@ -1244,6 +1248,7 @@ export function readAssignment(reader: Reader): Assignment {
     closesStdin: false,
     operatorShares: false,
     isOpenToOperators: false,
+    keepsImage: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1368,6 +1373,9 @@ export function readAssignment(reader: Reader): Assignment {
         break;
       case 4248:
         value.isOpenToOperators = reader.bool('isOpenToOperators');
+        break;
+      case 7680:
+        value.keepsImage = reader.bool('keepsImage');
         break;
       default:
         unknown = reader.skip(tag, assignmentFields, unknown);

@@ -6,6 +6,75 @@ import {
 } from './specs.ts';
 import { type Draft, noItems, Reader, Writer } from './wire.ts';
 
+export interface SparePull {
+  /** The node has asked the registry. */
+  readonly hasBegun: boolean;
+  /** The pull has given way to that of a task or a deploy. */
+  readonly hasYielded: boolean;
+  /** If not 0, the pull did not fit on a disk that may be this full. */
+  readonly diskPercentMax: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A SparePull of `fields`, with defaults for the rest. */
+export function newSparePull(fields: Partial<SparePull> = {}): SparePull {
+  const value: SparePull = {
+    hasBegun: fields.hasBegun ?? false,
+    hasYielded: fields.hasYielded ?? false,
+    diskPercentMax: fields.diskPercentMax ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeSparePull(value: SparePull): Uint8Array {
+  const writer = new Writer();
+  writeSparePull(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeSparePull(bytes: Uint8Array): SparePull {
+  return readSparePull(new Reader(bytes, 'SparePull'));
+}
+
+export function writeSparePull(writer: Writer, value: SparePull): void {
+  if (value.hasBegun) writer.bool(8, value.hasBegun);
+  if (value.hasYielded) writer.bool(16, value.hasYielded);
+  if (value.diskPercentMax !== 0) writer.uint32(24, value.diskPercentMax, 'SparePull.diskPercentMax');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const sparePullFields: readonly number[] = [1, 2, 3];
+
+export function readSparePull(reader: Reader): SparePull {
+  const value: Draft<SparePull> = {
+    hasBegun: false,
+    hasYielded: false,
+    diskPercentMax: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.hasBegun = reader.bool('hasBegun');
+        break;
+      case 16:
+        value.hasYielded = reader.bool('hasYielded');
+        break;
+      case 24:
+        value.diskPercentMax = reader.uint32('diskPercentMax');
+        break;
+      default:
+        unknown = reader.skip(tag, sparePullFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
 export interface ReadOriginRequest {
   readonly image: string;
   /** If set, the copy is the one that this container runs, wherever the tag points now. */

@@ -61,6 +61,7 @@ export const Table = {
   slots: 120,
   acceptedRisks: 200,
   imagePins: 900,
+  pulledImages: 960,
 } as const;
 export type Table = (typeof Table)[keyof typeof Table];
 
@@ -115,6 +116,8 @@ export function tableName(table: number): string {
       return 'acceptedRisks';
     case 900:
       return 'imagePins';
+    case 960:
+      return 'pulledImages';
     default:
       return String(table);
   }
@@ -14317,6 +14320,142 @@ export function readCommandStep(reader: Reader): CommandStep {
         break;
       default:
         unknown = reader.skip(tag, commandStepFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** An image from a registry that a failover may need. */
+export interface PulledImage {
+  /** The reference that nodes get. */
+  readonly id: string;
+  readonly createdAtMs: number;
+  readonly status: PulledImageStatus | undefined;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A PulledImage of `fields`, with defaults for the rest. */
+export function newPulledImage(fields: Partial<PulledImage> = {}): PulledImage {
+  const value: PulledImage = {
+    id: fields.id ?? '',
+    createdAtMs: fields.createdAtMs ?? 0,
+    status: fields.status,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodePulledImage(value: PulledImage): Uint8Array {
+  const writer = new Writer();
+  writePulledImage(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodePulledImage(bytes: Uint8Array): PulledImage {
+  return readPulledImage(new Reader(bytes, 'PulledImage'));
+}
+
+export function writePulledImage(writer: Writer, value: PulledImage): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.createdAtMs !== 0) writer.uint64(16, value.createdAtMs, 'PulledImage.createdAtMs');
+  if (value.status !== undefined) {
+    const mark = writer.begin(26);
+    writePulledImageStatus(writer, value.status);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const pulledImageFields: readonly number[] = [1, 2, 3];
+
+export function readPulledImage(reader: Reader): PulledImage {
+  const value: Draft<PulledImage> = {
+    id: '',
+    createdAtMs: 0,
+    status: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 16:
+        value.createdAtMs = reader.uint64('createdAtMs');
+        break;
+      case 26: {
+        const outerEnd = reader.enter('status');
+        value.status = readPulledImageStatus(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, pulledImageFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface PulledImageStatus {
+  /** The nodes that are known to have the running image, in ascending order. Others may have it too. */
+  readonly holders: readonly string[];
+  /** Why a spare copy is missing. Empty while it is on its way. */
+  readonly obstacle: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A PulledImageStatus of `fields`, with defaults for the rest. */
+export function newPulledImageStatus(fields: Partial<PulledImageStatus> = {}): PulledImageStatus {
+  const value: PulledImageStatus = {
+    holders: fields.holders ?? noItems,
+    obstacle: fields.obstacle ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodePulledImageStatus(value: PulledImageStatus): Uint8Array {
+  const writer = new Writer();
+  writePulledImageStatus(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodePulledImageStatus(bytes: Uint8Array): PulledImageStatus {
+  return readPulledImageStatus(new Reader(bytes, 'PulledImageStatus'));
+}
+
+export function writePulledImageStatus(writer: Writer, value: PulledImageStatus): void {
+  for (const item of value.holders) writer.string(10, item);
+  if (value.obstacle !== '') writer.string(18, value.obstacle);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const pulledImageStatusFields: readonly number[] = [1, 2];
+
+export function readPulledImageStatus(reader: Reader): PulledImageStatus {
+  const value: Draft<PulledImageStatus> = {
+    holders: noItems,
+    obstacle: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.holders = reader.added('holders', value.holders, reader.string('holders'));
+        break;
+      case 18:
+        value.obstacle = reader.string('obstacle');
+        break;
+      default:
+        unknown = reader.skip(tag, pulledImageStatusFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -69,6 +69,10 @@ export const riskKinds = {
     when: "A deploy could not look an image's tag up, and the cluster cannot [pin it](images.md#digests) yet. A new task may run a newer image.",
     until: 'the service is removed',
   },
+  'image-no-spare': {
+    when: 'A service runs on one node and could fail over, but no node that could take it has its image. The [spare copy](images.md#spare-copies) cannot be pulled, or is ten minutes late.',
+    until: 'the service is removed',
+  },
   'tied-replicas': {
     when: 'Several replicas must run on one node only because of a writable copy that holds nothing but shipped files.',
     until: 'the service is removed',

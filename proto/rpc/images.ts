@@ -28,6 +28,7 @@ import {
   decodeRegistryImage,
   decodeReportImageRequest,
   decodeReportImageResponse,
+  decodeSparePull,
   type DescribeImageRequest,
   type DescribeImageResponse,
   type DropImageRequest,
@@ -53,6 +54,7 @@ import {
   encodeRegistryImage,
   encodeReportImageRequest,
   encodeReportImageResponse,
+  encodeSparePull,
   type FetchImageRequest,
   type FetchImageResponse,
   type FetchProgress,
@@ -70,6 +72,7 @@ import {
   type RegistryImage,
   type ReportImageRequest,
   type ReportImageResponse,
+  type SparePull,
 } from '../gen/images.ts';
 
 /** The methods of ImageDirectory: names, roles and codecs. */
@@ -476,6 +479,58 @@ export function imageOriginsHandlers(
       method: imageOriginsMethods.lookUpImage,
       handle: (request, call) =>
         server.lookUpImage(request as FetchImageRequest, call),
+    },
+  ];
+}
+
+/** The methods of SpareImages: names, roles and codecs. */
+export const spareImagesMethods: {
+  readonly pullSpare: RpcMethod<FetchImageRequest, SparePull>;
+} = {
+  pullSpare: {
+    name: 'SpareImages/pullSpare',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeFetchImageRequest,
+    decodeRequest: decodeFetchImageRequest,
+    encodeResponse: encodeSparePull,
+    decodeResponse: decodeSparePull,
+  },
+};
+
+/** Served by every node since 0.6.0, through `NodeCalls`. */
+export interface SpareImagesServer {
+  /** Pulls an image that no task of the node needs yet. Fails with `notFound` and the cause. */
+  pullSpare(request: FetchImageRequest, call: ServerCall): Promise<SparePull>;
+}
+
+/** Served by every node since 0.6.0, through `NodeCalls`. */
+export interface SpareImagesClient {
+  /** Pulls an image that no task of the node needs yet. Fails with `notFound` and the cause. */
+  pullSpare(
+    request: FetchImageRequest,
+    options: CallOptions,
+  ): Promise<SparePull>;
+}
+
+/** Calls SpareImages over `channel`. */
+export function spareImagesClient(channel: RpcChannel): SpareImagesClient {
+  return {
+    pullSpare: (request, options) =>
+      channel.unary(spareImagesMethods.pullSpare, request, options),
+  };
+}
+
+/** Returns the RPC handlers that serve SpareImages with `server`. */
+export function spareImagesHandlers(
+  server: SpareImagesServer,
+): readonly RpcHandler[] {
+  return [
+    {
+      kind: 'unary',
+      method: spareImagesMethods.pullSpare,
+      handle: (request, call) =>
+        server.pullSpare(request as FetchImageRequest, call),
     },
   ];
 }

@@ -11,6 +11,7 @@ import { electionSteps } from './slow/election-steps.ts';
 import { lifeCycleSteps } from './slow/life-cycle.ts';
 import { starvedSteps } from './slow/starved-steps.ts';
 import { patienceSteps } from './slow/patience-steps.ts';
+import { spareSteps } from './slow/spare-steps.ts';
 
 describe('three managers and a worker', { timeout: 600_000 }, () => {
   const cluster = slowCluster();
@@ -26,6 +27,9 @@ describe('three managers and a worker', { timeout: 600_000 }, () => {
   hungSteps(cluster);
   electionSteps(cluster);
   lifeCycleSteps(cluster);
+  describe('spare images', () => {
+    spareSteps(cluster);
+  });
   patienceSteps(cluster);
 });
 

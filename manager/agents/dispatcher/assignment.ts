@@ -21,6 +21,7 @@ import { readinessChecksOf } from './readiness.ts';
 import { withPreviewLabel } from './preview-label.ts';
 import { volumesToSeed, assignedVolumes } from '../../volumes/rules/assigned.ts';
 import { withPin } from '../../specs/image-pin.ts';
+import { keepsImage } from '../../lifecycle/image-holders.ts';
 
 /**
  * Builds a task's assignment: only what the agent needs to run it, including registry credentials.
@@ -53,6 +54,7 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
     rotatesLogs: rotation === 'all' || (isDeployed(view, spec) && rotation !== 'none'),
     waitsForHealth: hasBehaviour(spec, ComposeLabel.healthStartup),
     closesStdin: spec.oneOff?.isAttached === true,
+    keepsImage: keepsImage(view, task),
     checksEarly: spec.scaling?.min === 0,
     readiness: readinessChecksOf(view, task),
     requestDrain: requestDrainOf(view, task),

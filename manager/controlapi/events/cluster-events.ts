@@ -104,6 +104,7 @@ function describe(
     case Table.slots:
     case Table.acceptedRisks:
     case Table.imagePins:
+    case Table.pulledImages:
       return undefined;
   }
 }

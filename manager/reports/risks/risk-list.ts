@@ -22,6 +22,7 @@ import { tiedReplicaRisks } from './tied-replicas.ts';
 import { expiringVolumes } from '../../volumes/rules/previews.ts';
 import { crowdedReplicaRisks } from './crowded-replicas.ts';
 import { unpinnedImageRisks } from './unpinned-images.ts';
+import { spareImageRisks } from './spare-images.ts';
 
 const checks: readonly ((sources: RiskSources) => readonly RiskFinding[])[] = [
   clearTrafficRisks,
@@ -39,6 +40,7 @@ const checks: readonly ((sources: RiskSources) => readonly RiskFinding[])[] = [
   sharedNameRisks,
   oneNodeRisks,
   unpinnedImageRisks,
+  spareImageRisks,
   tiedReplicaRisks,
   crowdedReplicaRisks,
   pauseRisks,

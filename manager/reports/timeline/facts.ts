@@ -42,6 +42,7 @@ const noise: ReadonlySet<string> = new Set([
   'rebalance progress',
   'release staging',
   'image pin upkeep',
+  'spare image upkeep',
   'replacement is running',
   'replacement starts',
   'service allocated',

@@ -17,6 +17,7 @@ import { companionsOf, usersOf } from '../rules/group-volumes.ts';
 import { groupsAmong, placedTasks } from '../rules/groups.ts';
 import { whyNotTogether } from '../../scheduler/fit-together.ts';
 import { healthOf, isStalled } from '../../lifecycle/node-health.ts';
+import { imagesForFailover } from '../../lifecycle/image-holders.ts';
 
 /** How many nodes a refusal names. */
 const nodesShownMax = 3;
@@ -74,7 +75,10 @@ export function pickDestination(
   const fitting = judged.filter(({ why }) => why === undefined).map(({ node }) => node);
   const lacksBase = (node: NodeRow): number =>
     Number(volumes.every(({ id }) => copyOn(node, id)?.record === undefined));
-  const members = groupsAmong(view, usersOf(view, volumes)).flat();
+  const users = usersOf(view, volumes);
+  const members = groupsAmong(view, users).flat();
+  const lacksImages = (node: NodeRow): number =>
+    -imagesForFailover(view, [...users, ...members], node);
   const fellows = members.flatMap((service) => placedTasks(view, service));
   const lacksGroup = ({ id }: NodeRow): number =>
     -fellows.filter(({ nodeId }) => nodeId === id).length;
@@ -84,6 +88,7 @@ export function pickDestination(
       failedNodeIds.lastIndexOf(left.id) - failedNodeIds.lastIndexOf(right.id) ||
       Number(healthOf(left) === 'impaired') - Number(healthOf(right) === 'impaired') ||
       lacksGroup(left) - lacksGroup(right) ||
+      lacksImages(left) - lacksImages(right) ||
       lacksBase(left) - lacksBase(right) ||
       loadOf(view, left) - loadOf(view, right),
   );

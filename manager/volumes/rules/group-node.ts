@@ -15,6 +15,8 @@ export interface GroupFacts {
   /** True when the services have room on the node together. */
   readonly fits?: (services: readonly ServiceRow[], node: NodeRow) => boolean;
   readonly isHealthy?: (node: NodeRow) => boolean;
+  /** How many of the services fail over and have their image on the node. */
+  readonly images?: (services: readonly ServiceRow[], node: NodeRow) => number;
   /** False for a node that lacks data of the service which has no home yet. */
   readonly allows?: (service: ServiceRow, node: NodeRow) => boolean;
   /** Scores that decide between nodes which are otherwise equal; the highest wins. */
@@ -158,6 +160,7 @@ function bestNode(
     ...(facts.preferences ?? []),
     isHealthy,
     ({ id }) => !(unreached ??= unreachedBy(view, members)).has(id),
+    (node) => facts.images?.(allowedOn(node), node) ?? 0,
     (node) => plannedFor(node).length,
     ({ id }) => -view.tasksOfNode(id).filter(isLive).length,
   ];

@@ -10,6 +10,7 @@ const keyedByName: ReadonlySet<Table> = new Set([
   Table.volumes,
   Table.slots,
   Table.imagePins,
+  Table.pulledImages,
 ]);
 
 /**

@@ -50,6 +50,8 @@ const stopping =
   /^(?:compose (?:re)?start|node drain|volume (?:move|restore|backup|adopt|recover)|stack rollback \S+ --data)/;
 /** A replica leaves the load balancing up to this long before its stop. */
 const drainMs = 10_000;
+/** A second node has a stack's images this long after a command. */
+const sparePullMs = 25_000;
 const releaseTimeoutMs = 600_000;
 const noticeMs = 30_000;
 const recoveryMs = 240_000;
@@ -66,6 +68,8 @@ export class Downtime {
   readonly #outages = new Map<string, { sinceMs: number; lastMs: number; cause?: Cause }>();
   readonly #reported = new WeakMap<object, string>();
   readonly #said = new WeakSet<Command>();
+  /** The stacks that a fault has hit before they had a spare image. */
+  readonly #withoutCopy = new WeakMap<StruckFault, readonly string[]>();
 
   constructor(world: World, cluster: WalkCluster, user: User, replicas: Replicas) {
     this.#world = world;
@@ -213,7 +217,7 @@ export class Downtime {
       causes.push({ name: 'a pause', fromMs: replicas.pausedMs(stack), what });
     if (isHit && has(fault, ...disabling))
       causes.push(
-        replicas.isTied(stack, role) || !this.#hasSpareNode(fault)
+        replicas.isTied(stack, role) || !this.#hasSpareNode(fault, stack)
           ? { name: 'a fault at the data, or without a spare node', fromMs: endedMs, what }
           : { name: 'a fault at a replica that another node can run', fromMs: beganMs, what },
       );
@@ -224,11 +228,34 @@ export class Downtime {
     return causes;
   }
 
-  #hasSpareNode(fault: StruckFault): boolean {
+  #hasSpareNode(fault: StruckFault, stack: string): boolean {
     const faults = this.#cluster.faultsSince(fault.beganMs).filter((one) => has(one, ...disabling));
-    return this.#cluster.nodeNames.some(
+    const spares = this.#cluster.nodeNames.filter(
       (node) => node !== this.#user.drained && !faults.some((one) => isOn(one, [node])),
     );
+    return spares.length > 0 && !this.#hadNoTimeToPull(fault, stack, spares);
+  }
+
+  /** True if the spare nodes lack the site's image, and a command or another fault came too close to the registry's fault for a copy. */
+  #hadNoTimeToPull(fault: StruckFault, stack: string, spares: readonly string[]): boolean {
+    const outage = this.#cluster.faultsSince(fault.beganMs).find((one) => has(one, 'registry'));
+    if (outage === undefined) return false;
+    if (this.#withoutCopy.get(fault)?.includes(stack)) return true;
+    const image = this.#replicas.runsOf(stack, 'web').at(-1)?.process.container.body.Image ?? '';
+    if (
+      this.#world.nodes.some(({ name, engine }) => spares.includes(name) && engine.imageId(image))
+    )
+      return false;
+    const sinceMs = Math.min(outage.beganMs, fault.beganMs);
+    const wasBusy =
+      this.#user.commands.some(
+        ({ beganMs, overMs }) => beganMs <= fault.beganMs && overMs > sinceMs - sparePullMs,
+      ) ||
+      this.#cluster
+        .faultsSince(sinceMs - recoveryMs)
+        .some((one) => one !== fault && one !== outage);
+    if (wasBusy) this.#withoutCopy.set(fault, [...(this.#withoutCopy.get(fault) ?? []), stack]);
+    return wasBusy;
   }
 
   /** Two of three managers elect a leader without the third. */

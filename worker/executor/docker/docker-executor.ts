@@ -98,6 +98,7 @@ export class DockerExecutor implements Executor {
    * Wall-clock time at which the engine last recovered from being unavailable; 0 if it never has.
    */
   #engineBackAtMs = 0;
+  #pulls = 0;
 
   constructor(parts: DockerExecutorParts) {
     this.#parts = parts;
@@ -190,7 +191,17 @@ export class DockerExecutor implements Executor {
     progress: (message: string) => void,
     signal: AbortSignal,
   ): Promise<void> {
-    await this.#ensureImage(assignment, true, progress, signal);
+    this.#pulls += 1;
+    try {
+      await this.#ensureImage(assignment, !assignment.keepsImage, progress, signal);
+    } finally {
+      this.#pulls -= 1;
+    }
+  }
+
+  /** True while a task, a deploy or a move waits for an image. */
+  get isPulling(): boolean {
+    return this.#pulls > 0;
   }
 
   async imagePaths(assignment: Assignment, signal: AbortSignal): Promise<ImagePaths> {
