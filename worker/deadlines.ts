@@ -17,6 +17,12 @@ export const deadlines = {
    * unconfirmed.
    */
   restartConfirmationMs: 10_000,
+  /** An engine that restarts answers again. The tasks without data whose processes have ended then get stand-ins. */
+  engineRestartMs: 3000,
+  /** Such a task works again after the engine's return. Its stand-in then replaces it. */
+  engineReturnMs: 300_000,
+  /** The engine starts a container again, counted from its first refusal. The next refusal then replaces the container. */
+  startRefusedMs: 5000,
   /** The host stops thrashing. A task is then killed, and another one after the same time. */
   thrashingMs: 10_000,
   /** A registry starts the pull of a tag that the node already has. The task then uses the node's image. */

@@ -78,6 +78,8 @@ import type { DiskProbe } from '../common/ports/disk-probe.ts';
 import { routeProbeCalls } from './agent/route-probes.ts';
 import { imageOriginCalls } from './executor/image-origins.ts';
 import { sparePullCalls } from './executor/pulled/spare-pulls.ts';
+import { ProcessWatch } from './agent/process-watch.ts';
+import type { ContainerProbe } from '../proto/ports/container-probe.ts';
 
 /** The capabilities that every worker of this release has, regardless of its host. */
 const capabilities = [
@@ -118,6 +120,8 @@ export interface WorkerParts extends VolumePorts {
   readonly imageStore?: ImageStore | undefined;
   /** Absent only where no history is kept, as in the simulator. */
   readonly gauges?: HostGauges | undefined;
+  /** Without it, tasks wait for an engine that is down, or that refuses their containers. */
+  readonly containerProbe?: ContainerProbe | undefined;
   readonly memory?: HostMemory | undefined;
   /** Absent only where no container listens, as in the simulator. */
   readonly taskSockets?: TaskSockets | undefined;
@@ -412,10 +416,16 @@ function newWatches(
   journal: Journal,
   changed: () => void,
   executor: () => DockerExecutor,
-): { readonly health: HealthWatch; readonly memoryWatch: MemoryWatch | undefined } {
+): {
+  readonly health: HealthWatch;
+  readonly memoryWatch: MemoryWatch | undefined;
+  readonly processes: ProcessWatch | undefined;
+} {
+  const { containerProbe: probe, clock } = parts;
   const directories = (): string[] => [parts.directory, executor().rootDirectory].filter(Boolean);
   return {
     health: new HealthWatch({ ...parts, directories, changed }),
+    processes: probe && new ProcessWatch({ probe, journal, clock, changed }),
     memoryWatch: newMemoryWatch(parts, journal, changed, executor),
   };
 }

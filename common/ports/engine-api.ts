@@ -52,6 +52,8 @@ export interface EngineApi {
   finishExec(execId: string, signal: AbortSignal): Promise<ExecResult>;
   /** Sends `signalName` (`SIGKILL`, ...); `conflict` when the container does not run. */
   killContainer(container: string, signalName: string, signal: AbortSignal): Promise<void>;
+  /** Fails with `conflict` if the name is taken. */
+  renameContainer(container: string, name: string, signal: AbortSignal): Promise<void>;
   /** Resolves when the container is gone, also if another caller's removal was already in progress. */
   removeContainer(
     container: string,

@@ -13,3 +13,12 @@ export const taskLabels = {
 
 /** With the node's id, the name of the short-lived container from which a node reads its engine's log settings. */
 export const logProbePrefix = 'shoal-log-settings-';
+
+/** The name under which a replaced container is kept for its files. Labels cannot change, so only this name sets it apart from its task. */
+export function keptName(taskName: string, containerId: string): string {
+  return `${taskName}.kept-${containerId.slice(0, 12)}`;
+}
+
+export function isKeptName(name: string): boolean {
+  return /\.kept-[\da-f]{12}$/.test(name);
+}

@@ -2,7 +2,7 @@
 import type { Read } from '../../proto/gen/changeset.ts';
 import { Facet, Table, TaskState } from '../../proto/gen/objects.ts';
 import type { NodeEvent, ServiceEvent, StoreEvent, TableEvent } from '../store/events.ts';
-import { isDown } from '../store/node-status.ts';
+import { hasSameDeadTasks, isDown } from '../store/node-status.ts';
 import type { NodeRow, TaskRow } from '../store/rows.ts';
 import { isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
@@ -57,6 +57,7 @@ function ofNode(view: StoreView, { key, before, after }: NodeEvent): readonly Ta
   const isSame =
     before?.status.state === after?.status.state &&
     healthOf(before) === healthOf(after) &&
+    hasSameDeadTasks(before, after) &&
     before?.spec.availability === after?.spec.availability;
   if (isSame) return leaving(view, tasks);
   // Tasks that have stayed on a lost node for lack of another may leave now.

@@ -1,20 +1,22 @@
 // The life cycle table: what becomes of a task, given its node and what ties it there.
 import { TaskState } from '../../proto/gen/objects.ts';
-import { NodeAvailability, UpdateOrder } from '../../proto/gen/specs.ts';
+import { NodeAvailability, RestartCondition, UpdateOrder } from '../../proto/gen/specs.ts';
 import { asksToPrepare, isRebooting } from '../specs/reboot.ts';
-import { isDown } from '../store/node-status.ts';
+import { deadTasksOf, isDown } from '../store/node-status.ts';
 import type { NodeRow, TaskRow } from '../store/rows.ts';
-import { isPlaced, isTerminal } from '../store/task-state.ts';
+import { isLive, isPlaced, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { awaitsGroup } from '../volumes/rules/group-node.ts';
 import { isExcludedBy, isUnfit } from './fitness.ts';
 import { hasOtherNode, restartsInPlace } from './in-place.ts';
-import { tieOf, type Tie } from './tie.ts';
+import { mayMigrate, tieOf, type Tie } from './tie.ts';
 import { healthOf, isStalled } from './node-health.ts';
 import { isSticky } from './sticky-node.ts';
-import { isGrouped } from '../volumes/rules/groups.ts';
+import { isGrouped, membersWith } from '../volumes/rules/groups.ts';
 import { isJobSpec } from '../store/job.ts';
 import { hasFeature } from '../store/levels.ts';
+import { mustStayUp } from '../specs/serving.ts';
+import { haveDied } from '../specs/dead-tasks.ts';
 
 /**
  * Why a task must leave its node: the node has left the cluster, is down, is draining, or no longer
@@ -27,7 +29,7 @@ export type NodeLoss = 'gone' | 'down' | 'drained' | 'unfit' | 'volume' | 'reboo
  * - `stay`: nothing is in the task's way.
  * - `restartHere`: the container does not run now, and its node will start it again.
  * - `wait`: the node is of no use to the task, which keeps its place all the same. Meanwhile the move decider
- *   starts a stand-in for a `suspect` one, and looks for a healthy node for an `impaired` one.
+ *   starts a stand-in for a `suspect` or `dead` one, and looks for a healthy node for an `impaired` one.
  * - `replace`: the task ends, and the restart policy decides on a successor.
  */
 export type Course =
@@ -35,7 +37,7 @@ export type Course =
   | { readonly action: 'restartHere'; readonly cause: 'reboot' | 'onlyNode' }
   | {
       readonly action: 'wait';
-      readonly cause: 'home' | 'group' | 'unrecorded' | 'suspect' | 'impaired';
+      readonly cause: 'home' | 'group' | 'unrecorded' | 'suspect' | 'impaired' | 'dead';
     }
   | { readonly action: 'replace'; readonly cause: NodeLoss };
 
@@ -79,6 +81,7 @@ const table: readonly Row[] = [
     { action: 'wait', cause: 'impaired' },
     (one) => healthOf(one.node) === 'impaired' && mayStartElsewhere(one),
   ],
+  [{ action: 'wait', cause: 'dead' }, (one) => isDead(one) && mayRunElsewhere(one)],
 ];
 
 const stays: Course = { action: 'stay', cause: 'none' };
@@ -95,6 +98,12 @@ export function courseOf(view: StoreView, task: TaskRow): Course {
 export function nodeLoss(view: StoreView, task: TaskRow): NodeLoss | undefined {
   const course = courseOf(view, task);
   return course.action === 'replace' ? course.cause : undefined;
+}
+
+/** True while the task keeps its place, and another task is to serve for it. */
+export function needsStandIn(view: StoreView, task: TaskRow): boolean {
+  const { cause } = courseOf(view, task);
+  return cause === 'suspect' || cause === 'dead';
 }
 
 /** True for a global service's task that keeps its container while its node is down or reboots. The service does not miss it. */
@@ -147,6 +156,28 @@ function mayStartElsewhere(one: Case): boolean {
     return false;
   const service = view.service(task.serviceId);
   return !isGrouped(view, service) && !isSticky(service);
+}
+
+function isDead({ view, task, node }: Case): boolean {
+  if (deadTasksOf(node).length === 0 && task.move?.standIn !== true) return false;
+  const service = view.service(task.serviceId);
+  if (service !== undefined && isGrouped(view, service))
+    return haveDied(
+      view,
+      node,
+      membersWith(view, service).flatMap(({ id }) => view.tasksOfService(id)),
+    );
+  // Only the engine knows the exit code, so a task that may have finished its work must not run again.
+  const { spec } = task.revision;
+  const { condition = RestartCondition.restartAny } = spec.task?.restart ?? {};
+  return (
+    (condition === RestartCondition.restartAny || mustStayUp(spec)) && haveDied(view, node, [task])
+  );
+}
+
+function mayRunElsewhere({ view, task, tie }: Case): boolean {
+  if (!isLive(task) || isJobSpec(task.revision.spec)) return false;
+  return !mayMigrate(view, task) && !tie.isUnrecorded && hasOtherNode(view, task);
 }
 
 /** No move will bring a stranded task's data along, so no update can replace the task either. */

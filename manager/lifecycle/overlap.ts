@@ -10,7 +10,7 @@ import {
 import { hasBehaviour } from '../specs/behaviours.ts';
 import { asksToStopFirst } from '../specs/move-labels.ts';
 import { hasFeature } from '../store/levels.ts';
-import { isDown } from '../store/node-status.ts';
+import { awaitsEngine, deadTasksOf, isDown } from '../store/node-status.ts';
 import { replicasOf } from '../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { isPlaced, isTerminal } from '../store/task-state.ts';
@@ -23,6 +23,7 @@ import { nodeLoss } from './course.ts';
 import { tieOf } from './tie.ts';
 import { mustStayUp } from '../specs/serving.ts';
 import { isDeployed } from '../specs/deployed.ts';
+import { isJobSpec } from '../store/job.ts';
 
 /**
  * Returns why the service must not run one more task than it has replicas, or undefined if that is
@@ -84,7 +85,14 @@ export function mayBeSingleton(view: StoreView, service: ServiceRow): boolean {
 /** True when the task may still be running on a node that can report when it has stopped. */
 export function mustStop(view: StoreView, task: TaskRow): boolean {
   if (isTerminal(task) || !isPlaced(task)) return false;
-  return !isDown(view.node(task.nodeId)) && !isLeftBehind(view, task);
+  const node = view.node(task.nodeId);
+  if (
+    awaitsEngine(node?.status) &&
+    deadTasksOf(node).includes(task.id) &&
+    !isJobSpec(task.revision.spec)
+  )
+    return false;
+  return !isDown(node) && !isLeftBehind(view, task);
 }
 
 /** Names the spec's first volume or bind mount, such as `volume pgdata`. */

@@ -29,6 +29,7 @@ import { withDemand } from '../scheduler/fit-together.ts';
 import { optOutText } from '../volumes/rules/group-splits.ts';
 import { sizesIn } from '../volumes/rules/standby/wanted.ts';
 import { whyNoCopy } from '../volumes/rules/standby/room.ts';
+import { describeImpairment, isStalled } from '../lifecycle/node-health.ts';
 
 /** Replicas of one service that the trial places. */
 const replicasMax = 1000;
@@ -139,6 +140,8 @@ function misfitText(
 ): string {
   if (holder?.spec.availability === NodeAvailability.drain)
     return `its data is still on ${nodeName(holder)}, which is drained: try again after "shoal node drain --wait ${nodeRef(view, holder)}", or make the node active`;
+  if (holder && isStalled(holder))
+    return `its data is on ${nodeName(holder)}, which cannot start tasks because ${describeImpairment(holder)}: try again when that node has recovered`;
   if (holder) return `its data is on ${nodeName(holder)}, where it does not fit: ${why}`;
   return ofGroup
     ? `it does not fit on ${nodeName(ofGroup)} with its placement group: ${why}; if it works apart, ${optOutText}`

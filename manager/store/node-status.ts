@@ -49,3 +49,12 @@ export function isDown(node: NodeRow | undefined): boolean {
 export function isDescribed({ status: { description } }: NodeRow): boolean {
   return description?.engineAvailable === true && description.nanoCpus > 0;
 }
+
+/** See `NodeDescription.deadTasks`. */
+export function deadTasksOf(node: NodeRow | undefined): readonly string[] {
+  return node?.status.description?.deadTasks ?? [];
+}
+
+export function hasSameDeadTasks(before: NodeRow | undefined, after: NodeRow | undefined): boolean {
+  return deadTasksOf(before).join() === deadTasksOf(after).join();
+}

@@ -57,6 +57,7 @@ import { hostSockets } from '../../common/platform/host-sockets.ts';
 import { taskSockets } from '../../common/platform/task-sockets.ts';
 import { standDown } from './sweep.ts';
 import { probeDisks } from '../../common/platform/disk-probe.ts';
+import { KernelProbe } from '../../worker/volumes/platform/databases/kernel-probe.ts';
 
 export interface RoleHostParts {
   readonly identity: PersistedIdentity;
@@ -153,6 +154,7 @@ export async function startHostWorker(
     imageStore: engine.imageStore,
     imageArchives: engine.images && new ImageArchiveFiles(disk, `${paths.worker}/images`),
     ...hostVolumePorts(parts),
+    containerProbe: new KernelProbe(),
     gauges: new KernelGauges(),
     memory: new KernelMemory(),
     commands: parts.commands,

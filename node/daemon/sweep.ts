@@ -19,7 +19,7 @@ import { mayLeaveVolumes } from '../../worker/task/image-volumes.ts';
 import { EngineVolumeHost } from '../../worker/volumes/platform/engine-volume-host.ts';
 import { EngineTreeHost } from '../../worker/volumes/platform/trees/engine-tree-host.ts';
 import type { Disk } from '../../common/ports/disk.ts';
-import { taskLabels } from '../../common/pure/task-labels.ts';
+import { isKeptName, taskLabels } from '../../common/pure/task-labels.ts';
 import { stopGraceMs } from '../../worker/agent/assignment-facts.ts';
 import { Journal } from '../../worker/journal/journal.ts';
 import { leaveCopies } from './left-copies.ts';
@@ -36,7 +36,7 @@ interface SweepParts {
 /**
  * Removes what the swarm created on this node: containers (by label), then cached files and networks, then kernel
  * state. A container that the engine refuses to remove is logged.
- * @returns a sentence for each copy of a standby volume, which stays
+ * @returns a sentence for each kept container and each copy of a standby volume, which stay
  * @throws ShoalError `engineUnavailable` if the engine goes down, `unavailable` if a command fails;
  *   a later sweep removes the rest
  */
@@ -48,7 +48,8 @@ export async function sweepNode(
   const { engine, commands, log } = parts;
   await removeAddresses({ ...parts, host: new NodeFloatingHost(nodeId) }, [], signal);
   const containers = await containersOf(engine, nodeId, signal);
-  await Promise.all(containers.map((container) => removeContainer(engine, container, log, signal)));
+  const ofTasks = containers.filter(({ Names }) => !Names.some(isKeptName));
+  await Promise.all(ofTasks.map((container) => removeContainer(engine, container, log, signal)));
   // Before the tunnels go, through which the unmount writes.
   if (engine.volumes !== undefined) await releaseCopies(signal);
   await removeCachedTrees(parts, signal);
@@ -62,7 +63,10 @@ export async function sweepNode(
     // state.
     if (!isShoalError(error) || (await probeOverlay(commands, signal)) === '') throw error;
   }
-  return engine.volumes === undefined ? [] : await leaveCopies(engine.volumes, log, signal);
+  const kept = containers
+    .flatMap(({ Names }) => Names.filter(isKeptName))
+    .map((name) => `a replaced container stays: remove it with "docker rm ${name.slice(1)}"`);
+  return [...kept, ...(engine.volumes ? await leaveCopies(engine.volumes, log, signal) : [])];
 }
 
 /**

@@ -80,7 +80,8 @@ export type JournalRecordRecord =
   | { readonly kind: 'forgetEndpoints'; readonly value: string }
   | { readonly kind: 'mark'; readonly value: JournalMark }
   | { readonly kind: 'topology'; readonly value: Topology }
-  | { readonly kind: 'peers'; readonly value: PeerMemory };
+  | { readonly kind: 'peers'; readonly value: PeerMemory }
+  | { readonly kind: 'location'; readonly value: ContainerLocation };
 
 /** A record of the worker's journal: what must survive a restart of the daemon. */
 export interface JournalRecord {
@@ -153,13 +154,19 @@ export function writeJournalRecord(writer: Writer, value: JournalRecord): void {
       writer.finish(mark);
       break;
     }
+    case 'location': {
+      const mark = writer.begin(74);
+      writeContainerLocation(writer, value.record.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const journalRecordFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
+const journalRecordFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
 
 export function readJournalRecord(reader: Reader): JournalRecord {
   const value: Draft<JournalRecord> = {
@@ -211,8 +218,98 @@ export function readJournalRecord(reader: Reader): JournalRecord {
         reader.leave(outerEnd);
         break;
       }
+      case 74: {
+        const outerEnd = reader.enter('location');
+        value.record = { kind: 'location', value: readContainerLocation(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, journalRecordFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** What the node has learned about a running container, to examine it later without the engine. */
+export interface ContainerLocation {
+  readonly taskId: string;
+  readonly containerId: string;
+  /** The directory of its writable layer. */
+  readonly layer: string;
+  /** The pid namespace in which the daemon saw its processes. */
+  readonly pidNamespace: string;
+  /** The paths that its image declares as volumes. */
+  readonly imageVolumes: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ContainerLocation of `fields`, with defaults for the rest. */
+export function newContainerLocation(fields: Partial<ContainerLocation> = {}): ContainerLocation {
+  const value: ContainerLocation = {
+    taskId: fields.taskId ?? '',
+    containerId: fields.containerId ?? '',
+    layer: fields.layer ?? '',
+    pidNamespace: fields.pidNamespace ?? '',
+    imageVolumes: fields.imageVolumes ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeContainerLocation(value: ContainerLocation): Uint8Array {
+  const writer = new Writer();
+  writeContainerLocation(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeContainerLocation(bytes: Uint8Array): ContainerLocation {
+  return readContainerLocation(new Reader(bytes, 'ContainerLocation'));
+}
+
+export function writeContainerLocation(writer: Writer, value: ContainerLocation): void {
+  if (value.taskId !== '') writer.string(10, value.taskId);
+  if (value.containerId !== '') writer.string(18, value.containerId);
+  if (value.layer !== '') writer.string(26, value.layer);
+  if (value.pidNamespace !== '') writer.string(34, value.pidNamespace);
+  for (const item of value.imageVolumes) writer.string(42, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const containerLocationFields: readonly number[] = [1, 2, 3, 4, 5];
+
+export function readContainerLocation(reader: Reader): ContainerLocation {
+  const value: Draft<ContainerLocation> = {
+    taskId: '',
+    containerId: '',
+    layer: '',
+    pidNamespace: '',
+    imageVolumes: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.taskId = reader.string('taskId');
+        break;
+      case 18:
+        value.containerId = reader.string('containerId');
+        break;
+      case 26:
+        value.layer = reader.string('layer');
+        break;
+      case 34:
+        value.pidNamespace = reader.string('pidNamespace');
+        break;
+      case 42:
+        value.imageVolumes = reader.added('imageVolumes', value.imageVolumes, reader.string('imageVolumes'));
+        break;
+      default:
+        unknown = reader.skip(tag, containerLocationFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -1901,6 +1901,11 @@ export interface NodeDescription {
   readonly taskWarnings: ReadonlyMap<string, string>;
   /** Such as `0.12.1`. Empty if the node has no restic. It needs the feature `resticVersions`. */
   readonly resticVersion: string;
+  /**
+   * The ids of the tasks without data whose processes ended while the engine was unavailable. Each is listed until it
+   * works again or ends. It needs the feature `deadTasks`.
+   */
+  readonly deadTasks: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1943,6 +1948,7 @@ export function newNodeDescription(fields: Partial<NodeDescription> = {}): NodeD
     impairment: fields.impairment ?? Impairment.unimpaired,
     taskWarnings: fields.taskWarnings ?? noEntries,
     resticVersion: fields.resticVersion ?? '',
+    deadTasks: fields.deadTasks ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2043,10 +2049,11 @@ export function writeNodeDescription(writer: Writer, value: NodeDescription): vo
   if (value.impairment !== Impairment.unimpaired) writer.int32(4640, value.impairment, 'NodeDescription.impairment');
   writer.stringMap(6962, value.taskWarnings);
   if (value.resticVersion !== '') writer.string(7042, value.resticVersion);
+  for (const item of value.deadTasks) writer.string(7226, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 48, 70, 80, 95, 140, 300, 430, 580, 870, 880];
+const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 48, 70, 80, 95, 140, 300, 430, 580, 870, 880, 903];
 
 export function readNodeDescription(reader: Reader): NodeDescription {
   const value: Draft<NodeDescription> = {
@@ -2085,6 +2092,7 @@ export function readNodeDescription(reader: Reader): NodeDescription {
     impairment: Impairment.unimpaired,
     taskWarnings: noEntries,
     resticVersion: '',
+    deadTasks: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2230,6 +2238,9 @@ export function readNodeDescription(reader: Reader): NodeDescription {
         break;
       case 7042:
         value.resticVersion = reader.string('resticVersion');
+        break;
+      case 7226:
+        value.deadTasks = reader.added('deadTasks', value.deadTasks, reader.string('deadTasks'));
         break;
       default:
         unknown = reader.skip(tag, nodeDescriptionFields, unknown);

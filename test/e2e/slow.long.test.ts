@@ -6,6 +6,7 @@ import { describe, expect, test } from 'vitest';
 
 import { slowCluster } from './slow/cluster.ts';
 import { connectionSteps } from './slow/connection-steps.ts';
+import { engineSteps } from './slow/engine-steps.ts';
 import { hungSteps } from './slow/hung-steps.ts';
 import { electionSteps } from './slow/election-steps.ts';
 import { lifeCycleSteps } from './slow/life-cycle.ts';
@@ -29,6 +30,9 @@ describe('three managers and a worker', { timeout: 600_000 }, () => {
   lifeCycleSteps(cluster);
   describe('spare images', () => {
     spareSteps(cluster);
+  });
+  describe('a broken engine', () => {
+    engineSteps(cluster);
   });
   patienceSteps(cluster);
 });

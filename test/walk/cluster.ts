@@ -66,6 +66,8 @@ export interface WalkCluster {
   heal(how?: { readonly isTotal: boolean }): void;
   /** The containers and volumes that are on the nodes. */
   leftovers(): Promise<readonly string[]>;
+  /** Runs `docker rm` on a node. */
+  removeContainer?(node: string, id: string): void;
   /** Reports a violation. The walk goes on if that invariant and cause are a known failure. */
   fail(invariant: string, cause: string, detail: string): void;
   /** Names a rare event that the walk has reached. */

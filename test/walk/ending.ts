@@ -84,7 +84,16 @@ async function checkNoProblem(cluster: WalkCluster, user: User): Promise<void> {
   for (const problem of problems ?? []) cluster.fail('C7', problem.Kind, textOf([problem]));
 }
 
+/** Removes the replaced containers that `status` names. */
+async function removeKept(cluster: WalkCluster): Promise<void> {
+  if (!cluster.removeContainer || !(await cluster.leftovers()).join().includes('.kept-')) return;
+  for (const { Subject, Cause } of (await checkedProblems(cluster)) ?? [])
+    for (const [, id] of Cause.matchAll(/run "docker rm (\w+)"/g))
+      cluster.removeContainer(Subject.Name, id);
+}
+
 async function followRemedies(cluster: WalkCluster, user: User): Promise<void> {
+  await removeKept(cluster);
   for (const problem of (await problemsOf(cluster)) ?? []) {
     const command = commandOf(problem);
     if (command === undefined) continue;
@@ -110,6 +119,7 @@ function commandOf({ Remedy, Cause }: Problem): string | undefined {
 async function remove(cluster: WalkCluster, user: User, stack: string): Promise<void> {
   user.giveUp(stack);
   await until(cluster, releaseMs / 2, async () => {
+    await removeKept(cluster);
     const { code, text } = await user.run(['stack', 'rm', '--volumes', stack], agreeing, { stack });
     // Two stacks that share a volume each leave it to the other.
     const shared = /^the volume (\S+) stays: it also belongs/m.exec(text)?.[1];

@@ -46,6 +46,7 @@ import type { TaskSecrets } from './task-secrets.ts';
 import { TaskSet } from './task-set.ts';
 import type { VolumeRemovals } from '../../proto/ports/volume-host.ts';
 import type { HealthWatch } from '../usage/health-watch.ts';
+import type { ProcessWatch } from './process-watch.ts';
 
 /** Backoff before the agent retries a session with a manager. */
 const sessionBackoff = { firstMs: 100, maxMs: 6_000 };
@@ -111,6 +112,7 @@ export interface AgentParts extends ManagerWatchParts {
   readonly history?: { run(signal: AbortSignal): Promise<void> } | undefined;
   readonly memoryWatch?: { run(signal: AbortSignal): Promise<void> } | undefined;
   readonly health?: Pick<HealthWatch, 'impairment' | 'run'> | undefined;
+  readonly processes?: ProcessWatch | undefined;
   readonly heldImages?: HeldImages | undefined;
   /** Manages standalone containers (not tasks) on attachable networks. */
   readonly attachments?: NodeAttachments;
@@ -167,6 +169,7 @@ export class Agent implements AsyncDisposable {
       executor: parts.executor,
       secrets: parts.secrets,
       sockets: parts.sockets,
+      processes: parts.processes,
       guard: parts.volumes?.guard,
       databases: parts.volumes?.databases,
       drained: (taskId, signal) => parts.endpointServer.drained(taskId, signal),
@@ -223,6 +226,8 @@ export class Agent implements AsyncDisposable {
     this.#group.spawn('session', (signal) => this.#keepSession(signal));
     const { attachments, deadBackends, history, imageCollector, imageKeeper, portWatch } =
       this.#parts;
+    const { processes } = this.#parts;
+    if (processes) this.#group.spawn('processes', (signal) => processes.run(signal));
     if (portWatch) this.#group.spawn('ports of tasks', (signal) => portWatch.run(signal));
     if (history) this.#group.spawn('history', (signal) => history.run(signal));
     if (imageCollector) this.#group.spawn('unused images', (signal) => imageCollector.run(signal));
@@ -284,7 +289,9 @@ export class Agent implements AsyncDisposable {
     const peers = this.#watch.isOverdue ? undefined : deadBackends;
     const sources = [imageCollector, imageKeeper, dataPlane, ingressPorts, peers, portWatch];
     const { databases, inventory } = this.#parts.volumes ?? {};
-    return [...sources, databases, inventory].flatMap((part) => part?.warnings ?? []);
+    return [...sources, databases, inventory, this.#parts.executor].flatMap(
+      (part) => part?.warnings ?? [],
+    );
   }
 
   /** The node's labels as a manager last sent them; undefined before the first session. */
@@ -437,11 +444,13 @@ export class Agent implements AsyncDisposable {
       return described;
     });
     this.#parts.deadBackends?.noteEngine(description.engineAvailable);
-    const { floating, standbys } = this.#parts;
+    const { floating, standbys, processes } = this.#parts;
+    processes?.noteEngine(description.engineAvailable);
     return describe({
       ...description,
       floating: floating?.reports ?? [],
       standby: standbys?.report,
+      deadTasks: processes?.deadTasks ?? [],
       impairment: this.impairment,
       taskWarnings: this.#parts.portWatch?.byTask ?? new Map(),
     });

@@ -32,6 +32,7 @@ import { Readiness, type ReadinessParts } from './readiness.ts';
 import { currentRun, Restarts, type RestartChange } from './restarts.ts';
 import type { ActionFailure } from '../task/step.ts';
 import type { StartGuard } from '../volumes/start-guard.ts';
+import { RefusedStarts, type RefusedStartsParts } from './refused-starts.ts';
 import { StopRetry } from './stop-retry.ts';
 import type { TaskSecrets } from './task-secrets.ts';
 import {
@@ -53,7 +54,8 @@ const engineRetryMs = 1_000;
 /** Delay between inspections of a task that waits to become healthy. A failed check emits no event that the agent watches. */
 const checkPollMs = 2_000;
 
-export interface TaskRunnerParts extends ReadinessParts, DrainProbes, ShareParts {
+export interface TaskRunnerParts
+  extends ReadinessParts, DrainProbes, ShareParts, Pick<RefusedStartsParts, 'processes'> {
   readonly secrets: TaskSecrets;
   readonly sockets?: TaskSockets | undefined;
   readonly guard?: StartGuard | undefined;
@@ -116,6 +118,7 @@ export class TaskRunner {
   readonly #notes: HealthNotes;
   readonly #restarts: Restarts;
   readonly #hooks: Hooks;
+  readonly #starts: RefusedStarts;
   /** Undefined unless the task is meant to run, and shares with another container. */
   #sharing: Sharing | undefined;
   #earlyChecks = new EarlyChecks();
@@ -136,6 +139,7 @@ export class TaskRunner {
     this.#stopRetry = new StopRetry(parts.clock);
     this.#restarts = new Restarts(parts.clock);
     this.#hooks = new Hooks(parts, this.#status);
+    this.#starts = new RefusedStarts(parts, () => this.#hooks.reset(this.#assignment));
     this.#notes = new HealthNotes(this.#status);
     this.readiness = new Readiness(parts, this.#status);
   }
@@ -198,9 +202,7 @@ export class TaskRunner {
    * container untouched.
    */
   async run(signal: AbortSignal): Promise<void> {
-    const onAbort = (): void => {
-      this.#action?.abort.abort(signal.reason);
-    };
+    const onAbort = (): void => this.#action?.abort.abort(signal.reason);
     signal.addEventListener('abort', onAbort, { once: true });
     this.kick();
     try {
@@ -391,7 +393,7 @@ export class TaskRunner {
    */
   async #inspect(signal: AbortSignal): Promise<ContainerView | undefined> {
     const { executor } = this.#parts;
-    const container = await executor.inspect(this.#assignment.taskId, signal);
+    const container = await this.#starts.inspect(this, signal);
     if (container?.state !== 'exited' || container.exitCode !== 0 || container.error !== '')
       return container;
     const isWanted = this.#assignment.desiredState <= TaskState.running;
@@ -470,13 +472,7 @@ export class TaskRunner {
         await this.#prepare(signal);
         return;
       case 'hook':
-        await this.#hooks.postStart(
-          this.#assignment,
-          () => {
-            this.#setStatus(this.#status);
-          },
-          signal,
-        );
+        await this.#hooks.postStart(this.#assignment, () => this.#setStatus(this.#status), signal);
         return;
       case 'start':
         if (this.#sharing && !(await this.#followTargets(this.#sharing, signal))) return;
@@ -578,31 +574,31 @@ export class TaskRunner {
    * possible run early.
    */
   async #start(signal: AbortSignal): Promise<void> {
-    const { executor, launches } = this.#parts;
-    this.#launch ??= await launches.take(signal, true);
+    this.#launch ??= await this.#parts.launches.take(signal, true);
     try {
       signal.throwIfAborted();
       // A reboot since the container was created has emptied the tmpfs.
       await this.#parts.secrets.provide(this.#assignment, signal);
       if (this.#hooks.isPending) this.#setStatus(this.#status);
       this.#isRestarting = this.#status.restart !== undefined;
-      await executor.start(this.#assignment, signal);
-      this.#restarts.started(this.#status);
+      if (await this.#starts.start(this, () => this.#resolved(signal), signal))
+        this.#restarts.started(this.#status);
     } finally {
       this.#isRestarting = false;
       this.#endLaunch();
     }
   }
 
-  /** Runs `work` if the task's volumes allow it. Otherwise the task is rejected, or waits without a launch permit. */
+  /** Runs `work` if the task's data allows it. Otherwise the task is rejected, or waits without a launch permit. */
   async #guarded(
     step: 'prepare' | 'start',
     signal: AbortSignal,
     work: () => Promise<void>,
   ): Promise<void> {
     const { guard } = this.#parts;
-    if (guard === undefined) return await work();
-    const obstacle = await guard.launch(this.#assignment, step, work, signal);
+    const obstacle =
+      this.#starts.obstacle ??
+      (await (guard?.launch(this.#assignment, step, work, signal) ?? work()));
     if (obstacle === undefined) return;
     this.#endLaunch();
     const message = obstacle.message.slice(0, limits.taskTextLength);

@@ -10,6 +10,7 @@ import type { TaskStatus } from '../../proto/gen/objects.ts';
 import type { Executor, ExecutorEvent } from '../executor/contract.ts';
 import type { StartGuard } from '../volumes/start-guard.ts';
 import type { DrainProbes } from './connection-drain.ts';
+import type { RefusedStartsParts } from './refused-starts.ts';
 import { joinedReplica } from './shares.ts';
 import { TaskRunner } from './task-runner.ts';
 import type { TaskSecrets } from './task-secrets.ts';
@@ -21,7 +22,7 @@ import type { TaskDatabases } from '../volumes/task-databases.ts';
  */
 const orphanRetryMs = 2_000;
 
-export interface TaskSetParts extends DrainProbes {
+export interface TaskSetParts extends DrainProbes, RefusedStartsParts {
   readonly executor: Executor;
   readonly secrets: TaskSecrets;
   readonly sockets?: TaskSockets | undefined;

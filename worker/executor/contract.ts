@@ -63,6 +63,8 @@ export type ExecutorEvent =
  * is for the user), `notFound` (no such image or container) and `timeout`.
  */
 export interface Executor {
+  /** Names the containers that `replace` has kept. */
+  readonly warnings: readonly string[];
   /**
    * Returns the node description. When the engine does not respond, `engine_available` is false and
    * the other fields keep their last known values.
@@ -92,6 +94,17 @@ export interface Executor {
   ): Promise<void>;
   /** Starts the container that `prepare` created, also after it has exited. Idempotent. */
   start(assignment: Assignment, signal: AbortSignal): Promise<void>;
+  /**
+   * Keeps the task's exited container under another name, and starts a new one with its image, volumes and host name.
+   * Returns false, without a change, if the task has too many kept containers. After an error, call `reinstate`.
+   */
+  replace(assignment: Assignment, signal: AbortSignal): Promise<boolean>;
+  /** Gives the task its former container back, unless that is gone or a new one has run. Returns the task's container. */
+  reinstate(
+    assignment: Assignment,
+    containerId: string,
+    signal: AbortSignal,
+  ): Promise<ContainerView | undefined>;
   /** The task's container, or undefined when there is none. */
   inspect(taskId: string, signal: AbortSignal): Promise<ContainerView | undefined>;
   /** Any container of the engine that has this name or id. */
@@ -121,7 +134,7 @@ export interface Executor {
    * @param leavesVolumes keeps its anonymous volumes; by default, if a slot may have inherited them
    */
   remove(taskId: string, signal: AbortSignal, leavesVolumes?: boolean): Promise<void>;
-  /** Lists every container with this node's labels, to adopt tasks and to find orphans. */
+  /** Lists every container with this node's labels that is not kept, to adopt tasks and to find orphans. */
   list(signal: AbortSignal): Promise<readonly ContainerView[]>;
   /**
    * Streams engine events until `signal` aborts. Reconnects with backoff and then emits `resync`.

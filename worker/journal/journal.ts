@@ -11,7 +11,12 @@ import {
   newJournalMark,
   newJournalRecord,
 } from '../../proto/gen/node.ts';
-import type { JournalMark, JournalRecord, PeerMemory } from '../../proto/gen/node.ts';
+import type {
+  ContainerLocation,
+  JournalMark,
+  JournalRecord,
+  PeerMemory,
+} from '../../proto/gen/node.ts';
 import { withoutCredentials } from './without-credentials.ts';
 import { TaskState } from '../../proto/gen/objects.ts';
 
@@ -19,6 +24,7 @@ import { TaskState } from '../../proto/gen/objects.ts';
 export interface JournalContent {
   readonly assignments: ReadonlyMap<string, Assignment>;
   readonly statuses: ReadonlyMap<string, TaskReport>;
+  readonly locations: ReadonlyMap<string, ContainerLocation>;
   readonly endpoints: ReadonlyMap<string, EndpointSet>;
   readonly topology: Topology | undefined;
   readonly mark: JournalMark;
@@ -41,6 +47,7 @@ export class Journal implements AsyncDisposable {
   readonly #log: Log;
   readonly #assignments = new Map<string, Assignment>();
   readonly #statuses = new Map<string, TaskReport>();
+  readonly #locations = new Map<string, ContainerLocation>();
   readonly #endpoints = new Map<string, EndpointSet>();
   #topology: Topology | undefined;
   #isRewriteDue = false;
@@ -73,6 +80,7 @@ export class Journal implements AsyncDisposable {
     return {
       assignments: this.#assignments,
       statuses: this.#statuses,
+      locations: this.#locations,
       endpoints: this.#endpoints,
       topology: this.#topology,
       mark: this.#mark,
@@ -138,10 +146,15 @@ export class Journal implements AsyncDisposable {
       case 'forget':
         this.#assignments.delete(part.value);
         this.#statuses.delete(part.value);
+        this.#locations.delete(part.value);
         break;
       case 'status':
         if (this.#assignments.has(part.value.taskId))
           this.#statuses.set(part.value.taskId, part.value);
+        break;
+      case 'location':
+        if (this.#assignments.has(part.value.taskId))
+          this.#locations.set(part.value.taskId, part.value);
         break;
       case 'endpoints':
         this.#endpoints.set(part.value.serviceId, part.value);
@@ -234,6 +247,9 @@ export class Journal implements AsyncDisposable {
       ),
       ...[...this.#statuses.values()].map((value) =>
         newJournalRecord({ record: { kind: 'status', value } }),
+      ),
+      ...[...this.#locations.values()].map((value) =>
+        newJournalRecord({ record: { kind: 'location', value } }),
       ),
       ...[...this.#endpoints.values()].map((value) =>
         newJournalRecord({ record: { kind: 'endpoints', value } }),

@@ -1,5 +1,5 @@
 import type { VolumeUser } from '../../common/ports/engine-api.ts';
-import { taskLabels } from '../../common/pure/task-labels.ts';
+import { isKeptName, taskLabels } from '../../common/pure/task-labels.ts';
 
 export function isHostPath(name: string): boolean {
   return name.startsWith('/');
@@ -18,7 +18,7 @@ export function writesTo(user: VolumeUser, name: string): boolean {
 }
 
 export function isTaskOf(user: VolumeUser, nodeId: string): boolean {
-  return user.labels[taskLabels.nodeId] === nodeId;
+  return user.labels[taskLabels.nodeId] === nodeId && !isKeptName(user.containerName);
 }
 
 /** The running containers that are not tasks of the node, in order of name. */

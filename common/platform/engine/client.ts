@@ -195,6 +195,11 @@ export class EngineClient implements EngineApi, AsyncDisposable {
     await this.#work('POST', path, signal);
   }
 
+  async renameContainer(container: string, name: string, signal: AbortSignal): Promise<void> {
+    const path = `${containerPath(container)}/rename?name=${encodeURIComponent(name)}`;
+    await this.#work('POST', path, signal);
+  }
+
   async removeContainer(
     container: string,
     options: RemoveContainerOptions,

@@ -3,7 +3,7 @@ import { Table } from '../../../proto/gen/objects.ts';
 import { isSameBalancing } from '../../specs/balancing-labels.ts';
 import { openCanary, trialVersion } from '../../specs/open-canary.ts';
 import type { StoreEvent } from '../../store/events.ts';
-import type { ClusterRow, ServiceRow, TaskRow } from '../../store/rows.ts';
+import type { ClusterRow, NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { Feed } from './feed.ts';
 import { isMember, isReachableEarly, namesNetworks } from './overlay-set.ts';
@@ -12,6 +12,7 @@ import { isSamePeer, isSameRouteSettings, peerOf } from './topology.ts';
 import { servesTraffic } from '../../specs/serving.ts';
 import { isSameMember } from '../../specs/floating.ts';
 import { affectsRoutes } from '../../releases/reserved-routes.ts';
+import { hasSameDeadTasks } from '../../store/node-status.ts';
 
 /**
  * The key for the topology in an endpoint feed. Every other key is a service id or an attachment
@@ -26,12 +27,16 @@ export const reservedKey = 'reserved/';
 /** Creates a feed of changes to the endpoint sets and the topology. */
 export function endpointFeed(view: () => StoreView): Feed<string> {
   const feed: Feed<string> = new Feed((event) => {
-    if (event.table === Table.nodes && presenceOn(event.before) !== presenceOn(event.after))
+    if (event.table === Table.nodes && !isSamePresence(event.before, event.after))
       for (const id of setsOn(view(), asId<'node'>(event.key))) feed.add(id);
     if (affectsRoutes(event)) feed.add(reservedKey);
     return keyOf(event);
   });
   return feed;
+}
+
+function isSamePresence(before: NodeRow | undefined, after: NodeRow | undefined): boolean {
+  return presenceOn(before) === presenceOn(after) && hasSameDeadTasks(before, after);
 }
 
 function* setsOn(view: StoreView, nodeId: NodeId): Iterable<string> {

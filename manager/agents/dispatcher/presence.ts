@@ -6,6 +6,7 @@ import { servesTraffic } from '../../specs/serving.ts';
 import type { NodeRow, TaskRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
+import { deadTasksOf } from '../../store/node-status.ts';
 
 export function presenceOn(node: NodeRow | undefined): Presence {
   const health = healthOf(node);
@@ -18,9 +19,12 @@ export function presenceOf(view: StoreView, task: TaskRow): Presence {
   return presenceOn(view.node(task.nodeId));
 }
 
-/** The tasks that get new connections. Those of a suspect node are a last resort: a connection then waits for the node or a stand-in. */
+/** The tasks that get new connections. Dead ones and those of a suspect node are a last resort: a connection then waits for the node or a stand-in. */
 export function backendsAmong(view: StoreView, tasks: readonly TaskRow[]): readonly TaskRow[] {
   const serving = tasks.filter(servesTraffic);
-  const trusted = serving.filter(({ nodeId }) => healthOf(view.node(nodeId)) !== 'suspect');
+  const trusted = serving.filter(({ id, nodeId }) => {
+    const node = view.node(nodeId);
+    return healthOf(node) !== 'suspect' && !deadTasksOf(node).includes(id);
+  });
   return trusted.length > 0 ? trusted : serving;
 }

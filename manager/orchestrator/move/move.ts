@@ -33,6 +33,7 @@ import { tasksRegroupedBy } from '../../lifecycle/affected.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { healthOf } from '../../lifecycle/node-health.ts';
 import type { MoveInput, MoveStep } from './move-step.ts';
+import { deadTasksOf, hasSameDeadTasks } from '../../store/node-status.ts';
 
 /**
  * Decider that moves replicas to other nodes without lowering the number that run. It begins the
@@ -53,10 +54,16 @@ export class MoveDecider implements Decider {
       const { before, after } = event;
       if (
         before?.spec.availability === after?.spec.availability &&
-        healthOf(before) === healthOf(after)
+        healthOf(before) === healthOf(after) &&
+        hasSameDeadTasks(before, after)
       )
         return [];
-      const tasks = view.tasksOfNode(asId<'node'>(event.key));
+      // This node may be the first that can take the stand-in of a dead task.
+      const dead = view
+        .nodes()
+        .flatMap(deadTasksOf)
+        .flatMap((id) => view.task(asId(id)) ?? []);
+      const tasks = [...view.tasksOfNode(asId<'node'>(event.key)), ...dead];
       return slotKeysOf(tasks.filter((task) => mayMove(view, task)));
     }
     if (event.table !== Table.tasks || event.kind !== 'update') return [];
@@ -91,7 +98,7 @@ export class MoveDecider implements Decider {
 function mayMove(view: StoreView, task: TaskRow): boolean {
   if (task.slot === 0 || !isLive(task)) return false;
   if (task.move !== undefined || isUnconfirmed(task)) return true;
-  return ['drained', 'suspect', 'impaired'].includes(courseOf(view, task).cause);
+  return ['drained', 'suspect', 'impaired', 'dead'].includes(courseOf(view, task).cause);
 }
 
 /**

@@ -2,7 +2,7 @@ import { newTaskMove } from '../../../proto/gen/objects.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import type { NodeRow, TaskRow } from '../../store/rows.ts';
 import { isLive, isPlaced, isUp } from '../../store/task-state.ts';
-import { courseOf, nodeLoss } from '../../lifecycle/course.ts';
+import { courseOf, needsStandIn, nodeLoss } from '../../lifecycle/course.ts';
 import { earlier, remainingMs } from '../slot/decision-time.ts';
 import { isWanted } from '../slot/slot.ts';
 import { isDrainMove, msKeptForDrain } from './drain-order.ts';
@@ -40,8 +40,7 @@ function planRunning(input: MoveInput, now: DecideTime): MovePlan {
   const live = slot.tasks.filter(isLive);
   const old = live.find((task) => task.move !== undefined || msKeptForDrain(view, task, now) > 0);
   const first = old ?? live[0];
-  if (first !== undefined && courseOf(view, first).cause === 'suspect')
-    return planStandIn(input, first, now);
+  if (first !== undefined && needsStandIn(view, first)) return planStandIn(input, first, now);
   if (old?.move?.standIn === true) return planReturn(input, old, now);
   if (old !== undefined && live.some((task) => canTakeOver(input, { task, old }, now)))
     return { step: { reason: 'replacement is running', stop: [old] } };

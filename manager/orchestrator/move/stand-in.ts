@@ -1,6 +1,7 @@
-// A stand-in serves for a task on a suspect node. If the node is given up, the restart decider ends the original, and the stand-in stays.
+// A stand-in serves for a task on a suspect node, or for one that has died with its engine.
+// If the node is given up, the restart decider ends the original, and the stand-in stays.
 import { newTaskMove, TaskState } from '../../../proto/gen/objects.ts';
-import { nodeLoss } from '../../lifecycle/course.ts';
+import { courseOf, nodeLoss } from '../../lifecycle/course.ts';
 import { mayHaveStandIn } from '../../lifecycle/overlap.ts';
 import { isServing, lacksEngine } from '../../specs/serving.ts';
 import type { DecideTime } from '../../store/decider.ts';
@@ -11,12 +12,22 @@ import { remainingMs } from '../slot/decision-time.ts';
 import { awaitsStopFirstUpdate } from './drain-order.ts';
 import { isOfMove, lacksReplacement, type MoveInput, type MovePlan } from './move-step.ts';
 import { deadlines } from '../../deadlines.ts';
+import { isLive } from '../../store/task-state.ts';
 
-/** Marks a task on a suspect node, and starts a stand-in if that is safe and the restart policy would replace the task. */
+/** Marks the task, and starts a stand-in if that is safe and the restart policy would replace the task. */
 export function planStandIn(input: MoveInput, old: TaskRow, now: DecideTime): MovePlan {
   const { view, service, slot } = input;
   const begun = old.move?.standIn === true ? old.move : undefined;
-  if (isStopped(service.current.spec) || !lacksReplacement(input, old, begun)) return {};
+  if (isStopped(service.current.spec)) return {};
+  const dead = slot.tasks.filter(
+    (task) => isLive(task) && isOfMove(input, task, old) && courseOf(view, task).cause === 'dead',
+  );
+  // A stand-in that has died with its own engine would hold the slot until that node is given up.
+  if (begun !== undefined && dead.length > 0)
+    return {
+      step: { reason: 'node is down', stop: [], remove: dead, create: true, continues: old },
+    };
+  if (!lacksReplacement(input, old, begun)) return {};
   const isOwed = replacesLost(service) || shouldRestart(slot, old, now.clusterMs);
   const create = isOwed && mayHaveStandIn(view, service, old);
   if (begun !== undefined && !create) return {};
@@ -28,7 +39,7 @@ export function planStandIn(input: MoveInput, old: TaskRow, now: DecideTime): Mo
 }
 
 /**
- * Chooses between a task whose node is no longer suspect and its stand-in. The original stays, unless only the stand-in works.
+ * Chooses between a task whose node has recovered and its stand-in. The original stays, unless only the stand-in works.
  * Needless stand-ins leave no history, because a slot's next task goes to the node of its last one for the sake of its data.
  */
 export function planReturn(input: MoveInput, old: TaskRow, now: DecideTime): MovePlan {

@@ -13,7 +13,7 @@ import type { Freshness } from '../slot/freshness.ts';
 import { keptRevision } from '../slot/kept-revision.ts';
 import { isWanted, type Slot } from '../slot/slot.ts';
 import { backoffDelayMs } from './backoff.ts';
-import { courseOf, nodeLoss, type NodeLoss } from '../../lifecycle/course.ts';
+import { needsStandIn, nodeLoss, type NodeLoss } from '../../lifecycle/course.ts';
 import { replacesLost, shouldRestart } from './policy.ts';
 import { isDown } from '../../store/node-status.ts';
 import { mustStop } from '../../lifecycle/overlap.ts';
@@ -198,7 +198,7 @@ function isTakenOver({ view, slot, freshness }: RestartInput, task: TaskRow): bo
     if (other === task || !isWanted(other)) return false;
     if (index > at) return true;
     const isLimited = (other.revision.spec.task?.restart?.maxAttempts ?? 0) > 0;
-    const yields = courseOf(view, other).cause === 'suspect' && !isLimited;
+    const yields = needsStandIn(view, other) && !isLimited;
     return !yields && !needsReplacement(view, other) && !freshness.isStale(other);
   });
 }

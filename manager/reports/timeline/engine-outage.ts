@@ -19,7 +19,7 @@ export function engineMoveHint(view: StoreView, node: NodeRow): string {
   if (node.spec.availability === NodeAvailability.drain || !view.nodes().some(takesTasks))
     return '';
   const ref = nodeRef(view, node);
-  return `. Tasks that can run elsewhere move after ${deadlines.engineAwayMs / 60_000} minutes without the engine, or about a minute after "shoal node drain ${ref}" (undo it with "shoal node update --availability active ${ref}")`;
+  return `. Tasks that can run elsewhere and have no stand-in move after ${deadlines.engineAwayMs / 60_000} minutes without the engine, or about a minute after "shoal node drain ${ref}" (undo it with "shoal node update --availability active ${ref}")`;
 }
 
 function takesTasks({ spec, status }: NodeRow): boolean {

@@ -1,7 +1,7 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { Facet, newTaskMove, Table, TaskState } from '../../../proto/gen/objects.ts';
 import { whyStopsFirst } from '../../orchestrator/move/drain-order.ts';
-import { courseOf, nodeLoss } from '../../lifecycle/course.ts';
+import { needsStandIn, nodeLoss } from '../../lifecycle/course.ts';
 import {
   createTask,
   putDesired,
@@ -116,7 +116,7 @@ function isDue(view: StoreView, { service }: Follower, task: TaskRow, now: Decid
   return (
     task.move === undefined &&
     nodeLoss(view, task) === undefined &&
-    courseOf(view, task).cause !== 'suspect' &&
+    !needsStandIn(view, task) &&
     !new Freshness(view, service).isStale(task) &&
     !view
       .tasksOfSlot(service.id, task.slot)

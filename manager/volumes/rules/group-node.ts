@@ -9,6 +9,7 @@ import { isGrouped, isHub, isRequired, membersWith } from './groups.ts';
 import { cannotLeave, keepsVolumes } from './holds.ts';
 import { unreachedNodes } from '../../specs/paths.ts';
 import { nodeIs } from '../../store/node-status.ts';
+import { haveDied } from '../../specs/dead-tasks.ts';
 
 /** What only some callers know. */
 export interface GroupFacts {
@@ -151,6 +152,7 @@ function bestNode(
     (node) => plannedFor(node).some(({ service }) => followsPlan(view, service)),
     (node) => allowedOn(node).filter((one) => isHub(one)).length,
     (node) => allowedOn(node).length,
+    (node) => !haveDied(view, node, tasks),
     (node) => isStuck && isHealthy(node) && fits(node),
     ({ id }) =>
       tasks.some((task) => task.nodeId === id && isLive(task) && task.move?.standIn === true),

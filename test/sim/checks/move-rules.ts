@@ -76,8 +76,14 @@ export class MoveRules {
   #checkBegin(task: TaskRow, term: number): void {
     this.#terms.set(task.id, term);
     if (task.move?.standIn === true) {
-      if (this.#nodes.get(task.nodeId)?.status.mayReturn) this.#seen('a stand-in started');
-      else this.#complain('T12', `${task.id} gets a stand-in though its node is not suspect`);
+      const { mayReturn, description } = this.#nodes.get(task.nodeId)?.status ?? {};
+      if (mayReturn) this.#seen('a stand-in started');
+      else if (description?.deadTasks.includes(task.id)) this.#seen('a dead task got a stand-in');
+      else
+        this.#complain(
+          'T12',
+          `${task.id} gets a stand-in though it is neither dead nor on a suspect node`,
+        );
       return;
     }
     const service = this.#services.get(task.serviceId);

@@ -400,6 +400,8 @@ export class RolloutRules {
       return false;
     }
     const node = this.#nodes.get(task.nodeId);
+    // A node without its engine reports in this way that the task has stopped.
+    if (node?.status.description?.deadTasks.includes(task.id)) return false;
     return node !== undefined && node.status.state !== NodeState.nodeDown;
   }
 

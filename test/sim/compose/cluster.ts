@@ -104,6 +104,11 @@ export class SimWalkCluster implements WalkCluster {
     for (const node of this.#world.nodes) node.skewMs = 0;
   }
 
+  removeContainer(node: string, id: string): void {
+    const { engine } = this.#world.nodes.find(({ name }) => name === node);
+    if (engine.containers().some((one) => one.id.startsWith(id))) engine.dropContainer(id);
+  }
+
   async leftovers(): Promise<readonly string[]> {
     return this.#world.nodes.flatMap(({ name, engine, volumes }) => [
       ...engine.containers().map((one) => `container ${one.name} on ${name}`),

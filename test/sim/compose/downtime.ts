@@ -212,7 +212,11 @@ export class Downtime {
     const isChanging = replicas.isChanging(stack, role, beganMs);
     const causes: Cause[] = [];
     if (replicas.servicesOf(stack, role).some((name) => fault.services?.includes(name)))
-      causes.push({ name: 'a container that ended', fromMs: beganMs, what });
+      causes.push(
+        kind === 'startRefused' && replicas.hasLayerData(stack, role, beganMs)
+          ? { name: 'a fault at the data, or without a spare node', fromMs: endedMs, what }
+          : { name: 'a container that ended', fromMs: beganMs, what },
+      );
     if (isHit && has(fault, 'freeze'))
       causes.push({ name: 'a pause', fromMs: replicas.pausedMs(stack), what });
     if (isHit && has(fault, ...disabling))

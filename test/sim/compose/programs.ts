@@ -14,6 +14,7 @@ import type { SimClock } from '../runner/sim-clock.ts';
 import { baseFile } from './built-images.ts';
 import { variableOf } from './images.ts';
 import type { Shipping } from './shipping.ts';
+import type { ContainerProbe } from '../../../proto/ports/container-probe.ts';
 
 /** The parts of the simulated world that the programs use. */
 interface World {
@@ -55,6 +56,8 @@ export class Programs {
   started: (process: Process) => void = () => undefined;
   readonly #world: World;
   readonly #running = new Map<FakeContainer, Process>();
+  /** By container id. */
+  readonly #lastRuns = new Map<string, Process>();
   /** The rows of the databases that have no volume. */
   readonly #layers = new WeakMap<FakeContainer, number[]>();
   /** The database whose files each volume has, and one of them. */
@@ -71,6 +74,7 @@ export class Programs {
         checkpoint: async () => undefined,
         setAside: async () => [],
       };
+      node.containerProbe = this.#probeOf(node);
       node.engine.observe(({ kind, container }) => {
         if (kind === 'started') this.#start(node, container);
         else this.#end(container);
@@ -106,6 +110,23 @@ export class Programs {
 
   #databasesOf(node: SimNode, pid: number): readonly FoundDatabase[] {
     const process = this.running.find((one) => one.node === node && one.container.pid === pid);
+    return this.#databasesIn(process);
+  }
+
+  /** A container's layer is named by its id. */
+  #probeOf(node: SimNode): ContainerProbe {
+    const pidsOf = (id: string) =>
+      node.engine.containers().flatMap((one) => (one.id === id && one.pid > 0 ? one.pid : []));
+    return {
+      locate: (id, pid) =>
+        pidsOf(id).includes(pid) ? { layer: id, pidNamespace: 'host' } : undefined,
+      processes: async (all) => new Map(all.map(({ containerId: id }) => [id, pidsOf(id)])),
+      databases: async (id) =>
+        this.#databasesIn(this.#lastRuns.get(id)).filter(({ isServer }) => !isServer),
+    };
+  }
+
+  #databasesIn(process: Process | undefined): readonly FoundDatabase[] {
     if (process?.role !== 'db') return [];
     const [database, file] = filesOf(imageOf(process.container));
     const path = databases[imageOf(process.container)].directory;
@@ -146,6 +167,7 @@ export class Programs {
       this.#files.set(process.volume, filesOf(image));
     }
     this.#running.set(container, process);
+    this.#lastRuns.set(container.id, process);
     this.started(process);
     const { signal } = container.run;
     const sleep = async (durationMs: number): Promise<void> => {

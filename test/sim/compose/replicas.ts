@@ -81,6 +81,13 @@ export class Replicas {
     return role === 'db' || mounts?.some(({ ReadOnly }) => !ReadOnly) === true;
   }
 
+  /** True for a database without a volume, whose container must not be replaced. */
+  hasLayerData(stack: string, role: Role, sinceMs: number): boolean {
+    return (
+      role === 'db' && this.#since(stack, role, sinceMs).some(({ process }) => !process.volume)
+    );
+  }
+
   /** The longest time that a site which has run since then needs to start. */
   startMsOf(stack: string, sinceMs: number): number {
     const runs = this.#since(stack, 'web', sinceMs);

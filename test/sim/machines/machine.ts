@@ -7,6 +7,7 @@ import type { MemoryFiles } from '../../lib/fakes/memory-files.ts';
 import type { Incarnation } from './incarnation.ts';
 import type { NodeSpace } from './node-space.ts';
 import type { NodeCopies } from '../volumes/node-copies.ts';
+import type { ContainerProbe } from '../../../proto/ports/container-probe.ts';
 
 /** The parts of a simulated machine that its daemon and the network use. */
 export interface Machine {
@@ -22,6 +23,7 @@ export interface Machine {
   /** The tmpfs that holds secrets and configs. */
   readonly files: MemoryFiles;
   readonly volumes: NodeCopies;
+  readonly containerProbe: ContainerProbe | undefined;
   /** Extra latency of each disk call, at most, in virtual milliseconds. */
   readonly diskSlowMs: number;
   /** Paused while the machine's containers stand still. */

@@ -111,6 +111,12 @@ export class ProcessEngine implements EngineApi {
     );
   }
 
+  renameContainer(container: string, name: string, signal: AbortSignal): Promise<void> {
+    return this.#change('rename', container, () =>
+      this.#engine.renameContainer(container, name, signal),
+    );
+  }
+
   removeContainer(
     container: string,
     options: RemoveContainerOptions,

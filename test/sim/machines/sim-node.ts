@@ -17,6 +17,7 @@ import type { SimOptions } from '../runner/options.ts';
 import type { SimClock } from '../runner/sim-clock.ts';
 import { MemoryFiles } from '../../lib/fakes/memory-files.ts';
 import { NodeCopies } from '../volumes/node-copies.ts';
+import type { ContainerProbe } from '../../../proto/ports/container-probe.ts';
 
 export interface SimNodeParts {
   readonly index: number;
@@ -48,6 +49,7 @@ export class SimNode implements Machine {
   readonly space: NodeSpace;
   readonly files: MemoryFiles = new MemoryFiles();
   readonly volumes: NodeCopies;
+  containerProbe: ContainerProbe | undefined;
   /** True if the node was a manager when its role was last observed. */
   isManager: boolean;
   /**

@@ -55,6 +55,11 @@ export function volumeParts(
   const restic = { storage, copies: node.volumes, files, stamp, work };
   return {
     callHandlers: [],
+    containerProbe:
+      node.containerProbe &&
+      override(held(node.containerProbe, life, delay), {
+        locate: (id, pid) => node.containerProbe.locate(id, pid),
+      }),
     ...(options.faults.includes('diskFills') && { imageStore: node.space.imageStore(life) }),
     volumeHost: override(held(override<VolumeHost>(node.volumes, { watch }), life, delay), {
       databases: node.volumes.databases && held(node.volumes.databases, life, () => life.pass()),

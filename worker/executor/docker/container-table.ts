@@ -1,5 +1,5 @@
 import type { ContainerDetails, ContainerSummary } from '../../../common/ports/engine-api.ts';
-import { taskLabels } from '../../../common/pure/task-labels.ts';
+import { isKeptName, taskLabels } from '../../../common/pure/task-labels.ts';
 
 interface Row {
   readonly containerId: string;
@@ -20,6 +20,8 @@ interface Row {
  * container. Otherwise it holds only container ids, not details.
  */
 export class ContainerTable {
+  /** The names of the replaced containers by id. They belong to no task any more. */
+  readonly kept: Map<string, string> = new Map();
   readonly #rows = new Map<string, Row>();
   #changes = 0;
   #isComplete = false;
@@ -48,8 +50,11 @@ export class ContainerTable {
     for (const taskId of this.#rows.keys()) {
       if (!newer.has(taskId)) this.#rows.delete(taskId);
     }
-    for (const container of containers) {
-      this.putIfNone(container.Labels[taskLabels.taskId] ?? '', container.Id);
+    this.kept.clear();
+    for (const { Id, Names, Labels } of containers) {
+      const name = Names.find(isKeptName);
+      if (name === undefined) this.putIfNone(Labels[taskLabels.taskId] ?? '', Id);
+      else this.kept.set(Id, name.slice(1));
     }
     this.#isComplete = true;
   }
@@ -82,7 +87,7 @@ export class ContainerTable {
    * one. Returns true if it was added.
    */
   putIfNone(taskId: string, containerId: string): boolean {
-    if (this.#rows.has(taskId)) return false;
+    if (this.#rows.has(taskId) || this.kept.has(containerId)) return false;
     this.put(taskId, containerId);
     return true;
   }
@@ -90,6 +95,7 @@ export class ContainerTable {
   /** Records the task's current container. */
   put(taskId: string, containerId: string): void {
     if (taskId === '') return;
+    this.kept.delete(containerId);
     this.#putWhileListing?.add(taskId);
     if (this.#rows.get(taskId)?.containerId === containerId) this.touch(taskId);
     else this.#rows.set(taskId, { containerId, changes: this.#next(), details: undefined });
@@ -103,7 +109,13 @@ export class ContainerTable {
 
   /** Forgets a removed container. A newer container of the same task is kept. */
   remove(taskId: string, containerId: string): void {
+    this.kept.delete(containerId);
     if (this.#rows.get(taskId)?.containerId === containerId) this.#rows.delete(taskId);
+  }
+
+  setAside(taskId: string, containerId: string, name: string): void {
+    this.remove(taskId, containerId);
+    this.kept.set(containerId, name);
   }
 
   /**

@@ -1,5 +1,6 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type {
+  ContainerCreateBody,
   ContainerDetails,
   EngineApi,
   EngineInfo,
@@ -36,7 +37,7 @@ import { ExecutorEventQueue } from './executor-event-queue.ts';
 import { withFileMounts } from './file-mounts.ts';
 import { ImagePlatforms } from './image-platforms.ts';
 import { Images, type ImagesParts } from './images.ts';
-import { taskLabels } from '../../../common/pure/task-labels.ts';
+import { isKeptName, keptName, taskLabels } from '../../../common/pure/task-labels.ts';
 import { mayLeaveVolumes } from '../../task/image-volumes.ts';
 import { LogRotation } from './log-rotation.ts';
 import { taskName } from './names.ts';
@@ -47,11 +48,15 @@ import type { TaskResolvConf } from './task-resolv-conf.ts';
 import type { PushedImages } from '../pushed/pushed-images.ts';
 import { withTrees, type TaskTrees } from './tree-mounts.ts';
 import { checkImageProxies } from './image-proxies.ts';
+import { replacementBody } from './replacement-body.ts';
 
 /** Containers inspected concurrently while listing. */
 const maxEngineInspectFanOut = 16;
 
 const shortIdLength = 12;
+
+/** A program that damages each of its containers must not fill the disk with them. */
+const keptPerTaskMax = 3;
 
 /** How long a description waits for the engine's `/info`, in milliseconds. */
 const infoDeadlineMs = 1_000;
@@ -113,6 +118,14 @@ export class DockerExecutor implements Executor {
   get node(): TemplateNode {
     const { nodeId, hostname } = this.#parts;
     return { nodeId, hostname, platform: this.#description.platform };
+  }
+
+  get warnings(): readonly string[] {
+    return Array.from(
+      this.#table.kept,
+      ([id, name]) =>
+        `the container ${name} was replaced because the engine refused to start it: once you need none of its files, run "docker rm ${id.slice(0, shortIdLength)}" on the node`,
+    ).toSorted();
   }
 
   /** The engine's data root; empty while it is unknown. */
@@ -220,14 +233,7 @@ export class DockerExecutor implements Executor {
     notify?: (notice: string) => void,
   ): Promise<void> {
     if ((await this.inspect(assignment.taskId, signal)) !== undefined) return;
-    const attachments = engineAttachmentsOf(assignment, this.#networks);
-    const plain = withFileMounts(
-      containerBody(assignment, this.node, attachments),
-      assignment,
-      this.#parts.files,
-    );
-    const own = await withTrees(plain, assignment, { ...this.#parts, progress, notify }, signal);
-    const body = await withShares(own, assignment, this.#parts.engine, signal);
+    const body = await this.#body(assignment, progress, signal, notify);
     const ensured = async (): Promise<typeof body> => {
       const pushedId = await this.#ensureImage(assignment, false, progress, signal);
       return { ...body, Image: pushedId ?? body.Image };
@@ -241,6 +247,58 @@ export class DockerExecutor implements Executor {
       this.#images.forget(body.Image);
       await this.#create(assignment, await ensured(), signal).catch(rethrowAsRefusal);
     }
+  }
+
+  async #body(
+    assignment: Assignment,
+    progress: (message: string) => void,
+    signal: AbortSignal,
+    notify?: (notice: string) => void,
+  ): Promise<ContainerCreateBody> {
+    const attachments = engineAttachmentsOf(assignment, this.#networks);
+    const plain = withFileMounts(
+      containerBody(assignment, this.node, attachments),
+      assignment,
+      this.#parts.files,
+    );
+    const own = await withTrees(plain, assignment, { ...this.#parts, progress, notify }, signal);
+    return await withShares(own, assignment, this.#parts.engine, signal);
+  }
+
+  async replace(assignment: Assignment, signal: AbortSignal): Promise<boolean> {
+    const { engine, nodeId } = this.#parts;
+    const name = taskName(assignment, nodeId);
+    const old = await this.#details(assignment.taskId, signal);
+    const kept = [...this.#table.kept.values()].filter((one) => one.startsWith(name));
+    if (old?.State.Status !== 'exited' || kept.length >= keptPerTaskMax) return false;
+    const own = await this.#body(assignment, () => undefined, signal);
+    const body = await replacementBody(own, old, engine, signal);
+    try {
+      await engine.renameContainer(old.Id, keptName(name, old.Id), signal);
+    } finally {
+      this.#table.touch(assignment.taskId);
+    }
+    this.#table.setAside(assignment.taskId, old.Id, keptName(name, old.Id));
+    await this.#create(assignment, body, signal).catch(rethrowAsRefusal);
+    await this.start(assignment, signal);
+    return true;
+  }
+
+  async reinstate(
+    assignment: Assignment,
+    containerId: string,
+    signal: AbortSignal,
+  ): Promise<ContainerView | undefined> {
+    const { engine, nodeId } = this.#parts;
+    const name = taskName(assignment, nodeId);
+    if ((await this.inspectNamed(containerId, signal)) !== undefined) {
+      const holder = await this.inspectNamed(name, signal);
+      if (holder?.startedAtMs === 0)
+        await engine.removeContainer(holder.containerId, { force: false, volumes: false }, signal);
+      if (!holder?.startedAtMs) await engine.renameContainer(containerId, name, signal);
+      this.#table.put(assignment.taskId, holder?.startedAtMs ? holder.containerId : containerId);
+    }
+    return await this.inspect(assignment.taskId, signal);
   }
 
   async start(assignment: Assignment, signal: AbortSignal): Promise<void> {
@@ -345,7 +403,7 @@ export class DockerExecutor implements Executor {
     const label = [`${taskLabels.nodeId}=${this.#parts.nodeId}`];
     const found = await this.#parts.engine.listContainers({ label }, signal);
     const views: ContainerView[] = [];
-    const waiting = found.values();
+    const waiting = found.filter(({ Names }) => !Names.some(isKeptName)).values();
     const look = async (): Promise<void> => {
       for (const container of waiting) {
         const taskId = container.Labels[taskLabels.taskId] ?? '';
@@ -525,6 +583,10 @@ export class DockerExecutor implements Executor {
     const changes = this.#table.changes(taskId);
     try {
       const details = await this.#parts.engine.inspectContainer(containerId, signal);
+      if (isKeptName(details.Name)) {
+        this.#table.setAside(taskId, containerId, details.Name.slice(1));
+        return undefined;
+      }
       this.#table.keep(taskId, details, changes);
       return details;
     } catch (error) {
@@ -541,7 +603,8 @@ export class DockerExecutor implements Executor {
   async #find(taskId: string, signal: AbortSignal): Promise<string | undefined> {
     if (this.#table.isComplete) return this.#table.containerId(taskId);
     const label = [`${taskLabels.taskId}=${taskId}`];
-    const [found] = await this.#parts.engine.listContainers({ label }, signal);
+    const all = await this.#parts.engine.listContainers({ label }, signal);
+    const found = all.find(({ Names }) => !Names.some(isKeptName));
     if (found !== undefined) this.#table.put(taskId, found.Id);
     return found?.Id;
   }

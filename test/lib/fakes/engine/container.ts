@@ -13,7 +13,7 @@ import type { FakeProgram } from './program.ts';
 /** A container of the fake engine. Only the engine changes it. */
 export interface FakeContainer {
   readonly id: string;
-  readonly name: string;
+  name: string;
   readonly body: ContainerCreateBody;
   /**
    * The networks that the container joins when it starts, keyed by the name or id that the client

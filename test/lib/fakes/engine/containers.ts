@@ -76,6 +76,12 @@ export class FakeContainers {
     return container;
   }
 
+  rename(container: FakeContainer, name: string): void {
+    const other = this.#byName(name);
+    if (other !== undefined) throw nameTaken(name, other.id);
+    container.name = name;
+  }
+
   /** Starts a container. On failure, records the error in the container's state and throws. */
   start(container: FakeContainer, program: FakeProgram, refusal?: Error): void {
     container.program = program;

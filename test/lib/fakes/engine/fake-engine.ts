@@ -379,6 +379,12 @@ export class FakeEngine implements EngineApi {
     });
   }
 
+  async renameContainer(container: string, name: string, signal: AbortSignal): Promise<void> {
+    await this.#work('rename', signal, () =>
+      this.#containers.rename(this.#containers.find(container), name),
+    );
+  }
+
   async removeContainer(
     container: string,
     options: RemoveContainerOptions,

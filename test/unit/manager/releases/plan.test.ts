@@ -141,6 +141,15 @@ describe('a plan', () => {
     expect(await errors({ a, b, c })).toEqual(['c']);
   });
 
+  it('blames the hung engine of the node that has the data', async () => {
+    const rig = new ReleasesRig();
+    const rest = { volumes: { data: { name: 'shop_data' } } };
+    await rig.deploy({ db: mounting('data') }, rest);
+    rig.nodeDescription(rig.tasks(rig.named('db').id)[0].nodeId, { engineAvailable: false });
+    const { Errors } = await rig.plan({ db: { ...mounting('data'), image: 'db:2' } }, rest);
+    expect(lines(Errors).join()).toContain('because its Docker Engine does not answer');
+  });
+
   it('lets new constraints move a volume, but not a host path', async () => {
     const rig = new ReleasesRig();
     const project = (node) => {

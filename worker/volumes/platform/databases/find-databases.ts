@@ -1,4 +1,4 @@
-// Finds the databases of a running container in its processes and its writable layer, without the engine.
+// Finds the databases of a container in its processes and its writable layer, without the engine.
 import { lstat, readdir, readFile, readlink } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { databaseOfLock, serverInDirectory } from '../../../../common/pure/databases.ts';
@@ -22,7 +22,16 @@ export async function findDatabases(pid: number, signal: AbortSignal): Promise<F
     const children = (await textOf(`/proc/${one}/task/${one}/children`)).match(/\d+/g) ?? [];
     pids.push(...children.slice(0, searched.processes - pids.length));
   }
-  for await (const file of inLayer(pid, signal)) found.push(file);
+  const layer = await layerOf(pid);
+  if (layer) for await (const file of inLayer(layer, layerSearch, signal)) found.push(file);
+  return found;
+}
+
+/** This search decides whether a task may do without its container, and is rare, so it reaches further. */
+export async function inStoppedLayer(layer: string, signal: AbortSignal): Promise<FoundDatabase[]> {
+  const found: FoundDatabase[] = [];
+  const limits = { ...layerSearch, depth: 10, directories: 512 };
+  for await (const file of inLayer(layer, limits, signal)) found.push(file);
   return found;
 }
 
@@ -43,15 +52,20 @@ async function* serversOf(process: string): AsyncGenerator<FoundDatabase> {
 
 /** Only OverlayFS keeps what a container has written apart from its image. */
 export async function layerOf(pid: number): Promise<string | undefined> {
-  const mounts = await textOf(`/proc/${pid}/mountinfo`);
+  return layerIn(await textOf(`/proc/${pid}/mountinfo`));
+}
+
+export function layerIn(mounts: string): string | undefined {
   return /^(?:\S+ ){4}\/ .*,upperdir=([^,\n]+)/m.exec(mounts)?.[1];
 }
 
-async function* inLayer(pid: number, signal: AbortSignal): AsyncGenerator<FoundDatabase> {
-  const layer = await layerOf(pid);
-  if (layer === undefined) return;
+async function* inLayer(
+  layer: string,
+  limits: typeof layerSearch,
+  signal: AbortSignal,
+): AsyncGenerator<FoundDatabase> {
   const seen = new Set<string>();
-  for await (const entry of walk(layer, layerSearch, signal, scratch)) {
+  for await (const entry of walk(layer, limits, signal, scratch)) {
     const database =
       entry.path.endsWith('-wal') && entry.dirent.isFile()
         ? 'SQLite'

@@ -8,7 +8,7 @@ import { runProgram } from '../../../../common/platform/programs.ts';
 import type { EngineApi, VolumeUser } from '../../../../common/ports/engine-api.ts';
 import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
 import { shellQuote } from '../../../../common/pure/shell-quote.ts';
-import { taskLabels } from '../../../../common/pure/task-labels.ts';
+import { isKeptName, taskLabels } from '../../../../common/pure/task-labels.ts';
 import { mayLeaveVolumes } from '../../../task/image-volumes.ts';
 import { isTaskOf, mounts } from '../../users.ts';
 import { recordBeside } from '../record-file.ts';
@@ -56,7 +56,10 @@ export async function unbind(scope: BindingScope, name: string): Promise<void> {
   const found = await scope.volumes.find(name, scope.signal);
   if (found === undefined || (await linkOf(found)) === undefined) return;
   const users = await usersOf(scope, name);
-  const other = users.find((user) => user.isRunning || !(taskLabels.taskId in user.labels));
+  const other = users.find(
+    (user) =>
+      user.isRunning || !(taskLabels.taskId in user.labels) || isKeptName(user.containerName),
+  );
   if (other !== undefined) {
     const remedy = `remove it with "docker rm ${shellQuote(other.containerName)}"`;
     const text = `container ${other.containerName} refers to the former copy of volume ${name}`;

@@ -1,0 +1,97 @@
+import type { Clock } from '../../common/ports/clock.ts';
+import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import type { Assignment } from '../../proto/gen/dispatcher.ts';
+import { RestartPhase, type TaskStatus } from '../../proto/gen/objects.ts';
+import { deadlines } from '../deadlines.ts';
+import type { ContainerView, Executor } from '../executor/contract.ts';
+import type { ProcessWatch } from './process-watch.ts';
+
+/** The pause between two starts of a container that must not be replaced. */
+const retryMs = 10_000;
+
+export interface RefusedStartsParts {
+  readonly executor: Executor;
+  readonly processes?: ProcessWatch | undefined;
+  readonly clock: Clock;
+}
+
+interface Task {
+  readonly assignment: Assignment;
+  readonly status: TaskStatus;
+}
+
+/**
+ * Starts one task's container, and replaces one that the engine keeps refusing to start again.
+ *
+ * The replacement stands once the new container has run. Otherwise the cause lies outside the container,
+ * like a taken port, and the task returns to the old one with its files.
+ */
+export class RefusedStarts {
+  readonly #parts: RefusedStartsParts;
+  readonly #replaced: () => void;
+  #refusedSinceMs: number | undefined;
+  #hold: { readonly message: string; readonly untilMs: number } | undefined;
+
+  /** @param replaced is called when a new container has run, before the task's status names it */
+  constructor(parts: RefusedStartsParts, replaced: () => void) {
+    this.#parts = parts;
+    this.#replaced = replaced;
+  }
+
+  /** Why the task waits before its next start. The wait counts as no failure, because a task that ends loses its container. */
+  get obstacle(): { readonly kind: 'wait'; readonly message: string } | undefined {
+    const { message = '', untilMs = -Infinity } = this.#hold ?? {};
+    return this.#parts.clock.nowMs() < untilMs ? { kind: 'wait', message } : undefined;
+  }
+
+  /** Inspects the task's container. It first undoes a replacement that has failed, or that a daemon has left unfinished. */
+  async inspect(task: Task, signal: AbortSignal): Promise<ContainerView | undefined> {
+    const { executor, processes } = this.#parts;
+    const { assignment, status } = task;
+    let container = await executor.inspect(assignment.taskId, signal);
+    if (status.restart?.phase !== RestartPhase.restartWaiting) this.#refusedSinceMs = undefined;
+    else if (processes !== undefined && container?.containerId !== status.containerId) {
+      if (!container?.startedAtMs)
+        container = await executor.reinstate(assignment, status.containerId, signal);
+      if (container?.startedAtMs && container.containerId !== status.containerId) this.#replaced();
+    }
+    if (container !== undefined) processes?.observe(container);
+    return container;
+  }
+
+  /**
+   * Returns false if the task has to wait.
+   * @param resolve returns the assignment from which to create a container
+   * @throws ShoalError as `Executor.start`
+   */
+  async start(
+    { assignment, status }: Task,
+    resolve: () => Promise<Assignment | undefined>,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const { executor, processes, clock } = this.#parts;
+    try {
+      await executor.start(assignment, signal);
+      return true;
+    } catch (error) {
+      if (status.restart === undefined || !isShoalError(error)) throw error;
+      if (error.code !== 'engineRefused' && error.code !== 'notFound') throw error;
+      const refusedMs = clock.nowMs() - (this.#refusedSinceMs ??= clock.nowMs());
+      const remains = await processes?.remainsOf(assignment.taskId, signal);
+      const [[found], [pid]] = [remains?.databases ?? [], remains?.pids ?? []];
+      if (found !== undefined) {
+        const path = found.path.replaceAll(/\p{C}/gu, '?').slice(0, 160);
+        const message = `the engine refuses to start the container ${status.containerId.slice(0, 12)}, which holds ${found.database} data outside its volumes (${path}). Save the data with "docker cp" on the node, then replace the container with "shoal service update --force ${assignment.serviceName}". The engine says: ${error.message}`;
+        this.#hold = { message, untilMs: clock.nowMs() + retryMs };
+        return false;
+      }
+      if (pid !== undefined) {
+        const message = `the container's process ${pid} still runs: ${error.message}`;
+        throw new ShoalError(error.code, message, { cause: error });
+      }
+      const resolved = remains && refusedMs >= deadlines.startRefusedMs && (await resolve());
+      if (!resolved || !(await executor.replace(resolved, signal))) throw error;
+      return true;
+    }
+  }
+}

@@ -1,0 +1,33 @@
+import type {
+  ContainerCreateBody,
+  ContainerDetails,
+  EngineApi,
+} from '../../../common/ports/engine-api.ts';
+import { isShoalError } from '../../../common/pure/errors.ts';
+import { containerPathOf } from '../../../common/pure/image-volumes.ts';
+
+/** `body` with the image, the host name and the anonymous volumes of the container that it replaces. */
+export async function replacementBody(
+  body: ContainerCreateBody,
+  old: ContainerDetails,
+  engine: Pick<EngineApi, 'inspectImage'>,
+  signal: AbortSignal,
+): Promise<ContainerCreateBody> {
+  const { Mounts = [], NetworkMode = '' } = body.HostConfig ?? {};
+  const mounts = new Map(Mounts.map((one) => [containerPathOf(one.Target), one]));
+  for (const volume of old.Mounts?.filter(({ Type }) => Type === 'volume') ?? []) {
+    const path = containerPathOf(volume.Target);
+    mounts.set(path, { ...volume, ...mounts.get(path) });
+  }
+  // The tag may have moved to another version.
+  const tagged = await engine.inspectImage(old.Image, signal).catch((error: unknown) => {
+    if (!isShoalError(error, 'notFound')) throw error;
+  });
+  return {
+    ...body,
+    Image: tagged?.Id === old.ImageId ? old.Image : (old.ImageId ?? old.Image),
+    // The engine refuses a host name for a container in the network of another.
+    ...(old.Hostname && !NetworkMode.startsWith('container:') && { Hostname: old.Hostname }),
+    HostConfig: { ...body.HostConfig, Mounts: [...mounts.values()] },
+  };
+}
