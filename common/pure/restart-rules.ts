@@ -14,6 +14,9 @@ const defaultDelayMs = 5000;
 /** The error of a task whose container is stopped and kept during `shoal cluster reboot`. */
 export const suspendedError = 'stopped for a reboot of its node';
 
+/** The error code of a task whose container has ended with its engine or its machine. */
+export const interruptedCode = 'interrupted';
+
 interface Policy {
   readonly delayNs?: number | undefined;
   readonly maxAttempts?: number | undefined;

@@ -42,6 +42,27 @@ tests:
           - { labels: '{alertname="ShoalServiceDown"}', value: 1 }
           - { labels: '{alertname="ShoalVolumeUnavailable"}', value: 1 }
 
+  - name: a recovery raises one alert, and a service that outlasts it raises its own
+    interval: 15s
+    input_series:
+      - series: shoal_service_replicas_running{host="m1", service="db"}
+        values: 0x40
+      - series: shoal_service_replicas_desired{host="m1", service="db"}
+        values: 1x40
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="node-recovering", node="n2"}
+        values: 1x16 stale
+      - series: shoal_problem_cause_info{host="m1", kind="node-recovering", node="n2", cause_kind="node-recovering", level="critical"}
+        values: 1x16 stale
+      - series: shoal_problem_cause_info{host="m1", kind="service-down", service="db", cause_kind="node-recovering", level="critical"}
+        values: 1x16 stale
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertname=~".*Service.*", alertstate="firing"})
+        eval_time: 4m
+        exp_samples: [{ labels: '{alertname="ShoalNodeServicesDown"}', value: 1 }]
+      - expr: count by (alertname) (ALERTS{alertname=~".*Service.*", alertstate="firing"})
+        eval_time: 8m
+        exp_samples: [{ labels: '{alertname="ShoalServiceDown"}', value: 1 }]
+
   - name: a service without replicas alerts once, also while the leader changes
     interval: 1m
     input_series:

@@ -9,6 +9,10 @@ groups:
       - record: shoal:maintenance
         expr: max without (instance, host) (last_over_time(shoal_problem_cause_info{level="maintenance"}[45s]))
 
+      # A node's recovery or drain, and its effects. They raise one alert together.
+      - record: shoal:transition
+        expr: max without (instance, host) (last_over_time(shoal_problem_cause_info{cause_kind=~"node-recovering|node-draining", level="critical"}[45s]))
+
       - alert: ShoalNoTargets
         expr: absent(up{job=~"shoal.*"})
         for: 5m
@@ -33,6 +37,15 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Node {{ $labels.node }} is {{ $labels.state }}.
+
+      - alert: ShoalNodeServicesDown
+        expr: >-
+          max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"node-recovering|node-draining"}[45s]))
+          and on (kind, node) shoal:transition
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: Services are down while node {{ $labels.node }} recovers or is drained. Run shoal status.
 
       - alert: ShoalNodeError
         expr: shoal_node_swarm_error == 1
@@ -101,6 +114,7 @@ groups:
           max without (instance, host) (last_over_time(shoal_service_replicas_running[45s])) == 0
           and max without (instance, host) (last_over_time(shoal_service_replicas_desired[45s])) > 0
           unless on (service) shoal:maintenance{kind=~"service-down|service-degraded|global-service-empty"}
+          unless on (service) shoal:transition{kind="service-down"}
         for: 2m
         labels: { severity: critical }
         annotations:
@@ -279,6 +293,7 @@ groups:
       - alert: ShoalRouteFailing
         expr: >-
           max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="route-failing"}[45s]))
+          unless on (kind, service) shoal:transition
           unless on (kind, service) shoal:maintenance
         for: 2m
         labels: { severity: critical }
@@ -356,6 +371,7 @@ groups:
       - alert: ShoalVolumeUnavailable
         expr: >-
           max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"volume-home-unavailable|volume-needs-adoption|volume-vanished|volume-waiting"}[45s]))
+          unless on (kind, volume) shoal:transition
           unless on (kind, volume) shoal:maintenance
         for: 2m
         labels: { severity: critical }

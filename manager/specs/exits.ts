@@ -2,6 +2,7 @@
 import { RestartPhase, TaskState } from '../../proto/gen/objects.ts';
 import type { TaskRow } from '../store/rows.ts';
 import { isRestarting } from '../store/task-state.ts';
+import { interruptedCode } from '../../common/pure/restart-rules.ts';
 
 /** The task as it would be if its last such exit had ended it; undefined without one. */
 export function lastExitOf(task: TaskRow): TaskRow | undefined {
@@ -35,4 +36,9 @@ export function awaitsRestart(task: TaskRow): boolean {
 /** True while the node keeps the container suspended, which it also does for a stopped service. */
 export function isStoppedForReboot(task: TaskRow): boolean {
   return awaitsRestart(task) && task.restart?.isSuspended === true;
+}
+
+/** True if the task's container has ended with its engine or its machine, and has neither recovered nor failed since. */
+export function wasInterrupted({ errorCode }: TaskRow): boolean {
+  return errorCode === interruptedCode;
 }

@@ -37,6 +37,11 @@ export function lastPlaced(tasks: readonly TaskRow[]): TaskRow | undefined {
   return last;
 }
 
+/** The task that last had a node in the slot before `task`. */
+export function predecessorOf(view: StoreView, task: TaskRow): TaskRow | undefined {
+  return lastPlaced(slotTasks(view, task).filter((one) => one.createdAtMs < task.createdAtMs));
+}
+
 /** True when the task reserves resources or a host-mode port, which other tasks compete for. */
 export function needsRoom({ revision: { spec } }: TaskRow): boolean {
   const { nanoCpus = 0, memoryBytes = 0, genericResources } = spec.task?.reservations ?? {};

@@ -3,6 +3,7 @@ import type { TaskRow } from '../store/rows.ts';
 import { whyUnplaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { isStoppedForReboot } from './exits.ts';
+import { interruptedCode } from '../../common/pure/restart-rules.ts';
 
 /** Why a node has given a task an error. `exited` is an exit code other than 0, and `failed` is any other cause. */
 type ReportedCode = 'unhealthy' | 'exited' | 'reboot' | 'failed';
@@ -22,7 +23,7 @@ const byErrorCode: ReadonlyMap<string, ReportedCode> = new Map([
 
 /** The code that a node has sent; empty if this release does not know it. */
 export function knownCode(errorCode: string): string {
-  return byErrorCode.has(errorCode) ? errorCode : '';
+  return byErrorCode.has(errorCode) || errorCode === interruptedCode ? errorCode : '';
 }
 
 /** The code of `task.error`; undefined if that is empty. */

@@ -1082,6 +1082,7 @@ export interface Assignment {
   readonly operatorShares: boolean;
   /** The task belongs to a stack, and an operator may run its spec. */
   readonly isOpenToOperators: boolean;
+  readonly startOrder: StartOrder | undefined;
   /** The node runs its copy of the image, if it has one, without pulling the tag again. */
   readonly keepsImage: boolean;
   /** Unknown fields, preserved as encoded bytes. */
@@ -1120,6 +1121,7 @@ export function newAssignment(fields: Partial<Assignment> = {}): Assignment {
     closesStdin: fields.closesStdin ?? false,
     operatorShares: fields.operatorShares ?? false,
     isOpenToOperators: fields.isOpenToOperators ?? false,
+    startOrder: fields.startOrder,
     keepsImage: fields.keepsImage ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
@@ -1211,11 +1213,16 @@ export function writeAssignment(writer: Writer, value: Assignment): void {
   if (value.closesStdin) writer.bool(4000, value.closesStdin);
   if (value.operatorShares) writer.bool(4240, value.operatorShares);
   if (value.isOpenToOperators) writer.bool(4248, value.isOpenToOperators);
+  if (value.startOrder !== undefined) {
+    const mark = writer.begin(7602);
+    writeStartOrder(writer, value.startOrder);
+    writer.finish(mark);
+  }
   if (value.keepsImage) writer.bool(7680, value.keepsImage);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 23, 30, 48, 100, 101, 110, 120, 340, 490, 500, 530, 531, 960];
+const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 23, 30, 48, 100, 101, 110, 120, 340, 490, 500, 530, 531, 950, 960];
 
 export function readAssignment(reader: Reader): Assignment {
   const value: Draft<Assignment> = {
@@ -1248,6 +1255,7 @@ export function readAssignment(reader: Reader): Assignment {
     closesStdin: false,
     operatorShares: false,
     isOpenToOperators: false,
+    startOrder: undefined,
     keepsImage: false,
   };
   let unknown: number[] | undefined;
@@ -1374,11 +1382,87 @@ export function readAssignment(reader: Reader): Assignment {
       case 4248:
         value.isOpenToOperators = reader.bool('isOpenToOperators');
         break;
+      case 7602: {
+        const outerEnd = reader.enter('startOrder');
+        value.startOrder = readStartOrder(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       case 7680:
         value.keepsImage = reader.bool('keepsImage');
         break;
       default:
         unknown = reader.skip(tag, assignmentFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The order in which a node starts tasks again after an outage. */
+export interface StartOrder {
+  /** The names of the services that the task depends on. */
+  readonly after: readonly string[];
+  /** Those of them that must also be healthy. */
+  readonly afterHealthy: readonly string[];
+  /** The task replaces one that has neither failed by itself nor been updated, so the order holds for its first start too. */
+  readonly isReplacement: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A StartOrder of `fields`, with defaults for the rest. */
+export function newStartOrder(fields: Partial<StartOrder> = {}): StartOrder {
+  const value: StartOrder = {
+    after: fields.after ?? noItems,
+    afterHealthy: fields.afterHealthy ?? noItems,
+    isReplacement: fields.isReplacement ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeStartOrder(value: StartOrder): Uint8Array {
+  const writer = new Writer();
+  writeStartOrder(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeStartOrder(bytes: Uint8Array): StartOrder {
+  return readStartOrder(new Reader(bytes, 'StartOrder'));
+}
+
+export function writeStartOrder(writer: Writer, value: StartOrder): void {
+  for (const item of value.after) writer.string(10, item);
+  for (const item of value.afterHealthy) writer.string(18, item);
+  if (value.isReplacement) writer.bool(24, value.isReplacement);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const startOrderFields: readonly number[] = [1, 2, 3];
+
+export function readStartOrder(reader: Reader): StartOrder {
+  const value: Draft<StartOrder> = {
+    after: noItems,
+    afterHealthy: noItems,
+    isReplacement: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.after = reader.added('after', value.after, reader.string('after'));
+        break;
+      case 18:
+        value.afterHealthy = reader.added('afterHealthy', value.afterHealthy, reader.string('afterHealthy'));
+        break;
+      case 24:
+        value.isReplacement = reader.bool('isReplacement');
+        break;
+      default:
+        unknown = reader.skip(tag, startOrderFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

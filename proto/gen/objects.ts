@@ -12504,7 +12504,8 @@ export interface TaskStatus {
   readonly output: string;
   /**
    * The code of `error`: `unhealthy` while the container is being stopped and `ended-unhealthy` afterwards,
-   * `exited` or `reboot`. Empty for any other error, and below level 4. A node sends it in `TaskReport`.
+   * `exited`, `reboot`, or `interrupted` if the container ended with its engine, which a task that is shut down has too.
+   * Empty for any other error, and below level 4. A node sends it in `TaskReport`.
    */
   readonly errorCode: string;
   /**

@@ -25,6 +25,8 @@ export const problemKinds = {
   'memory-pressure': 'warning',
   'node-impaired': 'warning',
   'node-down': 'warning',
+  'node-recovering': 'warning',
+  'node-draining': 'warning',
   'node-cloned': 'warning',
   'node-unreachable': 'warning',
   'path-mtu': 'warning',
@@ -78,6 +80,9 @@ export const problemKinds = {
 } as const;
 
 export type ProblemKind = keyof typeof problemKinds;
+
+/** The causes that are listed only while they have effects, and that an effect outlives if it has another cause. */
+export const transitionKinds: ReadonlySet<string> = new Set(['node-recovering', 'node-draining']);
 
 /** The object that has a problem. */
 export interface ProblemSubject {

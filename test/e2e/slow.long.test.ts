@@ -13,6 +13,7 @@ import { lifeCycleSteps } from './slow/life-cycle.ts';
 import { starvedSteps } from './slow/starved-steps.ts';
 import { patienceSteps } from './slow/patience-steps.ts';
 import { spareSteps } from './slow/spare-steps.ts';
+import { recoverySteps } from './slow/recovery-steps.ts';
 
 describe('three managers and a worker', { timeout: 600_000 }, () => {
   const cluster = slowCluster();
@@ -26,6 +27,9 @@ describe('three managers and a worker', { timeout: 600_000 }, () => {
     connectionSteps(cluster);
   });
   hungSteps(cluster);
+  describe('recovery', () => {
+    recoverySteps(cluster);
+  });
   electionSteps(cluster);
   lifeCycleSteps(cluster);
   describe('spare images', () => {

@@ -4,8 +4,10 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import type { Wakeup } from '../../common/run/wakeup.ts';
-import type { RequestDrain } from '../../proto/gen/dispatcher.ts';
+import type { Assignment, RequestDrain } from '../../proto/gen/dispatcher.ts';
 import type { ConnectionActivity } from '../network/connection-activity.ts';
+import { TaskState, type TaskStatus } from '../../proto/gen/objects.ts';
+import { isRouted } from './assignment-facts.ts';
 
 /**
  * How long a busy pooled connection delays the stop of a service's last replica. After this time, a
@@ -156,4 +158,16 @@ export class ConnectionDrain {
       return 'inFlight';
     }
   }
+}
+
+/**
+ * True for a healthy task that is about to stop and may have open connections through published
+ * ports or VIPs.
+ */
+export function needsDrain(assignment: Assignment, status: TaskStatus): boolean {
+  const { state, error } = status;
+  const isStopping = assignment.desiredState > TaskState.running;
+  const isWell = state === TaskState.running && error === '';
+  const isPlanned = (isStopping && isWell) || status.errorCode === 'reboot';
+  return isPlanned && assignment.networks.some(isRouted);
 }

@@ -2,6 +2,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import { limits } from '../../common/pure/limits.ts';
 import {
   crashLoopText,
+  interruptedCode,
   policyDelayMs,
   restartDelayText,
   suspendedError,
@@ -74,7 +75,8 @@ export class Restarts {
     if (status.state === TaskState.running && status.error === '')
       this.#upAtMs ??= status.timestampMs;
     if (container === undefined && isWaiting(status)) return stepTask({ ...facts, unfit: '' });
-    if (container === undefined || !mayRestart(assignment, status)) return lastStep(status, facts);
+    if (container === undefined || !mayRestart(assignment, status))
+      return withInterruption(container, lastStep(status, facts));
     if (status.restart !== undefined && isWaiting(status))
       return this.#stepWaiting(task, status.restart, facts);
     if (container.state === 'created' && this.#unconfirmedMs(task) === Infinity) return wait;
@@ -84,7 +86,10 @@ export class Restarts {
       const report = { state: TaskState.starting, message: 'stopping', ...suspension(assignment) };
       return { report: verdict(status, report), action: 'stop' };
     }
-    const { report, action } = stepTask({ ...facts, state, unfit: error });
+    const { report, action } = withInterruption(
+      container,
+      stepTask({ ...facts, state, unfit: error }),
+    );
     if (report === undefined) return { report, action };
     // A container that has never run has no files to keep.
     const hasRun = container.state === 'exited' && container.startedAtMs > 0;
@@ -99,7 +104,7 @@ export class Restarts {
       Math.floor((container?.finishedAtMs || atMs) - (this.#upAtMs ?? Infinity)),
     );
     const { errorCode = '' } = end;
-    const restart =
+    const planned =
       errorCode === 'reboot'
         ? newTaskRestart({ ...status.restart, phase: RestartPhase.restartWaiting, delayMs: 0 })
         : planRestart(assignment, status.restart, {
@@ -109,7 +114,12 @@ export class Restarts {
             runMs,
             hasData: hasData(assignment, container?.imageVolumes),
           });
-    if (restart === undefined) return { report: end, action: 'none' };
+    if (planned === undefined) return { report: end, action: 'none' };
+    // An engine that restarts twice puts no task into a crash loop.
+    const restart =
+      errorCode === interruptedCode
+        ? { ...planned, delayMs: policyDelayMs(assignment.spec?.restart) }
+        : planned;
     this.#upAtMs = undefined;
     this.#dueMs = this.#clock.nowMs() + Math.max(restart.delayMs, pauseMsMin);
     const isLoop = restart.delayMs > policyDelayMs(assignment.spec?.restart);
@@ -174,6 +184,11 @@ export function currentRun(status: TaskStatus): TaskStatus {
   return isStarting && status.state <= TaskState.running
     ? { ...status, state: TaskState.starting, error: '', errorCode: '' }
     : status;
+}
+
+function withInterruption(container: ContainerView | undefined, step: TaskStep): TaskStep {
+  if (container?.isInterrupted !== true || step.report === undefined) return step;
+  return { ...step, report: { ...step.report, errorCode: interruptedCode } };
 }
 
 function suspension({ inPlace }: Assignment): Pick<StateChange, 'error' | 'errorCode'> {

@@ -17,6 +17,10 @@ export class StopRetry {
     this.#clock = clock;
   }
 
+  get hasBegun(): boolean {
+    return this.#beganAtMs !== undefined;
+  }
+
   /** Records the time of the first stop attempt. */
   begin(): void {
     this.#beganAtMs ??= this.#clock.nowMs();

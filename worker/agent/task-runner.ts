@@ -15,8 +15,8 @@ import {
 } from '../../proto/gen/objects.ts';
 import type { TaskStatus } from '../../proto/gen/objects.ts';
 import type { ContainerView } from '../executor/contract.ts';
-import { isOnOverlay, isRouted, loginOf, lostAddresses, stopGraceMs } from './assignment-facts.ts';
-import { ConnectionDrain, type DrainProbes } from './connection-drain.ts';
+import { isOnOverlay, loginOf, lostAddresses, stopGraceMs } from './assignment-facts.ts';
+import { ConnectionDrain, needsDrain, type DrainProbes } from './connection-drain.ts';
 import { EarlyChecks } from './early-checks.ts';
 import { HealthNotes } from './health-notes.ts';
 import { Hooks } from './hooks.ts';
@@ -30,7 +30,7 @@ import {
 } from './shares.ts';
 import { Readiness, type ReadinessParts } from './readiness.ts';
 import { currentRun, Restarts, type RestartChange } from './restarts.ts';
-import type { ActionFailure } from '../task/step.ts';
+import { isRefusal, type ActionFailure } from '../task/step.ts';
 import type { StartGuard } from '../volumes/start-guard.ts';
 import { RefusedStarts, type RefusedStartsParts } from './refused-starts.ts';
 import { StopRetry } from './stop-retry.ts';
@@ -44,6 +44,7 @@ import {
 } from '../task/image-volumes.ts';
 import { deadlines } from '../deadlines.ts';
 import { mayMountFile, type TaskDatabases } from '../volumes/task-databases.ts';
+import type { StartOrder } from './start-order.ts';
 
 /**
  * Delay before the runner inspects a container again after an engine error or while its health is
@@ -62,6 +63,7 @@ export interface TaskRunnerParts
   readonly databases?: TaskDatabases | undefined;
   /** Resolves when this node's routes and DNS know the task. @throws ShoalError `timeout` with the cause */
   readonly routed: (assignment: Assignment, signal: AbortSignal) => Promise<void>;
+  readonly order: StartOrder;
   /** Limits how many containers are being created and started at once. */
   readonly launches: Semaphore;
   /** Limits how many containers are being removed at once. */
@@ -74,6 +76,9 @@ export interface TaskRunnerParts
 
 /** Delay between two looks at the containers whose namespaces a task shares. A plain container's events reach no runner. */
 const sharePollMs = 500;
+
+/** Delay between two checks of a task that waits for a dependency. A change of the dependency wakes it sooner. */
+const orderPollMs = 5000;
 
 type ActionKind = 'prepare' | 'start' | 'hook' | 'stop';
 
@@ -394,13 +399,12 @@ export class TaskRunner {
   async #inspect(signal: AbortSignal): Promise<ContainerView | undefined> {
     const { executor } = this.#parts;
     const container = await this.#starts.inspect(this, signal);
-    if (container?.state !== 'exited' || container.exitCode !== 0 || container.error !== '')
-      return container;
-    const isWanted = this.#assignment.desiredState <= TaskState.running;
+    if (container?.state !== 'exited' || container.error !== '') return container;
     const isLive = this.#status.state <= TaskState.running && currentRun(this.#status).error === '';
-    if (!isWanted || !isLive || !(await executor.endedWithEngine(container, signal)))
+    if (!isLive || this.#stopRetry.hasBegun || !(await executor.endedWithEngine(container, signal)))
       return container;
-    return { ...container, error: 'the engine shut down and stopped the container' };
+    const error = container.exitCode === 0 ? 'the engine shut down and stopped the container' : '';
+    return { ...container, error, isInterrupted: true };
   }
 
   /**
@@ -410,7 +414,7 @@ export class TaskRunner {
    */
   async #mayStop(signal: AbortSignal): Promise<boolean> {
     const { taskId, serviceId, requestDrain } = this.#assignment;
-    const isReady = this.#isServing()
+    const isReady = needsDrain(this.#assignment, this.#status)
       ? await this.#drain.wait(
           { taskId, serviceId, pid: this.#status.pid, requestDrain },
           stopGraceMs(this.#assignment),
@@ -420,18 +424,6 @@ export class TaskRunner {
     if (isReady && (await this.#stopRetry.wait(this.#kicked, signal))) return true;
     this.kick();
     return false;
-  }
-
-  /**
-   * True for a healthy task that is about to stop and may have open connections through published
-   * ports or VIPs.
-   */
-  #isServing(): boolean {
-    const { state, error } = this.#status;
-    const isStopping = this.#assignment.desiredState > TaskState.running;
-    const isWell = state === TaskState.running && error === '';
-    const isPlanned = (isStopping && isWell) || this.#status.errorCode === 'reboot';
-    return isPlanned && this.#assignment.networks.some(isRouted);
   }
 
   async #act(action: ActionKind, signal: AbortSignal): Promise<void> {
@@ -479,11 +471,23 @@ export class TaskRunner {
         // After a reboot, the node's routes and DNS may not be back yet.
         if (this.#status.restart !== undefined && isOnOverlay(this.#assignment))
           await this.#parts.routed(this.#assignment, signal);
+        if (await this.#awaitsDependency(signal)) return;
         await this.#guarded('start', signal, () => this.#start(signal));
         return;
       case 'stop':
         await this.#stop(signal);
     }
+  }
+
+  /** Reports the dependency that must start first, and pauses. Returns false if there is none. */
+  async #awaitsDependency(signal: AbortSignal): Promise<boolean> {
+    const service = await this.#parts.order.awaitedBy(this, signal);
+    if (service === '') return false;
+    this.#endLaunch();
+    const message = `starts after ${service}`;
+    if (this.#status.message !== message) this.#setStatus({ ...this.#status, message });
+    await this.#lookAgainSoon(signal, orderPollMs);
+    return true;
   }
 
   /** The engine cannot give a container another target, so one whose target was replaced is created again. Returns true if it may start. */
@@ -581,8 +585,9 @@ export class TaskRunner {
       await this.#parts.secrets.provide(this.#assignment, signal);
       if (this.#hooks.isPending) this.#setStatus(this.#status);
       this.#isRestarting = this.#status.restart !== undefined;
-      if (await this.#starts.start(this, () => this.#resolved(signal), signal))
-        this.#restarts.started(this.#status);
+      if (!(await this.#starts.start(this, () => this.#resolved(signal), signal))) return;
+      this.#restarts.started(this.#status);
+      this.#parts.order.started(this);
     } finally {
       this.#isRestarting = false;
       this.#endLaunch();
@@ -729,19 +734,6 @@ export class TaskRunner {
     this.#status = this.#hooks.mark(status);
     if (status.state > TaskState.running) this.#parts.databases?.forget(this.#assignment.taskId);
     this.#parts.report(this.#assignment.taskId, this.#status);
+    this.#parts.order.changed(this);
   }
-}
-
-/**
- * True for errors caused by the task itself. All other errors come from the engine or from Shoal
- * and do not fail the task.
- */
-function isRefusal(error: unknown): error is ShoalError {
-  return (
-    isShoalError(error) &&
-    (error.code === 'engineRefused' ||
-      error.code === 'notFound' ||
-      error.code === 'invalidArgument' ||
-      error.code === 'timeout')
-  );
 }

@@ -15,6 +15,7 @@ import { joinedReplica } from './shares.ts';
 import { TaskRunner } from './task-runner.ts';
 import type { TaskSecrets } from './task-secrets.ts';
 import type { TaskDatabases } from '../volumes/task-databases.ts';
+import { StartOrder } from './start-order.ts';
 
 /**
  * Delay before the removal of orphaned containers is retried after an engine error, in
@@ -44,6 +45,7 @@ export class TaskSet {
   readonly #launches: Semaphore;
   readonly #removals: Semaphore;
   readonly #runners = new Map<string, TaskRunner>();
+  readonly #order: StartOrder;
   #isRemovingOrphans = false;
   /**
    * True when another scan for orphaned containers is needed, because the current scan may miss
@@ -58,6 +60,7 @@ export class TaskSet {
 
   constructor(parts: TaskSetParts) {
     this.#parts = parts;
+    this.#order = new StartOrder({ ...parts, tasks: this.#runners });
     const turns = { clock: parts.clock, permitMs: limits.engineTurnMs };
     this.#launches = new Semaphore({ ...turns, width: limits.launchTurns });
     this.#removals = new Semaphore({ ...turns, width: limits.removalTurns });
@@ -76,6 +79,7 @@ export class TaskSet {
   assign(assignment: Assignment, status: TaskStatus | undefined): void {
     this.adopt(assignment, status);
     this.#runners.get(assignment.taskId)?.confirm();
+    this.#order.confirm();
   }
 
   /** Runs a task from the journal, which the managers may have given up since. */
@@ -89,7 +93,7 @@ export class TaskSet {
     const peers = (): Assignment[] => Array.from(this.#runners.values(), (one) => one.assignment);
     const joinedStartMs = (own: Assignment): number | undefined =>
       this.#runners.get(joinedReplica(own, peers())?.taskId ?? '')?.readiness.startMs;
-    const parts = { ...this.#parts, ...turns, peers, joinedStartMs };
+    const parts = { ...this.#parts, ...turns, order: this.#order, peers, joinedStartMs };
     const runner = new TaskRunner(parts, assignment, status);
     this.#runners.set(assignment.taskId, runner);
     this.#parts.group.spawn(`task ${assignment.taskId}`, (signal) => this.#run(runner, signal));
@@ -105,6 +109,7 @@ export class TaskSet {
   }
 
   handle(event: ExecutorEvent): void {
+    if (event.kind === 'engine') this.#order.noteEngine(event.available);
     if (event.kind !== 'container') {
       for (const runner of this.#runners.values()) runner.kick();
       return;
@@ -198,6 +203,7 @@ export class TaskSet {
     await runner.run(signal);
     if (signal.aborted) return;
     this.#runners.delete(runner.assignment.taskId);
+    this.#order.forget(runner);
     this.#parts.forget(runner.assignment.taskId);
   }
 }

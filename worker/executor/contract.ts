@@ -21,6 +21,8 @@ export interface ContainerView {
   /** The `healthNote` of the last health check, if it has failed. */
   readonly failedCheck?: string | undefined;
   readonly isPaused?: true;
+  /** Set by the agent if the container has ended with its engine or its machine. */
+  readonly isInterrupted?: true;
   readonly pid: number;
   readonly exitCode: number;
   /** The engine's error message when the container failed to start; otherwise empty. */

@@ -1,5 +1,6 @@
 import { startedMessage } from '../../common/pure/image-volumes.ts';
 import { TaskState } from '../../proto/gen/objects.ts';
+import { isShoalError, type ShoalError } from '../../common/pure/errors.ts';
 
 /** The state of a task's container, as input to `stepTask`. */
 export interface ContainerInfo {
@@ -24,6 +25,20 @@ export type ActionFailure =
        */
       readonly isLasting: boolean;
     };
+
+/**
+ * True for errors caused by the task itself. All other errors come from the engine or from Shoal
+ * and do not fail the task.
+ */
+export function isRefusal(error: unknown): error is ShoalError {
+  return (
+    isShoalError(error) &&
+    (error.code === 'engineRefused' ||
+      error.code === 'notFound' ||
+      error.code === 'invalidArgument' ||
+      error.code === 'timeout')
+  );
+}
 
 /** All inputs of one `stepTask` decision. */
 export interface TaskStepInput {

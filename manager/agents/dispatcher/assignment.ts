@@ -22,6 +22,7 @@ import { withPreviewLabel } from './preview-label.ts';
 import { volumesToSeed, assignedVolumes } from '../../volumes/rules/assigned.ts';
 import { withPin } from '../../specs/image-pin.ts';
 import { keepsImage } from '../../lifecycle/image-holders.ts';
+import { startOrderOf } from './start-order.ts';
 
 /**
  * Builds a task's assignment: only what the agent needs to run it, including registry credentials.
@@ -59,6 +60,7 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
     readiness: readinessChecksOf(view, task),
     requestDrain: requestDrainOf(view, task),
     inPlace: inPlaceOf(view, task),
+    startOrder: startOrderOf(view, task),
     specVersion: task.revision.version,
     volumes: isLive(task) ? assignedVolumes(view, task) : [],
     operatorVolumes: spec.operatorVolumes,

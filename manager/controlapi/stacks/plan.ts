@@ -57,6 +57,7 @@ import { nodeHold } from '../../lifecycle/update-hold.ts';
 import { copyOf } from '../../specs/stack-copy.ts';
 import { openDatabase } from '../../specs/open-database.ts';
 import { checkHeirs, withMovedRoutes } from './plan-routes.ts';
+import { recordedDependencies } from '../../releases/compose-dependencies.ts';
 
 /** The change set of a release's verdict also prunes. */
 const removalsMax = 200;
@@ -192,6 +193,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
     Basis: basisOf(stored, draft.stack, context),
     Unchanged:
       isWorking &&
+      hasRecordedOrder(context, members) &&
       goal.data === undefined &&
       (!copy || copy.allowed.length === copyOf(stored, draft.stack)?.allowed.length) &&
       Standbys.every(isSettledStandby) &&
@@ -245,6 +247,26 @@ function planServices(
   );
   checkHeirs(draft, stored, members, others);
   return { members, others };
+}
+
+/** A new `depends_on` changes no spec, but the nodes learn of it only through a release. */
+function hasRecordedOrder(
+  { draft, stored }: PlanContext,
+  members: readonly ServicePlan[],
+): boolean {
+  const names = new Map(members.map(({ name, spec }) => [name, spec.name]));
+  return members.every((one) => {
+    const recorded = recordedDependencies(
+      stored,
+      one.spec.name,
+      stored.row(Table.stacks, draft.stack),
+    );
+    return one.dependsOn.every(({ Service, Condition }) =>
+      recorded.some(
+        ([{ name, condition }]) => name === names.get(Service) && condition === Condition,
+      ),
+    );
+  });
 }
 
 /** An update waits for a stalled home, but a service that makes way for its successor would stop at once. */

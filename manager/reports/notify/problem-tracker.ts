@@ -6,6 +6,7 @@ import {
   problemKinds,
   type ProblemKind,
   problemId,
+  transitionKinds,
   type Problem,
 } from '../../../proto/http/problems.ts';
 import type { NotifierRow } from '../../store/tables/notifiers.ts';
@@ -71,10 +72,14 @@ export class ProblemTracker {
       ]);
       if (room >= 0) dueAtMs.set(problem.ID, beginsAtMs(problem));
     }
+    // A chat learns of the services that a recovering node brings back in one message.
+    const holdsEnds =
+      row.spec.type !== 'json' && problems.some(({ Kind }) => Kind === 'node-recovering');
     for (const { id, returns, causedBy } of open.values()) {
       // The end of a mere warning is told together with that of its cause.
       const isMinor = problemKinds[id.split('/')[0] as ProblemKind] === 'warning';
       if (listed.has(id) || (isMinor && listed.has(causedBy))) continue;
+      if (holdsEnds && (causedBy !== '' || id.startsWith('node-down/'))) continue;
       dueAtMs.set(id, this.#dueAtMs.get(id) ?? after(Math.max(holdMs, dampingMs(returns))));
     }
     [this.#dueAtMs, this.#isFirstList] = [dueAtMs, false];
@@ -136,8 +141,12 @@ export function stillOpen(
     .map((problem) => ({ ...problem, Flapping: open.get(problem.ID)?.returns !== 0 }));
 }
 
-/** Maintenance that has become a problem begins again. */
-function isAnnounced({ Maintenance = false }: Problem, stored?: AnnouncedProblem): boolean {
+/** Maintenance that has become a problem begins again, and so does a problem that a recovery or a drain no longer explains. */
+function isAnnounced(
+  { Maintenance = false, CausedBy }: Problem,
+  stored?: AnnouncedProblem,
+): boolean {
+  if (!CausedBy && transitionKinds.has(stored?.causedBy.split('/')[0] ?? '')) return false;
   return stored?.endedAtMs === 0 && (Maintenance || !stored.isMaintenance);
 }
 
@@ -156,7 +165,8 @@ function newsOf(
     open.has(cause.ID) && all.some((one) => one.Severity === level && open.has(one.ID));
   const lateMs = startOf(row, cause, 0) + lateEffectMs;
   return news.filter(
-    (one) => !isTold || (one.Severity === 'critical' && startOf(row, one, 0) > lateMs),
+    (one) =>
+      !isTold || one === cause || (one.Severity === 'critical' && startOf(row, one, 0) > lateMs),
   );
 }
 

@@ -2,7 +2,7 @@
 import { asId } from '../../../common/pure/ids.ts';
 import type { Steps } from '../../../common/pure/steps.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
-import { problemId, type ProblemKind } from '../../../proto/http/problems.ts';
+import { problemId, transitionKinds, type ProblemKind } from '../../../proto/http/problems.ts';
 import { tieOf } from '../../lifecycle/tie.ts';
 import { servicesOfStack, stackOf } from '../../releases/stack.ts';
 import { upSinceMs } from '../../specs/exits.ts';
@@ -14,7 +14,11 @@ import type { TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { outageMs } from '../../traffic/route-judge.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
-import { idOf, type Finding, type ProblemSources } from './finding.ts';
+import { idOf, nodeSubject, type Finding, type ProblemSources } from './finding.ts';
+import { isStalled } from '../../lifecycle/node-health.ts';
+import { runtimeDependencies } from '../../releases/compose-dependencies.ts';
+import { keepsVolumes } from '../../volumes/rules/holds.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 
 /** An effect may be noticed this long before its cause. */
 const detectionMs = 60_000;
@@ -28,6 +32,8 @@ interface Scope {
   readonly byId: ReadonlyMap<string, Finding>;
   /** The services that are down. */
   readonly outages: readonly Finding[];
+  /** The recovery or drain that each task waits for, by task id. */
+  readonly transitions: ReadonlyMap<string, Finding>;
 }
 
 type Rule = (one: Finding, scope: Scope) => Finding | undefined;
@@ -53,6 +59,27 @@ const ofTasks: Rule = (one, scope) =>
   scope.byId.get(problemId('image-missing', one.subject)) ??
   ofAnyNode(one, scope);
 
+/** One task that has failed by itself keeps its service apart. */
+const ofTransition: Rule = ({ taskIds = [] }, { transitions }) =>
+  taskIds.every((id) => transitions.has(id)) ? transitions.get(taskIds[0] ?? '') : undefined;
+
+const ofWaits: Rule = (one, scope) => ofTasks(one, scope) ?? ofTransition(one, scope);
+
+/** Many starts at once make a node slow. */
+const ofLoad: Rule = (one, { view, byId }) => {
+  const cause = byId.get(problemId('node-recovering', one.subject));
+  return cause && follows(one, cause) && !isStalled(view.node(asId(one.subject.ID)))
+    ? cause
+    : undefined;
+};
+
+const ofDrainedHome: Rule = (one, { view, byId }) => {
+  const node = view.node(asId(volumeRow(view, one.subject.ID)?.home.nodeId ?? ''));
+  return node && keepsVolumes(node)
+    ? byId.get(problemId('node-draining', nodeSubject(node)))
+    : undefined;
+};
+
 /** Many projects declare no dependencies, so a service of the stack counts too if it has lost its node or data. */
 const ofService: Rule = (one, scope) => {
   const spec = scope.view.service(asId(one.subject.ID))?.current.spec;
@@ -61,16 +88,20 @@ const ofService: Rule = (one, scope) => {
   const isNeeded = (down: Finding): boolean => {
     const other = scope.view.service(asId(down.subject.ID))?.current.spec;
     const isSibling = other && stackOf(spec) !== '' && stackOf(other) === stackOf(spec);
-    return needed.has(down.subject.Name) || (isSibling === true && !!ofTasks(down, scope));
+    if (needed.has(down.subject.Name)) return true;
+    if (isSibling !== true || down === one) return false;
+    return !!ofTasks(down, scope) || (!!ofTransition(down, scope) && uses(scope.view, spec, other));
   };
-  return ofTasks(one, scope) ?? scope.outages.find((down) => follows(one, down) && isNeeded(down));
+  return ofWaits(one, scope) ?? scope.outages.find((down) => follows(one, down) && isNeeded(down));
 };
 
 const rules: Readonly<Partial<Record<ProblemKind, Rule>>> = {
   'node-down': ofOwnNode,
   'drained-node-down': ofOwnNode,
   'reboot-unfinished': ofOwnNode,
-  'node-impaired': ofOwnNode,
+  'node-recovering': ofOwnNode,
+  'node-draining': ofOwnNode,
+  'node-impaired': (one, scope) => ofOwnNode(one, scope) ?? ofLoad(one, scope),
   'node-unreachable': ofOwnNode,
   'quorum-at-risk': ofAllNodes,
   'address-at-risk': ofAnyNode,
@@ -79,7 +110,7 @@ const rules: Readonly<Partial<Record<ProblemKind, Rule>>> = {
   'files-missing': ofAnyNode,
   'global-service-empty': ofAnyNode,
   'volume-home-unavailable': ofCopies,
-  'volume-waiting': ofCopies,
+  'volume-waiting': (one, scope) => ofCopies(one, scope) ?? ofDrainedHome(one, scope),
   'volume-writes-held': ofCopies,
   'standby-behind': ofCopies,
   'standby-unfit': ofCopies,
@@ -89,8 +120,8 @@ const rules: Readonly<Partial<Record<ProblemKind, Rule>>> = {
   'service-degraded': ofService,
   'service-crashing': ofService,
   'route-failing': ofService,
-  'update-held': ofTasks,
-  'job-stuck': ofTasks,
+  'update-held': ofWaits,
+  'job-stuck': ofWaits,
 };
 
 /** Maps the id of each effect to that of its direct cause. The links have no cycle. */
@@ -100,7 +131,13 @@ export function* linkCauses(
 ): Steps<ReadonlyMap<string, string>> {
   const all = [...problems.values()].flat();
   const byId = new Map(all.map((one) => [idOf(one), one]));
-  const scope = { view, byId, outages: all.filter(({ kind }) => kind === 'service-down') };
+  const outages = all.filter(({ kind }) => kind === 'service-down');
+  const transitions = new Map(
+    all
+      .filter(({ kind }) => transitionKinds.has(kind))
+      .flatMap((one) => one.taskIds?.map((id) => [id, one] as const) ?? []),
+  );
+  const scope = { view, byId, outages, transitions };
   const links = new Map<string, string>();
   const leadsTo = (from: string | undefined, to: string): boolean =>
     from !== undefined && (from === to || leadsTo(links.get(from), to));
@@ -136,6 +173,14 @@ function wasStoppedAfter(view: StoreView, task: TaskRow, atMs: number): boolean 
       old.reportedState === TaskState.shutdown &&
       Math.min(old.updatedAtMs, task.createdAtMs) > atMs,
   );
+}
+
+/** Without `depends_on`, a site or a service without mounts is taken to use the services of its stack that have mounts. */
+function uses(view: StoreView, client: ServiceSpec, server: ServiceSpec): boolean {
+  const declared = runtimeDependencies(view, client);
+  if (declared.length > 0) return declared.some(({ name }) => name === server.name);
+  const hasMounts = ({ task }: ServiceSpec): boolean => !!task?.container?.mounts.length;
+  return hasMounts(server) && (client.route !== undefined || !hasMounts(client));
 }
 
 /** A failed node comes before one in maintenance. Maintenance explains nothing that is older. */

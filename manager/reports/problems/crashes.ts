@@ -1,7 +1,7 @@
 import { stableMs } from '../../../common/pure/restart-rules.ts';
 import { crashedEarly } from '../../orchestrator/restart/backoff.ts';
 import { Freshness } from '../../orchestrator/slot/freshness.ts';
-import { lastExitOf } from '../../specs/exits.ts';
+import { lastExitOf, wasInterrupted } from '../../specs/exits.ts';
 import { endedByItself, hasCrashed, mustStayUp } from '../../specs/serving.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { endOf, type WaitScope } from '../explain/waits.ts';
@@ -66,11 +66,11 @@ function crashesOf(task: TaskRow): readonly Crash[] {
   return [...inPlace, ...final];
 }
 
-/** A node that returns reports the containers that it has lost, after their tasks were replaced. */
+/** An older node marks no interruption. It reports the containers that it has lost, after their tasks were replaced. */
 function diedWithNode({ task, atMs }: Crash, tasks: readonly TaskRow[]): boolean {
   const isSuccessor = (other: TaskRow): boolean =>
     isSameSlot(task, other) && other.createdAtMs > task.createdAtMs && other.createdAtMs < atMs;
-  return task.exitCode === lostExitCode && tasks.some(isSuccessor);
+  return wasInterrupted(task) || (task.exitCode === lostExitCode && tasks.some(isSuccessor));
 }
 
 function isSameSlot(left: TaskRow, right: TaskRow): boolean {

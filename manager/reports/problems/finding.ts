@@ -59,6 +59,8 @@ export interface Finding {
   readonly lastMs?: number | undefined;
   /** The nodes whose absence would explain it, apart from those that its subject implies. */
   readonly nodeIds?: readonly string[] | undefined;
+  /** The tasks that a service misses, or that a node's recovery or drain has yet to start. */
+  readonly taskIds?: readonly string[] | undefined;
   /** The id of the problem that it waits for, if the check knows that. */
   readonly awaits?: string | undefined;
 }

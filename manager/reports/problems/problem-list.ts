@@ -1,6 +1,6 @@
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { mapInSteps, type Steps } from '../../../common/pure/steps.ts';
-import { problemKinds, type Problem } from '../../../proto/http/problems.ts';
+import { problemKinds, transitionKinds, type Problem } from '../../../proto/http/problems.ts';
 import { compareText } from '../../store/order.ts';
 import { addressFindings } from './addresses.ts';
 import { anonymousVolumeFindings } from './anonymous-volumes.ts';
@@ -36,6 +36,7 @@ import { machineFindings } from './machines.ts';
 import { impairmentFindings } from './impairments.ts';
 import { hasEndedWithCause, linkCauses } from './causes.ts';
 import { maintenanceFindings, withMaintenance } from './maintenance.ts';
+import { transitionFindings } from './transitions.ts';
 
 /** The checks that take one step each. */
 const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
@@ -87,7 +88,11 @@ export class ProblemList {
     { suggests }: { readonly suggests: boolean },
   ): Steps<Problem[]> {
     const found = [
+      // A cause may begin or end while the services are checked, so it is looked for before and after.
+      nodeFindings(sources).filter(({ kind }) => kind === 'node-down'),
+      yield* transitionFindings(sources),
       yield* serviceFindings(sources),
+      yield* transitionFindings(sources),
       ...(yield* mapInSteps(checks, (check) => check(sources))),
       yield* anonymousVolumeFindings(sources),
       yield* groupFindings(sources),
@@ -108,9 +113,12 @@ export class ProblemList {
     const problems: Problem[] = [];
     const byId = Map.groupBy(findings, idOf);
     const links = yield* linkCauses(sources.view, byId);
-    for (const [ID, same] of byId) {
+    const causes = new Set(links.values());
+    for (const [ID, all] of byId) {
+      const isTransition = all.some(({ kind }) => transitionKinds.has(kind));
+      const same = isTransition || all[0]?.kind === 'node-down' ? all.slice(-1) : all;
       const [first] = same;
-      if (first === undefined) continue;
+      if (first === undefined || (isTransition && !causes.has(ID))) continue;
       starts.set(ID, first.sinceMs);
       const Output = joined(same.map(({ cause }) => outputIn(cause) ?? ''));
       problems.push({

@@ -144,6 +144,7 @@ function missingReplicas(scope: StuckScope): ServiceFinding | undefined {
   const runs = stuck.some(({ task }) => lacksEngine(view, task)) ? 'is known to run' : 'runs';
   return {
     ...first,
+    taskIds: stuck.map(({ task }) => task.id),
     // An outage begins with the loss of the last replica.
     sinceMs: (served.size === 0 ? stuck.at(-1) : first)?.sinceMs,
     kind: served.size === 0 ? 'service-down' : 'service-degraded',

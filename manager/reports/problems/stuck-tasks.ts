@@ -10,7 +10,12 @@ import type { TaskRow } from '../../store/rows.ts';
 import { isPlaced, taskError, isTerminal } from '../../store/task-state.ts';
 import { nodeNameOf, taskName } from '../timeline/names.ts';
 import { volumeSubject, type Finding } from './finding.ts';
-import { awaitsRestart, isStoppedForReboot, lastExitOf } from '../../specs/exits.ts';
+import {
+  awaitsRestart,
+  isStoppedForReboot,
+  lastExitOf,
+  wasInterrupted,
+} from '../../specs/exits.ts';
 import { taskCode } from '../../specs/task-code.ts';
 import { hasCrashed, keepsExiting, lacksEngine } from '../../specs/serving.ts';
 import { isDown } from '../../store/node-status.ts';
@@ -31,7 +36,7 @@ const reschedulingMs = 5000;
 /** A task that should run and does not, for a reason other than a normal start or rollout. */
 export interface StuckTask extends Pick<
   Finding,
-  'cause' | 'remedy' | 'suggest' | 'nodeIds' | 'awaits'
+  'cause' | 'remedy' | 'suggest' | 'nodeIds' | 'taskIds' | 'awaits'
 > {
   readonly task: TaskRow;
   readonly sinceMs: number;
@@ -88,6 +93,7 @@ function judge(scope: StuckScope, waiting: Waiting, isMakingRoom: boolean): Stuc
   const stuck = (text: string, remedy = seeExplain(scope)): StuckTask => ({
     task,
     sinceMs: startOf(scope, task, failures[0]),
+    taskIds: [task.id],
     nodeIds: awaitedNodes(waiting, failures),
     cause: `${taskName(view, task)} ${text}`,
     remedy,
@@ -109,7 +115,7 @@ function judge(scope: StuckScope, waiting: Waiting, isMakingRoom: boolean): Stuc
     const awaits = problemId(`volume-${hold.kind}`, volumeSubject(hold.volume));
     return { ...stuck(`waits: ${hold.reason}`), awaits };
   }
-  if (wait.Blocked) return stuck(wait.Message);
+  if (wait.Blocked || wasInterrupted(task)) return stuck(wait.Message);
   if (clusterMs - waitsSinceMs > operationPatienceMs && awaitsOperation(scope, task))
     return stuck(wait.Message, 'wait: the task starts by itself afterwards');
   if (wait.Cause === 'dependency') {

@@ -372,7 +372,7 @@ export class DockerExecutor implements Executor {
   async endedWithEngine(container: ContainerView, signal: AbortSignal): Promise<boolean> {
     const { engine, clock } = this.#parts;
     const backAtMs = this.#isEngineLost ? clock.wallMs() : this.#engineBackAtMs;
-    return await endedWithEngine({ engine, clock, backAtMs }, container.finishedAtMs, signal);
+    return await endedWithEngine({ engine, clock, backAtMs }, container, signal);
   }
 
   async stop(taskId: string, graceMs: number, signal: AbortSignal): Promise<void> {

@@ -2,6 +2,7 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import type { EngineApi } from '../../../common/ports/engine-api.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import type { ContainerView } from '../contract.ts';
 
 export interface EngineShutdownParts {
   readonly engine: EngineApi;
@@ -23,7 +24,7 @@ export interface EngineShutdownParts {
  */
 export async function endedWithEngine(
   parts: EngineShutdownParts,
-  finishedAtMs: number,
+  { finishedAtMs, exitCode }: Pick<ContainerView, 'finishedAtMs' | 'exitCode'>,
   signal: AbortSignal,
 ): Promise<boolean> {
   try {
@@ -35,7 +36,8 @@ export async function endedWithEngine(
   const startedAtMs = await engineStartedAtMs(parts, signal);
   // A start in the future means that the clock was set back: the times cannot be compared.
   if (finishedAtMs >= startedAtMs || startedAtMs > parts.clock.wallMs()) return false;
-  return (await parts.engine.info(signal)).LiveRestoreEnabled !== true;
+  // A reboot ends containers despite `live-restore`, and the engine then gives them an exit code.
+  return exitCode !== 0 || (await parts.engine.info(signal)).LiveRestoreEnabled !== true;
 }
 
 /** The engine recreates its default network at each start, which dates the start even across a reboot. `--bridge=none` has no such network. */

@@ -391,6 +391,17 @@ describe('causes', () => {
     ]);
   });
 
+  test('a chat is told of a recovery once, and then of the service that has not recovered', async () => {
+    const back = problem('node-recovering', 'n1');
+    const [one, two] = [db, web].map((effect) => ({ ...effect, CausedBy: back.ID }));
+    expect(
+      await told('ntfy', [one, two, back], [two, back], [{ ...two, CausedBy: undefined }]),
+    ).toEqual([
+      'Critical: n1 is in trouble\n  To fix: fix it\n  - service down: db, web',
+      'Critical: web is in trouble\n  To fix: fix it\nEnded: n1 is in trouble',
+    ]);
+  });
+
   test('a JSON webhook gets every entry with its link', async () => {
     const bodies = await told('json', [db, node], [db, late, node]);
     expect(bodies.map((body) => JSON.parse(body).data.Began)).toMatchObject([[node, db], [late]]);

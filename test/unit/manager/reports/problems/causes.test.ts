@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { createOp } from '../../../../../manager/store/ops.ts';
 import { problemsFor } from '../../../../../manager/controlapi/scope/scoped-reports.ts';
 import { newSecret, NodeState, TaskState } from '../../../../../proto/gen/objects.ts';
-import { newSecretSpec } from '../../../../../proto/gen/specs.ts';
+import { newSecretSpec, NodeAvailability } from '../../../../../proto/gen/specs.ts';
 import { groupProblems } from '../../../../../proto/http/problem-groups.ts';
 import { ProblemsRig } from '../../../../lib/manager/problems-rig.ts';
 
@@ -60,6 +60,31 @@ describe('causes', () => {
         .join(),
     ).not.toContain('give up');
     expect(groups(rig, failing(rig, 10 * minuteMs))).toHaveLength(2);
+  });
+
+  test('a drain explains the services that it has stopped, but none that fails afterwards', () => {
+    const rig = new ProblemsRig();
+    rig.create('db', { mounts: ['data'] });
+    rig.create('pinned', { constraints: ['node.hostname==n1'] });
+    rig.run(minuteMs);
+    rig.nodeSpec('n1', { availability: NodeAvailability.drain });
+    rig.run(1000);
+    rig.stopForOperation();
+    rig.run(minuteMs);
+    const drain = ['critical', 'node-draining n1'];
+    expect(groups(rig)).toEqual([[...drain, 'service-down db', 'service-down pinned']]);
+    expect(rig.all().at(-1).Cause).toContain('1 moving, 1 without another node');
+    rig.finishOperation();
+    rig.copy('n1', 'data', undefined);
+    rig.run(10_000);
+    rig.end('db');
+    expect(groups(rig)).toEqual([
+      ['critical', 'service-down db'],
+      [...drain, 'service-down pinned'],
+    ]);
+    rig.remove('pinned');
+    rig.run(minuteMs);
+    expect(rig.all()).toEqual([]);
   });
 
   test('a stack token gets no link to a node', () => {
