@@ -3,9 +3,10 @@ import { ReleaseState, TaskState, type Release } from '../../proto/gen/objects.t
 import { shortList } from '../../proto/http/doctor-report.ts';
 import { mayMigrate } from '../lifecycle/tie.ts';
 import { isWanted } from '../orchestrator/slot/slot.ts';
+import { commonHosts } from '../specs/routes.ts';
 import { isServing, isWorking, mustStayUp } from '../specs/serving.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
-import type { StackRow } from '../store/tables/stacks.ts';
+import type { PartRow, StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 import type { FailingRoute } from '../traffic/failing-routes.ts';
 import { progressOf, type PartProgress } from './progress.ts';
@@ -46,7 +47,7 @@ export function outagesOf(sources: OutageSources, stack: StackRow): readonly Out
   const remedy = remedyOf(view, stack, all);
   return all.flatMap((progress) => {
     const { service, part } = progress;
-    const isNew = part.step && !part.before && predecessorsOf(written, part).length === 0;
+    const isNew = part.step && !part.before && !takesOver(written, part);
     if (service === undefined || service.job !== undefined || isNew) return [];
     const tasks = view.tasksOfService(service.id);
     const isDown = !tasks.some((task) => isServing(view, task));
@@ -58,6 +59,15 @@ export function outagesOf(sources: OutageSources, stack: StackRow): readonly Out
     const taskId = tasks.findLast((task) => isWanted(task) && hasContainer(task))?.id;
     return { progress, service, isDown, sinceMs, cause, remedy, taskId };
   });
+}
+
+/** True if a new service gets the data, a port or a host that another has already given up. */
+function takesOver(written: readonly PartRow[], part: PartRow): boolean {
+  const { route } = part.spec.service ?? {};
+  return (
+    predecessorsOf(written, part).length > 0 ||
+    written.some(({ before }) => commonHosts(before?.route, route).length > 0)
+  );
 }
 
 /** Infinity unless the release has replaced the tasks of a site, or of a service with data, which a site may need. */
