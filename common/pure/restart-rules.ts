@@ -16,6 +16,8 @@ export const suspendedError = 'stopped for a reboot of its node';
 
 /** The error code of a task whose container has ended with its engine or its machine. */
 export const interruptedCode = 'interrupted';
+/** Stands for the length of such a run, which says nothing about the program. */
+export const interruptedRunMs: number = Number.MAX_SAFE_INTEGER;
 
 interface Policy {
   readonly delayNs?: number | undefined;

@@ -12851,7 +12851,7 @@ export interface TaskRestart {
   readonly latest: readonly ContainerExit[];
   /** The failures since the last exit with 0. */
   readonly failures: number;
-  /** The shortest time for which the container was up before an exit. */
+  /** The shortest time for which the container was up before an exit. A run that ended with the engine counts as 2^53 - 1. */
   readonly shortestRunMs: number;
   /** The time from the first exit of a crash loop to the last one. */
   readonly loopMs: number;

@@ -3,6 +3,7 @@ import { limits } from '../../common/pure/limits.ts';
 import {
   crashLoopText,
   interruptedCode,
+  interruptedRunMs,
   policyDelayMs,
   restartDelayText,
   suspendedError,
@@ -104,22 +105,17 @@ export class Restarts {
       Math.floor((container?.finishedAtMs || atMs) - (this.#upAtMs ?? Infinity)),
     );
     const { errorCode = '' } = end;
-    const planned =
+    const restart =
       errorCode === 'reboot'
         ? newTaskRestart({ ...status.restart, phase: RestartPhase.restartWaiting, delayMs: 0 })
         : planRestart(assignment, status.restart, {
             exitCode: container?.exitCode ?? 0,
             error: end.error.slice(0, limits.taskTextLength),
             atMs,
-            runMs,
+            runMs: errorCode === interruptedCode ? interruptedRunMs : runMs,
             hasData: hasData(assignment, container?.imageVolumes),
           });
-    if (planned === undefined) return { report: end, action: 'none' };
-    // An engine that restarts twice puts no task into a crash loop.
-    const restart =
-      errorCode === interruptedCode
-        ? { ...planned, delayMs: policyDelayMs(assignment.spec?.restart) }
-        : planned;
+    if (restart === undefined) return { report: end, action: 'none' };
     this.#upAtMs = undefined;
     this.#dueMs = this.#clock.nowMs() + Math.max(restart.delayMs, pauseMsMin);
     const isLoop = restart.delayMs > policyDelayMs(assignment.spec?.restart);

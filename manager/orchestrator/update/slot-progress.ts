@@ -1,10 +1,11 @@
+import { interruptedRunMs } from '../../../common/pure/restart-rules.ts';
 import { TaskState, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
 import { RestartCondition } from '../../../proto/gen/specs.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isOccupied, isWanted, slotName, type Slot } from '../slot/slot.ts';
 import type { Freshness } from '../slot/freshness.ts';
-import { lastExitOf } from '../../specs/exits.ts';
-import { crashesMax, endedByItself, mustStayUp, repeats } from '../../specs/serving.ts';
+import { lastExitOf, upSinceMs } from '../../specs/exits.ts';
+import { crashesMax, endedByItself, isWell, mustStayUp, repeats } from '../../specs/serving.ts';
 import { unreadinessOf } from '../../specs/readiness.ts';
 
 /** The progress of a rolling update in one slot. */
@@ -98,11 +99,23 @@ function hasEndedStale(slot: Slot, freshness: Freshness): boolean {
 export function settledAtMs({ updated }: SlotProgress): number | undefined {
   let firstMs: number | undefined;
   for (const task of updated) {
-    const hasFailed = endedByItself(task) || staysUnready(task);
-    const atMs = task.runningSinceMs || (hasFailed ? task : lastExitOf(task))?.appliedAtMs;
+    const atMs = taskSettledAtMs(task);
     if (atMs !== undefined) firstMs = Math.min(firstMs ?? atMs, atMs);
   }
   return firstMs;
+}
+
+function taskSettledAtMs(task: TaskRow): number | undefined {
+  const hasFailed = endedByItself(task) || staysUnready(task);
+  // The monitoring begins again with the next run.
+  if (!hasFailed && isWanted(task) && wasOnlyInterrupted(task))
+    return isWell(task) ? upSinceMs(task) : undefined;
+  return task.runningSinceMs || (hasFailed ? task : lastExitOf(task))?.appliedAtMs;
+}
+
+/** True if every run of the task's container so far has ended with its engine or its machine. */
+function wasOnlyInterrupted({ restart }: TaskRow): boolean {
+  return restart?.shortestRunMs === interruptedRunMs;
 }
 
 /**
@@ -123,7 +136,9 @@ export function failureIn(
 /** The shortest time for which the task's container ran before it ended by itself; undefined if it never has. */
 function shortestRunMs(task: TaskRow): number | undefined {
   const { restart, runningSinceMs, appliedAtMs } = task;
-  if (restart !== undefined && restart.exits > 0 && task.desiredState !== TaskState.remove)
+  if (wasOnlyInterrupted(task)) {
+    if (!endedByItself(task) && !staysUnready(task)) return undefined;
+  } else if (restart !== undefined && restart.exits > 0 && task.desiredState !== TaskState.remove)
     return restart.shortestRunMs;
   if (!endedByItself(task) && !isUnfit(task) && !staysUnready(task)) return undefined;
   return runningSinceMs === 0 ? 0 : appliedAtMs - runningSinceMs;

@@ -3,12 +3,13 @@ import type { NodeId, ServiceId } from '../../../common/pure/ids.ts';
 import { Impairment } from '../../../proto/gen/objects.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { describeImpairment, healthOf, impairmentOf } from '../../lifecycle/node-health.ts';
+import { wasInterrupted } from '../../specs/exits.ts';
 import { probeOf } from '../../specs/route-probe.ts';
-import { isServing, repeats } from '../../specs/serving.ts';
+import { isServing, lacksEngine, repeats } from '../../specs/serving.ts';
 import type { DecideTime } from '../../store/decider.ts';
-import { isDown } from '../../store/node-status.ts';
+import { deadTasksOf, isDown } from '../../store/node-status.ts';
 import { isStopped } from '../../store/replicas.ts';
-import type { NodeRow, ServiceRow } from '../../store/rows.ts';
+import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { momentMs, recentMs } from '../../traffic/route-judge.ts';
 import type { ProbeCall, StartProbe } from '../../traffic/route-probes.ts';
@@ -135,9 +136,10 @@ export class Disturbances {
     const lost = nodes.find(
       (node, at) => (waits[at] ?? 0) >= silentMs || impairmentOf(node) === Impairment.diskStalled,
     );
-    const stopped = others.find((other) => isInterrupted(inquiry, other, sinceMs));
+    const stopped = others.find((other) => hasStopped(inquiry, other, sinceMs));
     return {
-      isDisturbed: (lost ?? stopped) !== undefined,
+      isDisturbed:
+        (lost ?? stopped) !== undefined || tasks.some((task) => endedWithEngine(inquiry, task)),
       isPending: waits.some((ms) => ms > 0),
       note: noteOf(lost ?? nodes.find((node) => healthOf(node) === 'impaired'), stopped),
     };
@@ -203,12 +205,19 @@ function siblingsOf(view: StoreView, service: ServiceRow): readonly ServiceRow[]
 }
 
 /** True for a service that has stopped serving without an update, as for a backup, a move or a reboot. */
-function isInterrupted({ view, now }: Inquiry, service: ServiceRow, sinceMs: number): boolean {
+function hasStopped({ view, now }: Inquiry, service: ServiceRow, sinceMs: number): boolean {
   const tasks = view.tasksOfService(service.id);
   if (isInProgress(service.lifecycle) || tasks.some((task) => isServing(view, task))) return false;
   const hasRun = service.createdAtMs < sinceMs || tasks.some((task) => task.runningSinceMs > 0);
   const next = tasks.filter((task) => isWanted(task) && task.updatedAtMs >= sinceMs);
   return hasRun && next.some((task) => !repeats(task) && !isInCrashLoop(task, now.clusterMs));
+}
+
+/** A container may outlive its engine, and its node needs a moment to tell. */
+function endedWithEngine({ view, now }: Inquiry, task: TaskRow): boolean {
+  const node = view.node(task.nodeId);
+  if (node === undefined || !lacksEngine(view, task)) return wasInterrupted(task);
+  return deadTasksOf(node).includes(task.id) || now.clusterMs - node.updatedAtMs < recentMs;
 }
 
 function noteOf(node: NodeRow | undefined, stopped: ServiceRow | undefined): string {
