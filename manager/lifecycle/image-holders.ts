@@ -2,7 +2,7 @@
 import { digestOf } from '../../common/pure/image-reference.ts';
 import { isMissingImage } from '../../common/pure/older-texts.ts';
 import { Table } from '../../proto/gen/objects.ts';
-import type { ServiceSpec } from '../../proto/gen/specs.ts';
+import { NodeAvailability, type ServiceSpec } from '../../proto/gen/specs.ts';
 import { pinnedImage } from '../specs/image-pin.ts';
 import { isSameVersion } from '../specs/same-container.ts';
 import { lastPlaced } from '../specs/succession.ts';
@@ -10,6 +10,10 @@ import type { NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
 import { isUp } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { healthOf } from './node-health.ts';
+import { asId } from '../../common/pure/ids.ts';
+import { nodeMatcher } from '../specs/constraint.ts';
+import { hasOtherNode } from './in-place.ts';
+import { tieOf } from './tie.ts';
 
 type Failover = 'nodeLost' | 'pullFailed';
 
@@ -57,6 +61,25 @@ export function imagesForFailover(
     const last = lastPlaced(view.tasksOfService(id));
     return last !== undefined && failoverAfter(view, last) !== undefined;
   }).length;
+}
+
+/** For a task whose pull has failed: the other nodes that have its image, whatever their state. */
+export function otherHolders(view: StoreView, task: TaskRow): readonly NodeRow[] {
+  if (!isMissingImage(task.error) || tieOf(view, task).home !== 'free') return [];
+  const { spec } = task.revision;
+  const matches = nodeMatcher(spec.task?.placement?.constraints ?? []);
+  return storedHolders(view, spec)
+    .flatMap((id) => view.node(asId(id)) ?? [])
+    .filter((node) => node.id !== task.nodeId && matches(node));
+}
+
+/** True if one of those nodes may have become able to take the task since the scheduler placed it. */
+export function hasHolderReturned(view: StoreView, task: TaskRow): boolean {
+  const hasReturned = (node: NodeRow): boolean =>
+    node.updatedAtMs > task.placedAtMs &&
+    healthOf(node) === 'healthy' &&
+    node.spec.availability === NodeAvailability.active;
+  return otherHolders(view, task).some(hasReturned) && hasOtherNode(view, task);
 }
 
 function storedHolders(view: StoreView, spec: ServiceSpec): readonly string[] {

@@ -14,14 +14,17 @@ import { keptRevision } from '../slot/kept-revision.ts';
 import { isWanted, type Slot } from '../slot/slot.ts';
 import { backoffDelayMs } from './backoff.ts';
 import { needsStandIn, nodeLoss, type NodeLoss } from '../../lifecycle/course.ts';
-import { replacesLost, shouldRestart } from './policy.ts';
+import { replacesLost, restartDelayMs, shouldRestart } from './policy.ts';
 import { isDown } from '../../store/node-status.ts';
 import { mustStop } from '../../lifecycle/overlap.ts';
 import { tieOf } from '../../lifecycle/tie.ts';
 import { deadlines } from '../../deadlines.ts';
+import { hasHolderReturned, otherHolders } from '../../lifecycle/image-holders.ts';
 
 /** Extra time allowed for stopping a task, on top of its grace periods. */
 const stopSlackMs = 30_000;
+/** How often the backoff after a failed pull looks for a node that has the image. */
+const holderPollMs = 5000;
 
 /** Initial settings of the task that replaces another in its slot. */
 export interface Replacement {
@@ -103,7 +106,10 @@ function msUntilActed(view: StoreView, slot: Slot, task: TaskRow, now: DecideTim
   if (task.desiredState !== TaskState.ready) return 0;
   if (nodeLoss(view, task) !== undefined && (!isTerminal(task) || tieOf(view, task).isFenced))
     return 0;
+  if (hasHolderReturned(view, task))
+    return restOfDelayMs({ ...task, delayMs: Math.min(task.delayMs, restartDelayMs(task)) }, now);
   const restMs = restOfDelayMs(task, now);
+  if (otherHolders(view, task).length > 0) return Math.min(restMs, holderPollMs);
   if (restMs > 0 || needsReplacement(view, task)) return restMs;
   const stopping = slot.tasks.filter((other) => other !== task && isStillStopping(view, other));
   if (stopping.length === 0) return 0;
@@ -221,7 +227,8 @@ function replacementOf(input: RestartInput, task: TaskRow, now: DecideTime): Rep
   const revision = keptRevision(view, service, task.revision);
   const isStale = revision === undefined && freshness.isStale(task);
   const isLost = nodeLoss(view, task) !== undefined;
-  const ownDelayMs = isLost ? restOfDelayMs(task, now) : backoffDelayMs(task);
+  const retryMs = hasHolderReturned(view, task) ? restartDelayMs(task) : backoffDelayMs(task);
+  const ownDelayMs = isLost ? restOfDelayMs(task, now) : retryMs;
   const delayMs = isStale || (isLost && tieOf(view, task).isFenced) ? 0 : ownDelayMs;
   const isStopping = slot.tasks.some((other) =>
     other === task ? mustStop(view, task) : isStillStopping(view, other),
