@@ -85,16 +85,10 @@ export const deadlines = {
   volumeInspectMs: 8000,
   /** A node checks and deletes every file of a volume. The removal then fails, as it does at once if the node's session ends. */
   volumeRemoveMs: 3_600_000,
-  /** The disk or the engine of that node answers again. The removal then fails. */
-  volumeRemoveStallMs: 45_000,
   /** The stopping tasks of a volume end. An export then treats the volume as in use. */
   exportStopMs: 25_000,
   /** The destination of a move pulls an image. The move then begins without it. */
   movePullMs: 900_000,
-  /** A move reaches its nodes again. It then fails, and the volume stays where it was. */
-  moveStallMs: 60_000,
-  /** A move whose tasks have stopped gets past repeated interruptions, counted from the first. It then fails, and the tasks start again. */
-  moveStoppedMs: 40_000,
 
   // ---- Standbys ----
 
@@ -123,13 +117,6 @@ export const deadlines = {
   backupRunMs: 86_400_000,
   /** A backup with stopped tasks ends. It then fails, and the tasks start again. */
   backupStoppedMs: 3_600_000,
-  /** A backup, a check or the download of a restore reaches its node, unless that is suspect. It then fails. */
-  backupNodeMs: 10_000,
-  /**
-   * The swap of a restore reaches its node. It then fails. Long, because only a repetition tells whether an unanswered swap has
-   * happened.
-   */
-  restoreSwapMs: 60_000,
   /** The node of a volume returns during a cluster's restore, as after a reboot. That volume's restore then fails. */
   restoreNodeMs: 300_000,
   /** The restored services start, counted from the last one that was let go. The restore then ends without them. */

@@ -27,7 +27,7 @@ export const deadlines = {
   thrashingMs: 10_000,
   /** A registry starts the pull of a tag that the node already has. The task then uses the node's image. */
   tagRefreshMs: 30_000,
-  /** A holder that is up sends a pushed image, counted from the first broken transfer. The task or the release then fails. */
+  /** A holder that is up sends a pushed image, counted from the break after the last progress. The task or the release then fails. */
   imageResendMs: 60_000,
   /** The archive of a pushed image is written. It is then dropped, and written again later. */
   imageArchiveMs: 3_600_000,

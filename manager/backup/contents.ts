@@ -16,12 +16,12 @@ import {
   contentJobs,
   contentRepository,
   failureOf,
-  ownNodeRetryMs,
   requireTrees,
   type ContentParts,
 } from '../volumes/backup/content-backup.ts';
 import { jobNodeOf, NodeJobs, requireStorage } from '../volumes/backup/node-jobs.ts';
 import type { BackupStorage } from '../volumes/backup/repositories.ts';
+import { repeatable } from '../leader/node-step.ts';
 
 /** Trees and images that are read at the same time. */
 const maxReads = 3;
@@ -86,7 +86,7 @@ export async function restoreContents(
     new NodeJobs(parts, { nodeId, nodeName: nodeId }, repository).run(
       (client) => client.snapshots(signal),
       signal,
-      ownNodeRetryMs,
+      repeatable,
     );
   const storage = requireStorage(proposer.view);
   const waiting = (await surveyContents(proposer.view, { storage, sha256, list })).values();
@@ -134,7 +134,7 @@ async function restoreImage(
   snapshot: string,
   signal: AbortSignal,
 ): Promise<string> {
-  const { proposer, streams } = parts;
+  const { proposer } = parts;
   const platform = platformText(versionsWithId(proposer.view, image.id)[0]?.platform);
   const nodes = proposer.view
     .nodes()
@@ -154,7 +154,7 @@ async function restoreImage(
   const second = nodes.find(({ id }) => !holders.has(id));
   if (second !== undefined && image.services.length > 0)
     await failureOf(
-      fetchOn(streams, { nodeId: second.id, image: `${image.name}@${image.id}` }, signal),
+      fetchOn(parts, { nodeId: second.id, image: `${image.name}@${image.id}` }, signal),
       signal,
     );
   return '';

@@ -32,6 +32,8 @@ export interface StepPolicy {
   readonly isBlocking?: () => boolean;
 }
 
+export const repeatable: StepPolicy = { repeat: 'bounded' };
+
 interface Step extends StepPolicy {
   /** `nodeName` names a node that was removed. */
   readonly nodes: readonly { readonly nodeId: string; readonly nodeName?: string }[];
@@ -69,7 +71,8 @@ export async function runStep<Result>(
     } catch (error) {
       step.signal.throwIfAborted();
       if (step.repeat === 'never' || !isShoalError(error)) throw error;
-      const mayRenew = renewals < renewalsMax && stalledNode(parts, step) === undefined;
+      // Every attempt on a stalled node ends like an interruption.
+      const mayRenew = renewals < (!hasAdvanced && stalledNode(parts, step) ? 1 : renewalsMax);
       const isSpoilt = error.code === 'conflict' && step.repeatsConflicts === true && mayRenew;
       if (!isSpoilt && !isTransient(error)) throw error;
       if (step.repeat === 'until-removed') continue;
@@ -78,6 +81,15 @@ export async function runStep<Result>(
       if (hasBlockedTooLong() || clock.nowMs() - sinceMs >= retryTimeMs(error)) throw error;
     }
   }
+}
+
+/** Returns a rejection handler that puts the node's name before the message. */
+export function naming(name: string, signal: AbortSignal): (error: unknown) => never {
+  return (cause) => {
+    if (signal.aborted || !isShoalError(cause)) throw cause;
+    const { code, message, fields } = cause;
+    throw new ShoalError(code, `node ${name}: ${message}`, { cause, fields });
+  };
 }
 
 /** True for an error that may pass by itself. */

@@ -85,11 +85,13 @@ export function awaitedBy(
     .tasksOfService(service.id)
     .filter(
       (task) =>
-        !isKeptStopped(view, task) &&
-        !(isPlaced(task) && nodeIs(view.node(task.nodeId), 'suspect', 'down')),
+        !isKeptStopped(view, task) && !(isPlaced(task) && nodeIs(view.node(task.nodeId), 'down')),
     );
-  // A restart stops no replica for a stalled node, and keeps none stopped for it.
-  const stalled = running.filter((task) => verb === 'restart' && isStalled(view.node(task.nodeId)));
+  // A restart stops no replica for a stalled or suspect node, and keeps none stopped for it.
+  const stalled = running.filter(
+    ({ nodeId }) =>
+      verb === 'restart' && (isStalled(view.node(nodeId)) || nodeIs(view.node(nodeId), 'suspect')),
+  );
   if (isAction(step, 'stop') && stalled.some(isLive)) return `the impaired node of ${spec.name}`;
   const isStopping =
     isAction(step, 'await-stop') && isStopped(spec) && running.length > stalled.length;

@@ -11,7 +11,7 @@ export interface OperationRun {
   /**
    * Stops the tasks that mount the volumes at their home, and resolves once all have ended. No task
    * starts there until the operation ends. Idempotent.
-   * @throws ShoalError `unavailable` if the home is down or was removed
+   * @throws ShoalError `unavailable` if the home is given up or was removed
    */
   stopTasks(): Promise<void>;
   /** Applies `change` to the current row of each volume in one change set, unless the operation has ended. */

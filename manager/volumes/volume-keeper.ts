@@ -187,7 +187,7 @@ export class VolumeKeeper {
       const { view } = this.#parts.proposer;
       const busy = volumes.find((row) => tasksMounting(view, row.id, row.home.nodeId).length > 0);
       if (busy === undefined) return true;
-      if (nodeIs(homeNode(view, busy), 'suspect', 'down'))
+      if (nodeIs(homeNode(view, busy), 'down'))
         throw new ShoalError('unavailable', `node ${homeName(view, busy)} is down`);
       return false;
     };

@@ -3,7 +3,15 @@ import type { ByteStream, NodeConnection } from '../../common/ports/streams.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
-import { closeFrame, closeReason, frameHeader, frameOf, FrameReader, FrameType } from './frames.ts';
+import {
+  closeFrame,
+  closeReason,
+  frameHeader,
+  frameOf,
+  FrameReader,
+  FrameType,
+  cutOff,
+} from './frames.ts';
 
 /** Unread bytes in one direction of a byte stream. */
 export const streamWindowBytes = 2_097_152;
@@ -159,7 +167,7 @@ export class FramedStream implements ByteStream {
       this.#grantCredit();
       await clock.sleep(limits.streamPingMs, this.#disconnected.signal);
     }
-    throw new ShoalError('unavailable', 'the other end stopped responding');
+    throw cutOff('the other end stopped responding');
   }
 
   async #receive(): Promise<never> {

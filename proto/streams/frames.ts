@@ -30,6 +30,11 @@ export function frameOf(type: number, payload: Uint8Array): Uint8Array {
   return concatBytes([frameHeader(type, payload.length), payload]);
 }
 
+/** The error of a stream whose transport has failed. */
+export function cutOff(message: string): ShoalError {
+  return new ShoalError('unavailable', message, { fields: { isCutOff: true } });
+}
+
 /** The last frame of a stream. Only the text and the field `isCutOff` of a `ShoalError` leave the process. */
 export function closeFrame(error: unknown): Uint8Array {
   const known = isShoalError(error) ? error : new ShoalError('cancelled', 'the stream was aborted');
@@ -83,7 +88,7 @@ export class FrameReader {
   async some(maxLength: number): Promise<Uint8Array> {
     while (this.#rest.length === 0) {
       const next = await this.#connection.read();
-      if (next === undefined) throw new ShoalError('unavailable', 'the connection was lost');
+      if (next === undefined) throw cutOff('the connection was lost');
       this.#rest = next;
     }
     const part = this.#rest.subarray(0, maxLength);

@@ -10,6 +10,7 @@ import { engineSteps } from './slow/engine-steps.ts';
 import { hungSteps } from './slow/hung-steps.ts';
 import { electionSteps } from './slow/election-steps.ts';
 import { lifeCycleSteps } from './slow/life-cycle.ts';
+import { operationSteps } from './slow/operation-steps.ts';
 import { starvedSteps } from './slow/starved-steps.ts';
 import { patienceSteps } from './slow/patience-steps.ts';
 import { spareSteps } from './slow/spare-steps.ts';
@@ -39,6 +40,10 @@ describe('three managers and a worker', { timeout: 600_000 }, () => {
     engineSteps(cluster);
   });
   patienceSteps(cluster);
+  // Last, because the cluster keeps its backup repository.
+  describe('operations on volumes', () => {
+    operationSteps(cluster);
+  });
 });
 
 describe('three starved managers with slow disks', { timeout: 900_000 }, () => {

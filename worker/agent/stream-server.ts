@@ -14,6 +14,7 @@ import { FramedStream } from '../../proto/streams/framed-stream.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
 import { newConnectStreamResponse, type ConnectStreamRequest } from '../../proto/gen/streams.ts';
 import { nodeStreamsHandlers } from '../../proto/rpc/streams.ts';
+import { cutOff } from '../../proto/streams/frames.ts';
 
 /** A node refuses the streams of workers while it serves this many, which leaves room for managers. */
 export const maxNodeWorkerStreams = 128;
@@ -85,8 +86,7 @@ export class StreamServer implements StreamOpener {
     group.spawn(name, async (inner) => {
       const stream = new FramedStream(connection, this.#parts.clock, new AbortController().signal);
       const onAbort = (): void => {
-        const fields = { isCutOff: true };
-        stream.close(new ShoalError('unavailable', 'the session of the node ended', { fields }));
+        stream.close(cutOff('the session of the node ended'));
       };
       if (inner.aborted) onAbort();
       inner.addEventListener('abort', onAbort, { once: true });

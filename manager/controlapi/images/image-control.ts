@@ -36,6 +36,7 @@ import {
   platformOf,
   platformText,
   sendArchive,
+  type FetchParts,
 } from './image-copies.ts';
 import { findNode } from '../nodes/node.ts';
 import { neededImages } from './needed-images.ts';
@@ -56,6 +57,9 @@ import { BuildControl } from './build-control.ts';
 import { listImages } from './image-list.ts';
 import { pushedFor } from './pushed-for.ts';
 import { deadlines } from '../../deadlines.ts';
+import { repeatable, runStep } from '../../leader/node-step.ts';
+import { nodeIs } from '../../store/node-status.ts';
+import { asId } from '../../../common/pure/ids.ts';
 
 /** How long the result of a search for a tag is reused, and how many searches may start in that time. */
 const tagSearchMs = 10_000;
@@ -149,11 +153,11 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
     const old = await submitChange(this.#parts, context, (now) => pushChange(now, pushed));
     const pinned = `${tag}@${imageId}`;
     // The source serves the image from now on.
-    await fetchOn(this.#nodes, { nodeId: source.id, image: pinned }, signal);
+    await fetchOn(this.#steps, { nodeId: source.id, image: pinned }, signal);
     await this.#drop(old, signal);
     const others = view.nodes().filter(({ id }) => id !== source.id);
     const plan = { image: pinned, platform, source, others, copies };
-    return { tag, imageId, progress: copyImage(this.#nodes, plan, signal) };
+    return { tag, imageId, progress: copyImage(this.#steps, plan, signal) };
   }
 
   async list(context: RequestContext, stack?: string): Promise<readonly ListedImage[]> {
@@ -191,7 +195,11 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
     const view = await this.#viewFor(call);
     const [version] = versionsWithId(view, imageId);
     if (version === undefined) throw new ShoalError('notFound', 'it is no longer a pushed image');
-    const holders = holdersOf(view, imageId).filter(({ nodeId }) => nodeId !== call.peer.nodeId);
+    const others = holdersOf(view, imageId).filter(({ nodeId }) => nodeId !== call.peer.nodeId);
+    // The caller waits for a suspect holder only if it has no other.
+    const holders = others.every(({ down }) => down)
+      ? others.map((one) => ({ ...one, down: nodeIs(view.node(asId(one.nodeId)), 'down') }))
+      : others;
     return newFindImageResponse({ sizeBytes: version.sizeBytes, holders });
   }
 
@@ -236,6 +244,10 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
     return newFindTagResponse({ hostname });
   }
 
+  get #steps(): FetchParts {
+    return { proposer: this.#parts.proposer, clock: this.#parts.ca.clock, streams: this.#nodes };
+  }
+
   async #describe(
     node: NodeRow,
     { tag, reference }: { readonly tag: string; readonly reference: string },
@@ -243,11 +255,15 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
   ): Promise<DescribeImageResponse> {
     const failure = (reason: string): string =>
       `cannot push ${tag} from ${holderOf(node).hostname}: ${reason}`;
-    if (obstacleOf(node) !== '') throw new ShoalError('unavailable', failure(obstacleOf(node)));
+    if (obstacleOf(node) !== '' && !nodeIs(node, 'suspect'))
+      throw new ShoalError('unavailable', failure(obstacleOf(node)));
     try {
       const client = nodeImagesClient(this.#nodes.channelTo(node.id));
       const request = newDescribeImageRequest({ reference, forPush: true });
-      return await client.describeImage(request, { signal, deadlineMs: deadlines.imageReadMs });
+      const step = { ...repeatable, nodes: [{ nodeId: node.id }], signal };
+      return await runStep(this.#steps, step, () =>
+        client.describeImage(request, { signal, deadlineMs: deadlines.imageReadMs }),
+      );
     } catch (cause) {
       if (!isShoalError(cause)) throw cause;
       if (cause.code === 'corrupt')

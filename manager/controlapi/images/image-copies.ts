@@ -11,9 +11,14 @@ import type { PushProgress } from '../../../proto/http/images.ts';
 import { normaliseArchitecture } from '../../specs/architecture.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { holderOf } from './pushed-image.ts';
+import { runStep, type StepParts } from '../../leader/node-step.ts';
+import { isStalled } from '../../lifecycle/node-health.ts';
+import { asId } from '../../../common/pure/ids.ts';
 
 /** Nodes that one push copies to at the same time. */
 const maxPushFanOut = 4;
+
+export type FetchParts = StepParts & { readonly streams: StreamOpener };
 
 export interface CopyPlan {
   /** `name:tag@id` */
@@ -53,7 +58,7 @@ export function mayNeedEngineIds({ status: { description } }: NodeRow): boolean 
 
 /** Has the planned nodes fetch an image, a few at a time. A reader that falls behind gets only each node's latest progress. */
 export async function* copyImage(
-  streams: StreamOpener,
+  parts: FetchParts,
   plan: CopyPlan,
   signal: AbortSignal,
 ): AsyncGenerator<PushProgress> {
@@ -74,7 +79,7 @@ export async function* copyImage(
       const progress = (line: string): void => {
         note(node, 'copying', line);
       };
-      await fetchOn(streams, { nodeId: node.id, image: plan.image, progress }, inner);
+      await fetchOn(parts, { nodeId: node.id, image: plan.image, progress }, inner);
       note(node, 'done', 'has the image');
     } catch (error) {
       if (inner.aborted) return;
@@ -112,18 +117,22 @@ interface Fetch {
 
 /** Has one node get and keep a copy of an image. */
 export async function fetchOn(
-  streams: StreamOpener,
+  parts: FetchParts,
   { nodeId, image, progress }: Fetch,
   signal: AbortSignal,
 ): Promise<void> {
   const target = { nodeId, handler: imageStreams.fetch, request: encodeUtf8(image) };
-  using stream = await streams.openStream(target, signal);
-  let rest = '';
-  for (let bytes = await stream.read(); bytes !== undefined; bytes = await stream.read()) {
-    const lines = (rest + (readUtf8(bytes, 0, bytes.length) ?? '')).split('\n');
-    rest = (lines.pop() ?? '').slice(0, limits.taskTextLength);
-    for (const line of lines) progress?.(line);
-  }
+  // A push does not wait for a node that was stalled before.
+  const repeat = isStalled(parts.proposer.view.node(asId(nodeId))) ? 'never' : 'bounded';
+  await runStep(parts, { nodes: [{ nodeId }], repeat, signal }, async () => {
+    using stream = await parts.streams.openStream(target, signal);
+    let rest = '';
+    for (let bytes = await stream.read(); bytes !== undefined; bytes = await stream.read()) {
+      const lines = (rest + (readUtf8(bytes, 0, bytes.length) ?? '')).split('\n');
+      rest = (lines.pop() ?? '').slice(0, limits.taskTextLength);
+      for (const line of lines) progress?.(line);
+    }
+  });
 }
 
 interface Archive {

@@ -1,3 +1,4 @@
+import type { Clock } from '../../../common/ports/clock.ts';
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
@@ -19,7 +20,8 @@ import { holdersOf } from '../images/pushed-image.ts';
 import { leavingVolumes } from './leaving-volumes.ts';
 import { findNode, type ManagersSeen } from './node.ts';
 
-type RemovalParts = Pick<SubmitParts, 'proposer'> & Pick<ManagersSeen, 'isReachable'>;
+type RemovalParts = Pick<SubmitParts, 'proposer'> &
+  Pick<ManagersSeen, 'isReachable'> & { readonly ca: { readonly clock: Clock } };
 
 interface LoneImage {
   readonly tag: string;
@@ -73,7 +75,8 @@ export class RemovalControl implements RemovalApi {
     )) {
       if (target === undefined) continue;
       try {
-        await fetchOn(this.#streams, { nodeId: target.id, image: `${tag}@${imageId}` }, signal);
+        const parts = { proposer, clock: this.#parts.ca.clock, streams: this.#streams };
+        await fetchOn(parts, { nodeId: target.id, image: `${tag}@${imageId}` }, signal);
       } catch (error) {
         if (signal.aborted || !isShoalError(error)) throw error;
         failures.push(`${tag} to ${nodeName(target)} (${error.message})`);

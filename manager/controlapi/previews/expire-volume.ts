@@ -13,7 +13,7 @@ import { whyOutlasts } from '../../volumes/rules/previews.ts';
 import { slotsUsing, tasksMounting, volumeRow } from '../../volumes/rules/users.ts';
 import { isStored } from '../stacks/contents.ts';
 import { refused } from '../volumes/checks.ts';
-import { awaitRemoval, removeLeftovers } from '../volumes/remove-copies.ts';
+import { removalStep, removeLeftovers } from '../volumes/remove-copies.ts';
 import { forgetChange } from '../volumes/remove-volume.ts';
 import { askNodes, type VolumeParts } from '../volumes/survey.ts';
 import type { PreviewState } from './expiry-steps.ts';
@@ -115,7 +115,7 @@ async function expireCopy(
   if (details.previewId !== state.preview.id) return false;
   try {
     const request = newRemoveVolumeRequest({ name, pairId, onlyPreviewId: state.preview.id });
-    const { kept } = await awaitRemoval(parts, node.id, signal, (options) =>
+    const { kept } = await removalStep(parts, node.id, signal, (options) =>
       nodeVolumesClient(channelTo(node.id)).removeVolume(request, options),
     );
     return !kept;

@@ -39,6 +39,7 @@ import { stopMsMax } from '../../orchestrator/restart/plan-restart.ts';
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { currentData } from '../../releases/data-record.ts';
 import { dataPhaseOf } from '../../specs/data-hold.ts';
+import { isStalled } from '../../lifecycle/node-health.ts';
 
 const taskPollMs = 100;
 const renewalMs = 10_000;
@@ -186,8 +187,8 @@ function whyKept(
     return `it also belongs to the stack ${owner}; "shoal volume rm" deletes it`;
   const row = volumeRow(view, name);
   const home = row && homeNode(view, row);
-  if (home && isDown(home) && tasksMounting(view, name, home.id).length > 0)
-    return `its node ${nodeName(home)} is down; repeat the command when the node is back`;
+  if (home && (isDown(home) || isStalled(home)) && tasksMounting(view, name, home.id).length > 0)
+    return `its node ${nodeName(home)} is ${isDown(home) ? 'down' : 'impaired'}; repeat the command when the node is back`;
   if (row || resumed?.VolumesWithHome.includes(name) !== true) return undefined;
   // The interrupted removal has kept these copies, which may hold data of their own.
   const nodes = copiesOf(view, name).map(({ node }) => nodeName(node));
@@ -226,7 +227,7 @@ function stoppingTasks(view: StoreView, stack: string): readonly TaskRow[] {
   );
 }
 
-/** Only the users of the `doomed` volumes get their grace periods, because the wait holds the stack's lock. */
+/** Only the users of the `doomed` volumes get their grace periods, and not on a stalled node, because the wait holds the stack's lock. */
 async function awaitTasks(
   parts: RemovalParts,
   { stack, doomed }: { readonly stack: string; readonly doomed: readonly string[] },
@@ -246,8 +247,10 @@ async function awaitTasks(
     });
   };
   const users = (): readonly TaskRow[] =>
-    stoppingTasks(view, stack).filter((task) =>
-      usesOfTask(view, task).some(({ name }) => doomed.includes(name)),
+    stoppingTasks(view, stack).filter(
+      (task) =>
+        !isStalled(view.node(task.nodeId)) &&
+        usesOfTask(view, task).some(({ name }) => doomed.includes(name)),
     );
   await wait(() => stoppingTasks(view, stack).length, deadlines.stackStopMs);
   if (users().length > 0) await wait(() => users().length, Math.max(...users().map(stopMsMax)));

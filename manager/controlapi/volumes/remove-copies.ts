@@ -6,22 +6,19 @@ import { nodeVolumesClient } from '../../../proto/rpc/volumes.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
 import { answeredCopy, type Survey, type VolumeParts } from './survey.ts';
 import { deadlines } from '../../deadlines.ts';
-import { asId } from '../../../common/pure/ids.ts';
-import { withStallLimit } from '../../../common/run/deadline.ts';
-import { isStalled } from '../../lifecycle/node-health.ts';
+import { runStep } from '../../leader/node-step.ts';
 
 type RemoverParts = Pick<VolumeParts, 'channelTo' | 'ca' | 'proposer'>;
 
-/** Runs a call that deletes files. A node reports no progress, so the call goes on while its disk and its engine answer. */
-export function awaitRemoval<Result>(
+/** Runs a call that deletes files. It is not repeated, because a task may have used the copy since the caller's checks. */
+export function removalStep<Result>(
   { ca: { clock }, proposer }: RemoverParts,
   nodeId: string,
   signal: AbortSignal,
   call: (options: Readonly<{ signal: AbortSignal; deadlineMs: number }>) => Promise<Result>,
 ): Promise<Result> {
-  const progress = (): unknown => isStalled(proposer.view.node(asId(nodeId))) || clock.nowMs();
-  const limit = { clock, durationMs: deadlines.volumeRemoveStallMs, signal, progress };
-  return withStallLimit(limit, (inner) =>
+  const step = { nodes: [{ nodeId }], repeat: 'never', isBlocking: () => true, signal } as const;
+  return runStep({ proposer, clock }, step, (inner) =>
     call({ signal: inner, deadlineMs: deadlines.volumeRemoveMs }),
   );
 }
@@ -95,7 +92,7 @@ async function removeOn(
   try {
     const client = nodeVolumesClient(parts.channelTo(NodeID));
     const onlyStale = condition.onlyStale !== undefined;
-    await awaitRemoval(parts, NodeID, signal, async (options) => {
+    await removalStep(parts, NodeID, signal, async (options) => {
       if (Kept !== undefined)
         await client.removeKept({ name, copyId: Kept.ID, onlyStale }, options);
       else if (State === 'replaced')

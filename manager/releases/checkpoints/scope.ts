@@ -97,7 +97,7 @@ function isCreated(view: StoreView, row: VolumeRow): boolean {
 function obstacleOf(view: StoreView, row: VolumeRow): string | undefined {
   const [node, place] = [homeNode(view, row), `volume ${row.id} is on ${homeName(view, row)}`];
   if (node === undefined) return `${place}, which was removed`;
-  if (nodeIs(node, 'suspect', 'down')) return `${place}, which is down`;
+  if (nodeIs(node, 'down')) return `${place}, which is down`;
   if (isStalled(node)) return `${place}, and ${describeImpairment(node)}`;
   if (!node.status.description?.capabilities.includes(Capability.checkpoints))
     return `${place}, which needs a newer version of Shoal`;

@@ -22,13 +22,11 @@ import { copiesOn } from '../checkpoints/retention.ts';
 import { checkpointScope, isInBackup, type CheckpointScope } from '../checkpoints/scope.ts';
 import { checkpointDraft, takingRelease } from '../checkpoints/steps.ts';
 import { withCopies, keptReleases, partsOf } from '../stack.ts';
+import { repeatable, runStep } from '../../leader/node-step.ts';
+import { isStalled } from '../../lifecycle/node-health.ts';
+import { asId } from '../../../common/pure/ids.ts';
 
-/** For a demanded checkpoint that a restarting container or a lost connection has spoilt. */
-const retry = {
-  attempts: 8,
-  afterMs: 2000,
-  codes: ['conflict', 'unavailable', 'engineUnavailable', 'cancelled'],
-};
+const backupPollMs = 2000;
 const removalRetryMs = 10_000;
 
 type Parts = NodeJobParts &
@@ -123,24 +121,22 @@ export class CheckpointKeeper {
     const parts = sourceStack ? [] : partsOf(proposer.view, release);
     const next = parts.flatMap(({ spec }) => spec.service ?? []);
     const scope = (): CheckpointScope => checkpointScope(proposer.view, sourceStack || stack, next);
-    for (let attempt = 1; ; attempt += 1) {
-      while (isInBackup(proposer.view, scope())) await clock.sleep(retry.afterMs, signal);
+    const nodes = scope().volumes;
+    const step = { ...repeatable, nodes, repeatsConflicts: isDemanded, signal };
+    let attempts = 0;
+    return await runStep(this.#parts, step, async () => {
+      while (isInBackup(proposer.view, scope())) await clock.sleep(backupPollMs, signal);
       const { volumes, omitted, obstacle } = scope();
+      const mayPass = volumes.some(({ nodeId }) => isStalled(proposer.view.node(asId(nodeId))));
       if (obstacle !== undefined || volumes.length === 0)
         throw new ShoalError(
-          'failedPrecondition',
+          mayPass ? 'unavailable' : 'failedPrecondition',
           obstacle ?? 'the stack has no volume of its own',
         );
-      const id = `${release.id}_${this.#term}_${attempt}`;
-      try {
-        const taken = await takeCheckpoint(this.#parts, { id, volumes, isDemanded }, signal);
-        return { ...taken, id, omitted, state: CheckpointState.checkpointKept };
-      } catch (error) {
-        const mayPass = isShoalError(error) && retry.codes.includes(error.code);
-        if (!isDemanded || !mayPass || attempt === retry.attempts) throw error;
-      }
-      await clock.sleep(retry.afterMs, signal);
-    }
+      const id = `${release.id}_${this.#term}_${(attempts += 1)}`;
+      const taken = await takeCheckpoint(this.#parts, { id, volumes, isDemanded }, signal);
+      return { ...taken, id, omitted, state: CheckpointState.checkpointKept };
+    });
   }
 
   /** The node's next report ends the wait. */

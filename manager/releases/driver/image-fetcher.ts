@@ -26,8 +26,8 @@ import { describeImpairment } from '../../lifecycle/node-health.ts';
 import { newFetchImageRequest, type FetchImageResponse } from '../../../proto/gen/images.ts';
 import { containerPathOf } from '../../../common/pure/image-volumes.ts';
 import { pinnedImage } from '../../specs/image-pin.ts';
+import { runStep } from '../../leader/node-step.ts';
 
-const retryMs = 1000;
 /** Longer than the pause between two progress messages of a pull. */
 const progressPollMs = 45_000;
 /** Leaves room for the node's other calls. */
@@ -161,15 +161,16 @@ export class ImageFetcher implements ImageFetches {
     }
   }
 
-  /** Returns why the node cannot get the image, or an empty text. Asks again while the node or its engine does not respond. */
+  /** Returns why the node cannot get the image, or an empty text. The release or the update owns the deadline. */
   async #fetch(
     { nodeId, spec, formerImage }: ImageNeed,
     { paths }: Fetch,
     signal: AbortSignal,
   ): Promise<string> {
     const { view, channelTo, clock } = this.#parts;
-    for (; ; await clock.sleep(retryMs, signal)) {
-      try {
+    const step = { nodes: [{ nodeId }], repeat: 'until-removed', signal } as const;
+    try {
+      return await runStep({ proposer: { view: view() }, clock }, step, async () => {
         const client = imageFetchesClient(channelTo(nodeId));
         const request = fetchRequestOf(view(), spec);
         const fetched = await client.fetchImage(request, {
@@ -193,12 +194,10 @@ export class ImageFetcher implements ImageFetches {
           .catch(() => undefined);
         if (former !== undefined) paths.set(formerImage, pathsIn(formerImage, former));
         return '';
-      } catch (error) {
-        if (signal.aborted || !isShoalError(error)) throw error;
-        if (error.code === 'notImplemented') return '';
-        if (['notFound', 'engineRefused', 'invalidArgument'].includes(error.code))
-          return error.message;
-      }
+      });
+    } catch (error) {
+      if (signal.aborted || !isShoalError(error)) throw error;
+      return error.code === 'notImplemented' ? '' : error.message;
     }
   }
 }

@@ -38,7 +38,7 @@ import type { VolumeKeeperParts } from '../volume-keeper.ts';
 import { CheckScheduler } from './check-scheduler.ts';
 import { backUpCluster, type ClusterBackupParts } from './cluster-backup.ts';
 import { LeaderWriter, type Write } from '../../leader/leader-writer.ts';
-import { VolumeBackups } from './volume-backups.ts';
+import { VolumeBackups, wasInterrupted } from './volume-backups.ts';
 import { storedError } from '../rules/command-output.ts';
 import { standbyGroup } from '../rules/standby/pairs.ts';
 import { readsStandby, type Batch } from './standby-backups.ts';
@@ -284,12 +284,4 @@ export class BackupScheduler {
     };
     await this.#writer.write(compute, signal);
   }
-}
-
-/** True when a move or a restore has taken the volume from a backup, which then starts again without counting as failed. */
-function wasInterrupted(view: StoreView, before: VolumeRow): boolean {
-  const now = volumeRow(view, before.id);
-  const active = activeOperation(now);
-  if (active !== undefined && active.kind !== VolumeOperationKind.operationBackup) return true;
-  return now?.home.generation !== before.home.generation;
 }

@@ -5,11 +5,12 @@ import { reportedStorage } from '../rules/own-storage.ts';
 import { damagedContents } from '../rules/backup-damage.ts';
 import { contentsInUse } from '../../releases/contents.ts';
 import { stateMark } from '../../releases/stored-state.ts';
-import { ownNodeRetryMs, storeContents, type ContentParts } from './content-backup.ts';
+import { storeContents, type ContentParts } from './content-backup.ts';
 import { expireContents, needsOf } from './content-expiry.ts';
 import { runHousekeeping } from './housekeeping.ts';
 import { NodeJobs, requireStorage } from './node-jobs.ts';
 import { clusterRepository } from './repositories.ts';
+import { repeatable } from '../../leader/node-step.ts';
 
 /** The file in which a snapshot holds the cluster's backup. */
 const fileName = 'swarm';
@@ -49,7 +50,7 @@ export async function backUpCluster(
     (client) =>
       client.storeFile({ fileName, series, needs: needsOf(contents), isManual }, content(), signal),
     signal,
-    ownNodeRetryMs,
+    repeatable,
   );
   const [snapshot] = stored.snapshots;
   if (snapshot === undefined) throw new ShoalError('internal', 'the node stored no snapshot');

@@ -13,9 +13,7 @@ import {
   type NodeJobParts,
 } from './node-jobs.ts';
 import { imagesRepository, treesRepository, type BackupStorage } from './repositories.ts';
-
-/** A new leader's own node may still be looking for a session. */
-export const ownNodeRetryMs = 10_000;
+import { repeatable } from '../../leader/node-step.ts';
 
 /** This manager's archives of file trees. */
 export interface TreeCopies {
@@ -76,7 +74,7 @@ export async function storeContents(
         for (const snapshot of await client.snapshots(signal)) stored.add(snapshot.fileName);
       },
       signal,
-      ownNodeRetryMs,
+      repeatable,
     );
     const unlisted = await failureOf(list, signal);
     if (unlisted !== '')
@@ -104,6 +102,7 @@ async function storeTree(parts: ContentParts, tree: Content, signal: AbortSignal
   await contentJobs(parts, 'tree').run(
     (client) => client.storeFile(file, requireTrees(parts).read(tree.id, signal), signal),
     signal,
+    repeatable,
   );
 }
 
@@ -120,7 +119,7 @@ async function storeImage(
   for (const node of holdersOfContent(view, image)) {
     const jobs = contentJobs(parts, 'image', jobNodeOf(node));
     failure = await failureOf(
-      jobs.run((client) => client.storeImage(job, signal), signal),
+      jobs.run((client) => client.storeImage(job, signal), signal, repeatable),
       signal,
     );
     if (failure === '') break;

@@ -1,7 +1,7 @@
 import { backupStream } from '../../../common/ports/backup-stream.ts';
 import type { ByteStream, StreamOpener } from '../../../common/ports/streams.ts';
 import { concatBytes } from '../../../common/pure/bytes.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { ShoalError, isShoalError } from '../../../common/pure/errors.ts';
 import { piecesOf } from '../../../proto/streams/join.ts';
 import {
   decodeBackupResult,
@@ -178,10 +178,19 @@ export class NodeBackupClient {
   }
 }
 
+/** Reads from a job that the node has accepted, so that an error is the job's outcome. */
+export function readJob(stream: ByteStream): Promise<Uint8Array | undefined> {
+  return stream.read().catch((cause: unknown) => {
+    if (!isShoalError(cause)) throw cause;
+    const fields = { ...cause.fields, isOutcome: true };
+    throw new ShoalError(cause.code, cause.message, { cause, fields });
+  });
+}
+
 export async function readResult(stream: ByteStream): Promise<BackupResult> {
   const parts: Uint8Array[] = [];
   let length = 0;
-  for (let bytes = await stream.read(); bytes !== undefined; bytes = await stream.read()) {
+  for (let bytes = await readJob(stream); bytes !== undefined; bytes = await readJob(stream)) {
     length += bytes.length;
     if (length > resultBytesMax)
       throw new ShoalError('limitExceeded', 'the repository has too many snapshots to list');

@@ -1,7 +1,7 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
-import { isShoalError, type ErrorFields, ShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import type { Sha256 } from '../../../common/pure/hmac.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { newResticRepository, type ResticRepository } from '../../../proto/gen/backups.ts';
@@ -14,12 +14,7 @@ import type { StoreView } from '../../store/view.ts';
 import { withCommonFormat } from '../rules/old-restic.ts';
 import { NodeBackupClient } from './node-client.ts';
 import { volumeRepository } from './repositories.ts';
-import { healthOf } from '../../lifecycle/node-health.ts';
-import { nodeIs } from '../../store/node-status.ts';
-
-const retryMs = 1000;
-/** How often the end of a session renews a job's time for retries. */
-const cutOffsMax = 3;
+import { naming, runStep, type StepPolicy } from '../../leader/node-step.ts';
 
 export interface NodeJobParts {
   readonly proposer: Pick<ProposerPort, 'view'>;
@@ -75,60 +70,32 @@ export class NodeJobs {
     return new NodeJobs(parts, node, volumeRepository(storage, name, parts.sha256));
   }
 
-  /**
-   * @param retryForMs how long after the start a job that could not reach the node is repeated. The
-   *   node's session may be moving to another manager. That time begins again when the end of a session cuts the job off,
-   *   and when a suspect node returns.
-   */
+  /** Runs the job as one step, by default only once. */
   async run<Result>(
-    job: (client: NodeBackupClient) => Promise<Result>,
+    job: (client: NodeBackupClient, signal: AbortSignal) => Promise<Result>,
     signal: AbortSignal,
-    retryForMs = 0,
+    policy: StepPolicy = { repeat: 'never' },
   ): Promise<Result> {
-    const { clock, proposer } = this.#parts;
-    let untilMs = clock.nowMs() + retryForMs;
-    for (let cutOffs = 0; ; await clock.sleep(retryMs, signal)) {
-      if (retryForMs > 0 && healthOf(proposer.view.node(asId(this.#node.nodeId))) === 'suspect') {
-        untilMs = clock.nowMs() + retryForMs;
-        continue;
-      }
-      const name = this.#requireNode();
-      try {
-        return await job(this.#client);
-      } catch (error) {
-        signal.throwIfAborted();
-        if (!isShoalError(error)) throw error;
-        if (error.fields['isCutOff'] === true && cutOffs < cutOffsMax)
-          [cutOffs, untilMs] = [cutOffs + 1, clock.nowMs() + retryForMs];
-        const isTransient = ['unavailable', 'timeout', 'tooBusy'].includes(error.code);
-        if (isTransient && clock.nowMs() < untilMs) continue;
-        const code = isTransient ? 'unavailable' : error.code;
-        throw new ShoalError(code, `node ${name}: ${error.message}`, {
-          cause: error,
-          fields: jobFields(error),
-        });
-      }
-    }
-  }
-
-  /** Returns the node's name. */
-  #requireNode(): string {
     const node = this.#parts.proposer.view.node(asId<'node'>(this.#node.nodeId));
-    if (node === undefined)
-      throw new ShoalError('unavailable', `node ${this.#node.nodeName} was removed`);
-    const name = nodeName(node);
-    if (nodeIs(node, 'suspect', 'down'))
-      throw new ShoalError('unavailable', `node ${name} is down`);
-    if (node.status.description?.capabilities.includes(Capability.volumes) === false)
+    const name = node ? nodeName(node) : this.#node.nodeName;
+    if (node?.status.description?.capabilities.includes(Capability.volumes) === false)
       throw new ShoalError('notImplemented', `node ${name} runs an older release: upgrade it`);
-    return name;
+    try {
+      return await runStep(this.#parts, { ...policy, nodes: [this.#node], signal }, (inner) =>
+        job(this.#client, inner).catch(naming(name, inner)),
+      );
+    } catch (cause) {
+      if (signal.aborted || !isShoalError(cause)) throw cause;
+      throw jobError(cause);
+    }
   }
 }
 
-/** The fields by which the manager judges a job's error. Others could change the API's response. */
-function jobFields({ fields }: ShoalError): ErrorFields {
-  const kept = Object.entries(fields).filter(
+/** Drops the codes and fields for which the API would replace the message. */
+function jobError(cause: ShoalError): ShoalError {
+  const code = cause.code === 'timeout' || cause.code === 'tooBusy' ? 'unavailable' : cause.code;
+  const kept = Object.entries(cause.fields).filter(
     ([key]) => key === 'isLasting' || key === 'outputLength',
   );
-  return Object.fromEntries(kept);
+  return new ShoalError(code, cause.message, { cause, fields: Object.fromEntries(kept) });
 }

@@ -39,7 +39,7 @@ import {
   treesRepository,
   volumeRepository,
 } from './repositories.ts';
-import { deadlines } from '../../deadlines.ts';
+import { repeatable } from '../../leader/node-step.ts';
 
 const ofCluster = { cluster: clusterRepository, images: imagesRepository, trees: treesRepository };
 
@@ -130,7 +130,7 @@ export class RepositoryChecks {
       const files = await this.jobs(kind).run(
         (client) => client.readData(data, signal),
         signal,
-        deadlines.backupNodeMs,
+        repeatable,
       );
       if (files.length > 0) suspects.set(kind, files);
     }
@@ -201,7 +201,7 @@ export class RepositoryChecks {
       remove: accepted ?? [],
     };
     const inspection = await this.jobs(kind)
-      .run((client) => client.inspect(job, signal), signal, deadlines.backupNodeMs)
+      .run((client) => client.inspect(job, signal), signal, repeatable)
       .catch((error: unknown): Inspection => {
         // The same password has opened this repository before, so its key file is lost.
         if (!isShoalError(error, 'permissionDenied') || last?.place !== place) throw error;

@@ -15,9 +15,9 @@ import { NodeJobs, type NodeJobParts } from './node-jobs.ts';
 import { snapshotsBefore, snapshotText } from './shrunk-snapshot.ts';
 import { restoredPair } from './pair-restore.ts';
 import { nodeRefOf } from '../rules/copies.ts';
-import { deadlines } from '../../deadlines.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { previewLabel } from '../../../common/pure/previews.ts';
+import { repeatable } from '../../leader/node-step.ts';
 
 const discardMs = 30_000;
 
@@ -48,17 +48,10 @@ export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): Ope
       try {
         // After the stop, an earlier leader may have swapped. A failure here would hide that.
         if (state === VolumeOperationState.operationPreparing && !isImport)
-          await jobs.run(
-            (client) => client.restore('stage', job, signal),
-            signal,
-            deadlines.backupNodeMs,
-          );
+          await jobs.run((client) => client.restore('stage', job, signal), signal, repeatable);
         if (!job.recover) await run.stopTasks();
-        await jobs.run(
-          (client) => client.restore('swap', job, signal),
-          signal,
-          deadlines.restoreSwapMs,
-        );
+        // Not cut short for the tasks' sake, because only the answer tells whether the swap has happened.
+        await jobs.run((client) => client.restore('swap', job, signal), signal, repeatable);
       } catch (error) {
         const isActive = activeOperation(volumeRow(parts.proposer.view, name))?.id === operationId;
         if (!signal.aborted || !isActive) await discard(parts, { jobs, job }, leadership);

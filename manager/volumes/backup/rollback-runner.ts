@@ -1,18 +1,17 @@
 // The restore of `stack rollback --data`: one operation for all of a stack's volumes, on any nodes.
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { asId } from '../../../common/pure/ids.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
 import { DataPhase, newReleaseExtension, Table, type Release } from '../../../proto/gen/objects.ts';
-import { deadlines } from '../../deadlines.ts';
 import type { LeaderWriter, Write } from '../../leader/leader-writer.ts';
 import { putRelease, readReleases } from '../../releases/stack.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { OperationRun, OperationRunner } from '../operation.ts';
+import type { NodeBackupClient } from './node-client.ts';
 import { NodeJobs } from './node-jobs.ts';
 import { discard, restoreJob, type RestoreParts } from './restore-runner.ts';
 import { unstoppedTasks } from '../../releases/data-rollback.ts';
-
-const retryMs = 1000;
+import { repeatable } from '../../leader/node-step.ts';
+import { TaskGroup } from '../../../common/run/task-group.ts';
 
 type Target = Parameters<typeof discard>[1] & { readonly nodeId: string };
 type Rollback = {
@@ -46,7 +45,9 @@ export function withDataRollbacks(
     }));
     try {
       if (phase === DataPhase.dataStaging)
-        await onAll(targets, (one) => step(one, 'stage', signal));
+        await onAll(targets, ({ jobs, job }) =>
+          jobs.run((client) => client.restore('stage', job, signal), signal, repeatable),
+        );
       await enter(DataPhase.dataStopping);
       await run.until(
         () => unstoppedTasks(parts.proposer.view, now().stack.id).length === 0,
@@ -55,7 +56,11 @@ export function withDataRollbacks(
       // Services of other stacks may read the volumes.
       if (phase !== DataPhase.dataSwapping) await run.stopTasks();
       await run.until(() => now().data.phase === DataPhase.dataSwapping, signal);
-      await onAll(targets, (one) => swap(parts, one, now, signal));
+      await using group = new TaskGroup(signal);
+      group.spawn('end of the release', (inner) =>
+        run.until(() => !now(), inner).catch((error: unknown) => group.abort(error)),
+      );
+      await onAll(targets, (one) => swap(one, group.signal));
       await enter(DataPhase.dataSwapped);
     } catch (error) {
       if (!signal.aborted) await onAll(targets, (one) => discard(parts, one, signal));
@@ -91,37 +96,19 @@ function phaseChange(
   return { reason: 'release staging', reads: [readReleases(stack)], ops };
 }
 
-async function step(
-  { jobs, job }: Target,
-  kind: 'stage' | 'swap',
-  signal: AbortSignal,
-): Promise<void> {
-  await jobs.run((client) => client.restore(kind, job, signal), signal, deadlines.backupNodeMs);
-}
-
-/** Waits for the node for as long as it belongs to the cluster. It may have dropped the staged files meanwhile. */
-async function swap(
-  { proposer, clock }: RestoreParts,
-  target: Target,
-  check: () => unknown,
-  signal: AbortSignal,
-): Promise<void> {
-  for (; ; await clock.sleep(retryMs, signal)) {
-    check();
-    try {
-      await step(target, 'stage', signal);
-      return await step(target, 'swap', signal);
-    } catch (error) {
-      const isAway = isShoalError(error, 'unavailable') || isShoalError(error, 'engineUnavailable');
-      if (!isAway || proposer.view.node(asId(target.nodeId)) === undefined) throw error;
-    }
-  }
+/** Past the point of no return. A node that was away may have dropped the staged files. */
+function swap({ jobs, job }: Target, signal: AbortSignal): Promise<void> {
+  const attempt = async (client: NodeBackupClient): Promise<void> => {
+    await client.restore('stage', job, signal);
+    await client.restore('swap', job, signal);
+  };
+  return jobs.run(attempt, signal, { repeat: 'until-removed' });
 }
 
 /** Works on the nodes at once, and on each node's volumes in turn. A failure is thrown only when all nodes have ended. */
 async function onAll(
   targets: readonly Target[],
-  work: (one: Target) => Promise<void>,
+  work: (one: Target) => Promise<unknown>,
 ): Promise<void> {
   const runs = [...Map.groupBy(targets, ({ nodeId }) => nodeId).values()].map(async (own) => {
     for (const one of own) await work(one);

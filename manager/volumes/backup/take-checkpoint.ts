@@ -1,11 +1,12 @@
 import type { ByteStream } from '../../../common/ports/streams.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
-import type { CheckpointJob } from '../../../proto/gen/backups.ts';
+import { newResticRepository, type CheckpointJob } from '../../../proto/gen/backups.ts';
 import type { Checkpoint } from '../../../proto/gen/objects.ts';
-import { deadlines } from '../../deadlines.ts';
-import { readResult } from './node-client.ts';
-import { NodeJobs, type NodeJobParts } from './node-jobs.ts';
+import { readResult, NodeBackupClient, readJob } from './node-client.ts';
+import type { NodeJobParts } from './node-jobs.ts';
+import { naming } from '../../leader/node-step.ts';
+import { nodeNameOf } from '../../reports/timeline/names.ts';
 
 /** Has the volumes' nodes copy them at one instant. @throws ShoalError, which names the node, unless all confirm their copies */
 export async function takeCheckpoint(
@@ -18,16 +19,16 @@ export async function takeCheckpoint(
   const { signal } = group;
   const nodeIds = [...new Set(job.volumes.map(({ nodeId }) => nodeId))].toSorted();
   const opening = nodeIds.map(async (nodeId) => {
-    const jobs = new NodeJobs(parts, { nodeId, nodeName: nodeId });
+    const named = naming(nodeNameOf(parts.proposer.view, nodeId), signal);
     const own = { ...job, volumes: job.volumes.filter((one) => one.nodeId === nodeId) };
-    const stream = await jobs.run(
-      (node) => node.checkpoint(own, signal),
-      signal,
-      deadlines.backupNodeMs,
-    );
-    await jobs.run(() => arrival(stream), signal);
+    const client = new NodeBackupClient(parts.streams, nodeId, newResticRepository());
+    const stream = await client.checkpoint(own, signal).catch(named);
+    await arrival(stream).catch(named);
     return <Result>(read: (from: ByteStream) => Promise<Result>): Promise<Result> =>
-      jobs.run(() => stream.write(Uint8Array.of(0)).then(() => read(stream)), signal);
+      stream
+        .write(Uint8Array.of(0))
+        .then(() => read(stream))
+        .catch(named);
   });
   const advances = await Promise.all(opening);
   // A node serves one pause at a time. In a fixed order, two checkpoints cannot wait for each other.
@@ -45,5 +46,6 @@ export async function takeCheckpoint(
 }
 
 async function arrival(stream: ByteStream): Promise<void> {
-  if ((await stream.read())?.length !== 1) throw new ShoalError('internal', 'the job ended early');
+  if ((await readJob(stream))?.length !== 1)
+    throw new ShoalError('internal', 'the job ended early');
 }

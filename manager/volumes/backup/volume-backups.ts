@@ -21,6 +21,7 @@ import type { OperationRun } from '../operation.ts';
 import type { LeaderWriter, Write } from '../../leader/leader-writer.ts';
 import { runHousekeeping, type HousekeepingOutcome } from './housekeeping.ts';
 import type { CheckScheduler, NewSnapshots } from './check-scheduler.ts';
+import type { NodeBackupClient } from './node-client.ts';
 import { NodeJobs, type JobNode, type NodeJobParts } from './node-jobs.ts';
 import { isUp } from '../../store/task-state.ts';
 import { whichVanished } from '../rules/vanished.ts';
@@ -180,11 +181,15 @@ export class VolumeBackups {
     const job = { name, lineage, generation, hadData, series, isManual, ...fields };
     const jobs = NodeJobs.ofVolume(this.#parts, node, name);
     const withoutParent = distrustsParent(volume.backups);
-    return jobs.run(
-      (client) => client.backUp({ ...job, withoutParent }, signal),
-      signal,
-      node === home ? deadlines.backupNodeMs : 0,
-    );
+    const attempt = (client: NodeBackupClient, inner: AbortSignal): Promise<BackupResult> => {
+      if (wasInterrupted(this.#view, volume))
+        throw new ShoalError('failedPrecondition', 'other work on the volume took over');
+      return client.backUp({ ...job, withoutParent }, inner);
+    };
+    return jobs.run(attempt, signal, {
+      repeat: node === home ? 'bounded' : 'never',
+      ...(job.pass === BackupPass.passStopped && { isBlocking: () => true }),
+    });
   }
 
   /** Returns the id of the new operation, which is not stored if another one came first. */
@@ -236,6 +241,14 @@ export class VolumeBackups {
       signal,
     );
   }
+}
+
+/** True when a move or a restore has taken the volume from a backup, which then starts again without counting as failed. */
+export function wasInterrupted(view: StoreView, before: VolumeRow): boolean {
+  const now = volumeRow(view, before.id);
+  const active = activeOperation(now);
+  if (active !== undefined && active.kind !== VolumeOperationKind.operationBackup) return true;
+  return now?.home.generation !== before.home.generation;
 }
 
 /** True if the data of a failed backup should be pruned. After an outage, and at first after any failure, the next attempt builds on it. */

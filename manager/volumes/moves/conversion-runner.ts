@@ -1,6 +1,6 @@
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { replacedCopyId } from '../../../common/pure/kept-copies.ts';
-import type { TaskGroup } from '../../../common/run/task-group.ts';
+import { TaskGroup } from '../../../common/run/task-group.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { newMoveEndRequest } from '../../../proto/gen/moves.ts';
 import {
@@ -15,19 +15,13 @@ import type { OperationRun, OperationRunner } from '../operation.ts';
 import { putHome, putOperation, stopsTasks } from '../rules/changes.ts';
 import { homeName } from '../rules/copies.ts';
 import { inPhase, isLeaving, stagingId, withStale } from '../rules/standby/conversions.ts';
-import {
-  copyLive,
-  currentVolume,
-  retryingRunner,
-  type Attempt,
-  type MoveRunnerParts,
-} from './move-runner.ts';
+import { copyLive, currentVolume, type MoveRunnerParts } from './move-runner.ts';
 import { openMoveStream, runLocalPasses, type MoveStream } from './move-streams.ts';
 import { untilMounted } from './until-mounted.ts';
+import { runStep } from '../../leader/node-step.ts';
 
 /** Runs the moves between a plain volume and a pair, and leaves the others to `move`. A conversion's last change set ends its operation. */
 export function withConversions(parts: MoveRunnerParts, move: OperationRunner): OperationRunner {
-  const copy = retryingRunner(parts, (run, group) => new ConversionAttempt(parts, run, group));
   return async (run, signal) => {
     const { conversion } = run.operation;
     if (conversion === Conversion.conversionNone) return await move(run, signal);
@@ -35,7 +29,11 @@ export function withConversions(parts: MoveRunnerParts, move: OperationRunner): 
       const rows = (): readonly VolumeRow[] =>
         run.volumes.map(({ id }) => unmoved(run, currentVolume(parts, run, id)));
       await untilMounted(parts, rows, signal);
-      await copy(run, signal);
+      const nodes = run.volumes.map(({ home }) => home);
+      await runStep(parts, { nodes, repeat: 'bounded', signal }, async (inner, advanced) => {
+        await using group = new TaskGroup(inner);
+        await new ConversionAttempt(parts, run, group).run(advanced);
+      });
     };
     await (conversion === Conversion.conversionToPair
       ? toPair(run, fill)
@@ -102,8 +100,7 @@ function unmoved({ operation, volumes }: OperationRun, row: VolumeRow): VolumeRo
 }
 
 /** One attempt at filling the new copies. Its streams last as long as `group`. */
-class ConversionAttempt implements Attempt {
-  hasConnected = false;
+class ConversionAttempt {
   readonly #parts: MoveRunnerParts;
   readonly #run: OperationRun;
   readonly #group: TaskGroup;
@@ -114,7 +111,7 @@ class ConversionAttempt implements Attempt {
     this.#group = group;
   }
 
-  async run(): Promise<void> {
+  async run(advanced: () => void): Promise<void> {
     const streams: MoveStream[] = [];
     const uncreated: string[] = [];
     for (const { id } of this.#run.volumes) {
@@ -124,7 +121,7 @@ class ConversionAttempt implements Attempt {
     }
     // The node is held now. If this manager still leads, every later leader waits for these streams to end.
     await this.#parts.proposer.barrier(this.#group.signal);
-    this.hasConnected = true;
+    advanced();
     const pass = (number: number, last = false): Promise<void> =>
       runLocalPasses(streams, { number, last }, this.#group);
     const isStopped = this.#run.volumes.some(({ id }) => stopsTasks(this.#volume(id)));

@@ -1,9 +1,8 @@
 import type { Clock } from '../../../common/ports/clock.ts';
-import type { Log } from '../../../common/ports/log.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { MoveHandler } from '../../../proto/streams/move-channel.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
@@ -16,12 +15,9 @@ import type { ProposerPort } from '../../proposer/port.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { openMoveStream, runPass, type MovePair, type MoveStream } from './move-streams.ts';
 import type { OperationRun, OperationRunner } from '../operation.ts';
-import { deadlines } from '../../deadlines.ts';
-import { Conversion } from '../../../proto/gen/objects.ts';
+import { nodeNameOf } from '../../reports/timeline/names.ts';
+import { runStep } from '../../leader/node-step.ts';
 
-const maxMoveOutages = 10;
-
-const retryMs = 1000;
 const livePassesMax = 3;
 /** Another live pass would not shorten the last one noticeably after a pass this short. */
 const shortPassMs = 200;
@@ -32,50 +28,23 @@ export interface MoveRunnerParts {
   readonly proposer: Pick<ProposerPort, 'barrier' | 'view'>;
   readonly streams: StreamOpener;
   readonly clock: Clock;
-  readonly log: Log;
 }
 
-export interface Attempt {
-  /** True once the nodes were ready, so that a failure begins a new outage. */
-  readonly hasConnected: boolean;
-  run(): Promise<void>;
-}
-
-/** Copies the volumes of a move to its destination. */
+/** Copies the volumes of a move to its destination. Each attempt builds on what has arrived. */
 export function moveRunner(parts: MoveRunnerParts): OperationRunner {
-  return retryingRunner(parts, (run, group) => new MoveAttempt(parts, run, group));
-}
-
-/** After an outage it starts another attempt, on top of what has arrived. */
-export function retryingRunner(
-  { clock, log, proposer }: MoveRunnerParts,
-  begin: (run: OperationRun, group: TaskGroup) => Attempt,
-): OperationRunner {
-  return async (run, signal) => {
-    let outages = 0;
-    let giveUpMs = -Infinity;
-    let latestMs = Infinity;
-    for (; ; await clock.sleep(retryMs, signal)) {
-      await using group = new TaskGroup(signal);
-      const attempt = begin(run, group);
-      try {
-        await attempt.run();
-        return;
-      } catch (error) {
-        if (signal.aborted || !isTransient(error)) throw error;
-        if (outages === 0 || attempt.hasConnected) {
-          outages += 1;
-          giveUpMs = Math.min(latestMs, clock.nowMs() + deadlines.moveStallMs);
-        }
-        // Stopped tasks wait longer for a node that is away than for one that keeps failing.
-        if (error.fields['wasReached'] === true) giveUpMs = Math.min(giveUpMs, latestMs);
-        const isStopped = run.volumes.some(({ id }) => stopsTasks(volumeRow(proposer.view, id)));
-        if (isStopped && run.operation.conversion === Conversion.conversionNone)
-          latestMs = Math.min(latestMs, clock.nowMs() + deadlines.moveStoppedMs);
-        if (outages > maxMoveOutages || clock.nowMs() >= giveUpMs) throw error;
-        log.at('info', 'a volume move was interrupted; retrying', { error });
-      }
-    }
+  return (run, signal) => {
+    const { view } = parts.proposer;
+    const nodeId = run.operation.toNodeId;
+    const nodes = [
+      ...run.volumes.map(({ home }) => home),
+      { nodeId, nodeName: nodeNameOf(view, nodeId) },
+    ];
+    const isBlocking = (): boolean => run.volumes.some(({ id }) => stopsTasks(volumeRow(view, id)));
+    const step = { nodes, repeat: 'bounded', isBlocking, signal } as const;
+    return runStep(parts, step, async (inner, advanced) => {
+      await using group = new TaskGroup(inner);
+      await new MoveAttempt(parts, run, group).run(advanced);
+    });
   };
 }
 
@@ -101,14 +70,8 @@ export function currentVolume(parts: MoveRunnerParts, run: OperationRun, name: s
   throw new ShoalError('failedPrecondition', 'the move was cancelled');
 }
 
-function isTransient(error: unknown): error is ShoalError {
-  if (!isShoalError(error) || error.code === 'diskFull') return false;
-  return error.facts.retry === 'later' || error.facts.retry === 'safe';
-}
-
 /** One attempt at a move. Its streams last as long as `group`. */
-class MoveAttempt implements Attempt {
-  hasConnected = false;
+class MoveAttempt {
   readonly #parts: MoveRunnerParts;
   readonly #run: OperationRun;
   readonly #group: TaskGroup;
@@ -119,7 +82,7 @@ class MoveAttempt implements Attempt {
     this.#group = group;
   }
 
-  async run(): Promise<void> {
+  async run(advanced: () => void): Promise<void> {
     const pairs: MovePair[] = [];
     const uncreated: string[] = [];
     for (const { id } of this.#run.volumes) {
@@ -130,7 +93,7 @@ class MoveAttempt implements Attempt {
     this.#checkDestination(pairs);
     // The nodes are held now. If this manager still leads, every later leader waits for these streams to end.
     await this.#parts.proposer.barrier(this.#group.signal);
-    this.hasConnected = true;
+    advanced();
     const isStopped = this.#run.volumes.some(({ id }) => stopsTasks(this.#volume(id)));
     const pass = (number: number): Promise<void> =>
       runPass(pairs, { number, last: false }, this.#group);

@@ -1,5 +1,4 @@
 import type { ByteStream, StreamOpener } from '../../../common/ports/streams.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { MoveChannel, type PassLink } from '../../../proto/streams/move-channel.ts';
 import type { TaskGroup } from '../../../common/run/task-group.ts';
 import {
@@ -10,6 +9,7 @@ import {
   type MoveReady,
   type MoveEndRequest,
 } from '../../../proto/gen/moves.ts';
+import { naming } from '../../leader/node-step.ts';
 
 export interface EndTarget {
   readonly nodeId: string;
@@ -30,21 +30,15 @@ export interface MovePair {
   readonly destination: MoveStream;
 }
 
-/** Opens a stream, which lasts until `signal` aborts, and waits until the node is ready. Its errors name the node, and say whether it `wasReached`. */
+/** Opens a stream, which lasts until `signal` aborts, and waits until the node is ready. Its errors name the node. */
 export async function openMoveStream(
   streams: StreamOpener,
   { nodeId, nodeName, handler, request }: EndTarget,
   signal: AbortSignal,
 ): Promise<MoveStream> {
-  let wasReached = false;
-  const named = (error: unknown): never => {
-    if (signal.aborted || !isShoalError(error)) throw error;
-    const options = { cause: error, fields: { wasReached } };
-    throw new ShoalError(error.code, `node ${nodeName}: ${error.message}`, options);
-  };
+  const named = naming(nodeName, signal);
   const target = { nodeId, handler, request: encodeMoveEndRequest(request) };
   const stream: ByteStream = await streams.openStream(target, signal).catch(named);
-  wasReached = true;
   const channel = new MoveChannel({
     read: () => stream.read().catch(named),
     write: (bytes) => stream.write(bytes).catch(named),

@@ -14,6 +14,7 @@ import type { OperationRunner } from '../operation.ts';
 import { companionsOf } from '../rules/group-volumes.ts';
 import { placedTasks } from '../rules/groups.ts';
 import { deadlines } from '../../deadlines.ts';
+import { isTransient } from '../../leader/node-step.ts';
 
 export interface PullImagesParts {
   readonly proposer: Pick<ProposerPort, 'view'>;
@@ -49,7 +50,7 @@ export function afterPullingImages(parts: PullImagesParts, move: OperationRunner
       } catch (error) {
         if (signal.aborted || !isShoalError(error)) throw error;
         // The move has its own retries and messages for a node that is out of reach.
-        if (error.code !== 'notFound' && error.code !== 'engineRefused') continue;
+        if (isTransient(error) || error.code === 'notImplemented') continue;
         const image = `the image of service ${assignment.serviceName}`;
         throw new ShoalError(error.code, `node ${node} cannot get ${image}: ${error.message}`);
       }

@@ -89,7 +89,7 @@ function isBeforeStart(view: StoreView, { version }: SpecRevisionRow, server: Ta
 
 function mayRun(view: StoreView, task: TaskRow): boolean {
   if (!isPlaced(task) || isTerminal(task)) return false;
-  return !nodeIs(view.node(task.nodeId), 'suspect', 'down') && !isFenced(view, task);
+  return !nodeIs(view.node(task.nodeId), 'down') && !isFenced(view, task);
 }
 
 /** SQLite has no server, and a stray dump among a project's files makes no database. */

@@ -185,12 +185,13 @@ export class PushedImages {
     // An offered image is known to be whole, so it replaces an earlier copy.
     for (const reference of [this.#offers.get(imageId), imageId, keeper])
       if (reference !== undefined) local ??= await engine.find(reference, signal);
-    this.#offers.delete(imageId);
-    if (local?.tags.includes(keeper) === true) return local.id;
+    const isKept = local?.tags.includes(keeper) === true;
     const id =
       local?.id ?? (await this.#unarchive(image, signal)) ?? (await this.#fetch(image, signal));
-    await engine.tag(id, keeper, signal);
-    await this.report(imageId, signal);
+    if (!isKept) await engine.tag(id, keeper, signal);
+    // A push that is repeated after a broken call needs the offer until here.
+    this.#offers.delete(imageId);
+    if (!isKept) await this.report(imageId, signal);
     return id;
   }
 
@@ -232,14 +233,22 @@ export class PushedImages {
     return untaggedArchive(reader, { held, identity });
   }
 
-  /** Repeats a transfer that breaks, as when a holder's daemon or engine restarts. */
+  /** Repeats a transfer that breaks, as when a holder's daemon or engine restarts. A transfer that gets further than all before it is progress. */
   async #fetch(image: string, signal: AbortSignal): Promise<string> {
     await this.report(digestOf(image), signal);
     const { clock } = this.#parts;
     let endMs: number | undefined;
-    for (let pauseMs = 1000; ; pauseMs *= 2) {
+    let [pauseMs, furthest] = [1000, 0];
+    const arrived = (bytes: number): void => {
+      if (bytes > furthest) [furthest, endMs, pauseMs] = [bytes, undefined, 1000];
+    };
+    for (; ; pauseMs *= 2) {
       try {
-        return await this.#tryHolders(image, (transfer) => this.#load(transfer, signal), signal);
+        return await this.#tryHolders(
+          image,
+          (one) => this.#load({ ...one, arrived }, signal),
+          signal,
+        );
       } catch (error) {
         endMs ??= clock.nowMs() + deadlines.imageResendMs;
         const isTransient = isShoalError(error) && error.fields['isTransient'] === true;
@@ -306,7 +315,7 @@ export class PushedImages {
   }
 
   async #receive(
-    { image, sizeBytes, holder }: Transfer,
+    { image, sizeBytes, holder, arrived }: Transfer,
     handler: string,
     signal: AbortSignal,
   ): Promise<string> {
@@ -326,6 +335,7 @@ export class PushedImages {
     const reader = new TarReader(async () => {
       const bytes = await stream.read();
       received += bytes?.length ?? 0;
+      arrived?.(received);
       if (clock.nowMs() - shownAtMs >= imageProgressMs) show();
       return bytes;
     });
@@ -356,6 +366,7 @@ interface Transfer {
   readonly image: string;
   readonly sizeBytes: number;
   readonly holder: ImageHolder;
+  readonly arrived?: (totalBytes: number) => void;
 }
 
 async function readLayers(reader: TarReader): Promise<readonly string[]> {

@@ -76,7 +76,7 @@ async function meet(
 ): Promise<void> {
   signal.throwIfAborted();
   const answer = stream.write(Uint8Array.of(0)).then(() => stream.read());
-  const error = (): Error => new ShoalError('timeout', 'the other nodes did not pause in time');
+  const error = (): Error => new ShoalError('cancelled', 'the other nodes did not pause in time');
   const limit = { clock, durationMs: deadlines.allPausedMs, signal, error };
   if (!(await (isPaused ? awaitWithin(limit, answer) : awaitSignal(answer, signal)))) throw error();
 }

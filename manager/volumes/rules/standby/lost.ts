@@ -8,19 +8,19 @@ import type { NodeRow } from '../../../store/rows.ts';
 import type { VolumeRow } from '../../../store/tables/volumes.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { plainHome, putHome } from '../changes.ts';
-import { homeNode, nodeName, nodeRef } from '../copies.ts';
+import { homeNode, nodeName, nodeRef, awaitReturn } from '../copies.ts';
 import { volumeRow } from '../users.ts';
 import { activeStandby, pairReportOf, standbyNode } from './pairs.ts';
 import { allGivenUp } from './stray.ts';
 import { nodeIs } from '../../../store/node-status.ts';
 
-/** A node of the active pair that is not down, and whose copy is not known to be unusable. The home comes first. */
+/** A node of the active pair that is not given up, and whose copy is not known to be unusable. The home comes first. */
 export function survivorOf(view: StoreView, row: VolumeRow | undefined): NodeRow | undefined {
   if (row === undefined || activeStandby(row) === undefined) return undefined;
   return [homeNode(view, row), standbyNode(view, row)].find((node) => {
     const { wait = '', disk = '' } = pairReportOf(node, row) ?? {};
     return (
-      !nodeIs(node, 'suspect', 'down') &&
+      !nodeIs(node, 'down') &&
       wait !== 'copy-missing' &&
       !['Inconsistent', 'Diskless'].includes(disk)
     );
@@ -41,7 +41,8 @@ export function refuseIfPairSurvives(view: StoreView, row: VolumeRow | undefined
     pairReportOf(node, row)?.isServing === true
       ? `${where} serves it: use "shoal volume restore ${shellQuote(row.id)}" or "shoal volume move", or first run "shoal volume standby rm ${name}"`
       : `its copy on ${where} has survived: if "shoal status" says that it waits, run "shoal volume standby promote ${name} ${nodeRef(view, node)}"`;
-  throw new ShoalError('failedPrecondition', `volume ${row.id} has a standby, and ${text}`);
+  const advice = nodeIs(node, 'suspect') ? `: ${awaitReturn(where)}` : `, and ${text}`;
+  throw new ShoalError('failedPrecondition', `volume ${row.id} has a standby${advice}`);
 }
 
 /** Like `setHome`, but the volume continues as a plain one. All its images that are not stale are then diverged. */

@@ -16,13 +16,10 @@ type AdoptionHold = Record<'volume' | 'reason' | 'remedy', string> & {
   readonly kind: 'needs-adoption';
 };
 
-/** True if a node that is not down has an image of the volume, which may be newer than any snapshot. */
+/** True if a node that is not given up has an image of the volume, which may be newer than any snapshot. */
 export function hasSurvivingImage(view: StoreView, row: VolumeRow): boolean {
   const strays = strayImages(view, row.id);
-  return (
-    survivorOf(view, row) !== undefined ||
-    strays.some(({ node }) => !nodeIs(node, 'suspect', 'down'))
-  );
+  return survivorOf(view, row) !== undefined || strays.some(({ node }) => !nodeIs(node, 'down'));
 }
 
 /** The hold of a plain volume that a pair has probably replaced since the state was saved. */

@@ -37,7 +37,13 @@ function cluster() {
   ) => {
     const platform = newPlatform({ os: 'linux', architecture });
     const capabilities = ['images'];
-    const description = newNodeDescription({ hostname, platform, capabilities, ...more });
+    const description = newNodeDescription({
+      hostname,
+      platform,
+      capabilities,
+      engineAvailable: true,
+      ...more,
+    });
     rig.proposer.fixture.node(hostname, { status: newNodeStatus({ state, description }) });
   };
   add('n1');
@@ -50,9 +56,17 @@ describe('pushed images', () => {
     const { rig, add } = cluster();
     const local = { imageId: '', sizeBytes: 1, platform: undefined };
     const dropped = [];
-    const unary = async (_, request) =>
-      'reference' in request ? local : dropped.push(request.imageId);
+    let [nowMs, calls] = [0, 0];
+    const breakEveryOther = () => {
+      if (calls++ % 2 === 0) throw new ShoalError('engineUnavailable', 'the connection broke');
+    };
+    const unary = async (_, request) => {
+      if (!('reference' in request)) return dropped.push(request.imageId);
+      breakEveryOther();
+      return local;
+    };
     const openStream = async ({ nodeId }) => {
+      if (nodeId === 'n1') breakEveryOther();
       if (nodeId === 'dying') throw new ShoalError('timeout', 'the node does not respond');
       return { read: async () => undefined, [Symbol.dispose]: () => undefined };
     };
@@ -62,6 +76,7 @@ describe('pushed images', () => {
       newSetId: proposer.newSetId,
       newServiceId: () => 'i',
       wallMs: () => 1,
+      ca: { clock: { nowMs: () => nowMs, sleep: async (ms) => void (nowMs += ms) } },
     };
     const images = new ImageControl(parts, { channelTo: () => ({ unary }), openStream });
     const push = async (digit, architecture = 'amd64', image = 'docker.io/library/app') => {

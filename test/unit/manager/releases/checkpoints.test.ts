@@ -136,6 +136,18 @@ test.each([{ deploy: { mode: 'replicated-job' } }, { restart: 'no' }])(
   },
 );
 
+test('a suspect node delays the checkpoint', async () => {
+  const rig = await deployed();
+  rig.lead();
+  rig.nodeState('n1', NodeState.nodeDown, true);
+  const started = await rig.start(app(2), mode());
+  rig.run();
+  await sleep(20);
+  expect([(await rig.status(started.Release)).Checkpoint.State, rig.jobs]).toEqual(['taking', []]);
+  rig.nodeState('n1', NodeState.nodeReady);
+  expect((await rig.verdict(started)).Checkpoint.State).toBe('kept');
+});
+
 test('a backup that begins after the plan delays the checkpoint', async () => {
   const rig = await deployed();
   const backUp = (state) => {

@@ -64,7 +64,11 @@ class Rig extends ReleasesRig {
     const parts = {
       proposer,
       newSetId: proposer.newSetId,
-      clock: { wallMs: () => fixture.wallMs, sleep: async () => undefined },
+      clock: {
+        nowMs: () => this.nowMs,
+        wallMs: () => fixture.wallMs,
+        sleep: async () => undefined,
+      },
       channelTo: (id) => ({ unary: (_, request) => this.#call(id, request) }),
     };
     for (let pass = 0; pass < 2; pass += 1) {

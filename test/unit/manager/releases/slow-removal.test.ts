@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { awaitRemoval } from '../../../../manager/controlapi/volumes/remove-copies.ts';
+import { removalStep } from '../../../../manager/controlapi/volumes/remove-copies.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
 const volumes = { data: { name: 'shop_data' } };
@@ -24,11 +24,25 @@ it.each([
   expect(await removal).toMatchObject({ RemovedVolumes: ['shop_data'], Warnings: [] });
 });
 
+it('does not wait out a grace period on a stalled node', async () => {
+  const rig = new ReleasesRig();
+  await rig.deploy({ app: { volumes: [mount], stop_grace_period: '1h' } }, { volumes });
+  rig.playsNodes = false;
+  rig.nodeDescription('n1', { engineAvailable: false });
+  let removal;
+  void rig.api.stacks.remove(rig.caller, 'shop', true).then((result) => (removal = result));
+  for (let seconds = 0; seconds < 40; seconds += 1) {
+    await rig.apiClock.advance(1000);
+    rig.run(1000);
+  }
+  expect(removal?.Warnings).toEqual([expect.stringContaining('its node n1 is impaired')]);
+});
+
 it('waits for a deletion only while the engine of its node answers', async () => {
   const rig = new ReleasesRig();
   const parts = { ca: { clock: rig.apiClock }, proposer: { view: rig.view } };
   let failure;
-  awaitRemoval(parts, 'n1', new AbortController().signal, ({ signal, deadlineMs }) =>
+  removalStep(parts, 'n1', new AbortController().signal, ({ signal, deadlineMs }) =>
     rig.apiClock.sleep(deadlineMs, signal),
   ).catch((error: unknown) => (failure = error));
   await rig.apiClock.advance(100_000);

@@ -10,7 +10,7 @@ import { serviceFindings } from '../../../../manager/reports/problems/services.t
 import { routeFindings } from '../../../../manager/reports/problems/routes.ts';
 import { seedChange, uploadChange } from '../../../../manager/trees/tree-changes.ts';
 import { context } from '../../../lib/manager/control-rig.ts';
-import { newSeed, newTaskStatus, TaskState } from '../../../../proto/gen/objects.ts';
+import { newSeed, newTaskStatus, NodeState, TaskState } from '../../../../proto/gen/objects.ts';
 import { putValue } from '../../../lib/manager/store-fixture.ts';
 import { ReleasesRig, requestOf } from '../../../lib/manager/releases-rig.ts';
 import { JsonFields } from '../../../../common/pure/json-fields.ts';
@@ -203,4 +203,20 @@ it('refuses a command for a service of another stack, or beyond the role', async
   await expect(command(rig, 'stop', [ID])).rejects.toThrow('no service of the stack shop');
   rig.caller.authorizeSpec = () => Promise.reject(new Error('needs the admin role'));
   await expect(command(rig, 'stop', ['db'])).rejects.toThrow('admin role');
+});
+
+it('stops a database only once its client on a suspect node is given up', async () => {
+  const rig = new ReleasesRig();
+  await rig.deploy({ db: {}, web: {} });
+  const Waves = [[rig.named('web').id], [rig.named('db').id]];
+  const [{ nodeId }] = rig.view.tasksOfService(Waves[0][0]);
+  rig.playsNodes = false;
+  await rig.api.stacks.command(rig.caller, 'shop', { Verb: 'stop', Waves });
+  rig.run();
+  const isStopped = [true, false].map((mayReturn) => {
+    rig.nodeState(nodeId, NodeState.nodeDown, mayReturn);
+    rig.run(2000);
+    return rig.named('db').current.spec.labels.has(VerbLabel.stopped);
+  });
+  expect(isStopped).toEqual([false, true]);
 });

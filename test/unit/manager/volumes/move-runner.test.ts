@@ -352,7 +352,7 @@ describe('after a failure', () => {
   test('each outage has its own time limit', async () => {
     const world = new World();
     world.at('live pass', () => world.restart('a', 50_000));
-    world.at('last pass', () => world.restart('b', 50_000));
+    world.at('last pass', () => world.restart('b', 35_000));
     expect(await world.move()).toEqual(moved);
   });
 

@@ -7,7 +7,6 @@ import { newResticRepository } from '../../../../../proto/gen/backups.ts';
 import { NodeState } from '../../../../../proto/gen/objects.ts';
 import { frameHeader, FrameType } from '../../../../../proto/streams/frames.ts';
 import { VirtualClock } from '../../../../lib/fakes/virtual-clock.ts';
-import { NodeJobs } from '../../../../../manager/volumes/backup/node-jobs.ts';
 
 /** A node behind another manager that accepts one stream and then stalls. */
 function stalledNode() {
@@ -87,22 +86,4 @@ test('a connection that is lost after the node has responded costs 5 s', async (
   const failure = restore().catch(() => clock.nowMs() - startMs);
   await clock.advance(60_000);
   expect(await failure).toBe(5000);
-});
-
-test('a job waits for a suspect node', async () => {
-  const { clock, signal } = stalledNode();
-  const node = {
-    id: 'w',
-    spec: { name: 'w' },
-    status: { state: NodeState.nodeDown, mayReturn: true },
-  };
-  const jobs = new NodeJobs(
-    { clock, proposer: { view: { node: () => node, nodes: () => [node] } } },
-    { nodeId: 'w' },
-  );
-  const result = jobs.run(async () => node.status.state, signal, 10_000);
-  await clock.advance(18_000);
-  node.status = { state: NodeState.nodeReady };
-  await clock.advance(1000);
-  expect(await result).toBe(NodeState.nodeReady);
 });

@@ -181,7 +181,7 @@ describe('a requested backup', () => {
 
   test.each([
     [1, { Failed: false }],
-    [4, { Failed: true, Error: 'node n2: the session ended' }],
+    [11, { Failed: true, Error: 'node n2: the session ended' }],
   ])('starts again when the session of its node ends, %i times', async (count, outcome) => {
     const rig = await setUp({});
     const error = new ShoalError('unavailable', 'the session ended', {
@@ -193,7 +193,7 @@ describe('a requested backup', () => {
       if (left-- > 0) throw closeReason(closeFrame(error).subarray(5));
     };
     await rig.backUp();
-    await rig.pass(5 * minuteMs);
+    await rig.pass((count + 2) * minuteMs);
     expect(await rig.backups.status(operator, 'data')).toMatchObject({ Served: 1, ...outcome });
   });
 

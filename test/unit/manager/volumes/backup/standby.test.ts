@@ -100,6 +100,8 @@ test.each([
   await rig.backUp();
   rig.nodeState('n2', NodeState.nodeDown);
   await expect(recover(rig)).rejects.toThrow('"shoal volume standby promote data n3"');
+  rig.nodeState('n3', NodeState.nodeDown, true);
+  await expect(recover(rig)).rejects.toThrow('n3 may only have paused');
   rig.nodeState('n3', NodeState.nodeDown);
   await recover(rig);
   expect(rig.volume().home).toMatchObject({

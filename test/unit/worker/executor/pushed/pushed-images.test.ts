@@ -255,6 +255,14 @@ describe('a node that needs a pushed image', () => {
     expect(await rig.ensure()).toBe(id);
   });
 
+  test('asks again for as long as the transfers get further', async () => {
+    const gone = new ShoalError('unavailable', 'gone');
+    const broken = (_, index) => pieces(tar(files()).subarray(0, 3000 + index), gone);
+    const reads = [...Array.from({ length: 70 }, broken), pieces(tar(files()))];
+    const rig = node({ n1: () => reads[rig.opened.length - 1]() });
+    expect(await rig.ensure()).toBe(id);
+  });
+
   test('blames no holder while its own engine is down', async () => {
     const rig = node({ n1: pieces(tar(files())) });
     rig.engine.load = () => Promise.reject(new ShoalError('engineUnavailable', 'no engine'));
