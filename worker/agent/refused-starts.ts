@@ -4,6 +4,7 @@ import type { Assignment } from '../../proto/gen/dispatcher.ts';
 import { RestartPhase, type TaskStatus } from '../../proto/gen/objects.ts';
 import { deadlines } from '../deadlines.ts';
 import type { ContainerView, Executor } from '../executor/contract.ts';
+import { mayRestart } from '../task/restart.ts';
 import type { ProcessWatch } from './process-watch.ts';
 
 /** The pause between two starts of a container that must not be replaced. */
@@ -51,7 +52,7 @@ export class RefusedStarts {
     let container = await executor.inspect(assignment.taskId, signal);
     if (status.restart?.phase !== RestartPhase.restartWaiting) this.#refusedSinceMs = undefined;
     else if (processes !== undefined && container?.containerId !== status.containerId) {
-      if (!container?.startedAtMs)
+      if (!container?.startedAtMs && mayRestart(assignment, status))
         container = await executor.reinstate(assignment, status.containerId, signal);
       if (container?.startedAtMs && container.containerId !== status.containerId) this.#replaced();
     }

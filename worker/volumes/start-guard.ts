@@ -70,6 +70,9 @@ export class StartGuard {
       if (signal.aborted || !isShoalError(error) || error.code === 'engineUnavailable') throw error;
       // Only a pair's file system, or the engine's volume that led to it, is unavailable.
       if (error.code === 'unavailable') return waitFor(error);
+      // An engine that shuts down fails lookups of volumes, and a refusal would cost the task its container.
+      if (error.code === 'engineRefused' && step === 'start' && assignment.inPlace)
+        return waitFor(error);
       return { kind: 'refuse', message: error.message };
     }
     for (const name of perNodeVolumes(assignment, this.#parts.node)) {

@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
 import { busyboxImage, loadBusyboxImage } from '../../integration/lib/busybox-image.ts';
 import { outputOf } from '../lib/clients.ts';
@@ -12,7 +12,7 @@ const soon = { timeout: 60_000, interval: 500 };
 const serve = 'busybox hostname >/index.html; busybox httpd -p 80';
 
 function toolsOf(cluster: SlowCluster) {
-  const worker = () => cluster.bed.host(4);
+  const worker = () => cluster.bed.hosts.at(-1);
   const shoal = async (line: string) => {
     const { stdout, stderr } = await cluster.bed.host(1).shoal(...line.split(' '));
     return stdout + stderr;
@@ -49,7 +49,11 @@ async function deploy(cluster: SlowCluster): Promise<void> {
   const file = join(worker().node.directory, 'hurt.yaml');
   await writeFile(file, JSON.stringify({ name: 'hurt', services }));
   const others = (availability: string) =>
-    Promise.all([1, 2, 3].map((n) => shoal(`node update --availability ${availability} n${n}`)));
+    Promise.all(
+      cluster.swarm.managers.map(({ name }) =>
+        shoal(`node update --availability ${availability} ${name}`),
+      ),
+    );
   await others('pause');
   outputOf(await cluster.bed.host(1).shoal('deploy', '--yes', '-f', file));
   await others('active');
@@ -62,7 +66,10 @@ export function engineSteps(cluster: SlowCluster): void {
     await shoal('stack rm --volumes --yes hurt');
     await worker().engine.halt('SIGTERM');
     await worker().engine.start({ args: [] });
-    await expect.poll(() => shoal('status'), soon).toContain('No problems');
+    await vi.waitFor(async () => expect(await shoal('status')).toContain('No problems'), {
+      ...soon,
+      interval: 2000,
+    });
   });
 
   test('lets a stand-in serve for a site that has died with its engine', async () => {

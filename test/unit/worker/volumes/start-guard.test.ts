@@ -293,3 +293,11 @@ test.for([
   await rig.clock.advance(1000);
   expect(rig.state('a')).toBe(TaskState.running);
 });
+
+test('a task that keeps its container waits while the engine cannot look up its volume', async () => {
+  await using rig = new Rig();
+  rig.host.find = () => Promise.reject(new ShoalError('engineRefused', 'database not open'));
+  const guard = new StartGuard({ copies: rig.copies, node: () => rig.world.executor.node });
+  const launch = guard.launch({ ...dbTask('a'), inPlace: {} }, 'start', undefined, signal);
+  expect(await rig.world.run(launch)).toMatchObject({ kind: 'wait' });
+});

@@ -125,6 +125,15 @@ describe('removing', () => {
     expect(await rig.remove()).toEqual({ freedBytes: 0, kept: false });
   });
 
+  test('leaves a container that was replaced and kept', async () => {
+    await using rig = new Rig();
+    await rig.world.launch(dbTask('a'));
+    rig.engine.exitContainer('web.1.a', 0);
+    await rig.world.run(rig.world.executor.replace(dbTask('a'), signal));
+    rig.engine.exitContainer('web.1.a', 0);
+    await expect(rig.remove()).rejects.toThrow('container web.1.a.kept-');
+  });
+
   test('removes nothing while a job, a prepared task or any other container has the volume', async () => {
     await using rig = new Rig();
     await rig.world.launch(dbTask('ended'));
