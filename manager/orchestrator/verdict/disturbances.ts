@@ -46,7 +46,7 @@ interface Symptoms {
 }
 
 interface Findings {
-  /** For how long the route has been watched, not counting disturbances. */
+  /** For how long the route has been watched, not counting disturbances. 0 during one. */
   readonly watchedMs: number;
   /** See `FailedRequests.confirmedMs`. */
   readonly confirmedMs: number;
@@ -106,7 +106,7 @@ export class Disturbances {
     const stands = symptoms.isProven && isCalm;
     const confirms = stands && migration === 'none' && !(isPending && mayExempt);
     addPoll(watched, { atMs: nowMs, isCalm, stands, confirms });
-    return { watchedMs: watched.watchedMs, confirmedMs: confirms ? watched.confirmedMs : 0, note };
+    return { watchedMs: isCalm ? watched.watchedMs : 0, confirmedMs: confirms ? watched.confirmedMs : 0, note };
   }
 
   #stateOf({ view, service, of, startedAtMs }: Inquiry): readonly [History, Watched] {

@@ -14,6 +14,8 @@ import type { Inquiry } from '../../orchestrator/verdict/disturbances.ts';
 import type { Evidence } from '../../orchestrator/verdict/evidence.ts';
 import { slowPageMs } from '../../orchestrator/verdict/verdict.ts';
 import type { TrafficSource } from '../../orchestrator/update/update-watch.ts';
+import { upSinceMs } from '../../specs/exits.ts';
+import { repeats, servesTraffic } from '../../specs/serving.ts';
 import { isGoodStatus, probeOf } from '../../specs/route-probe.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import { hasFeature } from '../../store/levels.ts';
@@ -131,7 +133,7 @@ export class RouteWatch {
     const key = held && mayMigrate(view, held) ? held.id : '';
     const isTried = key ? (_: StoreView, { id }: TaskRow): boolean => id === key : undefined;
     const {
-      watchedMs: forMs,
+      watchedMs,
       confirmedMs,
       note,
     } = disturbances.inquire(route, {
@@ -140,6 +142,7 @@ export class RouteWatch {
       writers:
         isFailing && changed.some((one) => writesData(view, one)) ? { key, isTried } : undefined,
     });
+    const forMs = Math.min(watchedMs, route.now.clusterMs - dataUpAtMs(route));
     const taskIds = held ? [held.id] : [];
     return seen.map((one, index) => {
       const fault = { ...faultWith(part.spec.name, one.cause + note), taskIds };
@@ -281,6 +284,16 @@ function maxErrorsOf({ spec }: PartRow): number {
 
 function isChanged(part: PartRow): boolean {
   return isMember(part) && part.spec.action !== PartAction.partUnchanged;
+}
+
+/** Cluster time at which one of the stack's servers with data last came up after an exit. A database then has to recover. */
+function dataUpAtMs({ view, part }: Route): number {
+  return servicesOfStack(view, part.spec.stack)
+    .filter(({ job, current }) => !job && !current.spec.oneOff)
+    .flatMap(({ id }) => view.tasksOfService(id))
+    .filter((task) => servesTraffic(task) && !repeats(task) && mayMigrate(view, task))
+    .filter((task) => task.restart !== undefined)
+    .reduce((last, task) => Math.max(last, upSinceMs(task)), -Infinity);
 }
 
 function writesData(view: StoreView, part: PartRow): boolean {
