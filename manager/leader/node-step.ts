@@ -58,6 +58,7 @@ export async function runStep<Result>(
     if (step.isBlocking?.() === true) blockedMs = Math.min(blockedMs, clock.nowMs());
     return clock.nowMs() - blockedMs >= deadlines.blockingStallMs;
   };
+  let attempts = 0;
   for (; ; await clock.sleep(pauseMs, step.signal)) {
     const absence = absenceOf(parts, step);
     if (absence !== undefined) {
@@ -66,6 +67,7 @@ export async function runStep<Result>(
       continue;
     }
     let hasAdvanced = false;
+    attempts += 1;
     try {
       return await watched(parts, step, (signal) => attempt(signal, () => (hasAdvanced = true)));
     } catch (error) {
@@ -78,9 +80,20 @@ export async function runStep<Result>(
       if (step.repeat === 'until-removed') continue;
       if (mayRenew && (hasAdvanced || isSpoilt || isInterruption(error)))
         [sinceMs, renewals] = [clock.nowMs(), renewals + 1];
-      if (hasBlockedTooLong() || clock.nowMs() - sinceMs >= retryTimeMs(error)) throw error;
+      if (hasBlockedTooLong())
+        throw givenUp(error, `${deadlines.blockingStallMs / 1000} s with tasks stopped`);
+      if (clock.nowMs() - sinceMs >= retryTimeMs(error))
+        throw givenUp(error, `${attempts} attempts`);
     }
   }
+}
+
+/** Says that an interruption was not the first. Any other error may end with a task's output, which must stay last. */
+function givenUp(cause: ShoalError, after: string): ShoalError {
+  const { code, message, fields } = cause;
+  return isInterruption(cause)
+    ? new ShoalError(code, `${message} (given up after ${after})`, { cause, fields })
+    : cause;
 }
 
 /** Returns a rejection handler that puts the node's name before the message. */

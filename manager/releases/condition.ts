@@ -144,18 +144,17 @@ export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch):
   if (service.lifecycle !== undefined && (openCanary(service.lifecycle)?.sinceMs ?? 0) > 0)
     return starting('canary', service.lifecycle.message, []);
   const fresh = heads.filter((task) => isFresh(task) && !completed.includes(task));
-  const running = fresh
-    .filter((task) => !(watch.needsEngine && lacksEngine(view, task)))
-    .filter((task) =>
-      watch.isRequired ? isServing(view, task) : isWorking(view, task, watch.nowMs),
-    );
+  const known = fresh.filter((task) => !(watch.needsEngine && lacksEngine(view, task)));
+  const running = known.filter((task) =>
+    watch.isRequired ? isServing(view, task) : isWorking(view, task, watch.nowMs),
+  );
   const missing = wanted - completed.length;
   if (running.length >= missing && stale.length === 0) return steadiness(service, running, watch);
   const others = [...new Set(fresh).difference(new Set(running))];
   const count = `${running.length} of ${counted(missing, 'task')} running`;
   const isStarted =
     stale.length === 0 &&
-    fresh.filter((task) => hasStarted(task) && !isStoppedForReboot(task)).length >= missing;
+    known.filter((task) => hasStarted(task) && !isStoppedForReboot(task)).length >= missing;
   const [cause, obstacle]: Obstacle =
     others.length === 0 && stale.length > 0 ? ['updating', ''] : obstacleOf(view, others);
   const why = crashes.length > 0 ? `the last one ${endingOf(crashes)}` : obstacle;

@@ -10,6 +10,7 @@ import {
 import type { Evidence } from '../orchestrator/verdict/evidence.ts';
 import { isScheduled } from '../specs/cron-labels.ts';
 import { isSameVersion } from '../specs/same-container.ts';
+import { isJobSpec } from '../store/job.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { PartRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
@@ -46,8 +47,9 @@ export function progressOf(view: StoreView, release: Release, nowMs: number): Pa
     ({ name }) => name,
   );
   const changed = partsOf(view, release).filter(isChanged);
-  // An engine restart must not roll changes back.
-  const needsEngine = changed.length === 0;
+  const ofDueJobs = changed
+    .filter(({ spec, step }) => step === undefined && spec.service && isJobSpec(spec.service))
+    .flatMap(({ spec }) => (release.rollbackTo === 0 ? spec.dependsOn : []));
   const warmUpOf = warmUpIn(view, parts, release);
   const judged = new Map<string, PartProgress>();
   for (const part of parts) {
@@ -57,6 +59,8 @@ export function progressOf(view: StoreView, release: Release, nowMs: number): Pa
     const isWritten = part.step?.state === StepState.stepWritten;
     const awaits = isWritten ? undefined : dependsOn.find((on) => !holds(on, judged.get(on.name)));
     const hasSpec = isWritten || (isUnchanged && awaits === undefined);
+    // An engine restart must not roll changes back. But a migration would fail on a database that has died with its engine.
+    const needsEngine = changed.length === 0 || ofDueJobs.some((on) => on.name === name);
     const runsJobs = release.rollbackTo === 0;
     const isRequired = demands.get(name)?.some(({ required }) => required) ?? false;
     // An update has an old version to return to, so it fails fast.

@@ -40,6 +40,7 @@ import { hasVanished } from './rules/vanished.ts';
 import { isLeaving } from './rules/standby/conversions.ts';
 import { activeStandby } from './rules/standby/pairs.ts';
 import { setPlainHome } from './rules/standby/lost.ts';
+import { runStep } from '../leader/node-step.ts';
 import { nodeIs } from '../store/node-status.ts';
 
 /** Volume moves, restores and backups with stopped tasks that the leader runs at once. */
@@ -191,7 +192,10 @@ export class VolumeKeeper {
         throw new ShoalError('unavailable', `node ${homeName(view, busy)} is down`);
       return false;
     };
-    await this.#until(id, haveEnded, signal);
+    // A restore to another node needs no former home on which no task is left.
+    const nodes = this.#volumesOf(id).flatMap((row) => (haveEnded([row]) ? [] : row.home));
+    const step = { nodes, repeat: 'never', isBlocking: () => true, signal } as const;
+    await runStep(this.#parts, step, (inner) => this.#until(id, haveEnded, inner));
   }
 
   async #until(

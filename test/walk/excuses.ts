@@ -46,6 +46,14 @@ const crashed: Excuse = ({ faults, services }) =>
 /** For releases and for operations on data. */
 const ofMachines: Record<string, Excuse> = {
   'a node was given up': blames('node lost', disabling, givenUpMs),
+  'a manager was cut off for long enough to give up the others': ({ text, faults, nowMs }) =>
+    /\bis down\b/.test(text) &&
+    faults.some(
+      (one) =>
+        has(one, 'cut') &&
+        hindersManagers(one) &&
+        Math.min(one.endedMs, nowMs) - one.beganMs >= givenUpMs,
+    ),
   'a node was removed': blames('node lost', ['removal']),
   'a node is named as impaired, and was': blames('node impaired', ['slow', 'engine', 'disk']),
   'an engine was stalled': blames('engine', ['engine', 'containers', 'freeze', 'disk'], stalledMs),
@@ -104,6 +112,8 @@ const excuses = {
   C15: {
     ...ofMachines,
     'a fault outlasted the stated limit': blames('timeout', [...disabling, 'slow'], stalledMs),
+    'calls broke all the time, and it used up its attempts or its budget': ({ text, isNoisy }) =>
+      isNoisy && /given up after (?:\d\d+ attempts|40 s with tasks stopped)/.test(text),
     'it has returned a singleton to start-first, and says so': ({ text }) =>
       /^worker failed: .* code 9 .*order: stop-first/.test(text),
     'it has changed nothing, and asks a question first': ({ text }) =>

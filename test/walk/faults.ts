@@ -27,6 +27,7 @@ const kindsOf = {
   /** The node does not answer the managers. */
   silence: [...host, ...kills, ...stalls, ...cuts, 'logLost', 'diskCrash', 'diskFailure'],
   removal,
+  cut: cuts,
   engine: ['engineRestart', 'engineStopped', ...hangs],
   freeze: ['unpauseHangs'],
   disk: ['hungDisk'],

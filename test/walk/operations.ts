@@ -65,8 +65,9 @@ export class Operations {
     this.#judged.add(detail);
     const [cluster, activity] = [this.#cluster, this.#activity()];
     const faults = cluster.faultsSince(activity.sinceMs - aftermathMs);
-    const all = { ...activity, kind, text, faults, nodes: cluster.nodeNames, ...facts };
-    const isCalm = faults.length === 0 && !cluster.isNoisy;
+    const { isNoisy, nodeNames: nodes } = cluster;
+    const all = { ...activity, kind, text, faults, nodes, isNoisy, ...facts };
+    const isCalm = faults.length === 0 && !isNoisy;
     if (!isExcused(cluster, 'C15', all)) cluster.fail('C15', causeOf(kind, text, isCalm), detail);
   }
 }

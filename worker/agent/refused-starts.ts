@@ -9,6 +9,8 @@ import type { ProcessWatch } from './process-watch.ts';
 
 /** The pause between two starts of a container that must not be replaced. */
 const retryMs = 10_000;
+/** The same before a replacement is due. Those refusals use up no attempt of the restart policy, and fail no update. */
+const firstRetryMs = 2000;
 
 export interface RefusedStartsParts {
   readonly executor: Executor;
@@ -86,11 +88,16 @@ export class RefusedStarts {
         this.#hold = { message, untilMs: clock.nowMs() + retryMs };
         return false;
       }
+      if (remains !== undefined && refusedMs < deadlines.startRefusedMs) {
+        const message = `the engine refuses to start the container: ${error.message}`;
+        this.#hold = { message, untilMs: clock.nowMs() + firstRetryMs };
+        return false;
+      }
       if (pid !== undefined) {
         const message = `the container's process ${pid} still runs: ${error.message}`;
         throw new ShoalError(error.code, message, { cause: error });
       }
-      const resolved = remains && refusedMs >= deadlines.startRefusedMs && (await resolve());
+      const resolved = remains && (await resolve());
       if (!resolved || !(await executor.replace(resolved, signal))) throw error;
       return true;
     }

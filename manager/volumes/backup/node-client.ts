@@ -180,11 +180,14 @@ export class NodeBackupClient {
 
 /** Reads from a job that the node has accepted, so that an error is the job's outcome. */
 export function readJob(stream: ByteStream): Promise<Uint8Array | undefined> {
-  return stream.read().catch((cause: unknown) => {
-    if (!isShoalError(cause)) throw cause;
-    const fields = { ...cause.fields, isOutcome: true };
-    throw new ShoalError(cause.code, cause.message, { cause, fields });
-  });
+  return stream.read().catch(asOutcome);
+}
+
+/** Rejection handler for the stream of a job that has begun. */
+export function asOutcome(cause: unknown): never {
+  if (!isShoalError(cause)) throw cause;
+  const fields = { ...cause.fields, isOutcome: true };
+  throw new ShoalError(cause.code, cause.message, { cause, fields });
 }
 
 export async function readResult(stream: ByteStream): Promise<BackupResult> {

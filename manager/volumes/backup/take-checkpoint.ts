@@ -3,7 +3,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { newResticRepository, type CheckpointJob } from '../../../proto/gen/backups.ts';
 import type { Checkpoint } from '../../../proto/gen/objects.ts';
-import { readResult, NodeBackupClient, readJob } from './node-client.ts';
+import { asOutcome, readResult, NodeBackupClient, readJob } from './node-client.ts';
 import type { NodeJobParts } from './node-jobs.ts';
 import { naming } from '../../leader/node-step.ts';
 import { nodeNameOf } from '../../reports/timeline/names.ts';
@@ -27,7 +27,7 @@ export async function takeCheckpoint(
     return <Result>(read: (from: ByteStream) => Promise<Result>): Promise<Result> =>
       stream
         .write(Uint8Array.of(0))
-        .then(() => read(stream))
+        .then(() => read(stream), asOutcome)
         .catch(named);
   });
   const advances = await Promise.all(opening);

@@ -14,9 +14,9 @@ import type { OperationRunner } from '../operation.ts';
 import { companionsOf } from '../rules/group-volumes.ts';
 import { placedTasks } from '../rules/groups.ts';
 import { deadlines } from '../../deadlines.ts';
-import { isTransient } from '../../leader/node-step.ts';
+import { runStep, type StepParts } from '../../leader/node-step.ts';
 
-export interface PullImagesParts {
+export interface PullImagesParts extends StepParts {
   readonly proposer: Pick<ProposerPort, 'view'>;
   readonly channelTo: (nodeId: NodeId) => RpcChannel;
 }
@@ -44,16 +44,21 @@ export function afterPullingImages(parts: PullImagesParts, move: OperationRunner
       (task) => assignmentOf(view, { ...task, nodeId }),
     );
     for (const assignment of assignments) {
-      try {
-        const client = nodeVolumesClient(parts.channelTo(nodeId));
-        await client.pullImage({ assignment }, { signal, deadlineMs: deadlines.movePullMs });
-      } catch (error) {
-        if (signal.aborted || !isShoalError(error)) throw error;
-        // The move has its own retries and messages for a node that is out of reach.
-        if (isTransient(error) || error.code === 'notImplemented') continue;
-        const image = `the image of service ${assignment.serviceName}`;
-        throw new ShoalError(error.code, `node ${node} cannot get ${image}: ${error.message}`);
-      }
+      const pull = (inner: AbortSignal): Promise<unknown> =>
+        nodeVolumesClient(parts.channelTo(nodeId))
+          .pullImage({ assignment }, { signal: inner, deadlineMs: deadlines.movePullMs })
+          .catch((cause: unknown) => {
+            if (inner.aborted || !isShoalError(cause)) throw cause;
+            const { code, message, fields } = cause;
+            if (code === 'timeout' || code === 'notImplemented') return;
+            const text = `node ${node} cannot get the image of service ${assignment.serviceName}`;
+            throw new ShoalError(code, `${text}: ${message}`, { cause, fields });
+          });
+      await runStep(
+        parts,
+        { nodes: [{ nodeId, nodeName: node }], repeat: 'bounded', signal },
+        pull,
+      );
     }
     await move(run, signal);
   };

@@ -58,6 +58,21 @@ test('a release of another service warns, and is not rolled back', async () => {
   expect(State).toBe('succeeded');
 });
 
+test('a job waits for a dependency that may have died with its engine', async () => {
+  const rig = await withoutEngine();
+  const { Release } = await rig.start({
+    ...services,
+    migrate: { image: 'migrate:done', depends_on: { web: { condition: 'service_started' } } },
+    app: { depends_on: { migrate: { condition: 'service_completed_successfully' } } },
+  });
+  rig.run(20_000);
+  expect((await rig.status(Release)).Services[0].Message).toContain(doubt);
+  expect(rig.started).toEqual(['web web:1']);
+  rig.nodeDescription('n1', { engineAvailable: true });
+  rig.run(15_000);
+  expect(rig.started).toContain('migrate migrate:done');
+});
+
 test.each(['always', 'no', undefined])(
   'a drain moves a task with restart %s although its node reports nothing',
   async (restart) => {

@@ -15,10 +15,13 @@ async function move(failure) {
   const channelTo = (nodeId) => ({
     unary: async (_, { assignment }) => {
       steps.push(`pull ${assignment.spec.container.image} on ${nodeId}`);
-      if (failure !== undefined) throw failure;
+      if (failure !== undefined && steps.length === 1) throw failure;
     },
   });
-  const runner = afterPullingImages({ proposer: rig, channelTo }, async () => steps.push('move'));
+  const clock = { nowMs: () => 0, sleep: async () => undefined };
+  const runner = afterPullingImages({ proposer: rig, channelTo, clock }, async () =>
+    steps.push('move'),
+  );
   const run = { operation: rig.volume().operation, volumes: [rig.volume()] };
   await runner(run, new AbortController().signal).catch((error: unknown) =>
     steps.push(error.message),
@@ -36,6 +39,7 @@ test('a destination that cannot get the image does not get the volume', async ()
   );
 });
 
-test('an outage is left to the move, which retries', async () => {
-  expect((await move(new ShoalError('unavailable', 'no session'))).at(-1)).toBe('move');
+test('an outage does not skip the pull', async () => {
+  const pull = 'pull db:1 on n2';
+  expect(await move(new ShoalError('unavailable', 'no session'))).toEqual([pull, pull, 'move']);
 });
