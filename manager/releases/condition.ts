@@ -73,7 +73,7 @@ export interface Watch {
   readonly sinceMs?: number;
   /** Another service depends on this one, so its tasks must stay up. */
   readonly isRequired?: boolean;
-  /** A task whose engine is unavailable does not count as running. */
+  /** A task whose engine or node is unavailable counts neither as running nor as started. */
   readonly needsEngine?: boolean;
   /** The nodes whose tasks do not count. */
   readonly skipped?: ReadonlySet<string> | undefined;
@@ -144,7 +144,7 @@ export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch):
   if (service.lifecycle !== undefined && (openCanary(service.lifecycle)?.sinceMs ?? 0) > 0)
     return starting('canary', service.lifecycle.message, []);
   const fresh = heads.filter((task) => isFresh(task) && !completed.includes(task));
-  const known = fresh.filter((task) => !(watch.needsEngine && lacksEngine(view, task)));
+  const known = fresh.filter((task) => !(watch.needsEngine && isUnconfirmed(view, task)));
   const running = known.filter((task) =>
     watch.isRequired ? isServing(view, task) : isWorking(view, task, watch.nowMs),
   );
@@ -162,6 +162,10 @@ export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch):
     ...starting(cause, [count, why, note].filter(Boolean).join('; '), [...others, ...crashes]),
     isStarted,
   };
+}
+
+function isUnconfirmed(view: StoreView, task: TaskRow): boolean {
+  return lacksEngine(view, task) || nodeIs(view.node(task.nodeId), 'suspect', 'down');
 }
 
 /** A task that will not become ready is shut down when it has paused its update. */

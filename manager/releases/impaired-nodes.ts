@@ -36,7 +36,10 @@ export function withImpairedNodes(
 }
 
 /** A container that its node could not stop may hold a lock, even if its service was removed and created again. */
-function strandedTasks(view: StoreView, { id, current: { spec } }: ServiceRow): readonly string[] {
+export function strandedTasks(
+  view: StoreView,
+  { id, current: { spec } }: ServiceRow,
+): readonly string[] {
   const nodes = [...view.tasksOfService(id), ...tasksOfRemoved(view, stackOf(spec))]
     .filter(
       (task) =>

@@ -21,6 +21,8 @@ import type { StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 import { tallyText } from '../traffic/rollout-words.ts';
 import { conflictWarning } from './file-conflicts.ts';
+import { strandedTasks } from './impaired-nodes.ts';
+import { mayMigrate } from '../lifecycle/tie.ts';
 import { needsOfRelease } from './needed-fetches.ts';
 import { outagesOf, type OutageSources } from './outage.ts';
 import { messageOf, progressOf, restorationOf, type PartProgress } from './progress.ts';
@@ -190,10 +192,20 @@ function concluded(
   const warnings = [
     pathWarning(view, progress.service),
     conflict,
+    ...strandedWarnings(view, progress),
     probeWarning(release, progress.part),
     shown.Warning,
   ].filter(Boolean);
   return warnings.length === 0 ? shown : { ...shown, Warning: warnings.join('. ') };
+}
+
+/** A service that has moved to other data does not wait for a lost node, where clients may still reach its old task. */
+function strandedWarnings(view: StoreView, { part, service }: PartProgress): readonly string[] {
+  if (!service || !part.step) return [];
+  if (!view.tasksOfService(service.id).some((task) => mayMigrate(view, task))) return [];
+  return strandedTasks(view, service).map(
+    (text) => `${part.spec.name}: ${text}, and what it writes stays there`,
+  );
 }
 
 function advancing(progress: PartProgress): http.ServiceProgress {

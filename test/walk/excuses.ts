@@ -66,6 +66,8 @@ const ofMachines: Record<string, Excuse> = {
 const excuses = {
   C1: {
     'the user has agreed to the loss': ({ hasConsent }) => hasConsent,
+    'the user has agreed to leave that data, whose node could not stop its server': (facts) =>
+      facts.isLeft && hit(...disabling)(facts),
     'a risk has said that the rows lie in a container': ({ isAtRisk }) => isAtRisk,
     'the verdict of an automatic rollback names the volume': ({ text, volume }) =>
       text?.includes(volume),

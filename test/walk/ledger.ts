@@ -1,5 +1,5 @@
 import type { Receipt, WalkCluster } from './cluster.ts';
-import { isExcused } from './excuses.ts';
+import { aftermathMs, isExcused } from './excuses.ts';
 
 /** What the user has done to a stack since its database last answered. */
 export type Event = 'down' | 'rollback';
@@ -16,6 +16,8 @@ export class Ledger {
   #isAtRisk = false;
   /** Each consent covers one loss. It lapses once its change is over and the database has answered. */
   #consents: { isOver: boolean }[] = [];
+  /** The data that the user has last agreed to leave behind on another node. */
+  #left: (Partial<Receipt> & { atMs: number }) | undefined;
 
   constructor(cluster: WalkCluster, stack: string) {
     this.#cluster = cluster;
@@ -45,18 +47,34 @@ export class Ledger {
     const lapsed = this.#consents.filter(({ isOver }) => isOver);
     const receipt = await this.#cluster.insert(this.#stack, row);
     if (receipt === undefined) return undefined;
+    if (this.#isFromLeftTask(receipt)) return undefined;
     const found = new Set(receipt.rows);
     const missing = this.#rows.filter((one) => !found.has(one));
     const facts = { hasConsent: this.#consents.length > 0, isAtRisk: this.#isAtRisk };
     const loss = missing.length > 0 && !isExcused(this.#cluster, 'C1', facts);
     const result = loss && this.last ? this.#lossOf(missing, this.last, receipt) : 'kept';
-    if (missing.length > 0 && this.#consents.shift()) this.#cluster.reached('a loss was agreed to');
+    if (missing.length > 0 && this.#consents.shift()) {
+      this.#cluster.reached('a loss was agreed to');
+      this.#left =
+        this.last?.node === receipt.node
+          ? undefined
+          : { ...this.last, atMs: this.#cluster.nowMs() };
+    }
     this.#consents = this.#consents.filter((one) => !lapsed.includes(one));
     this.#rows = [...this.#rows.filter((one) => found.has(one)), row];
     this.last = receipt;
     this.#events.clear();
     this.#isAtRisk = receipt.volume === '' && (this.#isAtRisk || (await this.#hasRisk()));
     return result;
+  }
+
+  #isFromLeftTask({ node, volume }: Receipt): boolean {
+    const left = this.#left;
+    if (left?.node !== node || left.volume !== volume || this.#consents.length > 0) return false;
+    const faults = this.#cluster
+      .faultsSince(this.#cluster.nowMs() - aftermathMs)
+      .filter(({ beganMs }) => beganMs < left.atMs);
+    return isExcused(this.#cluster, 'C1', { isLeft: true, nodes: [node], faults });
   }
 
   async #hasRisk(): Promise<boolean> {

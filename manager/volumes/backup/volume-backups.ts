@@ -13,7 +13,7 @@ import { retentionInForce, type BackupSource, type Taken } from '../rules/backup
 import { awaitsLoad } from '../rules/dumps.ts';
 import { activeOperation, beginOperation, readVolume } from '../rules/changes.ts';
 import { reportedStorage } from '../rules/own-storage.ts';
-import { tasksMounting, volumeRow } from '../rules/users.ts';
+import { slotsUsing, tasksMounting, volumeRow } from '../rules/users.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -29,6 +29,8 @@ import { pauseOf } from './pauses.ts';
 import { activeStandby } from '../rules/standby/pairs.ts';
 import { backUpPair, type Batch } from './standby-backups.ts';
 import { seriesOf } from '../../store/tables/volumes.ts';
+import { takingRelease } from '../../releases/checkpoints/steps.ts';
+import { deployedStack } from '../../specs/deployed.ts';
 import { deadlines } from '../../deadlines.ts';
 
 type ExtraDump = Pick<NewSnapshots, 'extraDump'> & Pick<Taken, 'dumpError'>;
@@ -194,7 +196,10 @@ export class VolumeBackups {
 
   /** Returns the id of the new operation, which is not stored if another one came first. */
   async #begin(name: string, signal: AbortSignal): Promise<string> {
-    const { writer, newOperationId } = this.#parts;
+    const { writer, newOperationId, clock } = this.#parts;
+    const untilMs = clock.nowMs() + deadlines.backupYieldMs;
+    while (isBadTimeToStop(this.#view, name) && clock.nowMs() < untilMs)
+      await clock.sleep(1000, signal);
     const fields = { id: newOperationId(), kind: VolumeOperationKind.operationBackup };
     const begin = (view: StoreView): Write | undefined => {
       const row = volumeRow(view, name);
@@ -271,5 +276,19 @@ function commandJob(
   throw new ShoalError(
     'failedPrecondition',
     `service ${service.current.spec.name} has no running task in which to run the command`,
+  );
+}
+
+/** On a slow node, frequent backups would stop each task before it serves, and spoil each attempt at a checkpoint. */
+function isBadTimeToStop(view: StoreView, name: string): boolean {
+  return slotsUsing(view, name).some(
+    ({ service }) =>
+      takingRelease(deployedStack(view, service.current.spec)) !== undefined ||
+      view
+        .tasksOfService(service.id)
+        .some(
+          ({ desiredState, reportedState, restart }) =>
+            desiredState <= TaskState.running && reportedState < TaskState.running && !restart,
+        ),
   );
 }

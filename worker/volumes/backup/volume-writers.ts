@@ -71,12 +71,12 @@ export class VolumeWriters {
     try {
       await pause.prepare();
       const ids = await this.running(volumes, signal);
-      if (ids.length === 0) return await this.undisturbed(volumes, pause.read, signal);
+      if (ids.length === 0) return await this.undisturbed(volumes, pause.read, signal, startedLate);
       const startedMs = clock.nowMs();
       const error = (): Error => pauseTooLong(durationMs, pause.advice);
       return await withDeadline({ clock, durationMs, signal, error }, async (timed) => {
         await using _pause = await containers.pause(ids, durationMs, timed);
-        return await this.undisturbed(volumes, pause.read, timed);
+        return await this.undisturbed(volumes, pause.read, timed, startedLate);
       }).finally(() => pause.ended(Math.ceil(clock.nowMs() - startedMs)));
     } finally {
       permit.end();
@@ -84,12 +84,17 @@ export class VolumeWriters {
   }
 
   /** Runs `read`, and throws if any container could write to the volume meanwhile. */
-  async undisturbed<T>(volumes: Volumes, read: Pause<T>['read'], signal: AbortSignal): Promise<T> {
+  async undisturbed<T>(
+    volumes: Volumes,
+    read: Pause<T>['read'],
+    signal: AbortSignal,
+    inUse: typeof usedBy = usedBy,
+  ): Promise<T> {
     const { containers, clock } = this.#parts;
     const sinceMs = clock.wallMs();
     const before = await this.#writers(volumes, signal);
     const active = before.find(isActive);
-    if (active !== undefined) throw usedBy(active.volume, active.name);
+    if (active !== undefined) throw inUse(active.volume, active.name);
     const result = await read(signal);
     const after = await this.#writers(volumes, signal);
     const moved =
@@ -128,6 +133,11 @@ function isActive({ status }: Writer): boolean {
 
 function isSame(left: Writer, right: Writer): boolean {
   return left.id === right.id && left.status === right.status && left.startedAt === right.startedAt;
+}
+
+/** The container has started since the pause listed the running ones, so the next attempt pauses it. */
+function startedLate(volume: string, container: string): ShoalError {
+  return new ShoalError('conflict', usedBy(volume, container).message);
 }
 
 function disturbed(what: string): ShoalError {

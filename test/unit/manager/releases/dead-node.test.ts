@@ -43,3 +43,13 @@ test('a failed release names the dead node on which an earlier task may still ru
   const { Failure } = await rig.deploy({ web: { image: 'web:crash' } });
   expect(Failure.Cause).toContain(`an earlier task may still run on node ${nodeId}`);
 });
+
+test('so does a release that has given the service other data', async () => {
+  const rig = new ReleasesRig();
+  await rig.deploy(shop('web:1'), more);
+  const [{ nodeId }] = rig.view.tasksOfService(rig.named('redis').id);
+  rig.nodeState(nodeId, NodeState.nodeDown);
+  rig.silentNodes.push(nodeId);
+  const { Services } = await rig.deploy(shop('web:1'), { volumes: { data: { name: 'other' } }, options: { Answers: ['mount/redis//data'] } });
+  expect(Services[0].Warning).toContain(`an earlier task may still run on node ${nodeId}`);
+});
