@@ -5,6 +5,7 @@ import { mayMigrate } from '../lifecycle/tie.ts';
 import { isWanted } from '../orchestrator/slot/slot.ts';
 import { commonHosts } from '../specs/routes.ts';
 import { isServing, isWorking, mustStayUp } from '../specs/serving.ts';
+import { deadTasksOf } from '../store/node-status.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import type { PartRow, StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
@@ -26,7 +27,7 @@ export interface Outage {
   readonly progress: PartProgress;
   readonly service: ServiceRow;
   /** No task serves. Otherwise the tasks fail their requests. */
-  readonly isDown: boolean;
+  readonly lacksTasks: boolean;
   readonly sinceMs: number;
   readonly cause: string;
   readonly remedy: string;
@@ -49,15 +50,15 @@ export function outagesOf(sources: OutageSources, stack: StackRow): readonly Out
     const { service, part } = progress;
     const isNew = part.step && !part.before && !takesOver(written, part);
     if (service === undefined || service.job !== undefined || isNew) return [];
-    const tasks = view.tasksOfService(service.id);
-    const isDown = !tasks.some((task) => isServing(view, task));
+    const tasks = view.tasksOfService(service.id).filter((task) => !isDead(view, task));
+    const lacksTasks = !tasks.some((task) => isServing(view, task));
     const { forMs = -Infinity } = failingRoutes.find((one) => one.serviceId === service.id) ?? {};
-    const sinceMs = isDown ? downSinceMs(sources, progress, tasks) : nowMs - forMs;
+    const sinceMs = lacksTasks ? downSinceMs(sources, progress, tasks) : nowMs - forMs;
     // A route that failed before the first change has another cause.
     if (sinceMs < release.startedAtMs || nowMs < sinceMs + noticeMs) return [];
-    const cause = causeOf(stack, release, service, isDown);
+    const cause = causeOf(stack, release, service, lacksTasks);
     const taskId = tasks.findLast((task) => isWanted(task) && hasContainer(task))?.id;
-    return { progress, service, isDown, sinceMs, cause, remedy, taskId };
+    return { progress, service, lacksTasks, sinceMs, cause, remedy, taskId };
   });
 }
 
@@ -91,10 +92,15 @@ function downSinceMs(
   return Math.max(part.updatedAtMs, ...ends);
 }
 
-function causeOf(stack: StackRow, release: Release, service: ServiceRow, isDown: boolean): string {
+function causeOf(
+  stack: StackRow,
+  release: Release,
+  service: ServiceRow,
+  lacksTasks: boolean,
+): string {
   const { name, route } = service.current.spec;
   const subject = route?.hosts.length ? `the site ${shortList(route.hosts)}` : name;
-  return `${subject} ${isDown ? 'is down' : 'fails requests'} during ${releaseTitle(stack.id, release)}`;
+  return `${subject} ${lacksTasks ? 'is down' : 'fails requests'} during ${releaseTitle(stack.id, release)}`;
 }
 
 function remedyOf(view: StoreView, stack: StackRow, all: readonly PartProgress[]): string {
@@ -110,6 +116,11 @@ function remedyOf(view: StoreView, stack: StackRow, all: readonly PartProgress[]
   if (writers.length === 0) return back;
   const names = shortList(writers.map(({ part }) => part.spec.name));
   return `wait if "shoal stack logs ${stack.id}" shows that ${names} migrates data; ${back}, which leaves the data as it is`;
+}
+
+function isDead(view: StoreView, { id, nodeId }: TaskRow): boolean {
+  const node = view.node(nodeId);
+  return node !== undefined && deadTasksOf(node).includes(id);
 }
 
 function hasContainer({ reportedState }: TaskRow): boolean {

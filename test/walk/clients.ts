@@ -56,7 +56,7 @@ export class StackClients {
     this.#parts = parts;
     this.ledger = new Ledger(parts.cluster, parts.stack);
     this.#repeat(parts.visitMs, async () => this.#note('web', (await this.page()) !== undefined));
-    this.#repeat(insertMs, () => this.#insert());
+    this.#repeat(insertMs, async () => this.#note('db', await this.#insert()));
   }
 
   end(): void {
@@ -100,10 +100,10 @@ export class StackClients {
     });
   }
 
-  async #insert(): Promise<void> {
+  async #insert(): Promise<boolean> {
     const result = await this.ledger.insert(this.#parts.nextRow());
     if (typeof result === 'object') this.#parts.lost(result);
-    await this.#note('db', result !== undefined);
+    return result !== undefined;
   }
 
   async #note(role: Role, hasServed: boolean): Promise<void> {
@@ -115,7 +115,8 @@ export class StackClients {
     watch.downSinceMs = hasServed || !watch.isExpected ? undefined : (watch.downSinceMs ?? nowMs);
     if (watch.downSinceMs === undefined || nowMs - watch.downSinceMs < outageMs) return;
     const problems = await checkedProblems(cluster);
-    const isDown = role === 'web' ? (await this.page()) === undefined : true;
+    // The clients take turns among the nodes, and may have met only one that is down.
+    const isDown = role === 'web' ? (await this.page()) === undefined : !(await this.#insert());
     if (!isDown || watch.downSinceMs === undefined) return;
     watch.downSinceMs = undefined;
     if (await this.#isReported(role, problems ?? []))

@@ -90,8 +90,10 @@ async function checkServes(
     clients.hadDatabase(beganMs, Math.min(cluster.nowMs(), beganMs + probedMs));
   const hadWorked = (!project.db || hadData) && clients.hasServedSince('web', beganMs);
   const [endedMs, wanted] = [cluster.nowMs(), `version ${project.web.version}`];
+  // A scheduled backup may stop the database just now, which C14 bounds.
+  const limitMs = serveMs + (!defect && project.db?.backupMode === 'stop' ? aftermathMs : 0);
   let page: string | undefined;
-  for (; cluster.nowMs() < endedMs + serveMs; await cluster.sleep(2000)) {
+  for (; cluster.nowMs() < endedMs + limitMs; await cluster.sleep(2000)) {
     // Visits take turns among the nodes, and C14 judges one that fails alone.
     page = (await clients.page()) ?? (await clients.page());
     if (page === wanted && (!project.db || clients.hasServedSince('db', endedMs)))

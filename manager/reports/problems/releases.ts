@@ -45,8 +45,11 @@ export function withReleaseOutages(
 ): readonly Finding[] {
   let all = findings;
   for (const stack of sources.view.rows(Table.stacks)) {
-    for (const { progress, service, isDown, sinceMs, cause, remedy } of outagesOf(sources, stack)) {
-      const kind = isDown ? 'service-down' : 'route-failing';
+    for (const { progress, service, lacksTasks, sinceMs, cause, remedy } of outagesOf(
+      sources,
+      stack,
+    )) {
+      const kind = lacksTasks ? 'service-down' : 'route-failing';
       const own: Finding = {
         kind,
         subject: serviceSubject(service),

@@ -8,7 +8,7 @@ import { missedTarget, isOpen, memberOf, type Member } from './group-member.ts';
 import { isGrouped, isHub, isRequired, membersWith } from './groups.ts';
 import { cannotLeave, keepsVolumes } from './holds.ts';
 import { unreachedNodes } from '../../specs/paths.ts';
-import { nodeIs } from '../../store/node-status.ts';
+import { awaitsEngine, nodeIs } from '../../store/node-status.ts';
 import { haveDied } from '../../specs/dead-tasks.ts';
 
 /** What only some callers know. */
@@ -147,12 +147,15 @@ function bestNode(
       .every(
         (task) => task.reportedState < TaskState.starting && !isHealthy(view.node(task.nodeId)),
       );
+  const isLost = (node: NodeRow): boolean =>
+    haveDied(view, node, tasks) ||
+    (awaitsEngine(node.status) && !tasks.some(({ nodeId }) => nodeId === node.id));
   let unreached: ReadonlySet<string> | undefined;
   const scores: readonly Score[] = [
-    (node) => plannedFor(node).some(({ service }) => followsPlan(view, service)),
+    (node) => !isLost(node) && plannedFor(node).some(({ service }) => followsPlan(view, service)),
     (node) => allowedOn(node).filter((one) => isHub(one)).length,
     (node) => allowedOn(node).length,
-    (node) => !haveDied(view, node, tasks),
+    (node) => !isLost(node),
     (node) => isStuck && isHealthy(node) && fits(node),
     ({ id }) =>
       tasks.some((task) => task.nodeId === id && isLive(task) && task.move?.standIn === true),

@@ -50,6 +50,9 @@ test('so does a release that has given the service other data', async () => {
   const [{ nodeId }] = rig.view.tasksOfService(rig.named('redis').id);
   rig.nodeState(nodeId, NodeState.nodeDown);
   rig.silentNodes.push(nodeId);
-  const { Services } = await rig.deploy(shop('web:1'), { volumes: { data: { name: 'other' } }, options: { Answers: ['mount/redis//data'] } });
+  const { Services } = await rig.deploy(shop('web:1'), {
+    volumes: { data: { name: 'other' } },
+    options: { Answers: ['mount/redis//data'] },
+  });
   expect(Services[0].Warning).toContain(`an earlier task may still run on node ${nodeId}`);
 });
