@@ -38,6 +38,8 @@ interface Step extends StepPolicy {
   /** `nodeName` names a node that was removed. */
   readonly nodes: readonly { readonly nodeId: string; readonly nodeName?: string }[];
   readonly signal: AbortSignal;
+  /** Called with the error of a bounded step's attempt that is to be repeated. */
+  readonly retrying?: (error: ShoalError) => void;
 }
 
 /** An attempt that has called `advanced` renews the step's time if it fails. */

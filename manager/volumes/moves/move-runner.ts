@@ -1,4 +1,5 @@
 import type { Clock } from '../../../common/ports/clock.ts';
+import type { Log } from '../../../common/ports/log.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
@@ -28,6 +29,7 @@ export interface MoveRunnerParts {
   readonly proposer: Pick<ProposerPort, 'barrier' | 'view'>;
   readonly streams: StreamOpener;
   readonly clock: Clock;
+  readonly log: Log;
 }
 
 /** Copies the volumes of a move to its destination. Each attempt builds on what has arrived. */
@@ -40,7 +42,9 @@ export function moveRunner(parts: MoveRunnerParts): OperationRunner {
       { nodeId, nodeName: nodeNameOf(view, nodeId) },
     ];
     const isBlocking = (): boolean => run.volumes.some(({ id }) => stopsTasks(volumeRow(view, id)));
-    const step = { nodes, repeat: 'bounded', isBlocking, signal } as const;
+    const retrying = (error: ShoalError): void =>
+      parts.log.at('info', 'a volume move was interrupted; retrying', { error });
+    const step = { nodes, repeat: 'bounded', isBlocking, retrying, signal } as const;
     return runStep(parts, step, async (inner, advanced) => {
       await using group = new TaskGroup(inner);
       await new MoveAttempt(parts, run, group).run(advanced);

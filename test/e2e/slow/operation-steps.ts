@@ -21,16 +21,14 @@ export function operationSteps(cluster: SlowCluster): void {
   };
   const logOn = async (number: number) => await readFile(await fileOn(number), 'utf8');
 
-  /** Runs a command, and pauses n4 from the task's SIGTERM until some seconds after the node has become suspect. */
+  /** Runs a command, and pauses n4 from the task's SIGTERM, for longer than a move's streams may be silent. */
   async function despitePause(line: string): Promise<void> {
     const file = await fileOn(4);
     await expect.poll(() => readFile(file, 'utf8'), soon).toMatch(/start\n$/);
     const pause = async () => {
       await expect.poll(() => readFile(file, 'utf8'), soon).toMatch(/stop\n$/);
       await using _ = await pauseHost(host(4));
-      const states = () => host(1).mustDocker('node', 'ls', '--format', '{{.Status}}');
-      await expect.poll(states, soon).toContain('Down');
-      await sleep(3000);
+      await sleep(10_000);
     };
     const [result] = await Promise.all([host(1).shoal(...line.split(' ')), pause()]);
     outputOf(result);
@@ -54,7 +52,9 @@ export function operationSteps(cluster: SlowCluster): void {
         placement: { constraints: ['node.labels.ledger==yes'] },
       },
     };
-    const project = { name: 'ledger', services: { db }, volumes: { data: {} } };
+    // Peers probe only a node with a running task. Without probes, n4 would not become suspect in time.
+    const web = { image: cluster.bed.image, ports: ['8080:80'], deploy: { mode: 'global' } };
+    const project = { name: 'ledger', services: { db, web }, volumes: { data: {} } };
     await writeFile(path('ledger.yaml'), JSON.stringify(project));
     await shoal('node update --label-add ledger=yes n4');
     await shoal(`deploy --yes -f ${path('ledger.yaml')}`);
