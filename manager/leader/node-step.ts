@@ -86,6 +86,7 @@ export async function runStep<Result>(
         throw givenUp(error, `${deadlines.blockingStallMs / 1000} s with tasks stopped`);
       if (clock.nowMs() - sinceMs >= retryTimeMs(error))
         throw givenUp(error, `${attempts} attempts`);
+      step.retrying?.(error);
     }
   }
 }
