@@ -3,7 +3,7 @@ import type { WalkCluster } from './cluster.ts';
 import { Ledger, type Loss } from './ledger.ts';
 import { checkedProblems } from './advice.ts';
 import { aftermathMs, isExcused } from './excuses.ts';
-import { has, isOn } from './faults.ts';
+import { has, hindersManagers, isOn } from './faults.ts';
 import { nodesOf, servicesBehind } from './placement.ts';
 
 export type Role = 'web' | 'db';
@@ -56,7 +56,7 @@ export class StackClients {
     this.#parts = parts;
     this.ledger = new Ledger(parts.cluster, parts.stack);
     this.#repeat(parts.visitMs, async () => this.#note('web', (await this.page()) !== undefined));
-    this.#repeat(insertMs, async () => this.#note('db', await this.#insert()));
+    this.#repeat(insertMs, () => this.#insert());
   }
 
   end(): void {
@@ -100,10 +100,10 @@ export class StackClients {
     });
   }
 
-  async #insert(): Promise<boolean> {
+  async #insert(): Promise<void> {
     const result = await this.ledger.insert(this.#parts.nextRow());
     if (typeof result === 'object') this.#parts.lost(result);
-    return result !== undefined;
+    await this.#note('db', result !== undefined);
   }
 
   async #note(role: Role, hasServed: boolean): Promise<void> {
@@ -115,8 +115,7 @@ export class StackClients {
     watch.downSinceMs = hasServed || !watch.isExpected ? undefined : (watch.downSinceMs ?? nowMs);
     if (watch.downSinceMs === undefined || nowMs - watch.downSinceMs < outageMs) return;
     const problems = await checkedProblems(cluster);
-    // The clients take turns among the nodes, and may have met only one that is down.
-    const isDown = role === 'web' ? (await this.page()) === undefined : !(await this.#insert());
+    const isDown = role === 'web' ? (await this.page()) === undefined : true;
     if (!isDown || watch.downSinceMs === undefined) return;
     watch.downSinceMs = undefined;
     if (await this.#isReported(role, problems ?? []))
@@ -139,6 +138,8 @@ export class StackClients {
     ];
     if (role === 'web') names.push(`${stack}_migrate`);
     const faults = cluster.faultsSince(cluster.nowMs());
+    // No task starts while the managers cannot write.
+    names.push(...faults.filter(hindersManagers).flatMap(({ nodes }) => nodes));
     const isFull = (node: string, cause: string): boolean =>
       /disk.* full/.test(cause) && faults.some((one) => has(one, 'full') && isOn(one, [node]));
     return problems.some(

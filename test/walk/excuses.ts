@@ -23,16 +23,15 @@ interface Facts {
 
 type Excuse = (facts: Facts) => boolean;
 
-/** A failure with this code names a node, or else concerns one, that had a fault with one of these effects for `minMs`. */
+/** A failure with this code names a node, or else concerns one, that had faults with one of these effects for `minMs` in all. */
 function blames(code: FailureCode, effects: readonly Effect[], minMs = 0): Excuse {
   return ({ text = '', nodes = [], faults, nowMs }) =>
     codeOf(text) === code &&
-    faults.some(
-      (one) =>
-        has(one, ...effects) &&
-        isOn(one, nodesIn(text).length > 0 ? nodesIn(text) : nodes) &&
-        Math.min(one.endedMs, nowMs) - one.beganMs >= minMs,
-    );
+    (nodesIn(text).length > 0 ? nodesIn(text) : nodes).some((node) => {
+      const own = faults.filter((one) => has(one, ...effects) && isOn(one, [node]));
+      const lengths = own.map((one) => Math.min(one.endedMs, nowMs) - one.beganMs);
+      return own.length > 0 && lengths.reduce((sum, ms) => sum + ms) >= minMs;
+    });
 }
 
 /** One of the nodes had a fault with one of these effects. */
@@ -90,6 +89,7 @@ const excuses = {
   },
   C5: {
     'the user wants it stopped': ({ isWanted }) => !isWanted,
+    'the user has drained the last node that is not given up': ({ isLastNode }) => isLastNode,
     'it was unhealthy': ({ isUnhealthy }) => isUnhealthy,
     'a fault that no manager could know yet hit its successor': (facts) =>
       hit(...disabling, 'registry', 'slow')(facts) || facts.faults.some(hindersManagers),

@@ -27,7 +27,7 @@ export class SimWalkCluster implements WalkCluster {
   readonly #visitor: Visitor;
   /** When each stack and volume last had a paused container on a node whose unpause hangs. */
   readonly #frozenAtMs = new Map<string, number>();
-  #visits = 0;
+  readonly #turns = new Map<string, number>();
   #faults = 0;
 
   constructor(world: World, nemesis: Nemesis) {
@@ -61,7 +61,7 @@ export class SimWalkCluster implements WalkCluster {
   }
 
   async visit(stack: string): Promise<Page | undefined> {
-    const [node, beganMs] = [this.#nextNode(), this.nowMs()];
+    const [node, beganMs] = [this.#nextNode(`web ${stack}`), this.nowMs()];
     const text = await this.#send(
       node,
       80,
@@ -75,7 +75,7 @@ export class SimWalkCluster implements WalkCluster {
 
   async insert(stack: string, row: number): Promise<Receipt | undefined> {
     this.#noteFrozen();
-    const text = await this.#send(this.#nextNode(), databasePort(stack), String(row));
+    const text = await this.#send(this.#nextNode(`db ${stack}`), databasePort(stack), String(row));
     return text.endsWith('}') ? JSON.parse(text) : undefined;
   }
 
@@ -140,9 +140,12 @@ export class SimWalkCluster implements WalkCluster {
   }
 
   /** Clients take turns among the nodes that answer, as behind a load balancer. */
-  #nextNode(): SimNode | undefined {
+  /** Each client has its own turn, or two of them would each keep to one of two nodes. */
+  #nextNode(client: string): SimNode | undefined {
     const nodes = this.#world.nodes.filter((one) => one.isOn && !one.processes.isPaused);
-    return nodes[(this.#visits += 1) % nodes.length];
+    const turn = (this.#turns.get(client) ?? 0) + 1;
+    this.#turns.set(client, turn);
+    return nodes[turn % nodes.length];
   }
 
   async #send(node: SimNode | undefined, port: number, request: string): Promise<string> {

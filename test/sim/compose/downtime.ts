@@ -156,9 +156,11 @@ export class Downtime {
     return this.#user.commands.flatMap((command) => {
       const { defect, beganMs } = command;
       if (defect === undefined || command.stack !== stack) return [];
-      const first = this.#replicas
+      const runs = this.#replicas
         .runsOf(stack)
-        .find((run) => run.startedMs >= beganMs && defectOf(run.process) === defect);
+        .filter((run) => run.startedMs >= beganMs && defectOf(run.process) === defect);
+      // The probes of a quiet site begin once all its replicas are up.
+      const first = runs.at(defect === 'errors' ? -1 : 0);
       const harms = defect === 'errors' || /down until/.test(command.text);
       const what = defect === 'deaf' || defect === 'unhealthy' ? 'never ready' : defect;
       const fromMs = harms ? first?.startedMs : first && this.#aloneSinceMs(command);
@@ -226,6 +228,13 @@ export class Downtime {
           ? { name: 'a fault at the data, or without a spare node', fromMs: endedMs, what }
           : { name: 'a fault at a replica that another node can run', fromMs: beganMs, what },
       );
+    if (
+      !isHit &&
+      this.#user.drained &&
+      has(fault, ...disabling) &&
+      !this.#hasSpareNode(fault, stack)
+    )
+      causes.push({ name: 'a fault at the data, or without a spare node', fromMs: endedMs, what });
     if (isChanging && hindersManagers(fault))
       causes.push({ name: 'a fault of the managers', fromMs: this.#leaderlessUntil(fault), what });
     if (isOn(fault, [node]) && (has(fault, 'proxy') || (isChanging && has(fault, ...disabling))))

@@ -57,6 +57,19 @@ export class StopRules {
     this.#world.fail('C5', detail, 'a host has paused');
   }
 
+  async #areOthersDown({ node }: Process): Promise<boolean> {
+    const nowMs = this.#world.clock.nowMs();
+    const faults = this.#cluster
+      .faultsSince(nowMs)
+      .filter(({ beganMs }) => nowMs - beganMs >= givenUpMs);
+    if (faults.length === 0) return false;
+    return (await this.#cluster.get('/nodes'))?.every(
+      ({ Description: { Hostname }, Status }) =>
+        Hostname === node.name ||
+        (Status.State === 'down' && faults.some((one) => isOn(one, [Hostname]))),
+    );
+  }
+
   async #awaitSuccessor(process: Process): Promise<void> {
     const { stack, role } = process;
     const stoppedMs = this.#world.clock.nowMs();
@@ -65,6 +78,7 @@ export class StopRules {
     const cause = this.#user.drained === process.node.name ? 'a drain' : byFault;
     const isSlow = this.#world.nodes.some(({ syncMs, wokeUp }) => syncMs > 0 || wokeUp);
     const limitMs = isSlow ? slowSuccessorMs : successorMs;
+    const isLastNode = cause === 'a drain' && (await this.#areOthersDown(process));
     await this.#world.sleep(limitMs);
     if (this.#replicas.runsOf(stack, role).some(({ startedMs }) => startedMs >= stoppedMs))
       return void this.#world.seen.add('a last replica was stopped for a successor');
@@ -72,7 +86,7 @@ export class StopRules {
     const faults = this.#cluster.faultsSince(sinceMs).filter(({ beganMs }) => beganMs > sinceMs);
     // A site starts after its database.
     const nodes = [role, 'db'].flatMap((one) => this.#replicas.nodesOf(stack, one, stoppedMs));
-    if (this.#isExcused(process, { faults, nodes })) return;
+    if (this.#isExcused(process, { faults, nodes, isLastNode })) return;
     const detail = `${process.container.name} was the last replica, and has no successor ${limitMs} ms after its stop`;
     this.#cluster.fail('C5', cause, detail);
   }
