@@ -109,7 +109,7 @@ export function naming(name: string, signal: AbortSignal): (error: unknown) => n
 }
 
 /** True for an error that may pass by itself. */
-export function isTransient({ code, facts }: ShoalError): boolean {
+function isTransient({ code, facts }: ShoalError): boolean {
   return code !== 'diskFull' && (facts.retry === 'later' || facts.retry === 'safe');
 }
 

@@ -11,7 +11,9 @@ export type Role = 'web' | 'db';
 const insertMs = 2000;
 const gapMs = 1.5 * insertMs;
 /** An outage of a minute must be in `status`. The rest is the time that a manager gets to notice. */
-const outageMs = 75_000;
+const outageMs = 65_000;
+/** The problem must show at some moment of this further time, because it ends a little before the outage. */
+const lagMs = 10_000;
 /** The problems that can stand for an outage, by the type of their subject. */
 const outageKinds = {
   cluster: /^no-leader$/,
@@ -117,9 +119,11 @@ export class StackClients {
     const problems = await checkedProblems(cluster);
     const isDown = role === 'web' ? (await this.page()) === undefined : true;
     if (!isDown || watch.downSinceMs === undefined) return;
+    const isEarly = nowMs - watch.downSinceMs < outageMs + lagMs;
+    const isReported = await this.#isReported(role, problems ?? []);
+    if (!isReported && isEarly) return;
     watch.downSinceMs = undefined;
-    if (await this.#isReported(role, problems ?? []))
-      return cluster.reached('an outage was in status');
+    if (isReported) return cluster.reached('an outage was in status');
     const facts = { hasAnswer: !!problems, faults: cluster.faultsSince(nowMs - aftermathMs) };
     if (isExcused(cluster, 'C6', facts)) return;
     const listed = problems?.map(({ Kind, Subject }) => `${Kind} ${Subject.Name}`).join(', ');

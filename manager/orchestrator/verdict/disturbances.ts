@@ -106,7 +106,11 @@ export class Disturbances {
     const stands = symptoms.isProven && isCalm;
     const confirms = stands && migration === 'none' && !(isPending && mayExempt);
     addPoll(watched, { atMs: nowMs, isCalm, stands, confirms });
-    return { watchedMs: isCalm ? watched.watchedMs : 0, confirmedMs: confirms ? watched.confirmedMs : 0, note };
+    return {
+      watchedMs: isCalm ? watched.watchedMs : 0,
+      confirmedMs: confirms ? watched.confirmedMs : 0,
+      note,
+    };
   }
 
   #stateOf({ view, service, of, startedAtMs }: Inquiry): readonly [History, Watched] {

@@ -132,11 +132,7 @@ export class RouteWatch {
     const held = heldTask(view, service);
     const key = held && mayMigrate(view, held) ? held.id : '';
     const isTried = key ? (_: StoreView, { id }: TaskRow): boolean => id === key : undefined;
-    const {
-      watchedMs,
-      confirmedMs,
-      note,
-    } = disturbances.inquire(route, {
+    const { watchedMs, confirmedMs, note } = disturbances.inquire(route, {
       isFailing,
       isProven: strengths.includes('proven'),
       writers:

@@ -138,7 +138,9 @@ export class Downtime {
     const isSlow = this.#cluster.faultsSince(fromMs).some((one) => has(one, 'slow'));
     const isNoisy = engineCallMs >= 1000 || linkBreaks + refusedCalls + lostAnswers >= 0.02;
     const addedMs = (isSlow ? 120_000 : 0) + (isNoisy ? 30_000 : 0);
-    return fromMs + boundsMs[name] + addedMs + this.#replicas.startMsOf(stack, fromMs);
+    // The rollback starts the site a second time.
+    const starts = name.startsWith('a bad version') ? 2 : 1;
+    return fromMs + boundsMs[name] + addedMs + starts * this.#replicas.startMsOf(stack, fromMs);
   }
 
   #causesOf(visit: Visit): readonly Cause[] {
