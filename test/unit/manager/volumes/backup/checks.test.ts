@@ -56,7 +56,10 @@ describe('the checks of backups', () => {
       await rig.pass(2 * hourMs);
       loseData(rig);
       rig.takeSteps();
-      expect(await rig.backUp()).toMatchObject({
+      await rig.backUp();
+      // A second stop waits until the task runs again.
+      await rig.pass(1000);
+      expect(await rig.backups.status(admin, 'data')).toMatchObject({
         Failed: false,
         Last: { Snapshot: expect.stringMatching(/^3/) },
         Verification: { State: 'verified' },

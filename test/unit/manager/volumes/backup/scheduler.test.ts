@@ -181,7 +181,7 @@ describe('a requested backup', () => {
 
   test.each([
     [1, { Failed: false }],
-    [11, { Failed: true, Error: 'node n2: the session ended' }],
+    [11, { Failed: true, Error: 'node n2: the session ended (given up after 11 attempts)' }],
   ])('starts again when the session of its node ends, %i times', async (count, outcome) => {
     const rig = await setUp({});
     const error = new ShoalError('unavailable', 'the session ended', {
