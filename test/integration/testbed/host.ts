@@ -168,6 +168,9 @@ export class Host {
     await this.engine.exec('sh', ['-c', 'ip link delete shvx; true']);
     await this.engine.halt('SIGKILL');
     await this.engine.endContainers();
+    // A socket can keep a killed container's namespace alive, which would answer for the address of its next run.
+    const unplug = 'ip -br link | grep -o "^veth[^@]*" | xargs -rn1 ip link delete; true';
+    await this.engine.exec('sh', ['-c', unplug]);
     const emptyTmpfs = 'for each in "$1"/*; do umount -l "$each"; rm -rf "$each"; done; true';
     await this.engine.exec('sh', ['-c', emptyTmpfs, 'empty', secretsFolder]);
   }
