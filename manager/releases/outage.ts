@@ -11,10 +11,11 @@ import type { PartRow, StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 import type { FailingRoute } from '../traffic/failing-routes.ts';
 import { progressOf, type PartProgress } from './progress.ts';
+import { probedOf } from './route-probes.ts';
 import { activeRelease, partsOf, predecessorsOf, releaseTitle } from './stack.ts';
 
 /** An ordinary stop-first update is over sooner. */
-const noticeMs = 30_000;
+export const noticeMs = 30_000;
 
 export interface OutageSources {
   readonly view: StoreView;
@@ -45,15 +46,18 @@ export function outagesOf(sources: OutageSources, stack: StackRow): readonly Out
   const changedAtMs = Math.min(...written.map(({ updatedAtMs }) => updatedAtMs));
   if (nowMs < changedAtMs + noticeMs) return [];
   const all = progressOf(view, release, nowMs);
-  const remedy = remedyOf(view, stack, all);
+  const remedy = remedyOf(view, stack, release, all);
   return all.flatMap((progress) => {
     const { service, part } = progress;
     const isNew = part.step && !part.before && !takesOver(written, part);
     if (service === undefined || service.job !== undefined || isNew) return [];
     const tasks = view.tasksOfService(service.id).filter((task) => !isDead(view, task));
     const lacksTasks = !tasks.some((task) => isServing(view, task));
+    const probedMs = probedOf(release, part)?.after ? noticeMs : -Infinity;
     const { forMs = -Infinity } = failingRoutes.find((one) => one.serviceId === service.id) ?? {};
-    const sinceMs = lacksTasks ? downSinceMs(sources, progress, tasks) : nowMs - forMs;
+    const sinceMs = lacksTasks
+      ? downSinceMs(sources, progress, tasks)
+      : nowMs - Math.max(forMs, probedMs);
     // A route that failed before the first change has another cause.
     if (sinceMs < release.startedAtMs || nowMs < sinceMs + noticeMs) return [];
     const cause = causeOf(stack, release, service, lacksTasks);
@@ -103,7 +107,12 @@ function causeOf(
   return `${subject} ${lacksTasks ? 'is down' : 'fails requests'} during ${releaseTitle(stack.id, release)}`;
 }
 
-function remedyOf(view: StoreView, stack: StackRow, all: readonly PartProgress[]): string {
+function remedyOf(
+  view: StoreView,
+  stack: StackRow,
+  release: Release,
+  all: readonly PartProgress[],
+): string {
   const back = `to go back now, run "shoal stack rollback ${stack.id}"`;
   const writers = all.filter(
     ({ part, service }) =>
@@ -115,7 +124,7 @@ function remedyOf(view: StoreView, stack: StackRow, all: readonly PartProgress[]
   );
   if (writers.length === 0) return back;
   const names = shortList(writers.map(({ part }) => part.spec.name));
-  return `wait if "shoal stack logs ${stack.id}" shows that ${names} migrates data; ${back}, which leaves the data as it is`;
+  return `wait if "shoal stack logs ${stack.id}" shows that ${names} migrates data, for which the release has ${release.timeoutMs / 1000} s; ${back}, which leaves the data as it is`;
 }
 
 function isDead(view: StoreView, { id, nodeId }: TaskRow): boolean {

@@ -117,6 +117,7 @@ function awaitEnd(
   const explained = new Set<string>();
   const input = { name, number: String(number) };
   const noteUnchanged = unchangedNotes(context, sayOnce);
+  const noteProgress = progressNotes(context);
   const noteOutages = outageNotes(context);
   let upSinceMs: number | undefined;
   const observe = async (): Promise<Observation<ReleaseStatus>> => {
@@ -129,7 +130,7 @@ function awaitEnd(
     if (status.State === 'running' && status.Checkpoint?.State === 'skipped')
       sayOnce(checkpointText(status.Checkpoint));
     const changed = status.Services.filter(({ Changed, State }) => Changed || State === 'failed');
-    if (screen === undefined) for (const one of changed) sayOnce(progressLine(one));
+    if (screen === undefined) for (const one of changed) noteProgress(one.Name, progressLine(one));
     noteUnchanged(status);
     await noteOutages(status, signal);
     const isUp = status.Services.every(({ State }) => State === 'ready' || State === 'done');
@@ -151,6 +152,21 @@ function awaitEnd(
   const advice = (): string =>
     `release ${number} of ${name} continues in the cluster: see "shoal stack history ${name}"`;
   return waitFor(context, { observe, advice, pollMs }, signal);
+}
+
+/** Returns a function that prints a service's new lines at once, and an earlier one again once it has lasted. */
+function progressNotes({ clock, err }: CommandContext): (name: string, line: string) => void {
+  const shown = new Set<string>();
+  const last = new Map<string, { readonly line: string; readonly atMs: number }>();
+  return (name, line) => {
+    const [known, atMs] = [last.get(name), clock.nowMs()];
+    if (known?.line !== line) {
+      if (shown.has(line) && atMs - (known?.atMs ?? 0) < 2 * silenceMs) return;
+      err(`${printable(line)}\n`);
+    }
+    shown.add(line);
+    last.set(name, { line, atMs });
+  };
 }
 
 /** Returns a function that names the unchanged services that stay unready, and says once what to do. */

@@ -209,9 +209,10 @@ function awaitImages({ view, stack, release, nowMs }: Scope, images?: ImageFetch
   return verdictDraft(stack, afterFailure(release, verdict.cause.fault, nowMs));
 }
 
-/** Holds the first step until the store says which quiet routes work. */
+/** Holds the first step until the store says which quiet routes work, and later stores which of them fail. */
 function awaitProbes({ view, stack, release }: Scope, now: DecideTime, routes?: RouteWatch): Next {
-  const probed = routes?.probeBefore({ view, release, now }) ?? [];
+  const moment = { view, release, now };
+  const probed = routes?.probesToStore(moment) ?? routes?.probeBefore(moment) ?? [];
   if (probed === 'wait') return now.clusterMs + routePollMs;
   if (probed.length === 0) return undefined;
   const ops = [putRelease(stack, { ...release, probed })];

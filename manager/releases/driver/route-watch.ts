@@ -41,9 +41,12 @@ import {
 import { RouteTrial } from '../../traffic/route-trial.ts';
 import { trafficWindowMsMax, type TrafficReading } from '../../traffic/traffic-view.ts';
 import { faultWith, isSettled, type PartProgress, type ReleaseEvidence } from '../progress.ts';
+import { noticeMs } from '../outage.ts';
 import { probedOf } from '../route-probes.ts';
 import { isMember, partsOf, serviceOfPart, servicesOfStack } from '../stack.ts';
 
+/** Stands for a probe without a response. */
+const gatewayTimeout = 504;
 const probeAdvice = ` (the label ${ProbeLabel.path} sets another path, or "off")`;
 
 interface Moment {
@@ -102,6 +105,20 @@ export class RouteWatch {
       const after = this.#after.get(service)?.status ?? 0;
       return before + after === 0 ? [] : newProbedRoute({ service, before, after });
     });
+  }
+
+  /** The stored probes with their latest results, if an outage has begun or ended. Any manager can then report it. */
+  probesToStore(moment: Moment): readonly ProbedRoute[] | undefined {
+    const { probed } = moment.release;
+    const next = probed.map((one) => {
+      const { status } = this.#after.get(one.service) ?? {};
+      const fails = isGoodStatus(one.before) && status !== undefined && !isGoodStatus(status);
+      const isOutage = fails && this.#settledMs(moment) >= noticeMs;
+      return isOutage === one.after > 0
+        ? one
+        : { ...one, after: isOutage ? status || gatewayTimeout : 0 };
+    });
+    return next.some((one, index) => one !== probed[index]) ? next : undefined;
   }
 
   /** Routes are evidence once each service has settled, or waits only for its probe. */

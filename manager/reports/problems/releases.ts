@@ -60,7 +60,7 @@ export function withReleaseOutages(
       const known = all.find((one) => idOf(one) === idOf(own));
       const named = {
         ...(known ?? own),
-        cause: `${cause}: ${(known ?? own).cause}`,
+        cause: [cause, (known ?? own).cause].filter(Boolean).join(': '),
         remedy: known ? `${remedy}; otherwise ${known.remedy}` : remedy,
         suggest: undefined,
       };

@@ -1,6 +1,12 @@
 import { Table } from '../../../proto/gen/objects.ts';
 import { isBeingRestarted } from '../../releases/commands.ts';
-import { currentRelease, previousRelease, servicesOfStack, stackOf } from '../../releases/stack.ts';
+import {
+  activeRelease,
+  currentRelease,
+  previousRelease,
+  servicesOfStack,
+  stackOf,
+} from '../../releases/stack.ts';
 import { upSinceMs } from '../../specs/exits.ts';
 import { servesTraffic } from '../../specs/serving.ts';
 import { isAsleep, isStopped, replicasOf } from '../../store/replicas.ts';
@@ -80,6 +86,7 @@ function withRelease(view: StoreView, service: ServiceRow, sinceMs: number, text
   const stack = name === '' ? undefined : view.row(Table.stacks, name);
   const release = currentRelease(stack);
   if (!stack || release?.rollbackTo !== 0 || !previousRelease(view, stack)) return text;
+  if (sinceMs >= (activeRelease(stack)?.startedAtMs ?? Infinity)) return text;
   if (sinceMs < release.startedAtMs || sinceMs > release.endedAtMs + afterReleaseMs) return text;
   return {
     cause: `${text.cause}; that began after release ${release.number} of ${stack.id}`,

@@ -179,6 +179,21 @@ test('a site whose old task serves is named only if it has begun to fail request
   ]);
 });
 
+test.each([500, 0])('a site without visitors is named while its probes get %i', async (status) => {
+  const rig = new Rig();
+  await rig.release(site(200));
+  await rig.start(site(status));
+  const outages = async () =>
+    (await rig.status(2)).Services.flatMap(({ Outage }) => Outage?.Cause ?? []);
+  rig.run(25_000);
+  expect(await outages()).toEqual([]);
+  rig.run(15_000);
+  expect(await outages()).toEqual([expect.stringContaining('a.test fails requests')]);
+  rig.answer = 200;
+  rig.run(5000);
+  expect(await rig.status(2)).toMatchObject({ State: 'succeeded' });
+});
+
 test('the plan says that no probe follows a removal', async () => {
   const rig = new Rig();
   await rig.release(site(200));
