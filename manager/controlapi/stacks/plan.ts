@@ -370,13 +370,14 @@ function planMembers(
   return wanted.flatMap(({ name }) => planned.get(name) ?? []);
 }
 
-/** What to do about a published port that is taken. */
+/** What to do about a published port or a route that is taken. */
 function adviceFor(
   { code, fields }: ShoalError,
   { spec }: WantedService,
   stack: Record<'wanted' | 'others', readonly { readonly spec: ServiceSpec }[]>,
 ): string {
-  const { routedPort } = fields;
+  const { routedPort, holder } = fields;
+  if (stack.others.some((other) => other.spec.name === holder)) return '. If you have renamed that service, pass --prune';
   if (code !== 'portConflict' && routedPort === undefined) return '';
   const holds = (service: { readonly spec: ServiceSpec }): boolean =>
     service.spec.name === fields['service'];

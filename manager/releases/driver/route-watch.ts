@@ -112,11 +112,10 @@ export class RouteWatch {
     const { probed } = moment.release;
     const next = probed.map((one) => {
       const { status } = this.#after.get(one.service) ?? {};
-      const fails = isGoodStatus(one.before) && status !== undefined && !isGoodStatus(status);
-      const isOutage = fails && this.#settledMs(moment) >= noticeMs;
-      return isOutage === one.after > 0
-        ? one
-        : { ...one, after: isOutage ? status || gatewayTimeout : 0 };
+      if (!isGoodStatus(one.before) || status === undefined) return one;
+      if (isGoodStatus(status)) return one.after === 0 ? one : { ...one, after: 0 };
+      const isNews = one.after === 0 && this.#settledMs(moment) >= noticeMs;
+      return isNews ? { ...one, after: status || gatewayTimeout } : one;
     });
     return next.some((one, index) => one !== probed[index]) ? next : undefined;
   }

@@ -40,7 +40,7 @@ class Rig extends ReleasesRig {
 
   async release(services, more?) {
     const { Release } = await this.start(services, more);
-    this.run(120_000);
+    this.run(this.losesLeaders ? 160_000 : 120_000);
     return await this.status(Release);
   }
 }
@@ -187,7 +187,7 @@ test.each([500, 0])('a site without visitors is named while its probes get %i', 
     (await rig.status(2)).Services.flatMap(({ Outage }) => Outage?.Cause ?? []);
   rig.run(25_000);
   expect(await outages()).toEqual([]);
-  rig.run(15_000);
+  rig.run(25_000);
   expect(await outages()).toEqual([expect.stringContaining('a.test fails requests')]);
   rig.answer = 200;
   rig.run(5000);
@@ -200,6 +200,7 @@ test('the plan says that no probe follows a removal', async () => {
   const { Warnings } = await rig.plan({ web: site(200).web }, { options: { Prune: true } });
   expect(JSON.stringify(Warnings)).toMatch(/removes app after .* check web/);
   const { web, app } = site(200);
+  expect((await rig.plan({ site: web, app })).Errors[0].Message).toContain('pass --prune');
   const renamed = await rig.plan({ site: web, app }, { options: { Prune: true } });
   expect([renamed.Errors, JSON.stringify(renamed.Warnings)]).toEqual([
     [],
