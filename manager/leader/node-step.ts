@@ -11,7 +11,7 @@ import type { StoreView } from '../store/view.ts';
 import { nodeName } from '../volumes/rules/copies.ts';
 
 const pauseMs = 1000;
-/** How often an interruption renews a step's time, and how often a conflict is repeated. */
+/** How often an interruption renews a step's time. */
 const renewalsMax = 10;
 
 export interface StepParts {
@@ -26,8 +26,8 @@ export interface StepPolicy {
    * - `until-removed`: it has no time limit, and also waits for a node that is given up, as past a point of no return.
    */
   readonly repeat: 'never' | 'bounded' | 'until-removed';
-  /** Also repeats a step that a concurrent change has spoilt. */
-  readonly repeatsConflicts?: boolean;
+  /** How often it repeats a step that a concurrent change has spoilt. */
+  readonly conflictRetries?: number;
   /** True while the step keeps tasks stopped or a stack locked. `deadlines.blockingStallMs` then applies. */
   readonly isBlocking?: () => boolean;
 }
@@ -60,7 +60,7 @@ export async function runStep<Result>(
     if (step.isBlocking?.() === true) blockedMs = Math.min(blockedMs, clock.nowMs());
     return clock.nowMs() - blockedMs >= deadlines.blockingStallMs;
   };
-  let attempts = 0;
+  let [attempts, conflictRetries = 0] = [0, step.conflictRetries];
   for (; ; await clock.sleep(pauseMs, step.signal)) {
     const absence = absenceOf(parts, step);
     if (absence !== undefined) {
@@ -77,7 +77,7 @@ export async function runStep<Result>(
       if (step.repeat === 'never' || !isShoalError(error)) throw error;
       // Every attempt on a stalled node ends like an interruption.
       const mayRenew = renewals < (!hasAdvanced && stalledNode(parts, step) ? 1 : renewalsMax);
-      const isSpoilt = error.code === 'conflict' && step.repeatsConflicts === true && mayRenew;
+      const isSpoilt = error.code === 'conflict' && (conflictRetries -= 1) >= 0;
       if (!isSpoilt && !isTransient(error)) throw error;
       if (step.repeat === 'until-removed') continue;
       if (mayRenew && (hasAdvanced || isSpoilt || isInterruption(error)))

@@ -46,7 +46,7 @@ export async function endWalk(
   await remove(cluster, user, production);
   for (const volume of user.revived) await user.run(['volume', 'rm', volume], agreeing);
   for (const clients of user.clients.values()) clients.end();
-  await checkNothingLeft(cluster);
+  await checkNothingLeft(cluster, user);
 }
 
 /** Checks invariant C8. Returns true if the stack serves. */
@@ -130,7 +130,12 @@ async function remove(cluster: WalkCluster, user: User, stack: string): Promise<
 }
 
 /** Checks invariant C9. */
-async function checkNothingLeft(cluster: WalkCluster): Promise<void> {
+async function checkNothingLeft(cluster: WalkCluster, user: User): Promise<void> {
+  // A volume that a deploy has restored belongs to no stack until the release begins.
+  const restored = user.commands
+    .filter(({ words, outcome }) => words[0] === 'deploy' && outcome?.code !== 0)
+    .flatMap(({ text }) => /^Restored volume (\S+)/m.exec(text)?.[1] ?? []);
+  for (const name of restored) await user.run(['volume', 'rm', name], agreeing);
   const hasOnlyVolumes = async () =>
     (await cluster.leftovers()).every((one) => one.startsWith('volume'));
   await until(cluster, releaseMs / 2, hasOnlyVolumes);

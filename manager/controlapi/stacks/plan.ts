@@ -377,7 +377,8 @@ function adviceFor(
   stack: Record<'wanted' | 'others', readonly { readonly spec: ServiceSpec }[]>,
 ): string {
   const { routedPort, holder } = fields;
-  if (stack.others.some((other) => other.spec.name === holder)) return '. If you have renamed that service, pass --prune';
+  if (stack.others.some((other) => other.spec.name === holder))
+    return '. If you have renamed that service, pass --prune';
   if (code !== 'portConflict' && routedPort === undefined) return '';
   const holds = (service: { readonly spec: ServiceSpec }): boolean =>
     service.spec.name === fields['service'];

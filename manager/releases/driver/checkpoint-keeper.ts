@@ -122,7 +122,7 @@ export class CheckpointKeeper {
     const next = parts.flatMap(({ spec }) => spec.service ?? []);
     const scope = (): CheckpointScope => checkpointScope(proposer.view, sourceStack || stack, next);
     const nodes = scope().volumes;
-    const step = { ...repeatable, nodes, repeatsConflicts: isDemanded, signal };
+    const step = { ...repeatable, nodes, conflictRetries: isDemanded ? 10 : 1, signal };
     let attempts = 0;
     return await runStep(this.#parts, step, async () => {
       while (isInBackup(proposer.view, scope())) await clock.sleep(backupPollMs, signal);

@@ -190,6 +190,8 @@ export class VolumeBackups {
     };
     return jobs.run(attempt, signal, {
       repeat: node === home ? 'bounded' : 'never',
+      // A container that starts during the pause spoils the copy.
+      conflictRetries: job.pass === BackupPass.passPause ? 1 : 0,
       ...(job.pass === BackupPass.passStopped && { isBlocking: () => true }),
     });
   }

@@ -54,7 +54,7 @@ test.each([
   ['is not repeated unless that is safe', { repeat: 'never', fails: 1 }, 'failed at 0'],
   ['is not repeated on a full disk', { code: 'diskFull', fails: 1 }, 'failed at 0'],
   ['is not repeated after a conflict', { code: 'conflict', fails: 1 }, 'failed at 0'],
-  ['may ask for that', { code: 'conflict', fails: 99, repeatsConflicts: true }, 'failed at 10'],
+  ['may ask for that', { code: 'conflict', fails: 99, conflictRetries: 10 }, 'failed at 10'],
   ['is repeated for a minute', { fails: Infinity }, 'failed at 60'],
   ['reports a job that keeps failing sooner', ofJob, 'failed at 10'],
   ["accepts a job's own timeout", { ...ofJob, code: 'timeout' }, 'failed at 0'],
