@@ -86,6 +86,8 @@ export class StopRules {
     const faults = this.#cluster.faultsSince(sinceMs).filter(({ beganMs }) => beganMs > sinceMs);
     // A site starts after its database.
     const nodes = [role, 'db'].flatMap((one) => this.#replicas.nodesOf(stack, one, stoppedMs));
+    // The destination of a move has no task yet.
+    if (cause === 'a drain') nodes.push(...this.#cluster.nodeNames);
     if (this.#isExcused(process, { faults, nodes, isLastNode })) return;
     const detail = `${process.container.name} was the last replica, and has no successor ${limitMs} ms after its stop`;
     this.#cluster.fail('C5', cause, detail);
