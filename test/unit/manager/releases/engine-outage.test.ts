@@ -91,3 +91,12 @@ test('no drain is suggested when no other node takes tasks', async () => {
   rig.nodeSpec('n2', { availability: NodeAvailability.pause });
   expect(remedyOf(rig)).not.toContain('drain');
 });
+
+test('a placement group starts elsewhere if the engine of its planned node has died', async () => {
+  const rig = new ReleasesRig();
+  const started = await rig.start({ web: {}, sidecar: { network_mode: 'service:web' } });
+  expect(JSON.stringify(started.Plan)).toContain('"n1"');
+  rig.nodeDescription('n1', { engineAvailable: false });
+  rig.run(30_000);
+  expect([...rig.view.tasks()].map(({ nodeId }) => nodeId)).toEqual(['n2', 'n2']);
+});
