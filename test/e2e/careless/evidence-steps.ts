@@ -118,7 +118,10 @@ export function evidenceSteps(cluster: Cluster): void {
 }
 
 export function outageSteps(cluster: Cluster): void {
-  test('a good version outlasts a short pause of its host', options, async () => {
+  // `test.concurrent` marks the options that it gets, and a pause would hit the other step.
+  const alone = { timeout: options.timeout };
+
+  test('a good version outlasts a short pause of its host', alone, async () => {
     const host = cluster.bed.host(3);
     const placement = { constraints: [`node.hostname==${host.name}`] };
     const release = (ms: number) =>
@@ -146,7 +149,7 @@ export function outageSteps(cluster: Cluster): void {
     await cluster.must('shoal stack rm paused');
   });
 
-  test('a site whose new version opens no port is said to be down', options, async () => {
+  test('a site whose new version opens no port is said to be down', alone, async () => {
     const release = (keys = {}) => {
       const site = web(cluster, 'mute', { volumes: ['data:/data'], ...keys });
       return deploy(cluster, 'mute', { services: { web: site }, volumes: { data: {} } });
