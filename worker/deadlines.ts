@@ -66,6 +66,10 @@ export const deadlines = {
   digestMs: 4000,
   /** The file system of a pair answers a read. The backup, move or command that needs it then fails. */
   pairReadMs: 60_000,
+  /** Redis writes its dump, before a standby stops waiting for the other volumes. The copy is then taken with a warning. */
+  memorySaveMs: 45_000,
+  /** The same for an automatic checkpoint. */
+  quickMemorySaveMs: 10_000,
   /** A backup's pause ends; `pauseLimitMs` adds time for the work. The containers then continue, and the backup fails. */
   pauseBaseMs: 120_000,
   /** The most that `pauseLimitMs` allows. */

@@ -8,3 +8,7 @@ export function dataRollbackAdvice(stack: string, number: number, hasRelease: bo
     ? `run "${command}"`
     : `deploy the version of that time, then run "${command} --before ${number}"`;
 }
+
+export function unsavedAdvice(volume: string, why: string): string {
+  return `the copy of ${volume} may LACK all writes since Redis or Valkey last saved, by default up to an hour earlier, because ${why}`;
+}

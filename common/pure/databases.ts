@@ -198,6 +198,12 @@ export function serverInDirectory(program: string): string | undefined {
   return serverPrograms.find(([, name]) => name.test(program))?.[0];
 }
 
+/** True if the command or configuration of a Redis turns its append-only file on, or its dumps off. */
+export function needsNoSave(settings: string): boolean {
+  const isCache = /\bsave\s(?:""|'')/.test(settings) && !/\bsave\s["']?\d/.test(settings);
+  return isCache || /\bappendonly[\s"']+yes\b/i.test(settings);
+}
+
 /** Names the database whose server keeps this file open in its data directory. */
 export function databaseOfLock(path: string): string | undefined {
   if (path.endsWith('/WiredTiger.lock')) return 'MongoDB';

@@ -43,6 +43,7 @@ import { isVisiblePreview, previewView } from './previews.ts';
 import { probedOf, probeWarning } from './route-probes.ts';
 import { checkpointView } from './checkpoints/views.ts';
 import { dataProgress, isUndoable } from './data-rollback.ts';
+import { unsavedDataWarning } from '../volumes/rules/unsaved-data.ts';
 
 const stateNames: Readonly<Record<ReleaseState, http.ReleaseStateName>> = {
   [ReleaseState.releaseRunning]: 'running',
@@ -150,7 +151,9 @@ export function releaseStatus(
   release: Release,
 ): http.ReleaseStatus {
   const { view, nowMs } = sources;
-  const summary = releaseSummary(view, stack, release);
+  const copied = release.checkpoint?.id ? release.checkpoint.volumes : [];
+  const Unsaved = copied.flatMap((one) => unsavedDataWarning(view, one) ?? []);
+  const summary = { ...releaseSummary(view, stack, release), ...(Unsaved[0] && { Unsaved }) };
   if (release.state === ReleaseState.releaseRollingBack)
     return { ...summary, Services: restorationOf(view, release, nowMs).map(restoring) };
   if (release.state === ReleaseState.releaseRunning) {

@@ -216,6 +216,8 @@ export const featureLevel = {
   deadTasks: 6,
   /** An image that a release left without a digest is pinned after its tasks have started. */
   latePins: 6,
+  /** A backup or checkpoint records whether Redis has saved first. */
+  memorySaves: 6,
   /** A pruned service keeps its route while its successor starts. */
   routeHandovers: 6,
   /** A second node holds the pulled image of a service that could fail over. */

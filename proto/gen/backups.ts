@@ -2342,6 +2342,8 @@ export interface BackupResult {
   readonly warmSnapshotId: string;
   /** For `PASS_PAUSE` and `PASS_STANDBY`. */
   readonly pausedMs: number;
+  /** For `back_up`: why a Redis or Valkey did not save first. Empty if nothing is missing, and absent if the node has found no server. */
+  readonly unsaved: string | undefined;
   /** For `import_volume`: the name of the only entry at the archive's top, if that is a directory. */
   readonly onlyDirectory: string;
   /** For `inspect`. */
@@ -2377,6 +2379,7 @@ export function newBackupResult(fields: Partial<BackupResult> = {}): BackupResul
     repositoryExists: fields.repositoryExists ?? false,
     warmSnapshotId: fields.warmSnapshotId ?? '',
     pausedMs: fields.pausedMs ?? 0,
+    unsaved: fields.unsaved,
     onlyDirectory: fields.onlyDirectory ?? '',
     inspection: fields.inspection,
     suspectFiles: fields.suspectFiles ?? noItems,
@@ -2413,6 +2416,7 @@ export function writeBackupResult(writer: Writer, value: BackupResult): void {
   if (value.repositoryExists) writer.bool(16, value.repositoryExists);
   if (value.warmSnapshotId !== '') writer.string(26, value.warmSnapshotId);
   if (value.pausedMs !== 0) writer.uint64(32, value.pausedMs, 'BackupResult.pausedMs');
+  if (value.unsaved !== undefined) writer.string(322, value.unsaved);
   if (value.onlyDirectory !== '') writer.string(1282, value.onlyDirectory);
   if (value.inspection !== undefined) {
     const mark = writer.begin(1362);
@@ -2443,7 +2447,7 @@ export function writeBackupResult(writer: Writer, value: BackupResult): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupResultFields: readonly number[] = [1, 2, 3, 4, 160, 170, 171, 172, 180, 200, 240, 241, 330, 800, 840];
+const backupResultFields: readonly number[] = [1, 2, 3, 4, 40, 160, 170, 171, 172, 180, 200, 240, 241, 330, 800, 840];
 
 export function readBackupResult(reader: Reader): BackupResult {
   const value: Draft<BackupResult> = {
@@ -2451,6 +2455,7 @@ export function readBackupResult(reader: Reader): BackupResult {
     repositoryExists: false,
     warmSnapshotId: '',
     pausedMs: 0,
+    unsaved: undefined,
     onlyDirectory: '',
     inspection: undefined,
     suspectFiles: noItems,
@@ -2481,6 +2486,9 @@ export function readBackupResult(reader: Reader): BackupResult {
         break;
       case 32:
         value.pausedMs = reader.uint64('pausedMs');
+        break;
+      case 322:
+        value.unsaved = reader.string('unsaved');
         break;
       case 1282:
         value.onlyDirectory = reader.string('onlyDirectory');

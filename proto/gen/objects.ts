@@ -5563,6 +5563,8 @@ export interface BackupSuccess {
   /** Cluster time at which the backup ended. */
   readonly atMs: number;
   readonly sizeBytes: number;
+  /** See `BackupResult.unsaved`. Needs the feature `memorySaves`. */
+  readonly unsaved: string | undefined;
   /** The node that `storage_host` stood for, if any. It is set only with that field. */
   readonly storageNode: StorageNode | undefined;
   /** See `BackupResult.storage_host`. Needs the feature `risks`. */
@@ -5583,6 +5585,7 @@ export function newBackupSuccess(fields: Partial<BackupSuccess> = {}): BackupSuc
     snapshot: fields.snapshot ?? '',
     atMs: fields.atMs ?? 0,
     sizeBytes: fields.sizeBytes ?? 0,
+    unsaved: fields.unsaved,
     storageNode: fields.storageNode,
     storageHost: fields.storageHost ?? '',
     state: fields.state,
@@ -5608,6 +5611,7 @@ export function writeBackupSuccess(writer: Writer, value: BackupSuccess): void {
   if (value.snapshot !== '') writer.string(10, value.snapshot);
   if (value.atMs !== 0) writer.uint64(16, value.atMs, 'BackupSuccess.atMs');
   if (value.sizeBytes !== 0) writer.uint64(24, value.sizeBytes, 'BackupSuccess.sizeBytes');
+  if (value.unsaved !== undefined) writer.string(322, value.unsaved);
   if (value.storageNode !== undefined) {
     const mark = writer.begin(882);
     writeStorageNode(writer, value.storageNode);
@@ -5628,13 +5632,14 @@ export function writeBackupSuccess(writer: Writer, value: BackupSuccess): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupSuccessFields: readonly number[] = [1, 2, 3, 110, 200, 220, 240, 440];
+const backupSuccessFields: readonly number[] = [1, 2, 3, 40, 110, 200, 220, 240, 440];
 
 export function readBackupSuccess(reader: Reader): BackupSuccess {
   const value: Draft<BackupSuccess> = {
     snapshot: '',
     atMs: 0,
     sizeBytes: 0,
+    unsaved: undefined,
     storageNode: undefined,
     storageHost: '',
     state: undefined,
@@ -5653,6 +5658,9 @@ export function readBackupSuccess(reader: Reader): BackupSuccess {
         break;
       case 24:
         value.sizeBytes = reader.uint64('sizeBytes');
+        break;
+      case 322:
+        value.unsaved = reader.string('unsaved');
         break;
       case 882: {
         const outerEnd = reader.enter('storageNode');
@@ -9572,6 +9580,8 @@ export interface CheckpointVolume {
   readonly lineage: string;
   readonly generation: number;
   readonly sizeBytes: number;
+  /** See `BackupResult.unsaved`. Needs the feature `memorySaves`. */
+  readonly unsaved: string | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -9584,6 +9594,7 @@ export function newCheckpointVolume(fields: Partial<CheckpointVolume> = {}): Che
     lineage: fields.lineage ?? '',
     generation: fields.generation ?? 0,
     sizeBytes: fields.sizeBytes ?? 0,
+    unsaved: fields.unsaved,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -9606,10 +9617,11 @@ export function writeCheckpointVolume(writer: Writer, value: CheckpointVolume): 
   if (value.lineage !== '') writer.string(26, value.lineage);
   if (value.generation !== 0) writer.uint64(32, value.generation, 'CheckpointVolume.generation');
   if (value.sizeBytes !== 0) writer.uint64(40, value.sizeBytes, 'CheckpointVolume.sizeBytes');
+  if (value.unsaved !== undefined) writer.string(322, value.unsaved);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const checkpointVolumeFields: readonly number[] = [1, 2, 3, 4, 5];
+const checkpointVolumeFields: readonly number[] = [1, 2, 3, 4, 5, 40];
 
 export function readCheckpointVolume(reader: Reader): CheckpointVolume {
   const value: Draft<CheckpointVolume> = {
@@ -9618,6 +9630,7 @@ export function readCheckpointVolume(reader: Reader): CheckpointVolume {
     lineage: '',
     generation: 0,
     sizeBytes: 0,
+    unsaved: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -9637,6 +9650,9 @@ export function readCheckpointVolume(reader: Reader): CheckpointVolume {
         break;
       case 40:
         value.sizeBytes = reader.uint64('sizeBytes');
+        break;
+      case 322:
+        value.unsaved = reader.string('unsaved');
         break;
       default:
         unknown = reader.skip(tag, checkpointVolumeFields, unknown);

@@ -261,6 +261,8 @@ export interface ReleaseFailure {
 }
 
 export interface ReleaseStatus extends ReleaseSummary {
+  /** What its checkpoint, or its copy of another stack, may lack because a Redis or Valkey did not save first. */
+  readonly Unsaved?: readonly string[] | undefined;
   /** Empty once a release has ended, unless it is `Kept`. */
   readonly Services: readonly ServiceProgress[];
 }

@@ -44,6 +44,8 @@ export interface ExportNote {
   readonly Changed?: boolean;
   /** Beside `Size`: the snapshot that is read. */
   readonly Snapshot?: string;
+  /** Beside `Size`: why a Redis or Valkey did not save first. */
+  readonly Unsaved?: string | undefined;
   /** Beside `Changed`: how long the containers were paused, or why there was no local copy. */
   readonly PausedMs?: number;
   readonly NoCopy?: string;

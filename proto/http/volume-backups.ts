@@ -83,7 +83,7 @@ export interface BackupStatus {
     | undefined;
   /** Why old snapshots and unused data were not removed after the latest backup. */
   readonly NotPruned?: string | undefined;
-  /** Set if the volume's database may hold writes only in memory, which a backup lacks. It has the remedy. */
+  /** Set if the latest backup may lack writes that a Redis or Valkey held only in memory. It says why. */
   readonly Unsaved?: string | undefined;
   /** True while a backup of the cluster is pending, because its stored state is older than a release or a volume's backup. */
   readonly StateBehind?: boolean | undefined;

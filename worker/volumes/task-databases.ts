@@ -2,6 +2,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { isShoalError, lastingRefusal, ShoalError } from '../../common/pure/errors.ts';
 import { holdsNoData } from '../../common/pure/system-paths.ts';
+import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { Assignment } from '../../proto/gen/dispatcher.ts';
 import {
@@ -12,7 +13,8 @@ import {
 } from '../../proto/gen/objects.ts';
 import { MountType } from '../../proto/gen/specs.ts';
 import type { DatabaseHost, HostVolume, VolumeHost } from '../../proto/ports/volume-host.ts';
-import { mounts } from './users.ts';
+import { deadlines } from '../deadlines.ts';
+import { mounts, writesTo } from './users.ts';
 import { encodeUtf8 } from '../../common/pure/utf8.ts';
 
 /** The interval between two searches of a container doubles, because most programs open their database soon after they start. */
@@ -183,4 +185,26 @@ export async function requireCommits(
       `${volume.name} lacks the commits that SQLite keeps in ${wal}, inside the container ${user.containerName}: stop the service first, which saves them; for backups, set its label shoal.backup.mode=stop`,
     );
   }
+}
+
+/** Has the servers that keep the volume's data in memory save it. Returns `BackupResult.unsaved`: no failure prevents the copy. */
+export async function saveMemory(
+  { copies: { host }, clock }: { copies: { host: VolumeHost }; clock: Clock },
+  name: string,
+  signal: AbortSignal,
+  durationMs: number = deadlines.memorySaveMs,
+): Promise<string | undefined> {
+  if (host.databases?.save === undefined) return undefined;
+  const users = (await host.users(signal)).filter((one) => one.isRunning && writesTo(one, name));
+  const late = `it did not save within ${durationMs / 1000} s`;
+  const limit = { clock, durationMs, signal, error: () => new ShoalError('timeout', late) };
+  const saves = users.map(({ containerId }) =>
+    withDeadline(limit, async (timed) => {
+      const why = await host.databases?.save?.(containerId, name, timed).catch(() => undefined);
+      return why && timed.aborted ? late : why;
+    }),
+  );
+  const results = await Promise.all(saves);
+  signal.throwIfAborted();
+  return results.find(Boolean) ?? (users.length === 0 || results.includes('') ? '' : undefined);
 }

@@ -9,12 +9,12 @@ export function isHostPath(name: string): boolean {
  * True when the container mounts the volume, or the host path or a part of it. A mount of a parent
  * directory does not count, because monitoring agents mount `/`.
  */
-export function mounts(user: VolumeUser, name: string): boolean {
+export function mounts(user: Pick<VolumeUser, 'mounts'>, name: string): boolean {
   return user.mounts.some((source) => source === name || source.startsWith(`${name}/`));
 }
 
 export function writesTo(user: VolumeUser, name: string): boolean {
-  return mounts({ ...user, mounts: user.writableMounts ?? user.mounts }, name);
+  return mounts({ mounts: user.writableMounts ?? user.mounts }, name);
 }
 
 export function isTaskOf(user: VolumeUser, nodeId: string): boolean {

@@ -129,6 +129,7 @@ function awaitEnd(
     );
     if (status.State === 'running' && status.Checkpoint?.State === 'skipped')
       sayOnce(checkpointText(status.Checkpoint));
+    for (const text of status.Unsaved ?? []) sayOnce(`Warning: ${text}`);
     const changed = status.Services.filter(({ Changed, State }) => Changed || State === 'failed');
     if (screen === undefined) for (const one of changed) noteProgress(one.Name, progressLine(one));
     noteUnchanged(status);

@@ -25,6 +25,15 @@ export interface EngineStorage {
   readonly securityOptions: readonly string[];
 }
 
+export interface ContainerStart {
+  readonly pid: number;
+  readonly words: readonly string[];
+  readonly env: readonly string[];
+  readonly directory: string;
+  /** The volume or host path at each path of the container. */
+  readonly sources: ReadonlyMap<string, readonly string[]>;
+}
+
 /** Lists, creates and removes volumes. The calls carry no API version, because they mean the same in all of them. */
 export class EngineVolumeClient {
   readonly #transport: EngineTransport;
@@ -89,6 +98,19 @@ export class EngineVolumeClient {
       (one) => textOf(one, 'Type') === 'bind' && member(one, 'RW') === true,
     );
     return new Map(binds.map((one) => [textOf(one, 'Destination'), textOf(one, 'Source')]));
+  }
+
+  /** How a container was started. Its `pid` is 0 unless it runs. */
+  async startOf(id: string, signal: AbortSignal): Promise<ContainerStart> {
+    const body = await this.#json({ ...get(`/containers/${id}/json`), accept: [404] }, signal);
+    const [config, mounts] = [member(body, 'Config'), listOf(body, 'Mounts')];
+    return {
+      pid: Number(member(member(body, 'State'), 'Pid') ?? 0),
+      words: [textOf(body, 'Path'), ...textsOf(body, 'Args')].map((word) => word || '""'),
+      env: textsOf(config, 'Env'),
+      directory: textOf(config, 'WorkingDir'),
+      sources: new Map(mounts.map((one) => [textOf(one, 'Destination'), sourcesOf([one])])),
+    };
   }
 
   /** Yields nothing unless the container, which need not run, has a regular file there. */

@@ -18,6 +18,7 @@ import { findNode } from '../nodes/node.ts';
 import { isStored } from './contents.ts';
 import type { PlanDraft } from './draft.ts';
 import type { StoreView } from '../../store/view.ts';
+import { saveCommand } from '../../volumes/rules/unsaved-data.ts';
 
 /** Sets `draft.copy` to the stack's next record, and lets the plan's view have the data already. */
 export function planCopy(draft: PlanDraft, project: Project): void {
@@ -85,7 +86,10 @@ function planVolumes(draft: PlanDraft, project: Project, from: string): Map<stri
       const node = findNode(view, nodeId);
       pairs.set(own, name);
       draft.assume(setHome(view, own, node, view.clusterMs));
-      const Message = `${name} is copied to ${own} on ${nodeName(node)}, with a short pause`;
+      const save = saveCommand(view, name)
+        ? '. If its server cannot save first, the copy lacks the writes since its last save'
+        : '';
+      const Message = `${name} is copied to ${own} on ${nodeName(node)}, with a short pause${save}`;
       draft.warnings.push({ Message });
     }
   }

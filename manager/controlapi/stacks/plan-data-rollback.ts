@@ -37,6 +37,7 @@ import { goalOfRelease } from './rollback.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { isSameUnforced } from '../../releases/exemptions.ts';
 import { stopsStack } from '../../specs/data-hold.ts';
+import { unsavedDataWarning } from '../../volumes/rules/unsaved-data.ts';
 
 /** Chooses a checkpoint, or the data that an earlier rollback has replaced. @throws ShoalError `notFound` */
 export function chooseInstant(
@@ -126,6 +127,10 @@ export function goalWithData(
       'older-data',
       `No release of that time is kept, so release ${target.number} would run on it.`,
     );
+  for (const volume of data.checkpointId ? data.volumes : []) {
+    const Message = unsavedDataWarning(view, volume);
+    if (Message) draft.warnings.push({ Message });
+  }
   const written = new Set(data.omitted.map(({ name }) => name));
   const services = goal.services.map((one) => {
     const row = serviceNamed(view, one.spec.name);

@@ -156,12 +156,14 @@ export class BackupControl implements VolumeBackupApi {
     const volume = volumeRow(this.#view, name);
     if (volume === undefined || !ownsVolume(this.#view, scope, name)) throw noHome(name);
     const keep = retentionInForce(this.#view, volume);
+    const { mode, hasExtraDump } = backupMethod(this.#view, name);
+    const { unsaved } = volume.backups?.success ?? { unsaved: '' };
     return {
       ...backupStatus(volume.backups),
       Keep: formatRetention(keep),
-      ExtraDump: backupMethod(this.#view, name).hasExtraDump || undefined,
+      ExtraDump: hasExtraDump || undefined,
       Unread: backupRepository(this.#view)?.spec.skipsReading || undefined,
-      Unsaved: unsavedDataWarning(this.#view, name),
+      Unsaved: mode === 'command' ? undefined : unsavedDataWarning(this.#view, { name, unsaved }),
       StateBehind: isStateBehind(this.#view),
     };
   }

@@ -87,6 +87,9 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
           oneOffReleases: history.some((one) => one.isForOneOff),
           stackOrigins: history.some(({ origin }) => origin !== undefined),
           deployNotes: history.some(({ origin }) => origin?.isDirty),
+          memorySaves: history.some(({ checkpoint }) =>
+            checkpoint?.volumes.some(({ unsaved }) => unsaved !== undefined),
+          ),
           routeProbes: history.some(({ probed }) => probed.length > 0),
           clientVerdicts: history.some(
             ({ tally }) => tally && tally.unanswered + tally.clientErrors > 0,

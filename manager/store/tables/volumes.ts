@@ -77,6 +77,7 @@ export const volumes: TableDescription<VolumeRow, Volume> = plainTable({
         levelNeeded({
           timeSteps: value.series !== '',
           statusCodes: value.output !== '',
+          memorySaves: value.success?.unsaved !== undefined,
           dumpScopes: Boolean(value.success?.hasFiles),
           risks: value.isOptedOut || Boolean(value.success?.storageHost),
           backupCare:

@@ -68,13 +68,14 @@ async function onStandby(
   { volume: { home }, batch, pass }: PairBackup,
   signal: AbortSignal,
 ): Promise<BackupResult | string> {
-  const { repositoryId, storageHost } = await pass(home, { pass: BackupPass.passFlush }, signal);
+  const flushed = await pass(home, { pass: BackupPass.passFlush }, signal);
+  const { repositoryId, storageHost, unsaved } = flushed;
   if (home.standby === undefined || storageHost === 'localhost')
     return "the repository is on the home's own disk";
   const standby = { ...batch, repositoryId, copyId: home.standby.standbyCopyId };
   try {
     const result = await pass(home.standby, { pass: BackupPass.passStandby, standby }, signal);
-    return { ...result, storageHost };
+    return { ...result, storageHost, unsaved };
   } catch (error) {
     if (signal.aborted || !isShoalError(error)) throw error;
     return `the standby could not take the backup (${error.message})`;

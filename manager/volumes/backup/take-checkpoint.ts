@@ -7,6 +7,7 @@ import { asOutcome, readResult, NodeBackupClient, readJob } from './node-client.
 import type { NodeJobParts } from './node-jobs.ts';
 import { naming } from '../../leader/node-step.ts';
 import { nodeNameOf } from '../../reports/timeline/names.ts';
+import { storedUnsaved } from '../rules/unsaved-data.ts';
 
 /** Has the volumes' nodes copy them at one instant. @throws ShoalError, which names the node, unless all confirm their copies */
 export async function takeCheckpoint(
@@ -40,7 +41,8 @@ export async function takeCheckpoint(
   const volumes = job.volumes.map((volume) => {
     const copy = copied.find(({ name }) => name === volume.name);
     if (!copy) throw new ShoalError('internal', `no node has confirmed volume ${volume.name}`);
-    return { ...volume, sizeBytes: copy.sizeBytes };
+    const unsaved = storedUnsaved(parts.proposer.view, copy.unsaved);
+    return { ...volume, sizeBytes: copy.sizeBytes, unsaved };
   });
   return { volumes, pausedMs };
 }

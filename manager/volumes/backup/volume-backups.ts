@@ -32,6 +32,7 @@ import { seriesOf } from '../../store/tables/volumes.ts';
 import { takingRelease } from '../../releases/checkpoints/steps.ts';
 import { deployedStack } from '../../specs/deployed.ts';
 import { deadlines } from '../../deadlines.ts';
+import { storedUnsaved } from '../rules/unsaved-data.ts';
 
 type ExtraDump = Pick<NewSnapshots, 'extraDump'> & Pick<Taken, 'dumpError'>;
 
@@ -78,6 +79,7 @@ export class VolumeBackups {
       hasFiles: recordsFiles(this.#view, snapshot),
       dumpError: result.dumpError,
       pause,
+      unsaved: storedUnsaved(this.#view, result.unsaved),
       isManual,
     };
     if (result.extraDump !== undefined)

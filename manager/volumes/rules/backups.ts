@@ -168,6 +168,7 @@ export interface Taken {
   /** Why the extra dump is missing. The files count, and the attempt has failed. */
   readonly dumpError?: ShoalError | undefined;
   readonly pause?: BackupPause | undefined;
+  readonly unsaved?: string | undefined;
   readonly storageHost?: string;
   readonly storageNode?: StorageNode | undefined;
   /** It stands in for the early first backup, but not for a scheduled one that has become due meanwhile. */
@@ -214,6 +215,7 @@ export function afterAttempt(
     storageNode,
     hasFiles: result.hasFiles === true,
     state: result.state,
+    unsaved: result.unsaved,
     atMs: endedAtMs,
   };
   const outcome = result.dumpError ? failed : { failedAtMs: 0, failures: 0 };

@@ -70,6 +70,7 @@ export class Programs {
       node.volumes.contents = async (volume) => this.#contents(node, volume);
       node.volumes.databases = {
         find: async (pid) => this.#databasesOf(node, pid),
+        save: async () => '',
         pendingWal: async () => undefined,
         checkpoint: async () => undefined,
         setAside: async () => [],

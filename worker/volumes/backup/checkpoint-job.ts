@@ -10,7 +10,7 @@ import {
   type CheckpointJob,
 } from '../../../proto/gen/backups.ts';
 import { deadlines } from '../../deadlines.ts';
-import { requireCommits } from '../task-databases.ts';
+import { requireCommits, saveMemory } from '../task-databases.ts';
 import { fillShadows, type FillParts } from './shadow-fill.ts';
 import type { TreeBackupParts } from './tree-backup.ts';
 import { settledHome } from './volume-backup.ts';
@@ -56,15 +56,26 @@ async function copyHeld(
     const text = `${humanBytes(bytes)} is too much to copy without reflinks: ${advice}`;
     throw new ShoalError('limitExceeded', text);
   }
+  const saveMs = isDemanded ? deadlines.memorySaveMs : deadlines.quickMemorySaveMs;
+  let unsaved: readonly (string | undefined)[] = [];
   const options = {
     ...(isDemanded ? demanded : automatic),
+    save: async (): Promise<void> => {
+      unsaved = await Promise.all(
+        volumes.map(({ name }) => saveMemory(parts, name, signal, saveMs)),
+      );
+    },
     ended: (ms: number) => void (pausedMs = ms),
     meet: (point: string, inner: AbortSignal) => meet(parts, stream, point === 'paused', inner),
   };
   const lost = fills.map(({ shadow }) => shadow.lost);
   await fillShadows(parts, fills, options, AbortSignal.any([signal, ...lost]));
   for (const { shadow } of fills) await shadow.keep(id);
-  const copied = fills.map(({ home, survey: { sizeBytes } }) => ({ ...home, sizeBytes }));
+  const copied = fills.map(({ home, survey: { sizeBytes } }, at) => ({
+    ...home,
+    sizeBytes,
+    unsaved: unsaved[at],
+  }));
   return newBackupResult({ copied, pausedMs });
 }
 

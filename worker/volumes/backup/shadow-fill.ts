@@ -26,6 +26,8 @@ export interface Fill {
 interface FillOptions extends Pick<Pause<void>, 'ended' | 'advice'> {
   readonly limitMs?: number;
   readonly freeShare?: number;
+  /** Has databases write what they hold in memory, shortly before the pause. */
+  readonly save?: () => Promise<void>;
   /** Waits for other nodes at each of these points. */
   readonly meet?: (point: 'copied' | 'ready' | 'paused', signal: AbortSignal) => Promise<void>;
 }
@@ -34,7 +36,7 @@ interface FillOptions extends Pick<Pause<void>, 'ended' | 'advice'> {
 export async function fillShadows(
   { copies, writers, clock }: FillParts,
   fills: readonly Fill[],
-  { meet, freeShare, ...pause }: FillOptions,
+  { meet, save, freeShare, ...pause }: FillOptions,
   signal: AbortSignal,
 ): Promise<void> {
   const volumes = fills.map(({ volume }) => volume);
@@ -47,6 +49,7 @@ export async function fillShadows(
     for (const { shadow } of fills) await shadow.update(flushedMs, signal);
   };
   const prepare = async (): Promise<void> => {
+    await save?.();
     for (const step of [update, flush]) await repeatUntilQuick(clock, step);
     await meet?.('ready', signal);
   };

@@ -19,7 +19,7 @@ import { noSnapshot, type BackupPorts, type Repository } from './port.ts';
 import { requireEmpty } from './volume-restore.ts';
 import { fillWithin, requirePair, whileItFits } from './pair-filling.ts';
 import { fillShadows, type FillParts } from './shadow-fill.ts';
-import { requireCommits } from '../task-databases.ts';
+import { requireCommits, saveMemory } from '../task-databases.ts';
 import { walkSnapshot } from './snapshot-files.ts';
 
 /** Marks an engine volume that an import has created, so that it goes again if the import breaks off. */
@@ -73,10 +73,11 @@ export class VolumeArchives {
     return copies.hold(name, options, stream.signal, async ({ signal }) => {
       const volume = await this.#wholeCopy(name, signal);
       await requireCommits(copies.host, volume, signal);
+      const Unsaved = (await saveMemory(this.#parts, name, signal)) || undefined;
       const before = await copies.host.measure(volume, signal);
       // With clean pages, every later write changes a timestamp, also one through `mmap`.
       await copies.host.flush(volume, signal);
-      await sendArchive(stream, { Size: before.sizeBytes }, signal, async (write) => {
+      await sendArchive(stream, { Size: before.sizeBytes, Unsaved }, signal, async (write) => {
         const note = pauses ? await this.#packCopy(volume, write, signal) : {};
         if (note.Changed !== undefined) return note;
         const isSteady = await archives.pack(volume, write, signal);

@@ -14,7 +14,7 @@ import { manualTags } from './snapshot-tags.ts';
 import { factTags, openOrCreate, storeFile } from './snapshots.ts';
 import { TreeBackup, type BackupRun } from './tree-backup.ts';
 import type { VolumeWriters, VolumeWritersParts } from './volume-writers.ts';
-import { requireCommits } from '../task-databases.ts';
+import { requireCommits, saveMemory } from '../task-databases.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 
 /** The file in which a snapshot holds a command's output. */
@@ -40,12 +40,15 @@ export class VolumeBackup {
       if (job.pass !== BackupPass.passCommand && job.pass !== BackupPass.passWarm)
         await requireCommits(copies.host, volume, hold.signal);
       const run = { repository: this.#parts.repository(access), volume, hold };
-      if (job.pass === BackupPass.passFlush) return await this.#flush(access, run);
       if (job.pass === BackupPass.passCommand) return await this.#storeOutput(run, job);
+      const unsaved = await saveMemory(this.#parts, job.name, hold.signal);
+      if (job.pass === BackupPass.passFlush)
+        return { ...(await this.#flush(access, run)), unsaved };
       const paths = isHostPath(job.name) ? copies.host.paths : undefined;
       await using pinned = paths && (await paths.pin(job.name, hold.signal));
       const tree = { ...run, volume: { ...volume, directory: pinned?.path ?? volume.directory } };
-      return await new TreeBackup({ ...this.#parts, writers: this.#writers }, tree).store(job);
+      const backup = new TreeBackup({ ...this.#parts, writers: this.#writers }, tree);
+      return { ...(await backup.store(job)), unsaved };
     });
   }
 

@@ -12,6 +12,7 @@ import { routeRequest } from '../../shoal-api.ts';
 import { type ArchiveArgs, explainOldDaemon } from './import.ts';
 import { TransferProgress } from './progress.ts';
 import { shortSnapshot } from '../render/volume-backups.ts';
+import { unsavedAdvice } from '../../../../common/pure/data-advice.ts';
 
 /** `volume export` */
 export async function runVolumeExport(
@@ -53,7 +54,8 @@ async function* download(
     JSON.parse(decodeUtf8(await channel.nextMessage())) as ExportNote;
   let verdict: ExportNote;
   try {
-    const { Size = 0, Snapshot } = await note();
+    const { Size = 0, Snapshot, Unsaved } = await note();
+    if (Unsaved) context.err(`WARNING: ${printable(unsavedAdvice(name, Unsaved))}\n`);
     if (Snapshot !== undefined) context.err(`Reading snapshot ${shortSnapshot(Snapshot)}.\n`);
     // An older manager ignores the parameters, and sends the current data.
     if (Snapshot === undefined && (snapshot ?? path) !== undefined)

@@ -346,6 +346,21 @@ test('a migration is missed while its version is back without its data, and a de
   expect([rig.started.map(String), missedJobFindings(rig)]).toEqual([['migrate migrate:2'], []]);
 });
 
+test.for([
+  ['it refuses BGSAVE', ['it refuses BGSAVE']],
+  [undefined, ['its node did not ask it to save']],
+  ['', []],
+])('the plan and the release say what a copy of Redis lacks: %j', async ([unsaved, reasons]) => {
+  const rig = await Rig.after();
+  await rig.deploy({ ...project(2), db: { ...on('n1', 'data'), image: 'redis:7' } }, more);
+  const { home } = rig.view.row(Table.volumes, 'shop_data');
+  rig.checkpoint({ volumes: [newCheckpointVolume({ ...home, name: 'shop_data', unsaved })] });
+  const { Unsaved = [] } = await rig.status(2);
+  expect(Unsaved).toEqual(reasons.map((one) => expect.stringContaining(one)));
+  const warnings = (await rig.planned()).Warnings.map(({ Message }) => Message);
+  expect(warnings.filter((one) => one.includes('LACK'))).toEqual(Unsaved);
+});
+
 test('plans and status name a failed migration until its data is rolled back', async () => {
   const rig = await Rig.after();
   for (const tag of [1, 'crash']) await rig.deploy(migrating(tag), more);

@@ -24,17 +24,22 @@ import type {
   FoundDatabase,
   HostVolume,
 } from '../../../../proto/ports/volume-host.ts';
+import { mounts } from '../../users.ts';
 import { explained, unless } from '../file-errors.ts';
 import type { HostPaths, ResolvedPath } from '../host-paths.ts';
 import { holdDirect, pathIn } from '../trees/beneath.ts';
 import { exposedFile } from '../trees/writable-copy.ts';
-import { findDatabases, layerOf } from './find-databases.ts';
+import { findDatabases, layerOf, serversBelow } from './find-databases.ts';
+import { saveRedis } from './redis-save.ts';
 import { checkpoint, isInWalMode, readCommits, walHeaderBytes } from './sqlite-wal.ts';
 
 const outOfReach = ['ENOENT', 'ENOTDIR', 'ELOOP', 'EACCES', 'EPERM'];
 
 export interface EngineDatabasesParts {
-  readonly volumes: Pick<EngineVolumeClient, 'writableBinds' | 'readFile' | 'emptyFile'>;
+  readonly volumes: Pick<
+    EngineVolumeClient,
+    'writableBinds' | 'readFile' | 'emptyFile' | 'startOf'
+  >;
   readonly paths: HostPaths;
   readonly storage: (signal: AbortSignal) => Promise<{ readonly root: string }>;
 }
@@ -114,6 +119,23 @@ export class EngineDatabases implements DatabaseHost {
       return undefined;
     };
     return await explained(`read ${name}`, search());
+  }
+
+  async save(containerId: string, name: string, signal: AbortSignal): Promise<string | undefined> {
+    const start = await this.#parts.volumes.startOf(containerId, signal);
+    let unsaved: string | undefined;
+    for await (const [proc, { database, path }] of serversBelow(start.pid)) {
+      if (database !== 'Redis') continue;
+      // A daemon in another pid namespace sees a different process under that pid.
+      if (!(await readFile(`${proc}/cgroup`, 'latin1')).includes(containerId)) continue;
+      const around = [...start.sources.keys()].filter((one) => `${path}/`.startsWith(`${one}/`));
+      const sources = start.sources.get(around.toSorted().at(-1) ?? '') ?? [];
+      const own = mounts({ mounts: sources }, name)
+        ? await saveRedis(proc, start, signal).catch(() => 'it does not answer')
+        : '';
+      unsaved ||= own;
+    }
+    return unsaved;
   }
 
   async checkpoint(containerId: string, finishedAtMs: number, signal: AbortSignal): Promise<void> {

@@ -16,15 +16,22 @@ const scratch = /(?:^|\/)(?:tmp|\.?cache|node_modules|\.pki|rpm|dnf|yum)$|^run$/
 
 export async function findDatabases(pid: number, signal: AbortSignal): Promise<FoundDatabase[]> {
   const found: FoundDatabase[] = [];
-  const pids = [String(pid)];
-  for (const one of pids) {
-    for await (const server of serversOf(`/proc/${one}`)) found.push(server);
-    const children = (await textOf(`/proc/${one}/task/${one}/children`)).match(/\d+/g) ?? [];
-    pids.push(...children.slice(0, searched.processes - pids.length));
-  }
+  for await (const [, server] of serversBelow(pid)) found.push(server);
   const layer = await layerOf(pid);
   if (layer) for await (const file of inLayer(layer, layerSearch, signal)) found.push(file);
   return found;
+}
+
+/** Yields each server with its directory in `/proc`. The child of a Redis only writes its dump. */
+export async function* serversBelow(pid: number): AsyncGenerator<[string, FoundDatabase]> {
+  const pids = [String(pid)];
+  for (const one of pids) {
+    let server: FoundDatabase | undefined;
+    for await (server of serversOf(`/proc/${one}`)) yield [`/proc/${one}`, server];
+    if (server?.database === 'Redis') continue;
+    const children = (await textOf(`/proc/${one}/task/${one}/children`)).match(/\d+/g) ?? [];
+    pids.push(...children.slice(0, searched.processes - pids.length));
+  }
 }
 
 /** This search decides whether a task may do without its container, and is rare, so it reaches further. */
