@@ -76,8 +76,8 @@ export const deadlines = {
   imageFetchMs: 3_600_000,
   /** A node inspects the image that a release replaces. The release then goes on without knowing its volumes. */
   formerImageMs: 10_000,
-  /** The nodes take an automatic checkpoint. The release then goes on without it. */
-  checkpointMs: 30_000,
+  /** A node estimates its part of a checkpoint. The plan then says that it cannot tell. */
+  checkpointEstimateMs: 10_000,
 
   // ---- Volumes and moves ----
 

@@ -68,14 +68,10 @@ export const deadlines = {
   pairReadMs: 60_000,
   /** Redis writes its dump, before a standby stops waiting for the other volumes. The copy is then taken with a warning. */
   memorySaveMs: 45_000,
-  /** The same for an automatic checkpoint. */
-  quickMemorySaveMs: 10_000,
   /** A backup's pause ends; `pauseLimitMs` adds time for the work. The containers then continue, and the backup fails. */
   pauseBaseMs: 120_000,
   /** The most that `pauseLimitMs` allows. */
   pauseMaxMs: 3_600_000,
-  /** The pause of an automatic checkpoint ends. The containers then continue, and the release goes on without it. */
-  checkpointPauseMs: 2000,
   /** The leader confirms that all nodes of a checkpoint have paused. The containers then continue, and the checkpoint fails. */
   allPausedMs: 5000,
   /** An exclusive lock goes, while the volume's tasks may be stopped. The backup then fails. */

@@ -212,6 +212,8 @@ export const featureLevel = {
   oneOffReleases: 5,
   /** A node's description has the version of its restic. */
   resticVersions: 6,
+  /** An automatic checkpoint has its own time limits. */
+  checkpointLimits: 6,
   /** A node without its engine names the tasks whose processes have ended, and they get stand-ins. */
   deadTasks: 6,
   /** An image that a release left without a digest is pinned after its tasks have started. */

@@ -79,6 +79,9 @@ export type BackupJobJob =
   /** These two use no repository, and need the capability `checkpoints`. */
   | { readonly kind: 'checkpoint'; readonly value: CheckpointJob }
   | { readonly kind: 'removeCheckpoint'; readonly value: CheckpointCopy }
+  /** Like `checkpoint`, but the caller closes the stream after the first pass. A node of 0.5.0 would discard that copy, and refuses. */
+  | { readonly kind: 'prepareCheckpoint'; readonly value: CheckpointJob }
+  | { readonly kind: 'estimateCheckpoint'; readonly value: CheckpointJob }
   | { readonly kind: 'listFiles'; readonly value: SnapshotPathJob }
   /** The node responds as to `export_volume`. */
   | { readonly kind: 'exportSnapshot'; readonly value: SnapshotPathJob };
@@ -239,6 +242,18 @@ export function writeBackupJob(writer: Writer, value: BackupJob): void {
       writer.finish(mark);
       break;
     }
+    case 'prepareCheckpoint': {
+      const mark = writer.begin(6418);
+      writeCheckpointJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'estimateCheckpoint': {
+      const mark = writer.begin(6426);
+      writeCheckpointJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
     case 'listFiles': {
       const mark = writer.begin(6722);
       writeSnapshotPathJob(writer, value.job.value);
@@ -257,7 +272,7 @@ export function writeBackupJob(writer: Writer, value: BackupJob): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 160, 161, 170, 171, 172, 180, 220, 221, 800, 801, 840, 841];
+const backupJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 160, 161, 170, 171, 172, 180, 220, 221, 800, 801, 802, 803, 840, 841];
 
 export function readBackupJob(reader: Reader): BackupJob {
   const value: Draft<BackupJob> = {
@@ -391,6 +406,18 @@ export function readBackupJob(reader: Reader): BackupJob {
       case 6410: {
         const outerEnd = reader.enter('removeCheckpoint');
         value.job = { kind: 'removeCheckpoint', value: readCheckpointCopy(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 6418: {
+        const outerEnd = reader.enter('prepareCheckpoint');
+        value.job = { kind: 'prepareCheckpoint', value: readCheckpointJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 6426: {
+        const outerEnd = reader.enter('estimateCheckpoint');
+        value.job = { kind: 'estimateCheckpoint', value: readCheckpointJob(reader) };
         reader.leave(outerEnd);
         break;
       }
@@ -1921,6 +1948,9 @@ export interface CheckpointJob {
   readonly volumes: readonly CheckpointVolume[];
   /** Lifts the limits of an automatic checkpoint. */
   readonly isDemanded: boolean;
+  /** As in `Checkpoint`. */
+  readonly copyLimitMs: number;
+  readonly pauseLimitMs: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1931,6 +1961,8 @@ export function newCheckpointJob(fields: Partial<CheckpointJob> = {}): Checkpoin
     id: fields.id ?? '',
     volumes: fields.volumes ?? noItems,
     isDemanded: fields.isDemanded ?? false,
+    copyLimitMs: fields.copyLimitMs ?? 0,
+    pauseLimitMs: fields.pauseLimitMs ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1955,16 +1987,20 @@ export function writeCheckpointJob(writer: Writer, value: CheckpointJob): void {
     writer.finish(mark);
   }
   if (value.isDemanded) writer.bool(24, value.isDemanded);
+  if (value.copyLimitMs !== 0) writer.uint64(160, value.copyLimitMs, 'CheckpointJob.copyLimitMs');
+  if (value.pauseLimitMs !== 0) writer.uint64(168, value.pauseLimitMs, 'CheckpointJob.pauseLimitMs');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const checkpointJobFields: readonly number[] = [1, 2, 3];
+const checkpointJobFields: readonly number[] = [1, 2, 3, 20, 21];
 
 export function readCheckpointJob(reader: Reader): CheckpointJob {
   const value: Draft<CheckpointJob> = {
     id: '',
     volumes: noItems,
     isDemanded: false,
+    copyLimitMs: 0,
+    pauseLimitMs: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1981,6 +2017,12 @@ export function readCheckpointJob(reader: Reader): CheckpointJob {
       }
       case 24:
         value.isDemanded = reader.bool('isDemanded');
+        break;
+      case 160:
+        value.copyLimitMs = reader.uint64('copyLimitMs');
+        break;
+      case 168:
+        value.pauseLimitMs = reader.uint64('pauseLimitMs');
         break;
       default:
         unknown = reader.skip(tag, checkpointJobFields, unknown);
@@ -2342,6 +2384,8 @@ export interface BackupResult {
   readonly warmSnapshotId: string;
   /** For `PASS_PAUSE` and `PASS_STANDBY`. */
   readonly pausedMs: number;
+  /** For `estimate_checkpoint`: why the node expects it to fail. */
+  readonly obstacle: string;
   /** For `back_up`: why a Redis or Valkey did not save first. Empty if nothing is missing, and absent if the node has found no server. */
   readonly unsaved: string | undefined;
   /** For `import_volume`: the name of the only entry at the archive's top, if that is a directory. */
@@ -2379,6 +2423,7 @@ export function newBackupResult(fields: Partial<BackupResult> = {}): BackupResul
     repositoryExists: fields.repositoryExists ?? false,
     warmSnapshotId: fields.warmSnapshotId ?? '',
     pausedMs: fields.pausedMs ?? 0,
+    obstacle: fields.obstacle ?? '',
     unsaved: fields.unsaved,
     onlyDirectory: fields.onlyDirectory ?? '',
     inspection: fields.inspection,
@@ -2416,6 +2461,7 @@ export function writeBackupResult(writer: Writer, value: BackupResult): void {
   if (value.repositoryExists) writer.bool(16, value.repositoryExists);
   if (value.warmSnapshotId !== '') writer.string(26, value.warmSnapshotId);
   if (value.pausedMs !== 0) writer.uint64(32, value.pausedMs, 'BackupResult.pausedMs');
+  if (value.obstacle !== '') writer.string(162, value.obstacle);
   if (value.unsaved !== undefined) writer.string(322, value.unsaved);
   if (value.onlyDirectory !== '') writer.string(1282, value.onlyDirectory);
   if (value.inspection !== undefined) {
@@ -2447,7 +2493,7 @@ export function writeBackupResult(writer: Writer, value: BackupResult): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupResultFields: readonly number[] = [1, 2, 3, 4, 40, 160, 170, 171, 172, 180, 200, 240, 241, 330, 800, 840];
+const backupResultFields: readonly number[] = [1, 2, 3, 4, 20, 40, 160, 170, 171, 172, 180, 200, 240, 241, 330, 800, 840];
 
 export function readBackupResult(reader: Reader): BackupResult {
   const value: Draft<BackupResult> = {
@@ -2455,6 +2501,7 @@ export function readBackupResult(reader: Reader): BackupResult {
     repositoryExists: false,
     warmSnapshotId: '',
     pausedMs: 0,
+    obstacle: '',
     unsaved: undefined,
     onlyDirectory: '',
     inspection: undefined,
@@ -2486,6 +2533,9 @@ export function readBackupResult(reader: Reader): BackupResult {
         break;
       case 32:
         value.pausedMs = reader.uint64('pausedMs');
+        break;
+      case 162:
+        value.obstacle = reader.string('obstacle');
         break;
       case 322:
         value.unsaved = reader.string('unsaved');

@@ -9439,7 +9439,7 @@ export function readRelease(reader: Reader): Release {
 /** A copy of a stack's data from one instant before a release's first step. Each volume's node keeps its part. */
 export interface Checkpoint {
   readonly state: CheckpointState;
-  /** The release fails without it, and no limit of size applies. */
+  /** The release fails without it, and the next two limits do not apply. */
   readonly isDemanded: boolean;
   /** Names the copies on the nodes. Each attempt has its own. */
   readonly id: string;
@@ -9455,6 +9455,9 @@ export interface Checkpoint {
   readonly reason: string;
   /** If set, it holds the data of this other stack, and is deleted when the release ends. */
   readonly sourceStack: string;
+  /** 0 stands for the default. */
+  readonly copyLimitMs: number;
+  readonly pauseLimitMs: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -9472,6 +9475,8 @@ export function newCheckpoint(fields: Partial<Checkpoint> = {}): Checkpoint {
     pausedMs: fields.pausedMs ?? 0,
     reason: fields.reason ?? '',
     sourceStack: fields.sourceStack ?? '',
+    copyLimitMs: fields.copyLimitMs ?? 0,
+    pauseLimitMs: fields.pauseLimitMs ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -9507,10 +9512,12 @@ export function writeCheckpoint(writer: Writer, value: Checkpoint): void {
   if (value.pausedMs !== 0) writer.uint64(64, value.pausedMs, 'Checkpoint.pausedMs');
   if (value.reason !== '') writer.string(74, value.reason);
   if (value.sourceStack !== '') writer.string(82, value.sourceStack);
+  if (value.copyLimitMs !== 0) writer.uint64(160, value.copyLimitMs, 'Checkpoint.copyLimitMs');
+  if (value.pauseLimitMs !== 0) writer.uint64(168, value.pauseLimitMs, 'Checkpoint.pauseLimitMs');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const checkpointFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
+const checkpointFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 20, 21];
 
 export function readCheckpoint(reader: Reader): Checkpoint {
   const value: Draft<Checkpoint> = {
@@ -9524,6 +9531,8 @@ export function readCheckpoint(reader: Reader): Checkpoint {
     pausedMs: 0,
     reason: '',
     sourceStack: '',
+    copyLimitMs: 0,
+    pauseLimitMs: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -9564,6 +9573,12 @@ export function readCheckpoint(reader: Reader): Checkpoint {
         break;
       case 82:
         value.sourceStack = reader.string('sourceStack');
+        break;
+      case 160:
+        value.copyLimitMs = reader.uint64('copyLimitMs');
+        break;
+      case 168:
+        value.pauseLimitMs = reader.uint64('pauseLimitMs');
         break;
       default:
         unknown = reader.skip(tag, checkpointFields, unknown);

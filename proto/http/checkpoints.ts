@@ -1,4 +1,4 @@
-/** `required`: the release changes nothing without a checkpoint. `auto`: it takes a cheap one if an image changes or a job will run. */
+/** `required`: the release changes nothing without a checkpoint. `auto`: if time and room allow, it takes one when code changes or a job will run. */
 export type CheckpointMode = 'required' | 'auto' | 'off';
 
 /** `external` includes volumes of other drivers. A `shared` volume has a user outside the stack. */
@@ -8,7 +8,9 @@ export type OmissionKind = 'external' | 'shared' | 'host-path' | 'per-node';
 export interface CheckpointSummary {
   readonly State: 'planned' | 'taking' | 'kept' | 'incomplete' | 'skipped' | 'deleted';
   readonly Required: boolean;
-  /** Why it is `incomplete`, `skipped` or `deleted`. */
+  /** In a plan: whether the nodes expect to have the time and room. Absent if one of them cannot tell. */
+  readonly Expected?: boolean | undefined;
+  /** Why it is `incomplete`, `skipped`, `deleted` or not expected. */
   readonly Reason?: string | undefined;
   readonly Volumes: readonly { readonly Name: string; readonly Node: string }[];
   /** The writable data that it leaves out. */
@@ -18,7 +20,7 @@ export interface CheckpointSummary {
   readonly ExpiresAt?: string | undefined;
   /** The last release that had succeeded by then, if there is one. */
   readonly Release?: number | undefined;
-  /** In bytes. Reflinks take less space. */
+  /** In bytes. Reflinks, and files that it shares with another checkpoint, take less space. */
   readonly Size?: number | undefined;
   readonly PauseSeconds?: number | undefined;
 }

@@ -15,6 +15,9 @@ export interface ReleaseRequest {
   readonly ExternalVolumes: readonly string[];
   /** The default is `auto`, or `off` for a stack from before 0.5.0. */
   readonly Checkpoint?: CheckpointMode | undefined;
+  /** How long an automatic checkpoint may take, and how long it may pause containers. Each is from 1 to 3600. */
+  readonly CheckpointTimeoutSeconds?: number | undefined;
+  readonly CheckpointPauseSeconds?: number | undefined;
 }
 
 export interface ReleaseService {

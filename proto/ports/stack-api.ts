@@ -8,6 +8,7 @@ import type { RequestContext } from '../../common/ports/api-call.ts';
 import type { SecretInput } from './secret-api.ts';
 import type { CommandRequest } from '../http/stack-commands.ts';
 import type { ServiceVariables } from '../http/variables.ts';
+import type { CheckpointLimits } from '../../common/pure/checkpoint-limits.ts';
 import type { CheckpointMode } from '../http/checkpoints.ts';
 
 export interface ProjectService {
@@ -43,6 +44,7 @@ export interface Project {
   readonly externalVolumes: readonly string[];
   readonly prune: boolean;
   readonly checkpoint?: CheckpointMode | undefined;
+  readonly checkpointLimits?: CheckpointLimits;
   readonly timeoutSeconds?: number;
   /** Makes the stack a preview with this lifetime. */
   readonly lifetimeMs?: number | undefined;

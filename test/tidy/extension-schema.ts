@@ -78,7 +78,19 @@ export function extensionSchema(): string {
     $comment: 'Generated from common/pure/labels.ts by `npm run generate`. Do not edit.',
     title: "Shoal's keys in a Compose file",
     properties: {
-      'x-shoal': { properties: { checkpoint } },
+      'x-shoal': {
+        properties: {
+          checkpoint,
+          'checkpoint-timeout': {
+            description: 'How long an automatic checkpoint may take.',
+            type: 'string',
+          },
+          'checkpoint-pause': {
+            description: 'How long an automatic checkpoint may pause containers.',
+            type: 'string',
+          },
+        },
+      },
       services: { additionalProperties: { properties: { 'x-shoal': extension } } },
     },
     definitions: {

@@ -9,7 +9,7 @@ const patterns = {
   engine: /\bengine\b/i,
   'node lost':
     /\bis down\b|was removed|connection was lost|session|not connected|may still run on node/,
-  'too large': /too much to copy/,
+  'too large': /would take \d+ s or more/,
   preempted: /took over/,
   conflict: /during the second pass|is in use|uses volume/,
   killed: /exited with code 137/,

@@ -1,3 +1,5 @@
+import { checkpointSecondsMax } from '../../../common/pure/checkpoint-limits.ts';
+import { parseDuration } from '../../../common/pure/duration.ts';
 import { routeSecretLabels, routeSecretName } from '../../../common/pure/route-secret-name.ts';
 import type { ReleaseFile, ReleaseRequest } from '../../../proto/http/release-request.ts';
 import type { ComposeBuild, ComposeModel, ComposeService } from '../model.ts';
@@ -81,15 +83,37 @@ export function translateProject(model: ComposeModel, facts: ProjectFacts): Tran
 }
 
 /** Reads the project's own `x-shoal`. */
-function projectSettings(model: ComposeModel, place: Place): Pick<ReleaseRequest, 'Checkpoint'> {
-  const { checkpoint, ...others } = model['x-shoal'] ?? {};
+function projectSettings(
+  model: ComposeModel,
+  place: Place,
+): Pick<ReleaseRequest, 'Checkpoint' | 'CheckpointTimeoutSeconds' | 'CheckpointPauseSeconds'> {
+  const {
+    checkpoint,
+    'checkpoint-timeout': timeout,
+    'checkpoint-pause': pause,
+    ...others
+  } = model['x-shoal'] ?? {};
   // Beside a service's own, it is probably the YAML anchor of that one.
   if (isSet(others) && !Object.values(model.services).some((service) => 'x-shoal' in service))
-    place.ignored('it belongs directly in a service, except for the key checkpoint');
+    place.ignored(
+      'it belongs directly in a service, except for checkpoint, checkpoint-timeout and checkpoint-pause',
+    );
+  const limits = {
+    CheckpointTimeoutSeconds: limitSeconds(timeout, place.at('checkpoint-timeout')),
+    CheckpointPauseSeconds: limitSeconds(pause, place.at('checkpoint-pause')),
+  };
   if (checkpoint === 'required' || checkpoint === 'auto' || checkpoint === 'off')
-    return { Checkpoint: checkpoint };
+    return { ...limits, Checkpoint: checkpoint };
   if (checkpoint !== undefined) place.at('checkpoint').refused('it must be required, auto or off');
-  return {};
+  return limits;
+}
+
+function limitSeconds(value: unknown, place: Place): number | undefined {
+  const seconds = typeof value === 'string' ? (parseDuration(value.trim()) ?? 0) / 1e9 : 0;
+  if (Number.isInteger(seconds) && seconds >= 1 && seconds <= checkpointSecondsMax) return seconds;
+  if (value !== undefined)
+    place.refused('it must be a duration of whole seconds from 1s to 1h, such as 20s or 5m');
+  return undefined;
 }
 
 function routeSecrets({ labels, deploy, 'x-shoal': extension }: ComposeService): string[] {

@@ -1,7 +1,9 @@
 // Decides whether a deploy begins with a checkpoint.
 import { dataRollbackAdvice } from '../../../common/pure/data-advice.ts';
 import { CheckpointState, newCheckpoint, Table } from '../../../proto/gen/objects.ts';
-import type { CheckpointMode } from '../../../proto/http/checkpoints.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import type { Project } from '../../../proto/ports/stack-api.ts';
+import { checkpointLimits } from '../../../common/pure/checkpoint-limits.ts';
 import { checkpointScope } from '../../releases/checkpoints/scope.ts';
 import { checkpointView } from '../../releases/checkpoints/views.ts';
 import { imageOf } from '../../releases/needed-fetches.ts';
@@ -23,8 +25,8 @@ import { keptCheckpoints } from '../../releases/stack.ts';
 const needsUpgrade = 'checkpoints need a newer version of Shoal on every manager';
 const olderStack = 'the stack is from before Shoal 0.5.0: set x-shoal.checkpoint to auto';
 
-export function planCheckpoint(view: StoreView, planned: Planned, mode?: CheckpointMode): Planned {
-  const { plan, services } = planned;
+export function planCheckpoint(view: StoreView, planned: Planned, project: Project): Planned {
+  const [{ plan, services }, mode] = [planned, project.checkpoint];
   if (plan.Copy?.Volumes.length)
     return {
       ...planned,
@@ -40,7 +42,8 @@ export function planCheckpoint(view: StoreView, planned: Planned, mode?: Checkpo
     const skipped = newCheckpoint({ state, isDemanded, reason, omitted });
     const errors = isError ? [{ Message: `cannot take a checkpoint: ${reason}` }] : [];
     const Checkpoint = checkpointView(view, skipped);
-    return { ...planned, plan: withErrors({ ...plan, Checkpoint }, errors) };
+    const told = { ...planned, plan: withErrors({ ...plan, Checkpoint }, errors) };
+    return isDemanded || scope.volumes.length === 0 ? told : withJobWarnings(view, told, 'runs');
   };
   if (plan.Unchanged) return without('nothing changes', false);
   const hasOthers = scope.omitted.length > 0 && services.some(({ before }) => before);
@@ -62,12 +65,27 @@ export function planCheckpoint(view: StoreView, planned: Planned, mode?: Checkpo
     return without(
       `Traefik or autoheal would take ${watched.name} for unhealthy after a pause; --checkpoint accepts that`,
     );
-  const checkpoint = newCheckpoint({ ...scope, isDemanded });
+  const isRisky =
+    jobsOf(view, planned).length > 0 ||
+    services.some(({ action, downtime }) => action !== 'remove' && downtime === 'brief');
+  const limits =
+    hasFeature(view, 'checkpointLimits') && checkpointLimits(project.checkpointLimits, isRisky);
+  const checkpoint = newCheckpoint({ ...scope, ...limits, isDemanded });
   return {
     ...planned,
     checkpoint,
     plan: { ...plan, Checkpoint: checkpointView(view, checkpoint) },
   };
+}
+
+export function withJobWarnings(
+  view: StoreView,
+  planned: Planned,
+  verb: 'runs' | 'may run',
+): Planned {
+  const Message = `it ${verb} without a checkpoint, so no rollback could undo its changes to the data: --checkpoint requires one`;
+  const notes = jobsOf(view, planned).map(({ name }) => ({ Service: name, Message }));
+  return { ...planned, plan: { ...planned.plan, Warnings: [...planned.plan.Warnings, ...notes] } };
 }
 
 /** Warns before a job runs on what a failed release has left, while a checkpoint can undo that. */
@@ -93,9 +111,30 @@ function isWatched({ before }: ServicePlan): boolean {
   return labels.has('autoheal') || proxiesAskedFor(labels, []).includes('traefik');
 }
 
-function mayMigrate(view: StoreView, { action, spec, before }: ServicePlan): boolean {
-  if (['unchanged', 'remove', 'orphan'].includes(action)) return false;
-  if (before === undefined || imageOf(before.current.spec) !== imageOf(spec)) return true;
-  const { state } = conditionOf(view, before, { sinceRevision: Infinity, nowMs: view.clusterMs });
-  return !isScheduled(spec) && (isJobSpec(spec) || state === 'done');
+function mayMigrate(view: StoreView, service: ServicePlan): boolean {
+  const { spec, before } = service;
+  return (
+    starts(service) &&
+    (!before || codeOf(before.current.spec) !== codeOf(spec) || isJob(view, service))
+  );
+}
+
+function jobsOf(view: StoreView, { services }: Planned): readonly ServicePlan[] {
+  return services.filter((one) => starts(one) && isJob(view, one));
+}
+
+function starts({ action }: ServicePlan): boolean {
+  return !['unchanged', 'remove', 'orphan'].includes(action);
+}
+
+/** Includes a service that has ended by itself before. */
+function isJob(view: StoreView, { spec, before }: ServicePlan): boolean {
+  const last =
+    before && conditionOf(view, before, { sinceRevision: Infinity, nowMs: view.clusterMs });
+  return !isScheduled(spec) && (isJobSpec(spec) || last?.state === 'done');
+}
+
+/** The image and the mounted files of the project. */
+function codeOf(spec: ServiceSpec): string {
+  return [imageOf(spec), ...(spec.task?.container?.trees ?? []).map(({ hash }) => hash)].join();
 }

@@ -81,6 +81,8 @@ import { planCheckpoint, withRerunWarning } from './plan-checkpoint.ts';
 import { chooseInstant, goalWithData, goalWithoutData } from './plan-data-rollback.ts';
 import { planCopy, withoutExternal } from './plan-copy.ts';
 import { whyUnstoppable } from '../../releases/data-rollback.ts';
+import type { StreamOpener } from '../../../common/ports/streams.ts';
+import { expectCheckpoint } from './expect-checkpoint.ts';
 import { PlanLookups } from './plan-lookups.ts';
 
 const keyBytes = 32;
@@ -96,6 +98,7 @@ export interface StackParts extends SubmitParts {
   readonly ca: CaParts;
   readonly calendar: Calendar;
   readonly certificates?: RouteCertificates | undefined;
+  readonly streams?: StreamOpener;
   readonly wallMs: () => number;
   readonly newServiceId: () => string;
   readonly failingRoutes?: () => OutageSources['failingRoutes'];
@@ -153,8 +156,9 @@ export class StackControl implements StackApi {
 
   async plan(caller: ReleaseCaller, stack: string, project: Project): Promise<http.StackPlan> {
     const staging = await this.#staging(caller.context, stack);
+    const planned = await this.#planProject(staging, caller, { stack }, project);
     return this.#shown(
-      await this.#planProject(staging, caller, { stack }, project),
+      await expectCheckpoint(this.#nodes(caller.context), this.#parts.streams, planned),
       project.timeoutSeconds,
     );
   }
@@ -431,11 +435,7 @@ export class StackControl implements StackApi {
       const deploy = { ...planned, lifetimeMs: project?.lifetimeMs };
       planned = { ...deploy, plan: planWithPreview(proposer.view, deploy, this.#nowMs()) };
       if (project)
-        planned = planCheckpoint(
-          proposer.view,
-          withRerunWarning(proposer.view, planned),
-          project.checkpoint,
-        );
+        planned = planCheckpoint(proposer.view, withRerunWarning(proposer.view, planned), project);
     }
     const nodes = this.#nodes(caller.context);
     const oversized = await oversizedVolumes(nodes, convertedSizes(planned.plan));

@@ -22,10 +22,13 @@ export function checkpointDraft(
   return { reason: 'release staging', reads: [readReleases(stack)], claims: [], ops };
 }
 
-/** The release that waits for its checkpoint now. */
-export function takingRelease(stack: StackRow | undefined): Release | undefined {
+/** The release that waits for its checkpoint now, or whose checkpoint has another `state`. */
+export function takingRelease(
+  stack: StackRow | undefined,
+  state: CheckpointState = CheckpointState.checkpointTaking,
+): Release | undefined {
   const release = activeRelease(stack);
-  const isTaking = release?.checkpoint?.state === CheckpointState.checkpointTaking;
+  const isTaking = release?.checkpoint?.state === state;
   return isTaking && release.state === ReleaseState.releaseRunning ? release : undefined;
 }
 

@@ -1,4 +1,5 @@
 import type { Log } from '../../../common/ports/log.ts';
+import { checkpointLimits } from '../../../common/pure/checkpoint-limits.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
@@ -11,12 +12,11 @@ import {
   type CheckpointCopy,
   type Release,
 } from '../../../proto/gen/objects.ts';
-import { deadlines } from '../../deadlines.ts';
 import { catchUp, watchTables, type Subscribe } from '../../leader/jobs.ts';
 import { LeaderWriter, type LeaderWriterParts } from '../../leader/leader-writer.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { jobNodeOf, NodeJobs, type NodeJobParts } from '../../volumes/backup/node-jobs.ts';
-import { takeCheckpoint } from '../../volumes/backup/take-checkpoint.ts';
+import { jobsByNode, takeCheckpoint } from '../../volumes/backup/take-checkpoint.ts';
 import { isReporting } from '../../volumes/rules/copies.ts';
 import { copiesOn } from '../checkpoints/retention.ts';
 import { checkpointScope, isInBackup, type CheckpointScope } from '../checkpoints/scope.ts';
@@ -27,6 +27,8 @@ import { isStalled } from '../../lifecycle/node-health.ts';
 import { asId } from '../../../common/pure/ids.ts';
 
 const backupPollMs = 2000;
+/** A release that has no image to fetch begins its checkpoint sooner. */
+const prepareAfterMs = 2500;
 const removalRetryMs = 10_000;
 
 type Parts = NodeJobParts &
@@ -76,6 +78,8 @@ export class CheckpointKeeper {
     for (const stack of view.rows(Table.stacks)) {
       const release = takingRelease(stack);
       if (release) due.set(release.id, (signal) => this.#settle(stack.id, release, signal));
+      const early = takingRelease(stack, CheckpointState.checkpointWanted);
+      if (early) due.set(`${early.id}/early`, (signal) => this.#prepare(stack.id, early, signal));
       for (const { checkpoint } of withCopies(stack.releases)) kept.add(checkpoint.id);
     }
     for (const node of view.nodes().filter(isReporting)) {
@@ -88,9 +92,30 @@ export class CheckpointKeeper {
     return due;
   }
 
+  /** Copies while the images are fetched. The checkpoint itself meets any error again. */
+  async #prepare(stack: string, release: Release, signal: AbortSignal): Promise<void> {
+    await this.#parts.clock.sleep(prepareAfterMs, signal);
+    const { volumes, obstacle } = this.#scope(stack, release);
+    const jobs =
+      release.checkpoint && !obstacle
+        ? jobsByNode(this.#parts.streams, { ...release.checkpoint, volumes })
+        : [];
+    await Promise.allSettled(jobs.map(({ client, job }) => client.prepareCheckpoint(job, signal)));
+    await new Wakeup().wait(signal);
+  }
+
+  #scope(stack: string, release: Release): CheckpointScope {
+    const [{ view }, source] = [this.#parts.proposer, release.checkpoint?.sourceStack];
+    const next = source ? [] : partsOf(view, release).flatMap(({ spec }) => spec.service ?? []);
+    return checkpointScope(view, source || stack, next);
+  }
+
   async #settle(name: string, release: Release, signal: AbortSignal): Promise<void> {
-    const durationMs = release.checkpoint?.isDemanded ? release.timeoutMs : deadlines.checkpointMs;
-    const text = `it took more than ${durationMs / 1000} s, or a backup held a volume that long`;
+    const durationMs = release.checkpoint?.isDemanded
+      ? release.timeoutMs
+      : checkpointLimits(release.checkpoint).copyLimitMs;
+    const key = release.checkpoint?.isDemanded ? '--timeout' : 'x-shoal.checkpoint-timeout';
+    const text = `it took more than ${durationMs / 1000} s, or a backup held a volume that long: ${key} sets this limit`;
     const limit = {
       ...this.#parts,
       durationMs,
@@ -117,10 +142,8 @@ export class CheckpointKeeper {
 
   async #take(stack: string, release: Release, signal: AbortSignal): Promise<Partial<Checkpoint>> {
     const { proposer, clock } = this.#parts;
-    const { sourceStack = '', isDemanded = false } = release.checkpoint ?? {};
-    const parts = sourceStack ? [] : partsOf(proposer.view, release);
-    const next = parts.flatMap(({ spec }) => spec.service ?? []);
-    const scope = (): CheckpointScope => checkpointScope(proposer.view, sourceStack || stack, next);
+    const { isDemanded = false } = release.checkpoint ?? {};
+    const scope = (): CheckpointScope => this.#scope(stack, release);
     const nodes = scope().volumes;
     const step = { ...repeatable, nodes, conflictRetries: isDemanded ? 10 : 1, signal };
     let attempts = 0;
@@ -134,7 +157,8 @@ export class CheckpointKeeper {
           obstacle ?? 'the stack has no volume of its own',
         );
       const id = `${release.id}_${this.#term}_${(attempts += 1)}`;
-      const taken = await takeCheckpoint(this.#parts, { id, volumes, isDemanded }, signal);
+      const job = { id, volumes, isDemanded, ...checkpointLimits(release.checkpoint) };
+      const taken = await takeCheckpoint(this.#parts, job, signal);
       return { ...taken, id, omitted, state: CheckpointState.checkpointKept };
     });
   }

@@ -81,6 +81,7 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
             rest.takesCheckpoints ||
             [...rest.removed, ...history].some(({ checkpoint, data }) => checkpoint ?? data),
           dataRecords: answers.length > 0,
+          checkpointLimits: history.some(({ checkpoint }) => checkpoint?.copyLimitMs),
           previews: preview !== undefined,
           stackCommands: commands.length > 0 || isForCommands,
           patientReleases: history.some((one) => one.isExtensible || one.isWithdrawn),

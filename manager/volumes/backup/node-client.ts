@@ -162,6 +162,17 @@ export class NodeBackupClient {
     return this.#open({ kind: 'checkpoint', value: job }, signal);
   }
 
+  /** Runs only the first pass, which the next checkpoint of these volumes continues. */
+  async prepareCheckpoint(job: CheckpointJob, signal: AbortSignal): Promise<void> {
+    using stream = await this.#open({ kind: 'prepareCheckpoint', value: job }, signal);
+    await stream.read();
+  }
+
+  /** Returns why the node expects the checkpoint to fail, or no text. */
+  async estimateCheckpoint(job: CheckpointJob, signal: AbortSignal): Promise<string> {
+    return (await this.#run({ kind: 'estimateCheckpoint', value: job }, signal)).obstacle;
+  }
+
   async removeCheckpoint(copy: CheckpointCopy, signal: AbortSignal): Promise<void> {
     await this.#run({ kind: 'removeCheckpoint', value: copy }, signal);
   }

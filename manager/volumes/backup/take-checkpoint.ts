@@ -1,4 +1,4 @@
-import type { ByteStream } from '../../../common/ports/streams.ts';
+import type { ByteStream, StreamOpener } from '../../../common/ports/streams.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { newResticRepository, type CheckpointJob } from '../../../proto/gen/backups.ts';
@@ -9,6 +9,19 @@ import { naming } from '../../leader/node-step.ts';
 import { nodeNameOf } from '../../reports/timeline/names.ts';
 import { storedUnsaved } from '../rules/unsaved-data.ts';
 
+/** Splits a checkpoint into the parts of its nodes, in the order of their ids. */
+export function jobsByNode(
+  streams: StreamOpener,
+  { id, volumes, isDemanded, copyLimitMs, pauseLimitMs }: CheckpointJob,
+): readonly { nodeId: string; client: NodeBackupClient; job: CheckpointJob }[] {
+  const shared = { id, isDemanded, copyLimitMs, pauseLimitMs };
+  return [...new Set(volumes.map(({ nodeId }) => nodeId))].toSorted().map((nodeId) => ({
+    nodeId,
+    client: new NodeBackupClient(streams, nodeId, newResticRepository()),
+    job: { ...shared, volumes: volumes.filter((one) => one.nodeId === nodeId) },
+  }));
+}
+
 /** Has the volumes' nodes copy them at one instant. @throws ShoalError, which names the node, unless all confirm their copies */
 export async function takeCheckpoint(
   parts: NodeJobParts,
@@ -18,11 +31,8 @@ export async function takeCheckpoint(
   // Its end closes all streams, so one node's failure ends the pauses of the others.
   await using group = new TaskGroup(outer);
   const { signal } = group;
-  const nodeIds = [...new Set(job.volumes.map(({ nodeId }) => nodeId))].toSorted();
-  const opening = nodeIds.map(async (nodeId) => {
+  const opening = jobsByNode(parts.streams, job).map(async ({ nodeId, client, job: own }) => {
     const named = naming(nodeNameOf(parts.proposer.view, nodeId), signal);
-    const own = { ...job, volumes: job.volumes.filter((one) => one.nodeId === nodeId) };
-    const client = new NodeBackupClient(parts.streams, nodeId, newResticRepository());
     const stream = await client.checkpoint(own, signal).catch(named);
     await arrival(stream).catch(named);
     return <Result>(read: (from: ByteStream) => Promise<Result>): Promise<Result> =>

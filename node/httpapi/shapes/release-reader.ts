@@ -1,3 +1,4 @@
+import { checkpointSecondsMax } from '../../../common/pure/checkpoint-limits.ts';
 import type { Project, ProjectService } from '../../../proto/ports/stack-api.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import type { FileKind } from '../../../common/pure/file-references.ts';
@@ -77,7 +78,11 @@ export function readProject(body: JsonFields, describe: (error: ShoalError) => s
       ? body.choice('Checkpoint', 'Checkpoint', checkpointModes, undefined)
       : undefined,
     timeoutSeconds: body.number('TimeoutSeconds'),
-    lifetimeMs: readLifetimeMs(body),
+    checkpointLimits: {
+      copyLimitMs: readMs(body, 'CheckpointTimeoutSeconds', checkpointSecondsMax) ?? 0,
+      pauseLimitMs: readMs(body, 'CheckpointPauseSeconds', checkpointSecondsMax) ?? 0,
+    },
+    lifetimeMs: readMs(body, 'ExpiresSeconds', previewSecondsMax),
     lookups: body.text('Lookups'),
     dataFrom: body.text('DataFrom'),
     allow: body.texts('Allow'),
@@ -95,11 +100,11 @@ export function readProject(body: JsonFields, describe: (error: ShoalError) => s
   };
 }
 
-function readLifetimeMs(body: JsonFields): number | undefined {
-  const seconds = body.optionalCount('ExpiresSeconds');
+function readMs(body: JsonFields, key: string, secondsMax: number): number | undefined {
+  const seconds = body.optionalCount(key);
   if (seconds === undefined) return undefined;
-  if (seconds >= 1 && seconds <= previewSecondsMax) return 1000 * seconds;
-  throw new ShoalError('invalidArgument', `ExpiresSeconds must be from 1 to ${previewSecondsMax}`);
+  if (seconds >= 1 && seconds <= secondsMax) return 1000 * seconds;
+  throw new ShoalError('invalidArgument', `${key} must be from 1 to ${secondsMax}`);
 }
 
 function readOneOff(fields: JsonFields | undefined, services: number): Project['oneOff'] {

@@ -1,6 +1,6 @@
 /**
  * Checkpoints of PostgreSQL under 20 transactions a second. Aims: a pause of at most 0.5 s on XFS and 2 s on ext4, and no failed request.
- * The tables have 200 MB with `SHOAL_BENCH=full`, and otherwise 30.
+ * The tables have 200 MB with `SHOAL_BENCH=full`, and otherwise 30. `SHOAL_BENCH_LIFE_SIZE=containerd` adds the life-size project.
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,6 +8,9 @@ import { expect, test } from 'vitest';
 
 import { outputOf } from '../../e2e/lib/clients.ts';
 import { postgresData } from '../../integration/lib/postgres-image.ts';
+import { Traffic } from '../../e2e/lib/traffic.ts';
+import { LifeSizeCluster } from '../../integration/life-size/cluster.ts';
+import { stacks } from '../../walk/project.ts';
 import { shoalSwarm, Swarm } from '../../integration/testbed/swarm.ts';
 import { Testbed } from '../../integration/testbed/testbed.ts';
 import { image, sh, startDatabase, startLoad } from './busy-postgres.ts';
@@ -75,5 +78,51 @@ test.each([
       .poll(() => sh(host, 'ls "$0/.." | grep -c checkpoint', directory), { timeout: 20_000 })
       .toBe('2');
     if (isFull) expect(Math.max(...pauses)).toBeLessThanOrEqual(secondsMax);
+  },
+);
+
+test.for(process.env['SHOAL_BENCH_LIFE_SIZE']?.split(',').slice(0, 1) ?? [])(
+  'the default checkpoints of the life-size project, %s',
+  { timeout: 3_600_000 },
+  async (variant) => {
+    await using cluster = await LifeSizeCluster.start({ store: variant.split(':')[0] });
+    await cluster.fill();
+    outputOf(await cluster.run('shoal', 'deploy', '--yes', '--no-checkpoint'));
+    const { outside, hosts } = cluster.bed;
+    await using traffic = new Traffic(
+      { inside: outside },
+      80,
+      5,
+      hosts[0].address,
+      `${stacks.production}.test`,
+    );
+    for (const version of [2, 3]) {
+      await cluster.write({ change: { migrate: { version } } });
+      const startedMs = Date.now();
+      const result = await cluster.run('shoal', 'deploy', '--yes', '--json');
+      const { State, TakenAt } = JSON.parse(outputOf(result)).Checkpoint;
+      process.stdout.write(
+        `${result.stderr}\ntaken after ${Date.parse(TakenAt) - startedMs} of ${Date.now() - startedMs} ms\n`,
+      );
+      expect.soft(State).toBe('kept');
+    }
+    const { requests, failures, delayed } = await traffic.stop();
+    process.stdout.write(
+      `${requests} requests, the slowest ${Math.max(0, ...delayed.map((one) => one.tookMs))} ms\n`,
+    );
+    expect.soft(failures).toEqual([]);
+    const links = [];
+    for (const host of hosts) {
+      const { stdout } = await host.dockerOfEngine(
+        'volume',
+        'inspect',
+        '-f',
+        '{{.Mountpoint}}',
+        `${stacks.production}_uploads`,
+      );
+      const count = String.raw`find "$0"/../shoal-checkpoint-*/tree/_data/archive -type f -printf '%n\n' | uniq -c`;
+      if (stdout) links.push((await sh(host, count, stdout)).trim());
+    }
+    expect(links).toEqual(['100000 2']);
   },
 );

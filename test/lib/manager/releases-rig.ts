@@ -13,6 +13,7 @@ import { newestLevel } from '../../../manager/store/levels.ts';
 import { createOp } from '../../../manager/store/ops.ts';
 import { PendingView } from '../../../manager/store/pending-view.ts';
 import { isPlaced, isTerminal } from '../../../manager/store/task-state.ts';
+import { encodeBackupResult, newBackupResult } from '../../../proto/gen/backups.ts';
 import { readProject } from '../../../node/httpapi/shapes/release-reader.ts';
 import {
   CheckpointState,
@@ -99,6 +100,8 @@ export class ReleasesRig extends DeciderRig {
   images;
   /** Undefined if the test takes checkpoints itself. */
   checkpointOutcome = { state: CheckpointState.checkpointKept };
+  /** Each node's estimate of a checkpoint. Undefined for a node that gives none. */
+  checkpointObstacle = '';
   #term = 0;
   #deciders = [];
   #timers = [];
@@ -143,6 +146,7 @@ export class ReleasesRig extends DeciderRig {
       },
       proposer: this.proposer,
       calls: { channelTo: (id) => ({ unary: async (_, request) => this.#survey(id, request) }) },
+      streams: { openStream: async () => this.#estimate() },
       newSetId: this.proposer.newSetId,
       newServiceId: () => this.#newId(),
       wallMs: () => this.fixture.wallMs,
@@ -306,6 +310,13 @@ export class ReleasesRig extends DeciderRig {
     const change = identityChange(this.view, task, found);
     if (change !== undefined) this.fixture.change({ actor: `node:${task.nodeId}`, ...change });
     return isSettled(assignment, found);
+  }
+
+  #estimate() {
+    const obstacle = this.checkpointObstacle;
+    if (obstacle === undefined) throw new ShoalError('notImplemented', 'unknown job');
+    const answers = [encodeBackupResult(newBackupResult({ obstacle }))];
+    return { read: async () => answers.shift(), [Symbol.dispose]: () => undefined };
   }
 
   /** Stores the outcome of each checkpoint that is due, as the leader's job would. */

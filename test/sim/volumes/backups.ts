@@ -124,6 +124,17 @@ export function simShadows(
       sizeBytes: copies.writesOf(name).length,
       changedBytes: 0,
     }),
+    estimate: async ({ name }, { freeShare }) => {
+      const missing = { entries: 1, sizeBytes: copies.writesOf(name).length };
+      const spare = await spareAt({ work: '/shadows', isClone: false, freeShare }, space.reader);
+      return {
+        ...missing,
+        changedBytes: 0,
+        missing,
+        isClone: false,
+        spare: { ...spare, device: 0 },
+      };
+    },
     open: async ({ name }) => {
       const path = `/shadows/${name}`;
       const place = { work: path, isClone: false };

@@ -32,7 +32,7 @@ import { VolumeArchives } from './volume-archives.ts';
 import { VolumeBackup, type VolumeBackupParts } from './volume-backup.ts';
 import { VolumeRestore } from './volume-restore.ts';
 import { StandbyBackup } from './standby-backup.ts';
-import { runCheckpoint } from './checkpoint-job.ts';
+import { Checkpoints } from './checkpoint-job.ts';
 import { VolumeWriters } from './volume-writers.ts';
 import { piecesOf } from '../../../proto/streams/join.ts';
 
@@ -60,6 +60,7 @@ export class BackupServer implements StreamHandler {
   readonly #housekeeper: Housekeeper;
   readonly #writers: VolumeWriters;
   readonly #backup: VolumeBackup;
+  readonly #checkpoints: Checkpoints;
   readonly #standby: StandbyBackup;
   readonly #restore: VolumeRestore;
   readonly #archives: VolumeArchives;
@@ -69,6 +70,7 @@ export class BackupServer implements StreamHandler {
     this.#housekeeper = new Housekeeper(parts);
     this.#writers = new VolumeWriters(parts);
     this.#backup = new VolumeBackup(parts, this.#writers);
+    this.#checkpoints = new Checkpoints({ ...parts, writers: this.#writers });
     this.#standby = new StandbyBackup(parts);
     this.#restore = new VolumeRestore(parts);
     this.#archives = new VolumeArchives({ ...parts, writers: this.#writers });
@@ -191,7 +193,10 @@ export class BackupServer implements StreamHandler {
       case 'storeImage':
         return resultOf(await storeImage(this.#parts, repository, job.value, signal));
       case 'checkpoint':
-        return await runCheckpoint({ ...this.#parts, writers: this.#writers }, job.value, stream);
+      case 'prepareCheckpoint':
+        return await this.#checkpoints.take(job.value, stream);
+      case 'estimateCheckpoint':
+        return await this.#checkpoints.estimate(job.value, signal);
       case 'removeCheckpoint':
         await this.#parts.shadows.removeKept(job.value);
         this.#parts.copies.refresh();

@@ -1,7 +1,7 @@
 // A node's part of a checkpoint. `CheckpointJob` describes the exchange with the leader.
 import type { ByteStream } from '../../../common/ports/streams.ts';
-import { humanBytes } from '../../../common/pure/byte-size.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { checkpointLimits } from '../../../common/pure/checkpoint-limits.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
 import { awaitWithin } from '../../../common/run/deadline.ts';
 import {
@@ -9,74 +9,171 @@ import {
   type BackupResult,
   type CheckpointJob,
 } from '../../../proto/gen/backups.ts';
+import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import { deadlines } from '../../deadlines.ts';
 import { requireCommits, saveMemory } from '../task-databases.ts';
-import { fillShadows, type FillParts } from './shadow-fill.ts';
+import {
+  CheckpointForecast,
+  entriesMaxFor,
+  hopelessFactor,
+  limitAdvice,
+  tooSlowText,
+  whyNoRoom,
+  type Attempt,
+  type PhaseMs,
+} from './checkpoint-forecast.ts';
+import { fillShadows, type Fill, type FillParts } from './shadow-fill.ts';
+import type { CopyEstimate } from './shadow-port.ts';
 import type { TreeBackupParts } from './tree-backup.ts';
 import { settledHome } from './volume-backup.ts';
 
-/** What an automatic checkpoint may copy on one node without reflinks. */
-const copiedBytesMax = 200_000_000;
-const advice = '--checkpoint lifts this limit';
-const automatic = { limitMs: deadlines.checkpointPauseMs, freeShare: 0.2, advice };
-const demanded = { advice: 'deploy when the services write less' };
+/** A file that has changed within this time will probably change again before the pause. */
+const recentMs = 10_000;
+/** The leader's limit also covers the time before the node began to copy. */
+const ownShareOfLimit = 0.8;
 
-/** Holds the volumes in order of name, so that two jobs cannot wait for each other. */
-export function runCheckpoint(
-  parts: TreeBackupParts,
-  job: CheckpointJob,
-  stream: ByteStream,
-): Promise<BackupResult> {
-  const options = { activity: 'taking a checkpoint', preempt: false };
-  const holding = ([name, ...rest]: string[], signal: AbortSignal): Promise<BackupResult> =>
-    name === undefined
-      ? copyHeld(parts, job, stream, signal)
-      : parts.copies.hold(name, options, signal, (hold) => holding(rest, hold.signal));
-  return holding(job.volumes.map(({ name }) => name).toSorted(), stream.signal);
+export class Checkpoints {
+  readonly #parts: TreeBackupParts;
+  readonly #forecast = new CheckpointForecast();
+
+  constructor(parts: TreeBackupParts) {
+    this.#parts = parts;
+  }
+
+  /** Holds no volume and copies nothing. */
+  async estimate(job: CheckpointJob, signal: AbortSignal): Promise<BackupResult> {
+    const estimates = [];
+    for (const { name } of job.volumes) {
+      const volume = await this.#parts.copies.host.find(name, signal);
+      if (!volume) throw new ShoalError('notFound', `${name} does not exist on the node`);
+      estimates.push(await this.#estimate(job, volume, signal));
+    }
+    const obstacle =
+      this.#forecast.whyTooSlow(this.#attempt(job, estimates)) ?? whyNoRoom(estimates) ?? '';
+    return newBackupResult({ obstacle });
+  }
+
+  /** Holds the volumes in order of name, so that two jobs cannot wait for each other. */
+  take(job: CheckpointJob, stream: ByteStream): Promise<BackupResult> {
+    const options = { activity: 'taking a checkpoint', preempt: false };
+    const holding = ([name, ...rest]: string[], signal: AbortSignal): Promise<BackupResult> =>
+      name === undefined
+        ? this.#copyHeld(job, stream, signal)
+        : this.#parts.copies.hold(name, options, signal, (hold) => holding(rest, hold.signal));
+    return holding(job.volumes.map(({ name }) => name).toSorted(), stream.signal);
+  }
+
+  async #copyHeld(
+    job: CheckpointJob,
+    stream: ByteStream,
+    signal: AbortSignal,
+  ): Promise<BackupResult> {
+    const { copies, shadows } = this.#parts;
+    const found = [];
+    for (const home of job.volumes) {
+      const volume = await settledHome(this.#parts, home, signal);
+      await requireCommits(copies.host, volume, signal);
+      found.push({ home, volume, survey: await this.#estimate(job, volume, signal) });
+    }
+    const attempt = this.#attempt(
+      job,
+      found.map(({ survey }) => survey),
+    );
+    const hopeless = this.#forecast.whyTooSlow(attempt, hopelessFactor);
+    if (hopeless) throw new ShoalError('limitExceeded', hopeless);
+    await using opened = new AsyncDisposableStack();
+    const fills = [];
+    for (const one of found)
+      fills.push({
+        ...one,
+        shadow: opened.use(await shadows.open(one.volume, signal, 'checkpoint')),
+      });
+    const lost = fills.map(({ shadow }) => shadow.lost);
+    const { pausedMs, unsaved } = await this.#fill(
+      { ...attempt, job, fills },
+      stream,
+      AbortSignal.any([signal, ...lost]),
+    );
+    for (const { shadow } of fills) await shadow.keep(job.id);
+    this.#forecast.succeeded(attempt);
+    const copied = fills.map(({ home, survey: { sizeBytes } }, at) => ({
+      ...home,
+      sizeBytes,
+      unsaved: unsaved[at],
+    }));
+    return newBackupResult({ copied, pausedMs });
+  }
+
+  /** @throws ShoalError `conflict` after a near miss, which the leader repeats once */
+  async #fill(
+    { job, fills, ...attempt }: Attempt & { job: CheckpointJob; fills: readonly Fill[] },
+    stream: ByteStream,
+    signal: AbortSignal,
+  ): Promise<{ pausedMs: number; unsaved: readonly (string | undefined)[] }> {
+    const [parts, { limits }] = [this.#parts, attempt];
+    let [pausedMs, rehearsedMs, hasCopied] = [0, 0, false];
+    let unsaved: readonly (string | undefined)[] = [];
+    const saveMs = Math.min(deadlines.memorySaveMs, limits.copy / 3);
+    const options = {
+      ...(job.isDemanded
+        ? { advice: 'deploy when the services write less' }
+        : { advice: limitAdvice.pause, limitMs: limits.pause }),
+      freeShare: freeShareOf(job),
+      save: async () => {
+        unsaved = await Promise.all(
+          job.volumes.map(({ name }) => saveMemory(parts, name, signal, saveMs)),
+        );
+      },
+      ended: (ms: number) => void (pausedMs = ms),
+      rehearsed: (ms: number) => {
+        rehearsedMs = ms;
+        if (ms > hopelessFactor * limits.pause)
+          throw new ShoalError('limitExceeded', tooSlowText('pause', ms, limits));
+      },
+      meet: (point: string, inner: AbortSignal) => {
+        hasCopied = true;
+        return meet(parts, stream, point === 'paused', inner);
+      },
+    };
+    try {
+      await fillShadows(parts, fills, options, signal);
+      return { pausedMs, unsaved };
+    } catch (error) {
+      const copiedMs = parts.clock.nowMs() - attempt.nowMs;
+      if (!hasCopied && copiedMs > ownShareOfLimit * limits.copy)
+        this.#forecast.missed(attempt, 'copy');
+      const isLate = !job.isDemanded && pausedMs > 0 && isShoalError(error, 'timeout');
+      if (isLate || rehearsedMs > hopelessFactor * limits.pause)
+        this.#forecast.missed(attempt, 'pause');
+      throw isLate && rehearsedMs < limits.pause
+        ? new ShoalError('conflict', error.message)
+        : error;
+    }
+  }
+
+  #estimate(job: CheckpointJob, volume: HostVolume, signal: AbortSignal): Promise<CopyEstimate> {
+    const { shadows, clock } = this.#parts;
+    const [sinceMs, entriesMax] = [clock.wallMs() - recentMs, entriesMaxFor(limitsOf(job))];
+    return shadows.estimate(volume, { sinceMs, entriesMax, freeShare: freeShareOf(job) }, signal);
+  }
+
+  #attempt(job: CheckpointJob, estimates: readonly CopyEstimate[]): Attempt {
+    const key = job.volumes
+      .map(({ name }) => name)
+      .toSorted()
+      .join();
+    return { key, estimates, limits: limitsOf(job), nowMs: this.#parts.clock.nowMs() };
+  }
 }
 
-async function copyHeld(
-  parts: TreeBackupParts,
-  { id, volumes, isDemanded }: CheckpointJob,
-  stream: ByteStream,
-  signal: AbortSignal,
-): Promise<BackupResult> {
-  await using opened = new AsyncDisposableStack();
-  const fills = [];
-  let [bytes, pausedMs] = [0, 0];
-  for (const home of volumes) {
-    const volume = await settledHome(parts, home, signal);
-    await requireCommits(parts.copies.host, volume, signal);
-    const shadow = opened.use(await parts.shadows.open(volume, signal));
-    const survey = await parts.shadows.survey(volume, 0, signal);
-    fills.push({ home, volume, shadow, survey });
-    if (!shadow.isClone) bytes += survey.sizeBytes;
-  }
-  if (!isDemanded && bytes > copiedBytesMax) {
-    const text = `${humanBytes(bytes)} is too much to copy without reflinks: ${advice}`;
-    throw new ShoalError('limitExceeded', text);
-  }
-  const saveMs = isDemanded ? deadlines.memorySaveMs : deadlines.quickMemorySaveMs;
-  let unsaved: readonly (string | undefined)[] = [];
-  const options = {
-    ...(isDemanded ? demanded : automatic),
-    save: async (): Promise<void> => {
-      unsaved = await Promise.all(
-        volumes.map(({ name }) => saveMemory(parts, name, signal, saveMs)),
-      );
-    },
-    ended: (ms: number) => void (pausedMs = ms),
-    meet: (point: string, inner: AbortSignal) => meet(parts, stream, point === 'paused', inner),
-  };
-  const lost = fills.map(({ shadow }) => shadow.lost);
-  await fillShadows(parts, fills, options, AbortSignal.any([signal, ...lost]));
-  for (const { shadow } of fills) await shadow.keep(id);
-  const copied = fills.map(({ home, survey: { sizeBytes } }, at) => ({
-    ...home,
-    sizeBytes,
-    unsaved: unsaved[at],
-  }));
-  return newBackupResult({ copied, pausedMs });
+/** With less free space, an automatic checkpoint would be deleted again, even if it is a clone. */
+function freeShareOf({ isDemanded }: CheckpointJob): number | undefined {
+  return isDemanded ? undefined : 0.15;
+}
+
+function limitsOf(job: CheckpointJob): PhaseMs {
+  const { copyLimitMs: copy, pauseLimitMs: pause } = checkpointLimits(job);
+  return job.isDemanded ? { copy: Infinity, pause: Infinity } : { copy, pause };
 }
 
 async function meet(
@@ -87,7 +184,7 @@ async function meet(
 ): Promise<void> {
   signal.throwIfAborted();
   const answer = stream.write(Uint8Array.of(0)).then(() => stream.read());
-  const error = (): Error => new ShoalError('cancelled', 'the other nodes did not pause in time');
+  const error = (): Error => new ShoalError('conflict', 'the other nodes did not pause in time');
   const limit = { clock, durationMs: deadlines.allPausedMs, signal, error };
   if (!(await (isPaused ? awaitWithin(limit, answer) : awaitSignal(answer, signal)))) throw error();
 }

@@ -3,13 +3,15 @@ import { TaskGroup } from '../../../common/run/task-group.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import type { LocalCopies } from '../local-copies.ts';
 import { pauseLimitMs } from './pause-plan.ts';
-import type { ShadowCopy, TreeSurvey } from './shadow-port.ts';
+import type { ShadowCopy, TreeSize, TreeSurvey } from './shadow-port.ts';
 import type { Pause, VolumeWriters } from './volume-writers.ts';
 
 /** A file's timestamps come from a coarser clock than the daemon's. */
 export const timestampSlackMs = 2000;
 /** A step before the pause is repeated until it is this quick, because the pause has to make up for its duration. */
 const catchUp = { quickMs: 250, rounds: 3 };
+/** A dump that took this long to write would also take long to copy in the pause. */
+const largeSaveMs = 2000;
 
 export interface FillParts {
   readonly copies: LocalCopies;
@@ -20,14 +22,16 @@ export interface FillParts {
 export interface Fill {
   readonly volume: HostVolume;
   readonly shadow: ShadowCopy;
-  readonly survey: TreeSurvey;
+  readonly survey: TreeSurvey & { readonly missing?: TreeSize };
 }
 
 interface FillOptions extends Pick<Pause<void>, 'ended' | 'advice'> {
   readonly limitMs?: number;
-  readonly freeShare?: number;
   /** Has databases write what they hold in memory, shortly before the pause. */
   readonly save?: () => Promise<void>;
+  readonly freeShare?: number | undefined;
+  /** Gets the duration of the quickest pass before the pause, which the pause will hardly beat. It may throw. */
+  readonly rehearsed?: (ms: number) => void;
   /** Waits for other nodes at each of these points. */
   readonly meet?: (point: 'copied' | 'ready' | 'paused', signal: AbortSignal) => Promise<void>;
 }
@@ -36,21 +40,32 @@ interface FillOptions extends Pick<Pause<void>, 'ended' | 'advice'> {
 export async function fillShadows(
   { copies, writers, clock }: FillParts,
   fills: readonly Fill[],
-  { meet, save, freeShare, ...pause }: FillOptions,
+  { meet, save, freeShare, rehearsed, ...pause }: FillOptions,
   signal: AbortSignal,
 ): Promise<void> {
   const volumes = fills.map(({ volume }) => volume);
   const flush = async (): Promise<void> => {
     for (const volume of volumes) await copies.host.flush(volume, signal);
   };
+  let quickestMs = Infinity;
   const update = async (): Promise<void> => {
     const flushedMs = clock.wallMs() - timestampSlackMs;
     await flush();
-    for (const { shadow } of fills) await shadow.update(flushedMs, signal);
+    let longestMs = 0;
+    for (const { shadow } of fills) {
+      const startedMs = clock.nowMs();
+      await shadow.update(flushedMs, signal);
+      longestMs = Math.max(longestMs, clock.nowMs() - startedMs);
+    }
+    quickestMs = Math.min(quickestMs, longestMs);
   };
   const prepare = async (): Promise<void> => {
+    await repeatUntilQuick(clock, update);
+    rehearsed?.(quickestMs);
+    const savedMs = clock.nowMs();
     await save?.();
-    for (const step of [update, flush]) await repeatUntilQuick(clock, step);
+    if (clock.nowMs() - savedMs > largeSaveMs) await update();
+    await repeatUntilQuick(clock, flush);
     await meet?.('ready', signal);
   };
   const read = async (timed: AbortSignal): Promise<void> => {
@@ -61,7 +76,7 @@ export async function fillShadows(
     await group.settle();
     timed.throwIfAborted();
   };
-  for (const { shadow, survey } of fills) await shadow.reserve(survey, freeShare);
+  for (const { shadow, survey } of fills) await shadow.reserve(survey.missing ?? survey, freeShare);
   await update();
   await meet?.('copied', signal);
   // Any file may have changed by the time of the pause.

@@ -2,19 +2,46 @@
 import type { CheckpointCopy } from '../../../proto/gen/objects.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 
-export interface TreeSurvey {
+export interface TreeSize {
   readonly entries: number;
   /** The disk space that the files take. */
   readonly sizeBytes: number;
+}
+
+export interface TreeSurvey extends TreeSize {
   /** The part of `sizeBytes` in files that have changed since the given time. */
   readonly changedBytes: number;
 }
 
+export interface EstimateOptions {
+  readonly sinceMs: number;
+  /** The counts of a tree with more entries are incomplete. */
+  readonly entriesMax: number;
+  readonly freeShare: number | undefined;
+}
+
+/** What the next checkpoint of a volume has to do. */
+export interface CopyEstimate extends TreeSurvey {
+  /** What neither the last checkpoint nor an unfinished copy holds. */
+  readonly missing: TreeSize;
+  readonly isClone: boolean;
+  /** What is free beyond the reserve of the copy's disk. */
+  readonly spare: Readonly<Record<'device' | 'bytes' | 'inodes', number>>;
+}
+
+/** A backup's copy begins empty. A checkpoint's continues an unfinished one, or shares the unchanged files of the last checkpoint. */
+export type ShadowUse = 'backup' | 'checkpoint';
+
 export interface ShadowCopies {
   /** An estimate, which leaves out the files that cannot be read. */
   survey(volume: HostVolume, sinceMs: number, signal: AbortSignal): Promise<TreeSurvey>;
-  /** Creates an empty copy. The caller must hold the volume. @throws why the volume can have none */
-  open(volume: HostVolume, signal: AbortSignal): Promise<ShadowCopy>;
+  estimate(
+    volume: HostVolume,
+    options: EstimateOptions,
+    signal: AbortSignal,
+  ): Promise<CopyEstimate>;
+  /** Begins a copy, by default for a backup. The caller must hold the volume. @throws why the volume can have none */
+  open(volume: HostVolume, signal: AbortSignal, use?: ShadowUse): Promise<ShadowCopy>;
   /** Removes the copies that an earlier daemon has left. */
   removeLeftovers(): Promise<void>;
   /** The copies that `ShadowCopy.keep` has left. */
@@ -27,7 +54,7 @@ export interface ShadowCopies {
 
 export type KeptName = Pick<CheckpointCopy, 'id' | 'name'>;
 
-/** Disposing of the copy removes it. */
+/** Disposing of the copy removes it, unless a later checkpoint can continue it. */
 export interface ShadowCopy extends AsyncDisposable {
   /** Has the same last element as the volume's real path. */
   readonly path: string;
@@ -36,8 +63,8 @@ export interface ShadowCopy extends AsyncDisposable {
   /** Aborts with the cause when a step has failed, or when the disk runs low. */
   readonly lost: AbortSignal;
   /** Claims the disk space. @throws if that would leave too little, or less than `freeShare` of the disk */
-  reserve(survey: TreeSurvey, freeShare?: number): Promise<void>;
-  /** Copies the files that last changed before `flushedMs`, while containers write. The volume must have been flushed since that time. */
+  reserve(size: TreeSize, freeShare?: number): Promise<void>;
+  /** Copies while containers write. The volume must have been flushed since `flushedMs`. */
   update(flushedMs: number, signal: AbortSignal): Promise<void>;
   /** Makes the copy equal to the volume, to which nothing may write meanwhile. */
   finish(signal: AbortSignal): Promise<void>;

@@ -12,9 +12,11 @@ export function checkpointText(checkpoint: CheckpointSummary): string {
   const { State, Required, Reason, Volumes, Omitted, Size = 0, PauseSeconds = 0 } = checkpoint;
   const left = Omitted.map(({ Name, Kind }) => `${Name} (${omissions[Kind] ?? Kind})`);
   const rest = left.length === 0 ? '' : `; left out: ${left.join(', ')}`;
-  if (Reason !== undefined) return `no checkpoint: ${Reason}${rest}`;
+  if (Reason !== undefined)
+    return `no checkpoint${State === 'planned' ? ' is expected' : ''}: ${Reason}${rest}`;
   const title = `checkpoint of ${shortList(Volumes.map(({ Name }) => Name))}`;
-  if (State !== 'kept') return `${title} first${Required ? '' : ', if it is cheap'}${rest}`;
+  if (State !== 'kept')
+    return `${title} first${Required || checkpoint.Expected ? '' : ', but a node gave no estimate of time and room'}${rest}`;
   return `${title} taken: ${humanBytes(Size)}, paused for ${PauseSeconds.toFixed(1)} s${rest}`;
 }
 

@@ -21,7 +21,9 @@ import {
   VolumeOperationKind,
   VolumeOperationState,
 } from '../../../../proto/gen/objects.ts';
-import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+import { JsonFields } from '../../../../common/pure/json-fields.ts';
+import { readProject } from '../../../../node/httpapi/shapes/release-reader.ts';
+import { ReleasesRig, requestOf } from '../../../lib/manager/releases-rig.ts';
 
 const mount = (source, type = 'volume') => ({
   type,
@@ -44,6 +46,8 @@ class Rig extends ReleasesRig {
   jobs = [];
   /** Runs before each answer of a node. */
   answer = async (_signal) => undefined;
+  /** The leader's waits up to this long end at once. */
+  skippedMs = 2000;
   #term = new AbortController();
   #terms = 0;
 
@@ -80,7 +84,7 @@ class Rig extends ReleasesRig {
     this.checkpointOutcome = undefined;
     const openStream = async ({ request }, signal) => {
       const { kind, value } = decodeBackupJob(request).job;
-      this.jobs.push({ kind, id: value.id, signal });
+      this.jobs.push({ kind, id: value.id, signal, value });
       const result = encodeBackupResult(newBackupResult({ copied: value.volumes, pausedMs: 300 }));
       const answers = kind === 'checkpoint' ? [[0], [0], [0], result] : [];
       const read = () => this.answer(signal).then(() => answers.shift());
@@ -92,7 +96,7 @@ class Rig extends ReleasesRig {
     const clock = {
       nowMs: () => this.nowMs,
       wallMs: () => this.fixture.wallMs,
-      sleep: (ms, signal) => sleep(ms > 2000 ? ms : 1, undefined, { signal }),
+      sleep: (ms, signal) => sleep(ms > this.skippedMs ? ms : 1, undefined, { signal }),
     };
     const parts = { proposer, subscribe, newSetId, clock, streams: { openStream } };
     void new CheckpointKeeper(parts, (this.#terms += 1)).run(this.#term.signal);
@@ -135,6 +139,80 @@ test.each([{ deploy: { mode: 'replicated-job' } }, { restart: 'no' }])(
     expect(plan.Checkpoint.State).toBe('planned');
   },
 );
+
+test('changed mounted files are a new version', async () => {
+  const rig = await deployed();
+  const project = readProject(new JsonFields(requestOf(app(1), mode())), String);
+  const hash = 'a'.repeat(64);
+  project.services
+    .find(({ name }) => name === 'web')
+    .spec.labels.set('shoal.files', `ro:${hash}:/code`);
+  const plan = await rig.api.stacks.plan(rig.caller, 'shop', { ...project, pendingTrees: [hash] });
+  expect([plan.Errors, plan.Checkpoint?.State]).toEqual([[], 'planned']);
+});
+
+const job = (tag) => ({
+  ...app(1),
+  migrate: { image: 'job:exit', command: [tag], deploy: { mode: 'replicated-job' } },
+});
+
+test.each([
+  [
+    'a start-first update',
+    app(2, { deploy: { update_config: { order: 'start-first' } } }),
+    {},
+    [30_000, 2000],
+  ],
+  ['a job', job('a'), {}, [180_000, 10_000]],
+  ['a stop', { ...app(1), db: { ...app(1).db, image: 'db:2' } }, {}, [180_000, 10_000]],
+  [
+    'the keys',
+    job('a'),
+    { 'checkpoint-timeout': '10m', 'checkpoint-pause': '1s' },
+    [600_000, 1000],
+  ],
+])('the limits for %s', async (_, services, keys, limits) => {
+  const rig = await deployed();
+  rig.lead();
+  await rig.verdict(await rig.start(services, { volumes, 'x-shoal': keys }));
+  const { copyLimitMs, pauseLimitMs } = rig.jobs.at(-1).value;
+  expect([copyLimitMs, pauseLimitMs]).toEqual(limits);
+});
+
+test.each([5, '0s', '500ms', '2h', 'long', null])('the limit %j is refused', (value) => {
+  const model = { name: 'a', services: {}, 'x-shoal': { 'checkpoint-pause': value } };
+  expect(translateProject(model, {}).findings).toMatchObject([
+    { kind: 'refused', path: ['x-shoal', 'checkpoint-pause'] },
+  ]);
+});
+
+test.each([
+  ['', 'auto', 'checkpoint of shop_data first\n', undefined],
+  ['no room', 'auto', 'no checkpoint is expected: node n1: no room\n', 'may run'],
+  [undefined, 'auto', 'first, but a node gave no estimate', 'may run'],
+  ['no room', 'required', 'no checkpoint is expected', undefined],
+  ['', 'off', 'no checkpoint: it is turned off', 'runs'],
+])('the plan of a job with the estimate %j and %s', async (obstacle, word, line, verb) => {
+  const rig = await deployed();
+  rig.checkpointObstacle = obstacle;
+  const plan = await rig.plan(job('a'), mode(word));
+  expect(renderPlan(plan)).toContain(line);
+  const warning = { Service: 'migrate', Message: expect.stringContaining(`it ${verb} without`) };
+  expect(plan.Warnings.filter(({ Message }) => Message.includes('--checkpoint'))).toEqual(
+    verb ? [warning] : [],
+  );
+});
+
+test('the nodes copy once while the release waits for something else', async () => {
+  const rig = await deployed();
+  rig.skippedMs = 2500;
+  rig.lead();
+  const started = await rig.start(app(2), mode());
+  await expect.poll(() => rig.jobs.length).toBe(1);
+  await sleep(20);
+  expect((await rig.verdict(started)).Checkpoint.State).toBe('kept');
+  expect(rig.jobs.map(({ kind }) => kind)).toEqual(['prepareCheckpoint', 'checkpoint']);
+});
 
 test('a suspect node delays the checkpoint', async () => {
   const rig = await deployed();
@@ -216,7 +294,7 @@ test('the plan names what is left out', async () => {
     mount('/run/x.sock', 'bind'),
   ];
   expect(renderPlan(await rig.plan(app(2, { volumes: mounts }), mode()))).toContain(
-    '  checkpoint of shop_data first, if it is cheap; left out: common (shared with another stack), old (external), /srv/x (host path)\n',
+    '  checkpoint of shop_data first; left out: common (shared with another stack), old (external), /srv/x (host path)\n',
   );
 });
 

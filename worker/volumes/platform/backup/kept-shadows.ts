@@ -1,4 +1,4 @@
-import { mkdir, readdir, readlink, rm, symlink } from 'node:fs/promises';
+import { mkdir, readdir, readlink, rm, stat, symlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { syncDirectory } from '../../../../common/platform/host-files.ts';
 import { runProgram } from '../../../../common/platform/programs.ts';
@@ -46,6 +46,18 @@ export class KeptShadows {
     await explained(`remove ${entry}`, rm(join(entry, marker), { force: true }));
     await removeTree(await readlink(entry).catch(() => entry));
     await removeTree(entry);
+  }
+
+  /** The volume's latest whole copy, and the time of its pause. */
+  protected async newest(name: string): Promise<{ path: string; atMs: number } | undefined> {
+    let newest;
+    for (const entry of (await unless(['ENOENT'], readdir(this.#entries))) ?? []) {
+      if (entry.slice(entry.indexOf('.') + 1) !== name) continue;
+      const path = join(this.#entries, entry);
+      const atMs = (await unless(['ENOENT'], stat(join(path, marker))))?.mtimeMs ?? 0;
+      if (atMs > (newest?.atMs ?? 0)) newest = { path, atMs };
+    }
+    return newest;
   }
 
   /** Moves a finished copy's directory out of the next copy's way. */

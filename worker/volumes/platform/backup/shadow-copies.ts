@@ -1,20 +1,42 @@
 import { hash } from 'node:crypto';
-import { mkdir, readdir, readFile, readlink, realpath, stat, symlink } from 'node:fs/promises';
+import {
+  mkdir,
+  readdir,
+  readFile,
+  readlink,
+  realpath,
+  stat,
+  statfs,
+  symlink,
+} from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { syncDirectory } from '../../../../common/platform/host-files.ts';
 import type { HostVolume } from '../../../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import type { ShadowCopies, ShadowCopy, TreeSurvey } from '../../backup/shadow-port.ts';
+import type {
+  CopyEstimate,
+  EstimateOptions,
+  ShadowCopies,
+  ShadowCopy,
+  ShadowUse,
+  TreeSurvey,
+} from '../../backup/shadow-port.ts';
 import { isHostPath } from '../../users.ts';
 import { explained, unless } from '../file-errors.ts';
 import { directPath } from '../trees/beneath.ts';
 import { removeTree } from './backup-files.ts';
 import { HostShadowCopy } from './shadow-copy.ts';
-import { ShadowSpace } from './shadow-space.ts';
+import { ShadowSpace, spareAt } from './shadow-space.ts';
 import { surveyTree } from './survey-tree.ts';
 import { KeptShadows } from './kept-shadows.ts';
+import { UnfinishedShadows } from './unfinished-shadows.ts';
 
-const workName = 'shoal-backup';
+const workNames: Readonly<Record<ShadowUse, string>> = {
+  backup: 'shoal-backup',
+  checkpoint: 'shoal-unfinished',
+};
+/** The `statfs` types of XFS and Btrfs, which usually have reflinks. */
+const cloningTypes = [0x58465342, 0x9123683e];
 /** A listing of this age most likely belongs to a volume that has left the node. */
 const listingAgeMaxMs = 40 * 86_400_000;
 
@@ -28,6 +50,7 @@ export class HostShadowCopies extends KeptShadows implements ShadowCopies {
   readonly #entries: string;
   readonly #listings: string;
   readonly #space = new ShadowSpace();
+  readonly #unfinished = new UnfinishedShadows();
   #cleaned: Promise<void> | undefined;
 
   constructor(directory: string) {
@@ -41,13 +64,25 @@ export class HostShadowCopies extends KeptShadows implements ShadowCopies {
     sinceMs: number,
     signal: AbortSignal,
   ): Promise<TreeSurvey> {
-    return explained(`read ${name}`, surveyTree(directory, sinceMs, signal));
+    return explained(`read ${name}`, surveyTree(directory, { sinceMs }, signal));
   }
 
-  async open(volume: HostVolume, signal: AbortSignal): Promise<ShadowCopy> {
+  estimate(
+    volume: HostVolume,
+    options: EstimateOptions,
+    signal: AbortSignal,
+  ): Promise<CopyEstimate> {
+    return explained(`read ${volume.name}`, this.#estimate(volume, options, signal));
+  }
+
+  async open(
+    volume: HostVolume,
+    signal: AbortSignal,
+    use: ShadowUse = 'backup',
+  ): Promise<ShadowCopy> {
     // The cleanup must not take this copy for a leftover. Its first caller reports its failure.
     await this.removeLeftovers().catch(() => undefined);
-    return await explained('make a local copy', this.#open(volume, signal));
+    return await explained('make a local copy', this.#open(volume, use, signal));
   }
 
   removeLeftovers(): Promise<void> {
@@ -55,30 +90,71 @@ export class HostShadowCopies extends KeptShadows implements ShadowCopies {
     return this.#cleaned;
   }
 
-  async #open({ name, directory, pairId }: HostVolume, signal: AbortSignal): Promise<ShadowCopy> {
-    const key = hash('sha256', name);
+  async #placeOf(
+    { name, directory, pairId }: HostVolume,
+    use: ShadowUse,
+  ): Promise<Record<'entry' | 'work', string>> {
     await mkdir(this.#entries, { recursive: true, mode: 0o700 });
+    const key = hash('sha256', name) + (use === 'backup' ? '' : `.${use}`);
     const entry = join(await realpath(this.#entries), key);
-    const work =
-      isHostPath(name) || pairId !== undefined ? entry : join(dirname(directory), workName);
-    const source = await directPath(directory);
+    const isApart = isHostPath(name) || pairId !== undefined;
+    return { entry, work: isApart ? entry : join(dirname(directory), workNames[use]) };
+  }
+
+  async #estimate(
+    volume: HostVolume,
+    options: EstimateOptions,
+    signal: AbortSignal,
+  ): Promise<CopyEstimate> {
+    const { entry, work } = await this.#placeOf(volume, 'checkpoint');
+    const baseMs = (await this.newest(volume.name))?.atMs ?? 0;
+    const missing = { entries: 0, sizeBytes: 0 };
+    const count = (entries: number, bytes: number): void => {
+      missing.entries = Math.max(0, missing.entries + entries);
+      missing.sizeBytes = Math.max(0, missing.sizeBytes + entries * bytes);
+    };
+    const changed = (bytes: number, ms: number): void => count(ms >= baseMs ? 1 : 0, bytes);
+    const copied = (bytes: number, _: number, isLinked: boolean): void =>
+      count(isLinked ? 0 : -1, bytes);
+    const survey = await surveyTree(volume.directory, { ...options, visit: changed }, signal);
+    await surveyTree(join(work, 'tree'), { ...options, visit: copied }, signal);
+    const disk = dirname(work);
+    const isClone = work !== entry && cloningTypes.includes((await statfs(disk)).type);
+    const spare = await spareAt({ ...options, work: disk, isClone });
+    return { ...survey, missing, isClone, spare: { ...spare, device: (await stat(disk)).dev } };
+  }
+
+  async #open(volume: HostVolume, use: ShadowUse, signal: AbortSignal): Promise<ShadowCopy> {
+    const [{ name }, { entry, work }] = [volume, await this.#placeOf(volume, use)];
+    const source = await directPath(volume.directory);
     await checkSource(source, work);
     const remove = async (): Promise<void> => {
       await removeTree(work);
       await removeTree(entry);
     };
-    await remove();
-    const listings = join(this.#listings, key);
-    const keep = (id: string): Promise<void> => this.keep({ id, name }, work, work !== entry);
-    const copy = new HostShadowCopy({ source, work, listings, space: this.#space, remove, keep });
+    const place = { source, work, remove };
+    const copy = new HostShadowCopy({
+      ...place,
+      listings: join(this.#listings, basename(entry)),
+      space: this.#space,
+      keep: (id) => this.keep({ id, name }, work, work !== entry),
+      leave: use === 'backup' ? undefined : () => this.#unfinished.add(place),
+    });
+    const isBegun = await this.#unfinished.take(work);
     try {
-      if (work !== entry) await symlink(work, entry);
-      await syncDirectory(this.#entries);
-      await mkdir(work, { mode: 0o700 });
+      if (!isBegun) {
+        await remove();
+        if (work !== entry) await symlink(work, entry);
+        await syncDirectory(this.#entries);
+        await mkdir(work, { mode: 0o700 });
+      }
       await copy.begin(signal);
+      const base = isBegun || use === 'backup' ? undefined : await this.newest(name);
+      if (isBegun || base) await copy.adopt(base?.path, signal);
       return copy;
     } catch (error) {
-      await remove();
+      if (isBegun && signal.aborted) this.#unfinished.add(place);
+      else await remove();
       throw error;
     }
   }
@@ -86,7 +162,8 @@ export class HostShadowCopies extends KeptShadows implements ShadowCopies {
   async #clean(): Promise<void> {
     for (const entry of await pathsIn(this.#entries)) {
       const work = await unless(['EINVAL'], readlink(entry));
-      if (work !== undefined && basename(work) === workName) await removeTree(work);
+      if (work !== undefined && Object.values(workNames).includes(basename(work)))
+        await removeTree(work);
       await removeTree(entry);
     }
     for (const path of await pathsIn(this.#listings))

@@ -1,14 +1,22 @@
-import { copyFile, mkdir, rm, stat, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
 import { hostFiles } from '../../../../common/platform/host-files.ts';
+import { runProgram } from '../../../../common/platform/programs.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { replaceFile } from '../../../../common/run/replace-file.ts';
-import type { ShadowCopy, TreeSurvey } from '../../backup/shadow-port.ts';
+import type { ShadowCopy, TreeSize } from '../../backup/shadow-port.ts';
 import { ConfinedProcess, systemEnv as env } from '../confined-process.ts';
 import { explained, unless } from '../file-errors.ts';
 import { pathIn, reopen } from '../trees/beneath.ts';
-import { finishScript, hiddenChangesScript, probeScript, updateScript } from './shadow-scripts.ts';
+import { patchFile } from './patch-file.ts';
+import {
+  adoptScript,
+  finishScript,
+  hiddenChangesScript,
+  probeScript,
+  updateScript,
+} from './shadow-scripts.ts';
 import type { ShadowSpace } from './shadow-space.ts';
 
 const spaceCheckMs = 200;
@@ -16,7 +24,7 @@ const spaceCheckMs = 200;
 export interface ShadowCopyParts {
   /** The real path of the volume's directory, or of a single file. */
   readonly source: string;
-  /** An empty directory that only root can enter. */
+  /** A directory that only root can enter. */
   readonly work: string;
   /** Holds the listing of the volume's latest copy, named by the id of its snapshot. */
   readonly listings: string;
@@ -24,6 +32,8 @@ export interface ShadowCopyParts {
   /** Removes `work`. */
   readonly remove: () => Promise<void>;
   readonly keep: ShadowCopy['keep'];
+  /** Takes over a copy that is neither kept nor lost. Without it, the copy is removed. */
+  readonly leave?: (() => void) | undefined;
 }
 
 export class HostShadowCopy implements ShadowCopy {
@@ -34,6 +44,7 @@ export class HostShadowCopy implements ShadowCopy {
   readonly #lost = new AbortController();
   readonly lost: AbortSignal = this.#lost.signal;
   #isDirectory = true;
+  #isKept = false;
   #watch: NodeJS.Timeout | undefined;
 
   constructor(parts: ShadowCopyParts) {
@@ -46,11 +57,24 @@ export class HostShadowCopy implements ShadowCopy {
   async begin(signal: AbortSignal): Promise<void> {
     this.#isDirectory = (await stat(this.#parts.source)).isDirectory();
     await mkdir(this.#isDirectory ? this.path : dirname(this.path), { recursive: true });
-    await writeFile(join(this.work, 'listing'), '');
+    await writeFile(join(this.work, 'listing'), '', { flag: 'a' });
     this.isClone = (await this.#run(probeScript, [], signal)) === 'clone\n';
   }
 
-  async reserve(survey: TreeSurvey, freeShare?: number): Promise<void> {
+  /** Continues what `work` holds, after adding hard links to the files of the finished copy at `base`. */
+  async adopt(base: string | undefined, signal: AbortSignal): Promise<void> {
+    if (await hasCoarseTimes(this.#parts.source)) await writeFile(join(this.work, 'listing'), '');
+    else if (base !== undefined) {
+      const args = ['-alT', join(base, 'tree', basename(this.path)), this.path];
+      // The base may be deleted meanwhile. The script finds what is missing.
+      await copyFile(join(base, 'listing'), join(this.work, 'listing'))
+        .then(() => runProgram('cp', args, { signal }))
+        .catch(() => undefined);
+    }
+    await this.#run(adoptScript, [], signal);
+  }
+
+  async reserve(survey: TreeSize, freeShare?: number): Promise<void> {
     const { space } = this.#parts;
     await this.#step(space.claim({ work: this.work, isClone: this.isClone, freeShare }, survey));
     this.#watch = setInterval(() => {
@@ -59,7 +83,7 @@ export class HostShadowCopy implements ShadowCopy {
   }
 
   async update(flushedMs: number, signal: AbortSignal): Promise<void> {
-    await this.#run(updateScript, [(flushedMs / 1000).toFixed(3)], signal);
+    await this.#run(updateScript, [(flushedMs / 1000).toFixed(3), `-${!this.isClone}`], signal);
   }
 
   async finish(signal: AbortSignal): Promise<void> {
@@ -69,6 +93,7 @@ export class HostShadowCopy implements ShadowCopy {
 
   async keep(checkpointId: string): Promise<void> {
     clearInterval(this.#watch);
+    this.#isKept = true;
     await this.#step(this.#parts.keep(checkpointId));
   }
 
@@ -104,7 +129,9 @@ export class HostShadowCopy implements ShadowCopy {
   async [Symbol.asyncDispose](): Promise<void> {
     clearInterval(this.#watch);
     this.#parts.space.release(this);
-    await this.#parts.remove();
+    const { leave, remove } = this.#parts;
+    if (leave && !this.#isKept && !this.lost.aborted) leave();
+    else await remove();
   }
 
   async #run(script: string, more: readonly string[], signal: AbortSignal): Promise<string> {
@@ -116,7 +143,18 @@ export class HostShadowCopy implements ShadowCopy {
     const [directory, args] = [pathIn(opened), [tree, target, ...more]];
     const command = { directory, access: 'ro', scratch, script, args, env } as const;
     await using child = new ConfinedProcess(command, signal);
-    const output = await readText(child.pipe(1)).catch(() => undefined);
+    const printed = readText(child.pipe(1)).catch(() => undefined);
+    const isAsked = await new Promise((resolve) => {
+      child
+        .pipe(3)
+        .once('data', () => resolve(true))
+        .once('close', () => resolve(false));
+    });
+    if (isAsked === true) {
+      await this.#step(this.#patch(pathIn(opened, '.'), signal));
+      child.pipe(0).write('\n');
+    }
+    const output = await printed;
     const { exitCode, errors } = await child.ended();
     if (exitCode === 0 && output !== undefined) return output;
     const error = new ShoalError(
@@ -125,6 +163,16 @@ export class HostShadowCopy implements ShadowCopy {
     );
     this.#lost.abort(error);
     throw error;
+  }
+
+  /** The script copies each file that is not patched, whatever the reason. */
+  async #patch(source: string, signal: AbortSignal): Promise<void> {
+    const roots = { source, copy: this.#isDirectory ? this.path : dirname(this.path) };
+    const large = this.isClone ? '' : await readFile(join(this.work, 'large'), 'utf8');
+    let patched = '';
+    for (const path of large.split('\0').filter((one) => one && !one.includes('\uFFFD')))
+      if (await patchFile(roots, path, signal).catch(() => false)) patched += `${path}\0`;
+    await writeFile(join(this.work, 'patched'), patched);
   }
 
   /** Gives up the copy if `work` fails. */

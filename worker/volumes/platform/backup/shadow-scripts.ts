@@ -11,20 +11,50 @@ list() {
   find "$tree" -ignore_readdir_race -type d -printf 'd - - - - %p\0' \
     -o "$@" -printf '%y %i %C@ %s %T@ %p\0' > /scratch/next
 }
-# Removes the outdated entries from the copy, and writes the missing ones to /scratch/missing.
 compare() {
   sorted -o /scratch/next /scratch/next
   comm -z -23 /scratch/listing /scratch/next > /scratch/outdated
   comm -z -13 /scratch/listing /scratch/next > /scratch/missing
+}
+# Prints the paths in /scratch/$1 of the type $2, and with a size that begins with $3.
+paths() { sed -zn "s/^$2 [^ ]* [^ ]* $3[^ ]* [^ ]* //p" "/scratch/$1"; }
+unpatched() {
+  paths "$@" > /scratch/paths && sorted -o /scratch/paths /scratch/paths &&
+    comm -z -23 /scratch/paths /scratch/patched > /scratch/unpatched
+}
+# Has the daemon patch the outdated files of 10 MB or more, and removes the other outdated entries from the copy.
+prune() {
+  : > /scratch/patched
   if [ -s /scratch/outdated ]; then
-    cut -z -d ' ' -f 6- /scratch/outdated > /scratch/paths
-    (cd "$target" && xargs -0r -a /scratch/paths rm -rf --)
+    for list in outdated missing; do paths $list '[f~]' '[0-9]\{8\}'; done | sorted | uniq -zd > /scratch/large
+    if [ -s /scratch/large ]; then echo >&3; read -r _; fi
+    unpatched outdated .
+    (cd "$target" && xargs -0r -a /scratch/unpatched rm -rf --)
   fi
   mv /scratch/next /scratch/listing
 }
-missing() { sed -zn "s/^$1 \([^ ]* \)\{4\}//p" /scratch/missing; }
-copy() { missing '[^d]' | xargs -0r cp -a --parents --reflink=auto -t "$target" --; }
+copy() {
+  xargs -0r -a /scratch/patched -n 1 sh -c 'touch -chr "$1" "$0/$1"' "$target"
+  unpatched missing '[^d]' &&
+    xargs -0r -a /scratch/unpatched cp -a --parents --remove-destination --reflink=auto -t "$target" --
+}
 `;
+
+/**
+ * Makes the listing true of a copy that was interrupted, or linked from another. Entries that it does not vouch for get the type `~`,
+ * and so count as outdated. The pause of an interrupted last pass may have ended before its flush.
+ */
+export const adoptScript: string = String.raw`${functions}
+[ -e /scratch/dirty ] || : > /scratch/missing
+comm -z -23 /scratch/listing /scratch/missing > /scratch/paths
+(cd "$target" && find "$tree" -type d -printf '~ - - - - %p\0' -o -printf '~ - - %s %T@ %p\0') >> /scratch/paths
+sorted -t ' ' -k 4 -o /scratch/paths /scratch/paths
+uniq -zd -f 3 /scratch/paths > /scratch/next
+uniq -zu -f 3 /scratch/paths > /scratch/outdated
+sed -zn 's/^~ - - - - /d - - - - /p; /^~/p' /scratch/outdated >> /scratch/next
+sorted -o /scratch/next /scratch/next
+mv /scratch/next /scratch/listing
+rm -f /scratch/dirty`;
 
 /** Prints `clone` if a file of the tree can be cloned. A small file has few dirty pages to flush. */
 export const probeScript: string = String.raw`
@@ -35,13 +65,14 @@ find "$1" -type f -size +0 -size -1024k -print0 -quit > /scratch/paths
 rm -rf /scratch/probe`;
 
 /**
- * Leaves out the files that have changed since $3, a time before the last flush: a write through
- * `mmap` to a dirty page changes no timestamp. Files may vanish meanwhile, and the last pass makes
- * up for every failure.
+ * Does not vouch for the files that have changed since $3, a time before the last flush: a write
+ * through `mmap` to a dirty page changes no timestamp. If $4 is `-true`, it copies the large ones
+ * anyway, for a later patch. Files may vanish meanwhile, and the last pass makes up for every failure.
  */
-export const updateScript: string = `${functions}
-list ! -newerct "@$3" || true
+export const updateScript: string = String.raw`${functions}
+list -newerct "@$3" \( "$4" -type f -size +9999999c -printf "f - $3 %s - %p\0" -o -true \) -o || true
 compare
+prune
 copy || true`;
 
 /**
@@ -52,12 +83,11 @@ copy || true`;
 export const finishScript: string = `${functions}
 list
 compare
-if [ -s /scratch/missing ]; then
-  missing f > /scratch/dirty
-  xargs -0r -a /scratch/dirty -P 8 -n 64 sync -d -- &
-  copy
-  wait $!
-fi
+paths missing f > /scratch/dirty
+xargs -0r -a /scratch/dirty -P 8 -n 64 sync -d -- &
+prune
+[ ! -s /scratch/missing ] || copy
+wait $!
 exec rsync -aHAXS --delete --numeric-ids --modify-window=-1 "$tree" "$target/"`;
 
 /** Prints something if a file has changed since /scratch/previous, but has kept its size and mtime. */

@@ -2,7 +2,7 @@ import type { StatsFs } from 'node:fs';
 import { stat, statfs } from 'node:fs/promises';
 import { humanBytes } from '../../../../common/pure/byte-size.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import type { TreeSurvey } from '../../backup/shadow-port.ts';
+import type { TreeSize } from '../../backup/shadow-port.ts';
 
 const reserveBytesMin = 2 ** 30;
 /** The share of the disk that stays free. A copy must not make the node report a nearly full disk. */
@@ -35,7 +35,7 @@ export class ShadowSpace {
   }
 
   /** @throws ShoalError `diskFull` unless the copy fits beside the other unfinished ones */
-  async claim(place: Place, { entries, sizeBytes }: TreeSurvey): Promise<void> {
+  async claim(place: Place, { entries, sizeBytes }: TreeSize): Promise<void> {
     const { dev: device } = await this.#reader.stat(place.work);
     const spare = await spareAt(place, this.#reader);
     const others = [...this.#claims.values()].filter((claim) => claim.device === device);

@@ -3,10 +3,17 @@ import { createInterface } from 'node:readline';
 import { startProgram } from '../../../../common/platform/programs.ts';
 import type { TreeSurvey } from '../../backup/shadow-port.ts';
 
+interface SurveyOptions {
+  readonly sinceMs: number;
+  /** The walk ends soon after this many entries. */
+  readonly entriesMax?: number;
+  readonly visit?: (bytes: number, changedMs: number, isLinked: boolean) => void;
+}
+
 /** Uses `find`, which is many times faster than `measureTree` and follows no link below `root`. */
 export async function surveyTree(
   root: string,
-  sinceMs: number,
+  { sinceMs, entriesMax = Infinity, visit }: SurveyOptions,
   signal: AbortSignal,
 ): Promise<TreeSurvey> {
   const args = ['-H', root, '-printf', String.raw`%y %b %n %C@\n`];
@@ -19,6 +26,8 @@ export async function surveyTree(
     survey.entries += 1;
     survey.sizeBytes += bytes;
     if (Number(ctime) * 1000 >= sinceMs) survey.changedBytes += bytes;
+    visit?.(bytes, Number(ctime) * 1000, shares > 1);
+    if (survey.entries > entriesMax) find.kill();
   });
   await once(find, 'close').finally(() => signal.throwIfAborted());
   return survey;

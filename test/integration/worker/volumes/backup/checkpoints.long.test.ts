@@ -9,6 +9,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { NodeClock } from '../../../../../common/platform/clock.ts';
 import { EngineClient } from '../../../../../common/platform/engine/client.ts';
 import { takeCheckpoint } from '../../../../../manager/volumes/backup/take-checkpoint.ts';
+import { newCheckpointJob } from '../../../../../proto/gen/backups.ts';
 import { newCheckpointVolume } from '../../../../../proto/gen/objects.ts';
 import { busyboxImage, loadBusyboxImage } from '../../../lib/busybox-image.ts';
 import { startDockerd } from '../../../lib/dockerd.ts';
@@ -74,7 +75,7 @@ function take(id, names, isDemanded = true) {
     streams: { openStream: (target, inner) => nodes[target.nodeId].openStream(target, inner) },
   };
   const volumes = names.map((name) => newCheckpointVolume({ name, nodeId: name[0] }));
-  return takeCheckpoint(parts, { id, volumes, isDemanded }, signal);
+  return takeCheckpoint(parts, newCheckpointJob({ id, volumes, isDemanded }), signal);
 }
 
 async function linesIn(id, name) {
@@ -109,7 +110,7 @@ test('holds one instant of three volumes on two nodes, outlasts the daemon, and 
   await expect(linesIn('one', 'a1')).rejects.toThrow('is gone');
 });
 
-test('a node ends its pause and keeps nothing, unless the leader confirms it', async () => {
+test('a node ends its pause and keeps no checkpoint, unless the leader confirms it', async () => {
   const volume = await newVolume('a3');
   const id = await start(['a3:/data']);
   const daemon = [
@@ -139,16 +140,18 @@ test('a node ends its pause and keeps nothing, unless the leader confirms it', a
   for (const end of endings) {
     await end();
     await expect.poll(() => statusOf(id), slowly).toBe('running');
-    await expect.poll(() => beside(volume), slowly).toEqual(['_data']);
+    const unfinished = end === endings.at(-1) ? [] : ['shoal-unfinished'];
+    await expect.poll(() => beside(volume), slowly).toEqual(['_data', ...unfinished]);
   }
 });
 
-test('an automatic one needs reflinks or a small volume, and a fifth of the disk', async () => {
+test('an automatic one needs no reflinks, and leaves 15 % of the disk free', async () => {
   const [plain, cloned] = [await newVolume('b4', 'ext4'), await newVolume('b5', 'xfs', '10G')];
   const allocate = ({ directory }, file, size) =>
     run('fallocate', ['-l', size, join(directory, file)]);
   for (const volume of [plain, cloned]) await allocate(volume, 'large', '201MB');
-  await expect(take('large', ['b4'], false)).rejects.toThrow(/^node b: .* without reflinks/);
+  await take('large', ['b4'], false);
+  await nodes.b.shadows.removeKept({ id: 'large', name: 'b4' });
   await take('cheap', ['b5'], false);
   expect(await nodes.b.shadows.kept()).toMatchObject([{ id: 'cheap', isDiskLow: false }]);
   await allocate(cloned, '../other', '8550M');

@@ -83,6 +83,102 @@ for line in sys.stdin: page[:] = line.strip().encode(); print(flush=True)`;
   });
 });
 
+describe('the copy of a checkpoint', { timeout: 60_000 }, () => {
+  const flip = (file, block) =>
+    `head -c 4k /dev/urandom | dd of='${file}' bs=4k seek=${block} conv=notrunc status=none`;
+  const births = (path, files) => sh(path, `stat -c '%i %w' ${files}`);
+
+  async function withVolume(script) {
+    const { shadows, directory, home } = await setUp('ext4', `${script}; sync -f .; sleep 0.05`);
+    const volume = { name: 'data', directory };
+    const open = () => shadows.open(volume, signal, 'checkpoint');
+    const take = async (id, between = '') => {
+      await using copy = await open();
+      await copy.update(Date.now(), signal);
+      await sh(directory, `${between}\nsleep 0.05`);
+      await copy.finish(signal);
+      await copy.keep(id);
+      const path = join(home, `shoal-checkpoint-${id}/tree/_data`);
+      expect(await contents(path)).toBe(await contents(directory));
+      return path;
+    };
+    const missingMegabytes = async () =>
+      Math.round((await shadows.estimate(volume, {}, signal)).missing.sizeBytes / 2 ** 20);
+    return { shadows, directory, home, open, take, missingMegabytes };
+  }
+
+  /** Sharing changes the number of links. */
+  const contents = async (path) => (await describeTree(path)).replaceAll(/(\d:\d+) \d+/g, '$1');
+
+  it('patches a large file that keeps changing, also if it grows or shrinks', async () => {
+    const files = "'a b' grows shrinks";
+    const { directory, open } = await withVolume(
+      `for f in ${files} turned; do head -c 12M /dev/urandom > "$f"; done`,
+    );
+    await using copy = await open();
+    await copy.update(0, signal);
+    const before = await births(copy.path, files);
+    await sh(
+      directory,
+      `${flip('a b', 700)}; chmod 640 'a b'; echo more >> grows; truncate -s 11000001 shrinks; ln -sf grows turned`,
+    );
+    await copy.finish(signal);
+    expect(await describeTree(copy.path)).toBe(await describeTree(directory));
+    expect(await births(copy.path, files)).toBe(before);
+  });
+
+  it('shares unchanged files with the last one, and never changes that', async () => {
+    const { shadows, directory, take, missingMegabytes } = await withVolume(
+      'for f in table late; do head -c 12M /dev/urandom > $f; done; mkdir up; for f in still mode same gone; do echo 1 > up/$f; done; ln -s /etc out',
+    );
+    expect(await missingMegabytes()).toBe(24);
+    const first = await take('one');
+    const then = await contents(first);
+    await sh(
+      directory,
+      `${flip('table', 1)}; cd up; chmod 600 mode; touch -r same gone; echo 2 > same; touch -r gone same; rm gone`,
+    );
+    expect(await missingMegabytes()).toBe(12);
+    const second = await take('two', flip('late', 9));
+    expect(await contents(first)).toBe(then);
+    expect(await births(second, 'up/still')).toBe(await births(first, 'up/still'));
+    expect(await sh(directory, 'find . -type f -links +1')).toBe('');
+    await shadows.removeKept({ id: 'one', name: 'data' });
+    expect(await contents(second)).toBe(await contents(directory));
+  });
+
+  it('continues an unfinished copy, and trusts nothing from an unconfirmed pause', async () => {
+    const { directory, open, take, missingMegabytes } = await withVolume(
+      'head -c 12M /dev/urandom > table; mkdir up; for f in done lacking; do echo 1 > up/$f; done',
+    );
+    const left = await open();
+    await left.update(Date.now(), signal);
+    await sh(directory, 'echo 1 > mapped');
+    await left.finish(signal);
+    await left[Symbol.asyncDispose]();
+    await sh(
+      left.path,
+      `truncate -s 10M table; rm up/lacking; echo 0 > mapped; touch -r ${directory}/mapped mapped`,
+    );
+    const before = await births(left.path, 'table up/done');
+    expect(await missingMegabytes()).toBe(2);
+    {
+      await using copy = await open();
+      await copy.update(Date.now(), signal);
+      await sh(directory, `diff -r . ${copy.path}`);
+    }
+    expect(await births(await take('one'), 'table up/done')).toBe(before);
+  });
+
+  it('is removed if it is unfinished and the disk runs low', async () => {
+    const { directory, home, open } = await withVolume('echo 1 > file');
+    await (await open())[Symbol.asyncDispose]();
+    expect(await readdir(home)).toEqual(['_data', 'shoal-unfinished']);
+    await sh(directory, 'fallocate -l 1G grown');
+    await expect.poll(() => readdir(home), { timeout: 20_000 }).toEqual(['_data']);
+  });
+});
+
 describe('a shadow copy', { timeout: 60_000 }, () => {
   it('continues the last snapshot unless a changed file has kept its size and mtime', async () => {
     const { directory, open } = await setUp('xfs', 'echo 1 > file');

@@ -1,0 +1,36 @@
+// Says in a plan whether its checkpoint is expected. The release asks the nodes again.
+import type { StreamOpener } from '../../../common/ports/streams.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { withDeadline } from '../../../common/run/deadline.ts';
+import { deadlines } from '../../deadlines.ts';
+import { nodeNameOf } from '../../reports/timeline/names.ts';
+import { jobsByNode } from '../../volumes/backup/take-checkpoint.ts';
+import type { Nodes } from './local-images.ts';
+import { withJobWarnings } from './plan-checkpoint.ts';
+import type { Planned } from './plan.ts';
+
+export async function expectCheckpoint(
+  nodes: Nodes,
+  streams: StreamOpener | undefined,
+  planned: Planned,
+): Promise<Planned> {
+  const [{ view, signal }, { checkpoint, plan }] = [nodes, planned];
+  if (!streams || !checkpoint || !plan.Checkpoint || plan.Errors.length > 0) return planned;
+  const error = (): Error => new ShoalError('timeout', 'the node gave no estimate');
+  const limit = { ...nodes, durationMs: deadlines.checkpointEstimateMs, error };
+  const asked = jobsByNode(streams, checkpoint).map(async ({ nodeId, client, job }) => {
+    try {
+      const obstacle = await withDeadline(limit, (timed) => client.estimateCheckpoint(job, timed));
+      return obstacle && `node ${nodeNameOf(view, nodeId)}: ${obstacle}`;
+    } catch (cause) {
+      if (signal.aborted || !isShoalError(cause)) throw cause;
+      return undefined;
+    }
+  });
+  const answers = await Promise.all(asked);
+  const Reason = answers.find(Boolean);
+  const Expected = Reason === undefined && (answers.includes(undefined) ? undefined : true);
+  const Checkpoint = { ...plan.Checkpoint, Expected, Reason };
+  const told = { ...planned, plan: { ...plan, Checkpoint } };
+  return Expected || checkpoint.isDemanded ? told : withJobWarnings(view, told, 'may run');
+}
