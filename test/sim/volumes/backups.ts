@@ -110,6 +110,30 @@ export function simContainers(engine: FakeEngine, life: Incarnation): BackupCont
   };
 }
 
+function simSurveys(copies: NodeCopies): Pick<ShadowCopies, 'survey' | 'estimate'> {
+  return {
+    survey: async ({ name }) => ({
+      entries: 1,
+      sizeBytes: copies.writesOf(name).length,
+      changedBytes: 0,
+    }),
+    estimate: async ({ name }, { freeShare }) => {
+      const missing = { entries: 1, sizeBytes: copies.writesOf(name).length };
+      const spare = await spareAt(
+        { work: '/shadows', isClone: false, freeShare },
+        copies.space.reader,
+      );
+      return {
+        ...missing,
+        changedBytes: 0,
+        missing,
+        isClone: false,
+        spare: { ...spare, device: 0 },
+      };
+    },
+  };
+}
+
 /** A shadow copy ends with its daemon, unless a checkpoint keeps it. */
 export function simShadows(
   { copies, files }: Pick<RepositoryParts, 'copies' | 'files'>,
@@ -119,22 +143,7 @@ export function simShadows(
   const claims = new ShadowSpace(space.reader);
   const keyOf = ({ id, name }: KeptName): string => `${id}.${name}`;
   return {
-    survey: async ({ name }) => ({
-      entries: 1,
-      sizeBytes: copies.writesOf(name).length,
-      changedBytes: 0,
-    }),
-    estimate: async ({ name }, { freeShare }) => {
-      const missing = { entries: 1, sizeBytes: copies.writesOf(name).length };
-      const spare = await spareAt({ work: '/shadows', isClone: false, freeShare }, space.reader);
-      return {
-        ...missing,
-        changedBytes: 0,
-        missing,
-        isClone: false,
-        spare: { ...spare, device: 0 },
-      };
-    },
+    ...simSurveys(copies),
     open: async ({ name }) => {
       const path = `/shadows/${name}`;
       const place = { work: path, isClone: false };

@@ -156,12 +156,8 @@ export class BackupServer implements StreamHandler {
         );
       case 'forget':
       case 'housekeeping': {
-        const timed = {
-          nowMs: this.#parts.clock.wallMs(),
-          expiredIds: [],
-          verifiedId: '',
-          ...job.value,
-        };
+        const nowMs = this.#parts.clock.wallMs();
+        const timed = { nowMs, expiredIds: [], verifiedId: '', ...job.value };
         return await this.#housekeeper.run(repository, access.location, timed, signal);
       }
       case 'stage':

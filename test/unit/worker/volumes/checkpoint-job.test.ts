@@ -54,7 +54,7 @@ function nodeWith({ newBytes = 0, passMs = 0, pauseMs = 0, ...figures }, names =
     take: (more?) =>
       checkpoints.take(job(more), stream).then(
         () => 'kept',
-        (error) => error.code ?? error,
+        (error: unknown) => error.code ?? error,
       ),
   };
 }

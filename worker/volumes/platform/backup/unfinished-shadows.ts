@@ -26,7 +26,9 @@ export class UnfinishedShadows {
         return void timer.refresh();
       await remove().finally(() => this.#all.delete(work));
     };
-    const timer = setTimeout(() => (one.checked = check().catch(() => undefined)), checkMs).unref();
+    const timer = setTimeout(() => {
+      one.checked = check().catch(() => undefined);
+    }, checkMs).unref();
     const one: Unfinished = { timer, checked: Promise.resolve() };
     this.#all.set(work, one);
   }
