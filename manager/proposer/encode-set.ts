@@ -67,11 +67,12 @@ function encodeChecked(set: ChangeSet): EncodedSet {
   return { kind: 'encoded', bytes };
 }
 
-/** Size limit of a change set. It is higher for a set that only creates one secret or config. */
+/** Size limit of a change set. It is higher for a set that only creates one secret or config, or its copy. */
 function bytesMaxOf({ ops }: ChangeSet): number {
   const only = ops.length === 1 ? ops[0]?.op : undefined;
   const kind = only?.kind === 'create' ? only.value.object?.kind : undefined;
-  return kind === 'secret' || kind === 'config' ? limits.blobSetBytes : limits.setBytes;
+  const isBlob = kind === 'secret' || kind === 'config' || kind === 'keptObject';
+  return isBlob ? limits.blobSetBytes : limits.setBytes;
 }
 
 function tooLarge({ bytes, bytesMax }: Record<'bytes' | 'bytesMax', number>): EncodedSet {

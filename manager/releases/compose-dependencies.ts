@@ -35,7 +35,9 @@ export function runtimeDependencies(
 /** The releases that may have shaped the stack's services, newest first. */
 export function appliedReleases(stack: StackRow | undefined): readonly Release[] {
   const { history = [] } = stack?.releases ?? {};
-  return history.filter(({ state }) => state !== ReleaseState.releaseRolledBack).toReversed();
+  return history
+    .filter((one) => one.state !== ReleaseState.releaseRolledBack && !one.isRemoved)
+    .toReversed();
 }
 
 /** A release of some services omits their dependencies on the others, so the newest release that has both services decides. */

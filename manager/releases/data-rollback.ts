@@ -11,7 +11,7 @@ import type { StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 import { nodeRefOf } from '../volumes/rules/copies.ts';
 import { slotsUsing, volumeRow } from '../volumes/rules/users.ts';
-import { activeRelease, partsOf, stackOf } from './stack.ts';
+import { activeRelease, partsOf, stackOf, allReleases } from './stack.ts';
 import { whyIncomplete } from './checkpoints/retention.ts';
 import { isPlaced, isTerminal } from '../store/task-state.ts';
 import { shellQuote } from '../../common/pure/shell-quote.ts';
@@ -97,7 +97,7 @@ export function whyUnstoppable(
 
 /** The last rollback that may have swapped a volume. */
 export function lastCommitted({ releases }: StackRow): Release | undefined {
-  return releases.history.findLast(({ data }) => data && data.phase >= DataPhase.dataSwapping);
+  return allReleases(releases).findLast(({ data }) => data && data.phase >= DataPhase.dataSwapping);
 }
 
 /** The last data rollback, if it has set aside the data of the release whose specs `release` has. */
@@ -115,7 +115,9 @@ export function setAsideBy(stack: StackRow, release: Release): Release | undefin
 /** The failed rollback that `data` repeats, if that one has set all the data aside. An undo returns to before it. */
 export function firstAttempt({ releases }: StackRow, data: DataRollback): Release | undefined {
   if (data.formerRelease > 0) return undefined;
-  const first = releases.history.findLast((one) => one.data?.formerRelease && one.data.stoppedAtMs);
+  const first = allReleases(releases).findLast(
+    (one) => one.data?.formerRelease && one.data.stoppedAtMs,
+  );
   const isWhole = first?.data?.phase === DataPhase.dataSwapped && first.data.before === data.before;
   return isWhole && first.failure ? first : undefined;
 }

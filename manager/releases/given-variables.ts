@@ -33,7 +33,9 @@ export function givenToStack(
   mounts: readonly DataMount[],
 ): GivenVariable[] {
   if (mounts.length === 0) return [];
-  const applied = releases.history.filter(({ state }) => state !== ReleaseState.releaseRolledBack);
+  const applied = releases.history.filter(
+    (one) => one.state !== ReleaseState.releaseRolledBack && !one.isRemoved,
+  );
   const live = new Map<string, GivenVariable[]>();
   for (const part of applied.flatMap((one) => partsOf(view, one)).toReversed()) {
     const spec = serviceOfPart(view, part)?.current.spec;

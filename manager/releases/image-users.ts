@@ -6,7 +6,10 @@ import { keptSpecs } from './stack.ts';
 import { nodeIs } from '../store/node-status.ts';
 
 /** The names of the services that run a pushed image or can roll back to it, by `name:tag@id`. */
-export function imageUsers(view: StoreView): ReadonlyMap<string, readonly string[]> {
+export function imageUsers(
+  view: StoreView,
+  options?: Parameters<typeof keptSpecs>[1],
+): ReadonlyMap<string, readonly string[]> {
   const users = new Map<string, string[]>();
   for (const { id, current, previous } of view.services()) {
     // After two stalled updates, tasks still run a revision that is older than both.
@@ -19,7 +22,7 @@ export function imageUsers(view: StoreView): ReadonlyMap<string, readonly string
     for (const image of new Set(images))
       users.set(image, [...(users.get(image) ?? []), current.spec.name]);
   }
-  for (const { name, task } of keptSpecs(view)) {
+  for (const { name, task } of keptSpecs(view, options)) {
     const { image = '', pushedImage = false } = task?.container ?? {};
     if (pushedImage) users.set(image, [...new Set(users.get(image)).add(name)]);
   }

@@ -53,10 +53,10 @@ export function mayUseTree(view: StoreView, scope: StackScope | undefined, hash:
   );
 }
 
-/** The specs that services run or can roll back to. */
+/** The specs that services run or can roll back to. They give stack tokens rights, which end with the stack. */
 export function storedSpecs(view: StoreView): readonly ServiceSpec[] {
   const running = view
     .services()
     .flatMap(({ current, previous }) => [current, previous ?? current]);
-  return [...new Set(running.map(({ spec }) => spec)), ...keptSpecs(view)];
+  return [...new Set(running.map(({ spec }) => spec)), ...keptSpecs(view, { withRemoved: false })];
 }

@@ -12,6 +12,7 @@ import {
   type Release,
   type StackReleases,
   type StepState,
+  DataPhase,
 } from '../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
@@ -130,11 +131,45 @@ export function previousRelease(view: StoreView, stack: StackRow): Release | und
   return keptReleases(stack.releases).findLast((one) => one !== current && !one.isForOneOff);
 }
 
+/** The history, or what the stack's removal has left of it. */
+export function allReleases(releases: StackReleases | undefined): readonly Release[] {
+  return releases ? [...releases.removed, ...releases.history] : [];
+}
+
+function isLapsed({ isRemoved, heldUntilMs }: Release): boolean {
+  return isRemoved && heldUntilMs === 0;
+}
+
+/** The data rollbacks that an undo or a repetition may refer to. */
+export function lastRollbacks(releases: StackReleases): readonly Release[] {
+  const all = allReleases(releases).filter((one) => one.data?.stoppedAtMs && !isLapsed(one));
+  const swapped = all.findLast(({ data }) => data?.phase === DataPhase.dataSwapped);
+  const undoable = all.findLast(({ data }) => data?.formerRelease);
+  return all.filter((one) => [swapped, undoable, all.at(-1)].includes(one));
+}
+
+/** The last release that has succeeded on the stack's data, also before a removal. */
+export function lastGood(releases: StackReleases): Release | undefined {
+  const last = allReleases(releases).findLast((one) => one.state === ReleaseState.releaseSucceeded);
+  const isPinned = keptCheckpoints(releases).some((one) => one.checkpoint.release === last?.number);
+  return last && (isPinned || !isLapsed(last)) ? last : undefined;
+}
+
+/** The releases to which a data rollback can return. Unlike `keptReleases`, they outlast the stack's removal. */
+export function heldReleases(releases: StackReleases): readonly Release[] {
+  const numbers = [
+    lastGood(releases)?.number,
+    ...keptCheckpoints(releases).map(({ checkpoint }) => checkpoint.release),
+    ...lastRollbacks(releases).flatMap((one) => [one.data?.formerRelease, one.rollbackTo]),
+  ];
+  return allReleases(releases).filter(({ number }) => numbers.includes(number));
+}
+
 export type Checkpointed = Release & { readonly checkpoint: Checkpoint };
 
 /** The releases for which nodes keep copies, oldest first. */
-export function withCopies({ removed, history }: StackReleases): readonly Checkpointed[] {
-  return [...removed, ...history].filter(
+export function withCopies(releases: StackReleases): readonly Checkpointed[] {
+  return allReleases(releases).filter(
     (one): one is Checkpointed => one.checkpoint?.state === CheckpointState.checkpointKept,
   );
 }
@@ -145,8 +180,14 @@ export function keptCheckpoints(releases: StackReleases): readonly Checkpointed[
 }
 
 /** Every spec that a release, or the rollback of one, may still write. What they refer to must not be pruned. */
-export function keptSpecs(view: StoreView): readonly ServiceSpec[] {
+export function keptSpecs(
+  view: StoreView,
+  { withRemoved = true }: { readonly withRemoved?: boolean } = {},
+): readonly ServiceSpec[] {
+  const all = view.rows(Table.stacks).flatMap(({ releases }) => allReleases(releases));
+  const removed = new Set(all.filter(({ isRemoved }) => isRemoved).map(({ id }) => id));
   return view.rows(Table.releaseParts).flatMap((part) => {
+    if (!withRemoved && removed.has(part.spec.releaseId)) return [];
     const isActive =
       activeRelease(view.row(Table.stacks, part.spec.stack))?.id === part.spec.releaseId;
     return [part.spec.service ?? [], (isActive && part.before) || []].flat();
@@ -158,24 +199,15 @@ export function readReleases({ id, lifecycleVersion }: StackRow): Read {
   return readOf({ ...homeOf.stackReleases, key: id }, lifecycleVersion);
 }
 
-/** An empty history removes the stack's releases, but not their checkpoints. */
 export function putReleases({ id, releases }: StackRow, change: Partial<StackReleases>): Op {
   const value = { ...releases, ...change };
-  if (value.history.length === 0 && releases.history.length > 0)
-    value.removed = keptCheckpoints(releases).map(asRemoved);
-  const kept = [...keptReleases(value), ...withCopies({ ...value, removed: [] })];
+  const present = { ...value, removed: [] };
+  const kept = [...keptReleases(present), ...withCopies(present), ...heldReleases(present)];
   const listed = new Set([...kept, ...value.history.slice(-releasesListed)]);
   return putOp(
     { ...homeOf.stackReleases, key: id },
     { kind: 'stackReleases', value: { ...value, history: [...listed].toSorted(byNumber) } },
   );
-}
-
-/** A removal ends the release in progress, and deletes the specs of all. */
-function asRemoved({ checkpoint, ...release }: Checkpointed): Release {
-  const ended = { state: ReleaseState.releaseFailed, endedAtMs: checkpoint.createdAtMs };
-  const left = { isRemoved: true, checkpoint: { ...checkpoint, release: 0 } };
-  return { ...release, ...(release.endedAtMs === 0 && ended), ...left };
 }
 
 /** Replaces the release in the history that has the id of `release`. */

@@ -36,6 +36,7 @@ import {
   servicesOfStack,
   shortName,
   stackOf,
+  allReleases,
 } from './stack.ts';
 import { seededByStack, volumesOfStack } from './stack-volumes.ts';
 import { pathWarning } from '../specs/path-warning.ts';
@@ -44,6 +45,7 @@ import { probedOf, probeWarning } from './route-probes.ts';
 import { checkpointView } from './checkpoints/views.ts';
 import { dataProgress, isUndoable } from './data-rollback.ts';
 import { unsavedDataWarning } from '../volumes/rules/unsaved-data.ts';
+import { failureAdvice } from './checkpoints/advice.ts';
 
 const stateNames: Readonly<Record<ReleaseState, http.ReleaseStateName>> = {
   [ReleaseState.releaseRunning]: 'running',
@@ -71,7 +73,7 @@ export function stackDetails(view: StoreView, name: string): http.Stack | undefi
   const [stack, services] = [view.row(Table.stacks, name), servicesOfStack(view, name)];
   const seeded = seededByStack(view, name);
   if (stack === undefined && services.length + seeded.length === 0) return undefined;
-  const releases = stack ? [...stack.releases.removed, ...stack.releases.history] : [];
+  const releases = allReleases(stack?.releases);
   return {
     ...stackSummary(view, name, services),
     Releases: stack ? releases.map((one) => releaseSummary(view, stack, one)).toReversed() : [],
@@ -126,6 +128,7 @@ function releaseSummary(view: StoreView, stack: StackRow, release: Release): htt
     RollbackTo: release.rollbackTo || undefined,
     DataBefore: swapped?.before,
     DataUndoable: swapped && isUndoable(stack, swapped),
+    DataAdvice: release.failure && failureAdvice(stack, release),
     Current: release === currentRelease(stack),
     Kept: keptReleases(stack.releases).includes(release),
     Checkpoint: checkpointView(view, release.checkpoint, release.failure !== undefined),

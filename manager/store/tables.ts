@@ -17,7 +17,7 @@ import { registryLogins } from './tables/registry-logins.ts';
 import { configs, secrets } from './tables/secrets.ts';
 import { services } from './tables/services.ts';
 import { slots } from './tables/slots.ts';
-import { releaseParts, stacks } from './tables/stacks.ts';
+import { keptObjects, releaseParts, stacks } from './tables/stacks.ts';
 import { tasks } from './tables/tasks.ts';
 import { variableSets } from './tables/variable-sets.ts';
 import { volumes } from './tables/volumes.ts';
@@ -50,6 +50,7 @@ interface Registry {
   readonly acceptedRisks: typeof acceptedRisks;
   readonly imagePins: typeof imagePins;
   readonly pulledImages: typeof pulledImages;
+  readonly keptObjects: typeof keptObjects;
   readonly services: typeof services;
   readonly tasks: typeof tasks;
 }
@@ -78,6 +79,7 @@ const registry: Registry = {
   acceptedRisks,
   imagePins,
   pulledImages,
+  keptObjects,
   services,
   tasks,
 };

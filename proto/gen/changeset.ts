@@ -18,6 +18,7 @@ import {
   type FileTreeSpec,
   type ImagePin,
   type ImagePinSpec,
+  type KeptObject,
   type Network,
   type NetworkAllocation,
   type Node,
@@ -48,6 +49,7 @@ import {
   readFileTreeSpec,
   readImagePin,
   readImagePinSpec,
+  readKeptObject,
   readNetwork,
   readNetworkAllocation,
   readNode,
@@ -139,6 +141,7 @@ import {
   writeFileTreeSpec,
   writeImagePin,
   writeImagePinSpec,
+  writeKeptObject,
   writeNetwork,
   writeNetworkAllocation,
   writeNode,
@@ -902,6 +905,7 @@ export type CreateObject =
   | { readonly kind: 'acceptedRisk'; readonly value: AcceptedRisk }
   | { readonly kind: 'variableSet'; readonly value: VariableSet }
   | { readonly kind: 'imagePin'; readonly value: ImagePin }
+  | { readonly kind: 'keptObject'; readonly value: KeptObject }
   | { readonly kind: 'pulledImage'; readonly value: PulledImage };
 
 export interface Create {
@@ -1070,6 +1074,12 @@ export function writeCreate(writer: Writer, value: Create): void {
       writer.finish(mark);
       break;
     }
+    case 'keptObject': {
+      const mark = writer.begin(7442);
+      writeKeptObject(writer, value.object.value);
+      writer.finish(mark);
+      break;
+    }
     case 'pulledImage': {
       const mark = writer.begin(7682);
       writePulledImage(writer, value.object.value);
@@ -1082,7 +1092,7 @@ export function writeCreate(writer: Writer, value: Create): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 16, 17, 18, 19, 20, 21, 22, 110, 120, 200, 570, 900, 960];
+const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 16, 17, 18, 19, 20, 21, 22, 110, 120, 200, 570, 900, 930, 960];
 
 export function readCreate(reader: Reader): Create {
   const value: Draft<Create> = {
@@ -1227,6 +1237,12 @@ export function readCreate(reader: Reader): Create {
       case 7202: {
         const outerEnd = reader.enter('imagePin');
         value.object = { kind: 'imagePin', value: readImagePin(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 7442: {
+        const outerEnd = reader.enter('keptObject');
+        value.object = { kind: 'keptObject', value: readKeptObject(reader) };
         reader.leave(outerEnd);
         break;
       }

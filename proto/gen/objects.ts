@@ -62,6 +62,7 @@ export const Table = {
   acceptedRisks: 200,
   imagePins: 900,
   pulledImages: 960,
+  keptObjects: 930,
 } as const;
 export type Table = (typeof Table)[keyof typeof Table];
 
@@ -118,6 +119,8 @@ export function tableName(table: number): string {
       return 'imagePins';
     case 960:
       return 'pulledImages';
+    case 930:
+      return 'keptObjects';
     default:
       return String(table);
   }
@@ -8653,7 +8656,7 @@ export interface StackReleases {
   readonly isForCommands: boolean;
   /** The stack was created with the feature `checkpoints`, so it gets automatic ones by default. */
   readonly takesCheckpoints: boolean;
-  /** The releases of a removed stack that keep a checkpoint. The next release puts them back into the history. */
+  /** The releases of a removed stack that a data rollback may need. The next release puts them back into the history. */
   readonly removed: readonly Release[];
   /** Present from the commit of a `DataRollback` until a release succeeds. Needs the feature `checkpoints`. */
   readonly hold: DataHold | undefined;
@@ -9186,12 +9189,14 @@ export interface Release {
   readonly isWithdrawn: boolean;
   /** Absent if none was wanted. Needs the feature `checkpoints`. */
   readonly checkpoint: Checkpoint | undefined;
-  /** The stack was removed since, so only the checkpoint is left. */
+  /** The stack was removed since, so only a data rollback can use the release. */
   readonly isRemoved: boolean;
   /** Set if the rollback also returns the data. Needs the feature `checkpoints`. */
   readonly data: DataRollback | undefined;
   /** It only started the dependencies of a one-off, or returned to such a release. Needs the feature `oneOffReleases`. */
   readonly isForOneOff: boolean;
+  /** Cluster time until which a removed release keeps its parts and its undo; 0 afterwards. Needs the feature `heldReleases`. */
+  readonly heldUntilMs: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -9223,6 +9228,7 @@ export function newRelease(fields: Partial<Release> = {}): Release {
     isRemoved: fields.isRemoved ?? false,
     data: fields.data,
     isForOneOff: fields.isForOneOff ?? false,
+    heldUntilMs: fields.heldUntilMs ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -9296,10 +9302,11 @@ export function writeRelease(writer: Writer, value: Release): void {
     writer.finish(mark);
   }
   if (value.isForOneOff) writer.bool(6640, value.isForOneOff);
+  if (value.heldUntilMs !== 0) writer.uint64(7440, value.heldUntilMs, 'Release.heldUntilMs');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150, 750, 760, 761, 762, 800, 801, 820, 830];
+const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150, 750, 760, 761, 762, 800, 801, 820, 830, 930];
 
 export function readRelease(reader: Reader): Release {
   const value: Draft<Release> = {
@@ -9327,6 +9334,7 @@ export function readRelease(reader: Reader): Release {
     isRemoved: false,
     data: undefined,
     isForOneOff: false,
+    heldUntilMs: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -9428,6 +9436,9 @@ export function readRelease(reader: Reader): Release {
       case 6640:
         value.isForOneOff = reader.bool('isForOneOff');
         break;
+      case 7440:
+        value.heldUntilMs = reader.uint64('heldUntilMs');
+        break;
       default:
         unknown = reader.skip(tag, releaseFields, unknown);
     }
@@ -9458,6 +9469,9 @@ export interface Checkpoint {
   /** 0 stands for the default. */
   readonly copyLimitMs: number;
   readonly pauseLimitMs: number;
+  /** Its release was rolled back before it had started a job, or changed any service. They need the feature `heldReleases`. */
+  readonly ranNoJob: boolean;
+  readonly changedNothing: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -9477,6 +9491,8 @@ export function newCheckpoint(fields: Partial<Checkpoint> = {}): Checkpoint {
     sourceStack: fields.sourceStack ?? '',
     copyLimitMs: fields.copyLimitMs ?? 0,
     pauseLimitMs: fields.pauseLimitMs ?? 0,
+    ranNoJob: fields.ranNoJob ?? false,
+    changedNothing: fields.changedNothing ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -9514,10 +9530,12 @@ export function writeCheckpoint(writer: Writer, value: Checkpoint): void {
   if (value.sourceStack !== '') writer.string(82, value.sourceStack);
   if (value.copyLimitMs !== 0) writer.uint64(160, value.copyLimitMs, 'Checkpoint.copyLimitMs');
   if (value.pauseLimitMs !== 0) writer.uint64(168, value.pauseLimitMs, 'Checkpoint.pauseLimitMs');
+  if (value.ranNoJob) writer.bool(240, value.ranNoJob);
+  if (value.changedNothing) writer.bool(248, value.changedNothing);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const checkpointFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 20, 21];
+const checkpointFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 20, 21, 30, 31];
 
 export function readCheckpoint(reader: Reader): Checkpoint {
   const value: Draft<Checkpoint> = {
@@ -9533,6 +9551,8 @@ export function readCheckpoint(reader: Reader): Checkpoint {
     sourceStack: '',
     copyLimitMs: 0,
     pauseLimitMs: 0,
+    ranNoJob: false,
+    changedNothing: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -9579,6 +9599,12 @@ export function readCheckpoint(reader: Reader): Checkpoint {
         break;
       case 168:
         value.pauseLimitMs = reader.uint64('pauseLimitMs');
+        break;
+      case 240:
+        value.ranNoJob = reader.bool('ranNoJob');
+        break;
+      case 248:
+        value.changedNothing = reader.bool('changedNothing');
         break;
       default:
         unknown = reader.skip(tag, checkpointFields, unknown);
@@ -14635,6 +14661,169 @@ export function readImagePinSpec(reader: Reader): ImagePinSpec {
         break;
       default:
         unknown = reader.skip(tag, imagePinSpecFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** A copy of a network, secret or config, from which a data rollback creates it again. No API returns it. */
+export interface KeptObject {
+  /** `<stack>/<id of the original>` */
+  readonly id: string;
+  readonly createdAtMs: number;
+  readonly spec: KeptObjectSpec | undefined;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A KeptObject of `fields`, with defaults for the rest. */
+export function newKeptObject(fields: Partial<KeptObject> = {}): KeptObject {
+  const value: KeptObject = {
+    id: fields.id ?? '',
+    createdAtMs: fields.createdAtMs ?? 0,
+    spec: fields.spec,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeKeptObject(value: KeptObject): Uint8Array {
+  const writer = new Writer();
+  writeKeptObject(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeKeptObject(bytes: Uint8Array): KeptObject {
+  return readKeptObject(new Reader(bytes, 'KeptObject'));
+}
+
+export function writeKeptObject(writer: Writer, value: KeptObject): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.createdAtMs !== 0) writer.uint64(16, value.createdAtMs, 'KeptObject.createdAtMs');
+  if (value.spec !== undefined) {
+    const mark = writer.begin(26);
+    writeKeptObjectSpec(writer, value.spec);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const keptObjectFields: readonly number[] = [1, 2, 3];
+
+export function readKeptObject(reader: Reader): KeptObject {
+  const value: Draft<KeptObject> = {
+    id: '',
+    createdAtMs: 0,
+    spec: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 16:
+        value.createdAtMs = reader.uint64('createdAtMs');
+        break;
+      case 26: {
+        const outerEnd = reader.enter('spec');
+        value.spec = readKeptObjectSpec(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, keptObjectFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface KeptObjectSpec {
+  readonly stack: string;
+  readonly network: NetworkSpec | undefined;
+  /** A secret or config. */
+  readonly file: SecretSpec | undefined;
+  readonly data: Uint8Array;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A KeptObjectSpec of `fields`, with defaults for the rest. */
+export function newKeptObjectSpec(fields: Partial<KeptObjectSpec> = {}): KeptObjectSpec {
+  const value: KeptObjectSpec = {
+    stack: fields.stack ?? '',
+    network: fields.network,
+    file: fields.file,
+    data: fields.data ?? noBytes,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeKeptObjectSpec(value: KeptObjectSpec): Uint8Array {
+  const writer = new Writer();
+  writeKeptObjectSpec(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeKeptObjectSpec(bytes: Uint8Array): KeptObjectSpec {
+  return readKeptObjectSpec(new Reader(bytes, 'KeptObjectSpec'));
+}
+
+export function writeKeptObjectSpec(writer: Writer, value: KeptObjectSpec): void {
+  if (value.stack !== '') writer.string(10, value.stack);
+  if (value.network !== undefined) {
+    const mark = writer.begin(18);
+    writeNetworkSpec(writer, value.network);
+    writer.finish(mark);
+  }
+  if (value.file !== undefined) {
+    const mark = writer.begin(26);
+    writeSecretSpec(writer, value.file);
+    writer.finish(mark);
+  }
+  if (value.data.length > 0) writer.bytes(34, value.data);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const keptObjectSpecFields: readonly number[] = [1, 2, 3, 4];
+
+export function readKeptObjectSpec(reader: Reader): KeptObjectSpec {
+  const value: Draft<KeptObjectSpec> = {
+    stack: '',
+    network: undefined,
+    file: undefined,
+    data: noBytes,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.stack = reader.string('stack');
+        break;
+      case 18: {
+        const outerEnd = reader.enter('network');
+        value.network = readNetworkSpec(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 26: {
+        const outerEnd = reader.enter('file');
+        value.file = readSecretSpec(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 34:
+        value.data = reader.bytes('data');
+        break;
+      default:
+        unknown = reader.skip(tag, keptObjectSpecFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

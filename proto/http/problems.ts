@@ -46,6 +46,7 @@ export const problemKinds = {
   'release-failed': 'warning',
   'release-stuck': 'warning',
   'command-unfinished': 'warning',
+  'checkpoint-large': 'warning',
   'preview-stuck': 'warning',
   'rollback-image-missing': 'warning',
   'files-missing': 'warning',

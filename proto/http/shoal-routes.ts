@@ -203,6 +203,8 @@ export const shoalRoutes = {
     variables.VariableChange,
     { Changed: readonly string[] }
   >,
+  /** Deletes the checkpoint from before a release; 409 while the stack is busy, or an unfinished rollback needs it. */
+  'DELETE /shoal/stacks/:name/checkpoints/:number': { ...admin, status: 204 } as Route<void>,
   /** Makes a preview an ordinary stack; 409 once its removal has begun. It is idempotent. */
   'POST /shoal/stacks/:name/keep': { ...operator, status: 204 } as Route<void>,
   /** Stops, starts, restarts or removes services in order. The stack's `Commands` show the progress. */

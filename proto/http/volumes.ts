@@ -146,6 +146,8 @@ export interface ListedCopy extends Omit<VolumeCopyInfo, 'State'> {
   /** `replaced` stands for only the contents in `Replaced`, without the copy itself. `standby` is the second copy of the home. */
   readonly State: CopyStanding | 'replaced' | 'standby';
   readonly Volume: string;
+  /** In a prune: the checkpoints that go with the copy. */
+  readonly Checkpoints?: readonly { readonly Stack: string; readonly Before: number }[] | undefined;
   /** Why the copy was kept, or why its removal failed. */
   readonly Reason?: string | undefined;
 }

@@ -147,6 +147,7 @@ export interface StackApi {
   ): Promise<http.ReleaseStart>;
   /** Returns the command's id. */
   command(caller: ReleaseCaller, stack: string, request: CommandRequest): Promise<string>;
+  removeCheckpoint(context: RequestContext, stack: string, release: number): Promise<void>;
   keep(context: RequestContext, stack: string): Promise<void>;
   remove(
     caller: ReleaseCaller,

@@ -4,6 +4,7 @@ import { describe } from 'vitest';
 import { Cluster } from './lib/project-cluster.ts';
 import { admitSteps } from './team/admit-steps.ts';
 import { buildSteps } from './team/build-steps.ts';
+import { heldSteps } from './team/held-steps.ts';
 import { previewSteps } from './team/preview-steps.ts';
 import { tokenSteps } from './team/token-steps.ts';
 import { variableSteps } from './team/variable-steps.ts';
@@ -29,6 +30,10 @@ describe('variables', () => {
 
 describe('builds', () => {
   buildSteps(cluster);
+});
+
+describe('a checkpoint after compose down', () => {
+  heldSteps(cluster);
 });
 
 describe('a bad migration', () => {

@@ -8,6 +8,7 @@ export class Forecast {
   #isStopped = false;
   #hasPreview = false;
   #hasCheckpoint = false;
+  #hasData = false;
   #canUndo = false;
 
   constructor(project: Project) {
@@ -44,12 +45,19 @@ export class Forecast {
     const { kind } = action;
     const before = JSON.stringify(this.project);
     if ('edit' in action) this.project = edited(this.project, action.edit);
-    if (kind === 'down' || (kind === 'removeAll' && saysYes))
-      [this.#releases, this.#hasCheckpoint, this.#canUndo] = [0, false, false];
+    if (kind === 'down') this.#releases = 0;
+    if (kind === 'removeAll' && saysYes)
+      [this.#releases, this.#hasData, this.#hasCheckpoint, this.#canUndo] = [
+        0,
+        false,
+        false,
+        false,
+      ];
     if (kind === 'stop' || kind === 'start') this.#isStopped = kind === 'stop';
     if (vanishesAfter !== undefined) return;
     if (/preview|copy/i.test(kind)) this.#hasPreview = kind !== 'removePreview';
     if (kind === 'move' || kind === 'drain') [this.#hasCheckpoint, this.#canUndo] = [false, false];
+    if (kind.endsWith('Data') && saysYes && this.applies(kind)) this.#releases ||= 1;
     if (kind.endsWith('Data') && saysYes)
       [this.#hasCheckpoint, this.#canUndo] = [false, kind === 'rollbackData'];
     if (kind === 'deploy') this.#noteDeploy(action, before !== JSON.stringify(this.project));
@@ -58,7 +66,8 @@ export class Forecast {
   #noteDeploy({ defect, checkpoint }, isEdited: boolean): void {
     const isBad = defect !== undefined && canHave(this.project, defect);
     if (defect === 'noImage' || !(isBad || isEdited || this.#releases === 0)) return;
-    if (checkpoint && this.#releases > 0) this.#hasCheckpoint = true;
+    if (checkpoint && this.#hasData) this.#hasCheckpoint = true;
+    this.#hasData ||= !isBad;
     if (!isBad) [this.#releases, this.#isStopped] = [this.#releases + 1, false];
   }
 }

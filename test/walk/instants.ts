@@ -10,6 +10,9 @@ interface Instant {
 
 /** Checks invariant C13: after a data rollback, the database has the rows and the schema of that instant, and nothing later. */
 export class Instants {
+  /** The flags of the data rollback that the last verdict has named. */
+  advised: readonly string[] = [];
+  #canUndo = false;
   readonly #cluster: WalkCluster;
   readonly #nextRow: () => number;
   /** By the number of the release. */
@@ -20,9 +23,21 @@ export class Instants {
     this.#nextRow = nextRow;
   }
 
-  /** A removed stack numbers its releases from 1 again. */
+  /** A stack that is removed with its volumes numbers its releases from 1 again. */
   forget(): void {
     this.#known.clear();
+    [this.advised, this.#canUndo] = [[], false];
+  }
+
+  /** Remembers the printed advice, and checks that a promised undo is known. */
+  noteCommand({ text, code }: Outcome): void {
+    if (this.#canUndo && text.includes('has no data rollback that can be undone'))
+      this.#cluster.fail('C13', 'a forgotten undo', text);
+    if (code === undefined || text.includes('data returns to'))
+      this.#canUndo = text.includes('to bring back the replaced data');
+    if (/^release \d+ of/m.test(text))
+      this.advised =
+        /damaged the data.*, run ".* --data (--before \d+)"/.exec(text)?.[1].split(' ') ?? [];
   }
 
   /** Runs a command that keeps the data from before its release, or brings such data back. Nothing else may be in progress. */

@@ -142,6 +142,7 @@ export class User {
     const outcome = await this.#cluster.shoal(words, { file, files, answer, shown, vanishesAfter });
     command.outcome = outcome;
     this.#operations.noteCommand(outcome);
+    if (stack === production) this.#instants.noteCommand(outcome);
     if (outcome.code === 0 && words.includes('--volumes')) this.#operations.forget(stack);
     if (outcome.isStuck)
       this.#cluster.fail('C2', 'a command', `shoal ${words.join(' ')} does not end`);
@@ -177,7 +178,7 @@ export class User {
     const ledger = this.clients.get(production)?.ledger;
     const volume = ledger?.last?.volume;
     const node = 'node' in action ? nodeNames[action.node % nodeNames.length] : '';
-    if (action.kind === 'down' || action.kind === 'removeAll') this.#instants.forget();
+    if (action.kind === 'removeAll') this.#instants.forget();
     switch (action.kind) {
       case 'fault':
         return this.#cluster.strike(action.fault);
@@ -193,7 +194,10 @@ export class User {
         return await this.#copy(manner);
       case 'rollbackData':
       case 'undoData':
-        return await this.#rollBackData(action.kind === 'undoData' ? ['--undo'] : [], manner);
+        return await this.#rollBackData(
+          action.kind === 'undoData' ? ['--undo'] : this.#instants.advised,
+          manner,
+        );
       case 'stop':
       case 'down':
         this.giveUp(production);

@@ -1,5 +1,4 @@
 import { concatBytes } from '../../../common/pure/bytes.ts';
-import { dataRollbackAdvice } from '../../../common/pure/data-advice.ts';
 import { healthNoteOf, withHealthNote } from '../../../common/pure/health-note.ts';
 import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { ReleaseStateName, ReleaseStatus, StackPlan } from '../../../proto/http/stacks.ts';
@@ -65,10 +64,12 @@ export async function followRelease(
     if (Warning !== undefined) context.err(`Warning: ${printable(Warning)}\n`);
   if (Checkpoint?.State !== 'skipped') ({ Checkpoint } = status);
   if (Checkpoint) context.err(`${printable(checkpointText(Checkpoint))}\n`);
-  if (status.Failure && Checkpoint?.State === 'kept')
-    context.err(
-      `if the release has damaged the data, ${dataRollbackAdvice(printable(Stack), number, Checkpoint.Release !== undefined)}\n`,
-    );
+  // Shoal 0.5.0 sends no advice.
+  const {
+    DataAdvice = `if the release has damaged the data, run "shoal stack rollback ${Stack} --data"`,
+  } = status;
+  if (status.Failure && Checkpoint?.State === 'kept' && DataAdvice)
+    context.err(`${printable(DataAdvice)}\n`);
   if (status.DataUndoable)
     context.err(
       `to bring back the replaced data, run "shoal stack rollback ${printable(Stack)} --data --undo"\n`,

@@ -139,6 +139,16 @@ function addWriteVerbs(stack: Command, run: RunBody): void {
       await run((context, signal) => runStackKeep(context, name, signal));
     });
   stack
+    .command('rm-checkpoint')
+    .description('delete the checkpoint from before a release')
+    .argument('<stack>', 'name of the stack')
+    .argument('<release>', 'number of the release')
+    .addOption(yesOption())
+    .action(async (name: string, number: string, flags: StackRmFlags) => {
+      const { runCheckpointRm } = await import('./remove.ts');
+      await run((context, signal) => runCheckpointRm(context, { name, number, flags }, signal));
+    });
+  stack
     .command('rm')
     .alias('remove')
     .description('remove a stack, and keep its volumes')

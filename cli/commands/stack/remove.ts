@@ -59,6 +59,21 @@ export async function runStackRm(
     throw new CliError(removal.Warnings.map((line) => printable(line)).join('\n'));
 }
 
+/** `stack rm-checkpoint` */
+export async function runCheckpointRm(
+  context: CommandContext,
+  { name, number, flags: { yes } }: StackRmArgs & { readonly number: string },
+  signal: AbortSignal,
+): Promise<void> {
+  const consequences = [
+    `The data of ${name} can then no longer return to before release ${number}.`,
+  ];
+  await confirm(context, { consequences, question: 'Delete the checkpoint?', yes }, signal);
+  const route = 'DELETE /shoal/stacks/:name/checkpoints/:number';
+  await callRoute(context, route, { name, number }, signal);
+  context.out(`deleted the checkpoint from before release ${number} of ${printable(name)}\n`);
+}
+
 /** Sends the `DELETE` only once, because a second one would also remove a later deploy. */
 async function remove(
   context: CommandContext,

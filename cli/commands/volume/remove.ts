@@ -45,7 +45,12 @@ export async function runVolumePrune(
     context.err([...kept, 'Nothing to prune.'].map((line) => `${printable(line)}\n`).join(''));
     return;
   }
-  const listed = plan.Removed.map((copy) => `  ${copyLine(copy, nowMs)}`);
+  const listed = plan.Removed.flatMap((copy) => [
+    `  ${copyLine(copy, nowMs)}`,
+    ...(copy.Checkpoints ?? []).map(
+      ({ Stack, Before }) => `    with the checkpoint from before release ${Before} of ${Stack}`,
+    ),
+  ]);
   const names = new Set(plan.Removed.map(({ Volume }) => Volume));
   const question = `Prune ${counted(names.size, 'volume')}?`;
   const consequences = ['This deletes:', ...listed, ...kept];

@@ -105,6 +105,7 @@ function describe(
     case Table.acceptedRisks:
     case Table.imagePins:
     case Table.pulledImages:
+    case Table.keptObjects:
       return undefined;
   }
 }

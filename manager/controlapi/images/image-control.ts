@@ -166,7 +166,7 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
 
   async removeConfined(context: RequestContext, stack: string): Promise<void> {
     for (const { spec } of this.#parts.proposer.view.rows(Table.pushedImages)) {
-      if (!spec.versions.some((one) => one.isConfined && one.stack === stack)) continue;
+      if (!removeConfinedChange(this.#parts.proposer.view, spec.tag, stack).result[0]) continue;
       const ids = await submitAnyway(this.#parts, context, (view) =>
         removeConfinedChange(view, spec.tag, stack),
       );

@@ -17,6 +17,7 @@ import type { StoreView } from '../../store/view.ts';
 import { imageUsers } from '../../releases/image-users.ts';
 import { versionsWithId } from '../../releases/contents.ts';
 import type { Change } from '../../proposer/submit.ts';
+import { heldParts } from '../../releases/checkpoints/held.ts';
 
 /** Pushed tags of a cluster. */
 const maxPushedTags = 1000;
@@ -90,15 +91,22 @@ function hasSameOwner(one: ImageVersion, other: ImageVersion): boolean {
   return one.stack === other.stack && one.isConfined === other.isConfined;
 }
 
-/** Removes the versions of a tag that stack tokens have pushed for a stack. The result lists their image ids. */
+/** Removes the versions of a tag that stack tokens have pushed for a stack, or `only` one, unless a data rollback needs them. The result lists their image ids. */
 export function removeConfinedChange(
   view: StoreView,
   tag: string,
   stack: string,
+  only?: string,
 ): Change<readonly string[]> {
   const [row] = view.rowsBy(Table.pushedImages, tagKey(tag));
   const { versions = [] } = row?.spec ?? {};
-  const gone = versions.filter((one) => one.isConfined && one.stack === stack);
+  const owner = view.row(Table.stacks, stack);
+  const held = (owner ? heldParts(view, owner) : []).map(
+    ({ spec }) => spec.service?.task?.container?.image,
+  );
+  const gone = versions
+    .filter((one) => one.isConfined && one.stack === stack && (only ?? one.imageId) === one.imageId)
+    .filter(({ imageId }) => !held.includes(`${tag}@${imageId}`));
   const kept = versions.filter((one) => !gone.includes(one));
   const result = gone.map(({ imageId }) => imageId);
   const change = { reason: reasonAs('imageRemove', tag), reads: [], claims: [], ops: [], result };
@@ -117,7 +125,7 @@ export function removeImageChange(view: StoreView, tag: string): Change<readonly
   const [row] = view.rowsBy(Table.pushedImages, tagKey(tag));
   if (row === undefined) throw new ShoalError('notFound', `${tag} is not a pushed image`);
   const ids = row.spec.versions.map(({ imageId }) => imageId);
-  const users = imageUsers(view);
+  const users = imageUsers(view, { withRemoved: false });
   const names = new Set(ids.flatMap((imageId) => users.get(`${tag}@${imageId}`) ?? []));
   if (names.size > 0) {
     throw new ShoalError(

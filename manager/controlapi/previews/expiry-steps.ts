@@ -42,7 +42,11 @@ export function beginStep(
   if (isSuspended(view, preview) && isVisiblePreview(view, stack)) return undefined;
   const ops = [
     putMemory(stack, { volumes: volumesOfStack(view, id) }),
-    putReleases(stack, { history: [], preview: { ...preview, removingSinceMs: nowMs } }),
+    putReleases(stack, {
+      history: [],
+      removed: [],
+      preview: { ...preview, removingSinceMs: nowMs },
+    }),
   ];
   return { reason: reasonAs('previewExpire', id), reads, ops };
 }

@@ -1,10 +1,10 @@
 // What a stack no longer needs, once no release is staged or in progress.
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { fileKinds, fileReferences } from '../../../common/pure/file-references.ts';
+import { fileKinds } from '../../../common/pure/file-references.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import type { NetworkSpec, ServiceSpec } from '../../../proto/gen/specs.ts';
+import type { NetworkSpec } from '../../../proto/gen/specs.ts';
 import { imageVolumesOfStack } from '../../volumes/rules/slots.ts';
 import {
   keptReleases,
@@ -16,7 +16,6 @@ import {
   servicesOfStack,
   stackOf,
 } from '../../releases/stack.ts';
-import { routeSecretIds } from '../../store/buckets.ts';
 import type { Draft } from '../../store/decider.ts';
 import { deleteOp } from '../../store/ops.ts';
 import { stackKey, type StackRow } from '../../store/tables/stacks.ts';
@@ -26,6 +25,9 @@ import { removeSecretChange } from '../secrets/secret.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { attempt } from './draft.ts';
 import { fileTables } from './plan-objects.ts';
+import { heldParts, withoutHistory } from '../../releases/checkpoints/held.ts';
+import { keptObjectOps, objectIdsOf } from './kept-objects.ts';
+import { removeConfinedChange } from '../images/pushed-image.ts';
 
 /** A client can read a verdict for at least this long, also if nothing is left of the stack. */
 const verdictKeptMs = 60_000;
@@ -58,26 +60,30 @@ export function objectsOfStack(view: StoreView, stack: string): readonly StackOb
   return [...files, ...networks];
 }
 
-/** The secrets, configs and networks that a spec refers to. */
-export function objectIdsOf(spec: ServiceSpec | undefined): readonly string[] {
-  return [
-    ...fileReferences(spec?.task?.container).map(({ id }) => id),
-    ...(spec?.task?.networks ?? []).map(({ target }) => target),
-    ...routeSecretIds(spec?.route),
-  ];
-}
-
 /** Removes the parts of releases that are not kept, then what only they used, and at last a row that remembers nothing. */
 export function nextCleanup(view: StoreView, stack: StackRow, nowMs: number): Draft | undefined {
   const draft = { reason: 'release staging', reads: [readReleases(stack)], claims: [] };
   const kept = new Set(keptReleases(stack.releases).map(({ id }) => id));
   const parts = view.rowsBy(Table.releaseParts, stackKey(stack.id));
+  const held = new Set(heldParts(view, stack).map(({ spec }) => spec.releaseId));
   const old = parts
-    .filter(({ spec }) => !kept.has(spec.releaseId))
+    .filter(({ spec }) => !kept.has(spec.releaseId) && !held.has(spec.releaseId))
     .slice(0, limits.deciderChunkOps);
+  // The stack's removal has spared the images that its tokens had pushed for these parts.
+  for (const { spec } of old) {
+    if (!stack.releases.removed.some(({ id }) => id === spec.releaseId)) continue;
+    const [tag = '', imageId = ''] = spec.service?.task?.container?.image.split('@') ?? [];
+    const { result, ...change } = removeConfinedChange(view, tag, stack.id, imageId);
+    if (result[0] && servicesOfStack(view, stack.id).length === 0)
+      return { ...change, reads: [...change.reads, ...draft.reads] };
+  }
   if (old.length > 0)
     return { ...draft, ops: old.map(({ id }) => deleteOp(Table.releaseParts, id)) };
-  const used = new Set(parts.flatMap(({ spec }) => objectIdsOf(spec.service)));
+  const [copying] = keptObjectOps(view, stack.id);
+  if (copying) return { ...draft, ops: [copying] };
+  const used = new Set(
+    parts.flatMap(({ spec }) => (kept.has(spec.releaseId) ? objectIdsOf(spec.service) : [])),
+  );
   for (const { id, spec, removal } of objectsOfStack(view, stack.id)) {
     if (used.has(id) || !spec.labels.has(managedLabel)) continue;
     const change = attempt(() => removal(view));
@@ -90,10 +96,10 @@ export function nextCleanup(view: StoreView, stack: StackRow, nowMs: number): Dr
     return {
       ...draft,
       reason: reasonAs('stackRemove', stack.id),
-      ops: [putReleases(stack, { history: [] })],
+      ops: [putReleases(stack, withoutHistory(view, stack, nowMs))],
     };
   if (releases.preview !== undefined || releases.commands.length > 0) return undefined;
-  if (memory.data?.mounts.length) return undefined;
+  if (memory.data?.mounts.length || held.size > 0) return undefined;
   const remembered = releases.history.length + memory.pathClasses.size + memory.volumes.length;
   if (remembered + imageVolumesOfStack(view, stack.id).length > 0) return undefined;
   // Without the row, nothing would remove the networks and secrets of a one-off.

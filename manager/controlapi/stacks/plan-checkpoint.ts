@@ -1,5 +1,4 @@
 // Decides whether a deploy begins with a checkpoint.
-import { dataRollbackAdvice } from '../../../common/pure/data-advice.ts';
 import { CheckpointState, newCheckpoint, Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { Project } from '../../../proto/ports/stack-api.ts';
@@ -19,8 +18,9 @@ import { conditionOf } from '../../releases/condition.ts';
 import { hasHealthCheck } from '../../specs/serving.ts';
 import { localMountsOf } from '../../volumes/rules/mounts.ts';
 import { proxiesAskedFor } from '../../../common/pure/proxy-marks.ts';
-import { defaultCheckpoint } from '../../releases/checkpoints/retention.ts';
-import { keptCheckpoints } from '../../releases/stack.ts';
+import { defaultCheckpoint, endsFailures } from '../../releases/checkpoints/retention.ts';
+import { allReleases } from '../../releases/stack.ts';
+import { dataRollbackAdvice } from '../../releases/checkpoints/advice.ts';
 
 const needsUpgrade = 'checkpoints need a newer version of Shoal on every manager';
 const olderStack = 'the stack is from before Shoal 0.5.0: set x-shoal.checkpoint to auto';
@@ -92,11 +92,11 @@ export function withJobWarnings(
 export function withRerunWarning(view: StoreView, planned: Planned): Planned {
   const { plan, services } = planned;
   const releases = view.row(Table.stacks, plan.Stack)?.releases;
-  const failed = releases && defaultCheckpoint(keptCheckpoints(releases));
-  const since = releases?.history.filter(({ number }) => number > (failed?.number ?? 0));
-  if (!failed?.failure || since?.some(({ failure, data }) => !failure || data?.stoppedAtMs))
+  const failed = releases && defaultCheckpoint(releases);
+  if (!failed?.failure || failed.checkpoint.ranNoJob) return planned;
+  if (allReleases(releases).some((one) => one.number >= failed.number && endsFailures(one)))
     return planned;
-  const Message = `it runs on the data that the failed release ${failed.number} has left. To undo a partial migration, first ${dataRollbackAdvice(plan.Stack, failed.number, failed.checkpoint.release !== 0)}`;
+  const Message = `it runs on the data that the failed release ${failed.number} has left. To undo a partial migration, first ${dataRollbackAdvice(plan.Stack, failed)}`;
   const notes = services
     .filter((one) => isJobSpec(one.spec) && !isScheduled(one.spec) && mayMigrate(view, one))
     .map(({ name }) => ({ Service: name, Message }));

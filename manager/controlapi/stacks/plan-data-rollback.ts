@@ -1,5 +1,4 @@
 // Plans `stack rollback --data`: the instant to return to, and what the user must agree to.
-import { dataRollbackAdvice } from '../../../common/pure/data-advice.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { nextReplacedId } from '../../../common/pure/replaced-content.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
@@ -25,11 +24,14 @@ import { volumesOf } from '../../releases/missed-jobs.ts';
 import {
   currentRelease,
   keptCheckpoints,
-  keptReleases,
   partsOf,
   serviceOfPart,
+  allReleases,
+  lastGood,
+  lastRollbacks,
 } from '../../releases/stack.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
+import type { StoreView } from '../../store/view.ts';
 import { isLive } from '../../store/task-state.ts';
 import { serviceNamed } from '../services/service.ts';
 import type { Goal, PlanContext } from './plan.ts';
@@ -38,15 +40,17 @@ import { volumeRow } from '../../volumes/rules/users.ts';
 import { isSameUnforced } from '../../releases/exemptions.ts';
 import { stopsStack } from '../../specs/data-hold.ts';
 import { unsavedDataWarning } from '../../volumes/rules/unsaved-data.ts';
+import { partsThatRan } from '../../releases/checkpoints/held.ts';
+import { dataRollbackAdvice } from '../../releases/checkpoints/advice.ts';
 
 /** Chooses a checkpoint, or the data that an earlier rollback has replaced. @throws ShoalError `notFound` */
 export function chooseInstant(
+  view: StoreView,
   name: string,
-  stack: StackRow | undefined,
   request: RollbackRequest,
   nowMs: number,
 ): { readonly to: number; readonly data: DataRollback } {
-  const { history = [], hold } = stack?.releases ?? {};
+  const stack = view.row(Table.stacks, name);
   const found = stack && releaseAfterInstant(stack, request);
   const chosen = (stack && found?.data && firstAttempt(stack, found.data)) ?? found;
   const { checkpoint, data: undone } = chosen ?? {};
@@ -59,18 +63,23 @@ export function chooseInstant(
     const message = `stack ${name} has no ${what}: see "shoal stack history ${name}"${hint}`;
     throw new ShoalError('notFound', message);
   }
-  const latest = keptReleases(stack.releases).at(-1)?.number ?? 0;
+  const latest = lastGood(stack.releases)?.number ?? 0;
   const to = undone?.formerRelease || checkpoint?.release || latest;
   if (to === 0)
     throw new ShoalError(
       'notFound',
-      `stack ${name} keeps no release for that data: first ${dataRollbackAdvice(name, chosen.number, false)}`,
+      `stack ${name} keeps no release for that data: first ${dataRollbackAdvice(name, chosen)}`,
     );
-  const { volumes = [], omitted = [] } = undone ?? checkpoint ?? {};
+  const { volumes: stored = [], omitted = [] } = undone ?? checkpoint ?? {};
+  // Replaced data lies inside a pair, so it follows a takeover. A node that lacks it refuses before anything stops.
+  const volumes = stored.map((one) => {
+    const home = undone && volumeRow(view, one.name)?.home;
+    return home?.standby ? { ...one, nodeId: home.nodeId } : one;
+  });
   // An undo uses up its source. A node recognises a volume that it has swapped by the same `keepAs`.
   const half = stopsStack(stack) ? lastCommitted(stack)?.data : undefined;
   if (undone && half?.replacedId === undone.keepAs)
-    return { to, data: { ...half, phase: DataPhase.dataWanted, stoppedAtMs: 0 } };
+    return { to, data: { ...half, volumes, phase: DataPhase.dataWanted, stoppedAtMs: 0 } };
   const data = newDataRollback({
     ...(undone
       ? { replacedId: undone.keepAs, atMs: undone.stoppedAtMs }
@@ -79,10 +88,10 @@ export function chooseInstant(
     omitted,
     before: chosen.number,
     keepAs: nextReplacedId(
-      history.flatMap((one) => one.data?.keepAs ?? []),
+      allReleases(stack.releases).flatMap((one) => one.data?.keepAs ?? []),
       nowMs,
     ),
-    formerRelease: hold ? 0 : latest,
+    formerRelease: stack.releases.hold ? 0 : latest,
   });
   return { to, data };
 }
@@ -91,37 +100,39 @@ function releaseAfterInstant(
   { releases }: StackRow,
   { To, Before, Undo }: RollbackRequest,
 ): Release | undefined {
-  if (Undo) return releases.history.findLast(({ data }) => data?.phase === DataPhase.dataSwapped);
+  if (Undo)
+    return lastRollbacks(releases).findLast(({ data }) => data?.phase === DataPhase.dataSwapped);
   const all = keptCheckpoints(releases).filter(
     ({ checkpoint }) => !To || checkpoint.release === To,
   );
-  return Before ? all.find(({ number }) => number === Before) : defaultCheckpoint(all);
+  if (Before) return all.find(({ number }) => number === Before);
+  return all[0] && defaultCheckpoint(releases, all.at(-1));
 }
 
 /** Every service that runs gets new tasks, so the release starts them in order and judges them. */
 export function goalWithData(
-  { stored: view, draft }: PlanContext,
+  context: PlanContext,
   target: Release,
   data: DataRollback,
   { To, Before, Undo }: RollbackRequest,
 ): Goal {
-  const goal = goalOfRelease(view, target);
+  const { stored: view, draft } = context;
+  const stack = view.row(Table.stacks, draft.stack);
+  const members = (stack ? partsThatRan(view, stack, target) : []).filter(
+    (part) =>
+      part.spec.releaseId === target.id ||
+      (serviceOfPart(view, part)?.current.writtenAtMs ?? Infinity) > data.atMs,
+  );
+  const goal = goalOfRelease(context, target, members);
   const names = data.volumes.map(({ name }) => name);
   const ask = (ID: string, Text: string): number =>
     draft.questions.push({ ID, Text, Consent: 'explicit' });
   draft.errors.push(...dataObstacles(view, draft.stack, data).map((Message) => ({ Message })));
-  draft.questions.push({
-    ID: `data/${data.before}`,
-    Text: `All services stop, and everything written to ${names.join(', ')} since ${formatRfc3339(data.atMs).slice(0, 19)}Z is set aside until "shoal volume prune".`,
-  });
-  const stack = view.row(Table.stacks, draft.stack);
-  const later = stack && !To && !Before && !Undo && laterRelease(stack, data);
-  if (later)
-    ask('older-checkpoint', `${later}. This checkpoint is from before release ${data.before}.`);
+  const Text = `All services stop, and everything written to ${names.join(', ')} since ${timeText(data.atMs)} is set aside until "shoal volume prune".`;
+  draft.questions.push({ ID: `data/${data.before}`, Text });
+  if (stack && !Undo) noteOthers(draft, stack, { data, target, isDefault: !To && !Before });
   if (stack && !isUndoable(stack, data))
     draft.warnings.push({ Message: '--undo will not work: the current data fits no release' });
-  const earlier = stack && !To && !Before && !Undo && earlierFailure(stack, data.before);
-  if (earlier && target.number >= data.before) ask('newer-checkpoint', earlier);
   if (target.number >= data.before)
     ask(
       'older-data',
@@ -160,9 +171,9 @@ export function goalWithData(
       `left-out/${name}`,
       `${name} is not in the checkpoint, so it keeps its current data, which may not match the rest.`,
     );
-  for (const part of partsOf(view, target).filter(
-    ({ spec }) => spec.action === PartAction.partOrphan,
-  ))
+  const known = members.map(({ spec }) => spec.service?.name);
+  const orphans = partsOf(view, target).filter(({ spec }) => spec.action === PartAction.partOrphan);
+  for (const part of orphans.filter(({ spec }) => !known.includes(spec.service?.name)))
     if ((serviceOfPart(view, part)?.current.writtenAtMs ?? 0) > data.atMs)
       ask(
         `newer/${part.spec.name}`,
@@ -171,9 +182,33 @@ export function goalWithData(
   return { ...goal, services, data };
 }
 
+/** Names the other instants that the user may have meant. */
+function noteOthers(
+  draft: PlanContext['draft'],
+  stack: StackRow,
+  chosen: { readonly data: DataRollback; readonly target: Release; readonly isDefault: boolean },
+): void {
+  const { data, target, isDefault } = chosen;
+  const [later, earlier] = [laterRelease(stack, data), earlierFailure(stack, data.before)];
+  const Text = `${later}. This checkpoint is from before release ${data.before}.`;
+  if (later && isDefault)
+    draft.questions.push({ ID: 'older-checkpoint', Text, Consent: 'explicit' });
+  if (earlier && isDefault && target.number >= data.before)
+    draft.questions.push({ ID: 'newer-checkpoint', Text: earlier, Consent: 'explicit' });
+  else if (earlier) draft.warnings.push({ Message: earlier });
+  for (const { number, checkpoint } of keptCheckpoints(stack.releases)) {
+    const Message = `--before ${number} would return to a newer checkpoint, of ${timeText(checkpoint.createdAtMs)}`;
+    if (number > data.before) draft.warnings.push({ Message });
+  }
+}
+
+function timeText(atMs: number): string {
+  return `${formatRfc3339(atMs).slice(0, 19)}Z`;
+}
+
 /** Names a release after the default checkpoint's, which the user may have meant instead. */
 function laterRelease({ releases }: StackRow, { before }: DataRollback): string | undefined {
-  const later = releases.history.filter(({ number }) => number > before);
+  const later = allReleases(releases).filter(({ number }) => number > before);
   const good = later.findLast(({ state }) => state === ReleaseState.releaseSucceeded);
   if (good?.data)
     return `Release ${good.number} has already rolled the data back, and --undo will no longer return to what it replaced`;
@@ -184,9 +219,12 @@ function laterRelease({ releases }: StackRow, { before }: DataRollback): string 
 }
 
 function earlierFailure({ releases }: StackRow, before: number): string | undefined {
-  const failed = keptCheckpoints(releases).find(
-    ({ number, failure }) => failure && number < before,
-  );
+  const failed = keptCheckpoints(releases)
+    .filter(
+      ({ number }) =>
+        !allReleases(releases).some(({ data }) => data?.stoppedAtMs && data.before === number),
+    )
+    .find((one) => one.failure && one.number < before && !one.checkpoint.changedNothing);
   return (
     failed &&
     `This data may have what the failed release ${failed.number} did to it. To return to before that, add --before ${failed.number}.`
@@ -194,11 +232,12 @@ function earlierFailure({ releases }: StackRow, before: number): string | undefi
 }
 
 /** Asks before a plain rollback brings back the code whose data was set aside. */
-export function goalWithoutData({ stored, draft }: PlanContext, target: Release): Goal {
+export function goalWithoutData(context: PlanContext, target: Release): Goal {
+  const { stored, draft } = context;
   const stack = stored.row(Table.stacks, draft.stack);
   if (stack && setAsideBy(stack, target)) {
     const Text = `Release ${target.number} would run on data from before it. To bring its data back too, add --data --undo.`;
     draft.questions.push({ ID: 'older-data', Text, Consent: 'explicit' });
   }
-  return goalOfRelease(stored, target);
+  return goalOfRelease(context, target);
 }

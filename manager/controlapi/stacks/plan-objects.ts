@@ -39,7 +39,11 @@ const stemLength = 47;
 const hashBytes = 8;
 
 /** Creates the missing networks. Returns the names of those that could not be created. */
-export function planNetworks(draft: PlanDraft, project: Project, naming: Naming): Set<string> {
+export function planNetworks(
+  draft: PlanDraft,
+  project: Pick<Project, 'networks'>,
+  naming: Naming,
+): Set<string> {
   const unusable = new Set<string>();
   // A network that names its subnet goes first, so that no other network takes that subnet.
   const isFree = ({ spec }: Project['networks'][number]): number => (spec?.subnet ? 0 : 1);
@@ -104,10 +108,12 @@ export function planFiles(draft: PlanDraft, project: Project, naming: Naming): S
   );
 }
 
-function planFile(
+/** @param isNamed true if the input already has its stored name and labels */
+export function planFile(
   draft: PlanDraft,
   { kind, name, input }: Project['files'][number],
   naming: Naming,
+  isNamed = false,
 ): Pick<FileReference, 'id' | 'name'> | undefined {
   const fail = (Message: string): undefined => void draft.errors.push({ Message });
   if (input === undefined) {
@@ -119,7 +125,9 @@ function planFile(
   const described = { ...input.spec, name, labels: ownLabels(draft, input.spec.labels) };
   const stem = name.replaceAll(/[^\w.-]/g, '-').replace(/^[_.-]+/, '') || kind;
   const hash = keyedHash(naming, [encodeSecretSpec(described), data]);
-  const spec = { ...described, name: `${stem.slice(0, stemLength)}-${hash}` };
+  const spec = isNamed
+    ? input.spec
+    : { ...described, name: `${stem.slice(0, stemLength)}-${hash}` };
   const [row] = draft.view.named(fileTables[kind], spec.name);
   if (row !== undefined) {
     const isSame = equalBytes(row.content.data, data) && row.spec.templating === spec.templating;

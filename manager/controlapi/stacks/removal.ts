@@ -40,6 +40,7 @@ import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { currentData } from '../../releases/data-record.ts';
 import { dataPhaseOf } from '../../specs/data-hold.ts';
 import { isStalled } from '../../lifecycle/node-health.ts';
+import { keptObjectOps } from './kept-objects.ts';
 
 const taskPollMs = 100;
 const renewalMs = 10_000;
@@ -95,9 +96,7 @@ export async function removeStack(
   };
   const work = async (): Promise<StackRemoval> => {
     const [volumes, seeded] = [volumesOfStack(view, stack), seededByStack(view, stack)];
-    await lock.write((now, row) =>
-      stagingChange([putMemory(row, { volumes, data: currentData(now, row) })]),
-    );
+    await remember(view, lock, stack, volumes);
     // `docker stack deploy` does not take the lock.
     if (resumed) checkNothingNew(view, stack, resumed);
     const services = servicesOfStack(view, stack);
@@ -148,6 +147,19 @@ export async function removeStack(
     return { Services, RemovedVolumes, KeptVolumes, Warnings };
   };
   return await lock.hold(prepare, work, submitAnyway);
+}
+
+/** Stores what outlasts the services. */
+async function remember(
+  view: StoreView,
+  lock: StackLock,
+  stack: string,
+  volumes: readonly string[],
+): Promise<void> {
+  await lock.write((now, row) =>
+    stagingChange([putMemory(row, { volumes, data: currentData(now, row) })]),
+  );
+  for (const op of keptObjectOps(view, stack)) await lock.write(() => stagingChange([op]));
 }
 
 function lockedError(stack: string, lockId: string): ShoalError {

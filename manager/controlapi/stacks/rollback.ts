@@ -15,23 +15,27 @@ import {
   keptReleases,
   partsOf,
   previousRelease,
+  heldReleases,
 } from '../../releases/stack.ts';
-import type { StackRow } from '../../store/tables/stacks.ts';
+import type { PartRow, StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
-import type { Goal } from './plan.ts';
+import type { Goal, PlanContext } from './plan.ts';
 import { checkTransition } from '../../volumes/transition/check.ts';
 import { backwardTransition } from '../../volumes/transition/of-release.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { withKeptObjects } from './kept-objects.ts';
 
 /** @throws ShoalError `notFound` if the release is not kept */
 export function rollbackTarget(
   view: StoreView,
   name: string,
   stack: StackRow | undefined,
-  to: number | undefined,
+  { to, mayBeHeld }: { readonly to: number | undefined; readonly mayBeHeld: boolean },
 ): Release {
   const kept = stack === undefined ? [] : keptReleases(stack.releases);
-  const target = to ? kept.find((one) => one.number === to) : stack && previousRelease(view, stack);
+  const held = stack && mayBeHeld ? heldReleases(stack.releases) : [];
+  const all = [...kept, ...held.filter((one) => partsOf(view, one).length > 0)];
+  const target = to ? all.find((one) => one.number === to) : stack && previousRelease(view, stack);
   if (target !== undefined) return target;
   const numbers = kept.map(({ number }) => number).join(', ') || 'none';
   const except = kept.some((one) => one.isForOneOff)
@@ -53,21 +57,27 @@ function instantOf({ before, atMs }: DataRollback): StackPlan['Data'] {
   return { Before: before, Time: formatRfc3339(atMs) };
 }
 
-export function goalOfRelease(view: StoreView, release: Release): Goal {
-  const parts = partsOf(view, release);
-  const services = parts
-    .filter(isMember)
-    .flatMap(({ spec: { name, service, dependsOn }, variables }) => {
+/** @param members the services of a data rollback */
+export function goalOfRelease(
+  context: PlanContext,
+  release: Release,
+  members?: readonly PartRow[],
+): Goal {
+  const parts = partsOf(context.stored, release);
+  const services = (members ?? parts.filter(isMember)).flatMap(
+    ({ spec: { name, service, dependsOn }, variables }) => {
       const dependencies = dependsOn.map((on) => ({
         Service: on.name,
         Condition: on.condition as ReleaseDependency['Condition'],
         Required: on.required,
         Restart: on.restart,
       }));
-      return service
-        ? { name, spec: service, dependsOn: dependencies, pull: false, variables }
-        : [];
-    });
+      if (service === undefined) return [];
+      const spec =
+        members || release.isRemoved ? withKeptObjects(context.draft, service, context) : service;
+      return { name, spec, dependsOn: dependencies, pull: false, variables };
+    },
+  );
   const orphans = parts.filter(({ spec }) => spec.action === PartAction.partOrphan);
   return { services, spared: orphans.flatMap(({ spec }) => spec.service?.name ?? []), prune: true };
 }

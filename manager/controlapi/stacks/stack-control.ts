@@ -17,7 +17,13 @@ import type { OneOffCreated, OneOffStatus } from '../../../proto/http/one-offs.t
 import type * as http from '../../../proto/http/stacks.ts';
 import type { RouteCertificates } from '../../https/route-certificates.ts';
 import { afterFailure, faultWith } from '../../releases/progress.ts';
-import { activeRelease, checkStackName, readReleases, releaseTitle } from '../../releases/stack.ts';
+import {
+  activeRelease,
+  checkStackName,
+  readReleases,
+  releaseTitle,
+  keptCheckpoints,
+} from '../../releases/stack.ts';
 import { verdictDraft } from '../../releases/verdict.ts';
 import { listStacks, releaseStatus, stackDetails } from '../../releases/views.ts';
 import type { OutageSources } from '../../releases/outage.ts';
@@ -80,10 +86,11 @@ import { isEnforced } from '../../../proto/http/stacks.ts';
 import { planCheckpoint, withRerunWarning } from './plan-checkpoint.ts';
 import { chooseInstant, goalWithData, goalWithoutData } from './plan-data-rollback.ts';
 import { planCopy, withoutExternal } from './plan-copy.ts';
-import { whyUnstoppable } from '../../releases/data-rollback.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { expectCheckpoint } from './expect-checkpoint.ts';
+import { whyUnstoppable, lastCommitted } from '../../releases/data-rollback.ts';
 import { PlanLookups } from './plan-lookups.ts';
+import { deletionDraft } from '../../releases/checkpoints/retention.ts';
 
 const keyBytes = 32;
 const nothingPending: Pick<Project, 'pendingImages' | 'pendingTrees'> = {
@@ -237,9 +244,11 @@ export class StackControl implements StackApi {
     if (activeRelease(row) !== undefined && request.To === undefined && !request.Data)
       return await this.#stop(caller, stack, request);
     const { to = request.To, data } = request.Data
-      ? chooseInstant(stack, row, request, this.#nowMs())
+      ? chooseInstant(staging.proposer.view, stack, request, this.#nowMs())
       : {};
-    const target = rollbackTarget(staging.proposer.view, stack, row, to);
+    // A plain rollback completes an undo that has failed after its swap.
+    const mayBeHeld = !!data || (!!row?.releases.hold && caller.context.role === 'admin');
+    const target = rollbackTarget(staging.proposer.view, stack, row, { to, mayBeHeld });
     const goalOf = (context: PlanContext): Goal =>
       data ? goalWithData(context, target, data, request) : goalWithoutData(context, target);
     const checked = await this.#plan(
@@ -295,6 +304,25 @@ export class StackControl implements StackApi {
   async keep(context: RequestContext, stack: string): Promise<void> {
     if ((await this.get(context, stack)).Preview === undefined) return;
     await submitAnyway(this.#parts, context, (view) => keepChange(view, stack));
+  }
+
+  async removeCheckpoint(context: RequestContext, name: string, number: number): Promise<void> {
+    await this.#staging(context, name);
+    await submitAnyway(this.#parts, context, (view) => {
+      const stack = view.row(Table.stacks, name);
+      const release = stack && keptCheckpoints(stack.releases).find((one) => one.number === number);
+      if (!release)
+        throw new ShoalError('notFound', `release ${number} of stack ${name} has no checkpoint`);
+      const isNeeded = stack.releases.hold && lastCommitted(stack)?.data?.before === number;
+      const why = isNeeded
+        ? 'an unfinished rollback needs it: see "shoal status"'
+        : this.#busyText(name);
+      if (why) throw new ShoalError('conflict', `cannot delete the checkpoint: ${why}`);
+      return {
+        ...deletionDraft(stack, release, `${actorName(context.actor)} deleted it`),
+        result: undefined,
+      };
+    });
   }
 
   async #fresh({ signal }: RequestContext): Promise<StoreView> {

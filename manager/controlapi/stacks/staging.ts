@@ -34,6 +34,7 @@ import {
   readReleases,
   releaseTitle,
   servicesOfStack,
+  allReleases,
 } from '../../releases/stack.ts';
 import { awaitedText } from '../../releases/waiting.ts';
 import { readServiceSpec } from '../../orchestrator/slot/drafts.ts';
@@ -60,9 +61,11 @@ import { withoutServices } from '../../releases/commands.ts';
 import { putRecord } from '../variables/plan-variables.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { currentData } from '../../releases/data-record.ts';
-import { objectIdsOf, objectsOfStack } from './cleanup.ts';
+import { objectsOfStack } from './cleanup.ts';
 import { whyUnstoppable } from '../../releases/data-rollback.ts';
 import { unpinOps } from '../../specs/image-pin.ts';
+import { withoutHistory } from '../../releases/checkpoints/held.ts';
+import { objectIdsOf } from './kept-objects.ts';
 
 /** The reason of the change sets that the timeline leaves out. */
 const stagingReason = 'release staging';
@@ -194,7 +197,8 @@ export class StackLock {
       untilMs: this.#parts.nowMs() + deadlines.stackLockMs,
     });
     if (stack !== undefined) {
-      const change = stagingChange([putReleases(stack, { history, lock, isForCommands: false })]);
+      const lists = history[0] ? { history } : withoutHistory(view, stack, this.#parts.nowMs());
+      const change = stagingChange([putReleases(stack, { ...lists, lock, isForCommands: false })]);
       return { ...change, reads: [readReleases(stack)], needsFreshView: true };
     }
     const memory = newStackMemory({ nameKey: this.#parts.key });
@@ -351,7 +355,7 @@ function startChange(
     stack.id,
     services.map(({ spec }) => spec),
   );
-  const history = [...stack.releases.removed, ...stack.releases.history, release];
+  const history = [...allReleases(stack.releases), release];
   const preview = nextPreview(view, staged, begun.startedAtMs, begun.id);
   const answers = hasFeature(view, 'dataRecords')
     ? staged.answers.filter(({ length }) => length <= answerLengthMax).slice(-answersMax)

@@ -21,6 +21,7 @@ import {
 import { listedKept } from './remove-pair.ts';
 import { isLeaving } from '../../volumes/rules/standby/conversions.ts';
 import { isInSync } from '../../volumes/rules/standby/pairs.ts';
+import { keptCheckpoints } from '../../releases/stack.ts';
 
 /** Volumes that are pruned at once. It stays below `maxNodeCalls`. */
 const batchSize = 8;
@@ -89,13 +90,25 @@ function replacedAtHome({
 
 function planPrune(view: StoreView, survey: Survey): CopyRemoval {
   const copies = [...listedCopies(survey.volume), ...listedKept(view, survey.volume.Name)]
-    .flatMap((copy) => (isLeftover(copy) ? [copy] : replacedAtHome(copy)))
+    .flatMap((copy) => (isLeftover(copy) ? [withCheckpoints(view, copy)] : replacedAtHome(copy)))
     .map((copy) => ({ ...copy, Reason: whyKept(view, survey, copy) }));
   return {
     Removed: copies.filter(({ Reason }) => Reason === undefined),
     Kept: copies.filter(({ Reason }) => Reason !== undefined),
     Failed: [],
   };
+}
+
+/** The checkpoints of a plain volume lie in its directory, and stay behind when it moves. */
+function withCheckpoints(view: StoreView, copy: ListedCopy): ListedCopy {
+  const Checkpoints = view.rows(Table.stacks).flatMap(({ id, releases }) =>
+    keptCheckpoints(releases)
+      .filter(({ checkpoint }) =>
+        checkpoint.volumes.some((one) => one.name === copy.Volume && one.nodeId === copy.NodeID),
+      )
+      .map(({ number }) => ({ Stack: id, Before: number })),
+  );
+  return Checkpoints.length > 0 && !copy.Kept ? { ...copy, Checkpoints } : copy;
 }
 
 /** A stale copy is the way to recover a lost home, so it stays unless the home is known to be whole. */

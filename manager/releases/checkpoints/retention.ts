@@ -5,6 +5,8 @@ import {
   ReleaseState,
   type Checkpoint,
   type CheckpointCopy,
+  type Release,
+  type StackReleases,
 } from '../../../proto/gen/objects.ts';
 import { stopsStack } from '../../specs/data-hold.ts';
 import type { Draft } from '../../store/decider.ts';
@@ -13,8 +15,16 @@ import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { homeName, nodeName } from '../../volumes/rules/copies.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
-import { withCopies, keptCheckpoints, latestRelease, type Checkpointed } from '../stack.ts';
+import {
+  withCopies,
+  keptCheckpoints,
+  latestRelease,
+  type Checkpointed,
+  allReleases,
+} from '../stack.ts';
 import { checkpointDraft } from './steps.ts';
+import { volumesOfStack } from '../stack-volumes.ts';
+import { earlier } from '../../orchestrator/slot/decision-time.ts';
 
 export const checkpointKeptMs = 604_800_000;
 const checkpointsKept = 2;
@@ -23,16 +33,42 @@ export function copiesOn(node: NodeRow | undefined): readonly CheckpointCopy[] {
   return node?.status.description?.volumes?.checkpoints ?? [];
 }
 
-/** The last one or, after failed deploys, the first: the later ones have copied the damage. */
-export function defaultCheckpoint(all: readonly Checkpointed[]): Checkpointed | undefined {
-  const last = all.at(-1);
-  const since = all.slice(
-    all.findLastIndex(({ state }) => state === ReleaseState.releaseSucceeded) + 1,
-  );
-  return since.find(({ checkpoint }) => checkpoint.release === last?.checkpoint.release) ?? last;
+export function hasData(view: StoreView, { id }: StackRow): boolean {
+  return volumesOfStack(view, id).some((name) => volumeRow(view, name));
 }
 
-/** Deletes the record of one checkpoint, or returns the time of the next expiry. No release may be in progress. */
+/** True if the user has gone on with the data after the failures so far: by a success, a revert or a data rollback. */
+export function endsFailures({ state, isWithdrawn, data }: Release): boolean {
+  return state === ReleaseState.releaseSucceeded || isWithdrawn || (data?.stoppedAtMs ?? 0) > 0;
+}
+
+/**
+ * The checkpoint that undoes `last`. In a series of failures, the later ones have copied the damage, so it is that of the first release
+ * that ran a job, or else of the first that changed a service.
+ */
+export function defaultCheckpoint(
+  releases: StackReleases,
+  last: Checkpointed | undefined = keptCheckpoints(releases).at(-1),
+): Checkpointed | undefined {
+  if (last === undefined || last.state === ReleaseState.releaseSucceeded) return last;
+  const end = allReleases(releases).findLast(
+    (one) => one.number < last.number && endsFailures(one),
+  );
+  const series = keptCheckpoints(releases)
+    .filter(({ number }) => number > (end?.number ?? 0) && number <= last.number)
+    .filter(
+      ({ checkpoint: one }) => one.release === last.checkpoint.release && !one.changedNothing,
+    );
+  return series.find(({ checkpoint }) => !checkpoint.ranNoJob) ?? series[0] ?? last;
+}
+
+/** The nodes delete the copies that no record names. */
+export function deletionDraft(stack: StackRow, release: Release, reason: string): Draft {
+  const state = CheckpointState.checkpointDeleted;
+  return checkpointDraft(stack, release, { state, reason, volumes: [], omitted: [] });
+}
+
+/** Ends one checkpoint or held release, or returns the time of the next expiry. No release may be in progress. */
 export function nextExpiry(
   view: StoreView,
   stack: StackRow,
@@ -41,12 +77,18 @@ export function nextExpiry(
   // A repeated rollback is what starts the stack again.
   if (stopsStack(stack)) return undefined;
   const all = withCopies(stack.releases);
-  const state = CheckpointState.checkpointDeleted;
   for (const release of all) {
     const reason = whyExpired(view, stack, release, nowMs);
-    if (reason) return checkpointDraft(stack, release, { state, reason, volumes: [], omitted: [] });
+    if (reason) return deletionDraft(stack, release, reason);
   }
-  return all[0] && all[0].checkpoint.createdAtMs + checkpointKeptMs;
+  const held = allReleases(stack.releases).find(({ heldUntilMs }) => heldUntilMs > 0);
+  if (held && (nowMs >= held.heldUntilMs || !hasData(view, stack)))
+    return checkpointDraft(stack, { ...held, heldUntilMs: 0 }, {});
+  return earlier(held?.heldUntilMs, all[0] && all[0].checkpoint.createdAtMs + checkpointKeptMs);
+}
+
+export function fullNodeOf(view: StoreView, { id }: Checkpoint): NodeRow | undefined {
+  return view.nodes().find((node) => copiesOn(node).some((one) => one.id === id && one.isDiskLow));
 }
 
 function whyExpired(
@@ -59,20 +101,21 @@ function whyExpired(
   if (sourceStack !== '') return 'its release has ended';
   if (nowMs >= createdAtMs + checkpointKeptMs) return 'it was a week old';
   const kept = keptCheckpoints(stack.releases);
-  const succeeded = stack.releases.history.findLast(
+  const succeeded = allReleases(stack.releases).findLast(
     ({ state, number, checkpoint }) =>
       state === ReleaseState.releaseSucceeded && checkpoint && number < (kept.at(-1)?.number ?? 0),
   );
   // A fix that has succeeded may run on what the first failure has damaged.
   const firstAttempt = kept.find(({ number }) => number > (succeeded?.number ?? -1));
-  if (![firstAttempt, defaultCheckpoint(kept), ...kept.slice(-checkpointsKept)].includes(release))
-    return 'newer ones replaced it';
+  const last = kept.slice(-checkpointsKept);
+  const advised = last.map((one) => defaultCheckpoint(stack.releases, one));
+  if (![firstAttempt, ...advised, ...last].includes(release)) return 'newer ones replaced it';
+  // The failed release itself may have filled the disk.
+  if (release.state !== ReleaseState.releaseSucceeded) return undefined;
   // The rollback's own copies may have filled the disk, and the user will repeat it.
   const latest = latestRelease(stack);
   if (latest?.failure && latest.data?.checkpointId === id) return undefined;
-  const full = view
-    .nodes()
-    .find((node) => copiesOn(node).some((one) => one.id === id && one.isDiskLow));
+  const full = fullNodeOf(view, release.checkpoint);
   return full && !isDemanded ? `the disk of ${nodeName(full)} was nearly full` : undefined;
 }
 

@@ -21,7 +21,7 @@ import { isReporting } from '../../volumes/rules/copies.ts';
 import { copiesOn } from '../checkpoints/retention.ts';
 import { checkpointScope, isInBackup, type CheckpointScope } from '../checkpoints/scope.ts';
 import { checkpointDraft, takingRelease } from '../checkpoints/steps.ts';
-import { withCopies, keptReleases, partsOf } from '../stack.ts';
+import { withCopies, lastGood, partsOf } from '../stack.ts';
 import { repeatable, runStep } from '../../leader/node-step.ts';
 import { isStalled } from '../../lifecycle/node-health.ts';
 import { asId } from '../../../common/pure/ids.ts';
@@ -134,7 +134,7 @@ export class CheckpointKeeper {
       const stack = view.row(Table.stacks, name);
       const current = takingRelease(stack);
       if (!stack || current?.id !== release.id) return undefined;
-      const ran = keptReleases(stack.releases).at(-1)?.number ?? 0;
+      const ran = lastGood(stack.releases)?.number ?? 0;
       const change = { ...outcome, release: ran, createdAtMs: this.#writer.nowMs };
       return checkpointDraft(stack, current, change);
     }, signal);

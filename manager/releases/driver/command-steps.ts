@@ -20,6 +20,7 @@ import {
   shortName,
   stackOf,
 } from '../stack.ts';
+import { withoutHistory } from '../checkpoints/held.ts';
 
 /** The client of a `down` gets this long to remove the stack itself, which also reports on the volumes. */
 const clientMs = 30_000;
@@ -45,7 +46,7 @@ export function nextCommandStep(
       const isMeant =
         service &&
         (isStopped(service.current.spec) || service.current.version === step.specVersion);
-      return removal(view, stack, rest, isMeant ? service : undefined);
+      return removal(view, stack, { rest, nowMs }, isMeant ? service : undefined);
     }
     const next = { ...rest, changedAtMs: nowMs };
     const error = service && faultOf(view, service, step, nowMs);
@@ -88,7 +89,7 @@ function marking(service: ServiceRow, { stopTimeout }: StackCommand, step: Comma
 function removal(
   view: StoreView,
   stack: StackRow,
-  rest: StackCommand,
+  { rest, nowMs }: { readonly rest: StackCommand; readonly nowMs: number },
   service?: ServiceRow,
 ): Draft {
   const change = service ? removeServiceChange(view, service.id) : noChange;
@@ -103,16 +104,16 @@ function removal(
     return { reason, reads: [...reads, readReleases(stack)], claims, ops };
   }
   const error = rest.withVolumes ? 'it was interrupted, so the volumes were kept' : '';
-  return stored(stack, { ...rest, error }, change, []);
+  return stored(stack, { ...rest, error }, change, withoutHistory(view, stack, nowMs));
 }
 
 function stored(
   stack: StackRow,
   next: StackCommand,
   { reason, reads, claims, ops }: Draft,
-  history = stack.releases.history,
+  more?: Partial<StackRow['releases']>,
 ): Draft {
   const commands = stack.releases.commands.map((one) => (one.id === next.id ? next : one));
-  const progress = putReleases(stack, { history, commands: commands.filter(isKept) });
+  const progress = putReleases(stack, { ...more, commands: commands.filter(isKept) });
   return { reason, reads: [...reads, readReleases(stack)], claims, ops: [...ops, progress] };
 }

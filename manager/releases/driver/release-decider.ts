@@ -69,6 +69,7 @@ import { copiesOn, nextExpiry } from '../checkpoints/retention.ts';
 import { awaitCheckpoint } from '../checkpoints/steps.ts';
 import { awaitData } from './data-rollback.ts';
 import { routeHandovers } from './route-handover.ts';
+import { withEffects } from '../checkpoints/advice.ts';
 
 /** A new service that has failed stays this long, so that the client can read its logs. */
 const logGraceMs = 3000;
@@ -340,7 +341,8 @@ function rollBack(scope: Scope): Next {
           state: ReleaseState.releaseRolledBack,
           failure: withUndoneGuards(release.failure, parts),
         };
-  const verdict = verdictDraft(stack, withFinalTally({ ...ended, endedAtMs: nowMs }, all));
+  const last = { ...ended, endedAtMs: nowMs, checkpoint: withEffects(view, release) };
+  const verdict = verdictDraft(stack, withFinalTally(last, all));
   return { ...verdict, reads: [...verdict.reads, ...partsOf(view, release).map(readStep)] };
 }
 

@@ -1,4 +1,3 @@
-import { dataRollbackAdvice } from '../../../common/pure/data-advice.ts';
 import { ReleaseState, Table } from '../../../proto/gen/objects.ts';
 import { isSettled, messageOf, progressOf } from '../../releases/progress.ts';
 import {
@@ -21,6 +20,10 @@ import {
 } from '../../releases/data-rollback.ts';
 import { countsFromMs } from '../../releases/extensions.ts';
 import { stopsStack } from '../../specs/data-hold.ts';
+import { failureAdvice } from '../../releases/checkpoints/advice.ts';
+import { fullNodeOf } from '../../releases/checkpoints/retention.ts';
+import { nodeName } from '../../volumes/rules/copies.ts';
+import { humanBytes } from '../../../common/pure/byte-size.ts';
 
 /** A release that runs longer than this is stuck. */
 const stuckAfterMs = 300_000;
@@ -28,13 +31,19 @@ const stuckAfterMs = 300_000;
 const slowRestartMs = 45_000;
 /** How long a release that was rolled back is reported, unless another follows. */
 const rolledBackMs = 86_400_000;
+/** Deleting a smaller checkpoint would not help a full disk. */
+const largeBytes = 64 * 2 ** 20;
 
-/** Stacks whose latest release, or one of whose commands, has failed or is stuck. */
+/** Stacks whose latest release, or one of whose commands, has failed or is stuck, and checkpoints that fill a disk. */
 export function releaseFindings(sources: ProblemSources): readonly Finding[] {
   return sources.view
     .rows(Table.stacks)
     .flatMap((stack) =>
-      [findingOf(sources, stack) ?? [], commandFindings(sources, stack).slice(0, 1)].flat(),
+      [
+        findingOf(sources, stack) ?? [],
+        commandFindings(sources, stack).slice(0, 1),
+        checkpointFindings(sources, stack).slice(0, 1),
+      ].flat(),
     );
 }
 
@@ -101,12 +110,28 @@ function findingOf({ view, nowMs }: ProblemSources, stack: StackRow): Finding | 
   const isOld =
     release.state === ReleaseState.releaseRolledBack && nowMs > release.endedAtMs + rolledBackMs;
   if (isOld || release.isWithdrawn || servicesOfStack(view, id).length === 0) return undefined;
-  const canReturn = keptCheckpoints(stack.releases).at(-1) === release;
-  const advice = dataRollbackAdvice(id, release.number, release.checkpoint?.release !== 0);
-  const back = canReturn ? `; if it has damaged the data, first ${advice}` : '';
+  const advice = failureAdvice(stack, release);
+  const back = advice && `; but first, ${advice}`;
   const remedy = `read "shoal stack logs ${id}", fix the cause, and deploy again${back}`;
   const cause = releaseSentence(id, release);
   return { kind: 'release-failed', subject, cause, remedy, sinceMs: release.failedAtMs };
+}
+
+function checkpointFindings({ view }: ProblemSources, { id, releases }: StackRow): Finding[] {
+  return keptCheckpoints(releases).flatMap(({ number, checkpoint, endedAtMs }) => {
+    const node = fullNodeOf(view, checkpoint);
+    const there = checkpoint.volumes.filter(({ nodeId }) => nodeId === node?.id);
+    const bytes = there.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+    if (!node || bytes < largeBytes || endedAtMs === 0) return [];
+    const cause = `the disk of ${nodeName(node)} is nearly full, and the checkpoint from before release ${number} of ${id} takes up to ${humanBytes(bytes)} of it`;
+    const remedy = `free other space or, if you will not return to that data, run "shoal stack rm-checkpoint ${id} ${number}"`;
+    return {
+      kind: 'checkpoint-large',
+      subject: { Type: 'stack', ID: id, Name: id },
+      cause,
+      remedy,
+    };
+  });
 }
 
 /** The command that completes a failed data rollback, and the one that undoes it. */

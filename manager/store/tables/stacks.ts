@@ -10,6 +10,9 @@ import {
   type StackMemory,
   type StackReleases,
   type VariableRecord,
+  newKeptObjectSpec,
+  type KeptObject,
+  type KeptObjectSpec,
 } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { featureLevel, levelNeeded } from '../levels.ts';
@@ -80,6 +83,9 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
           checkpoints:
             rest.takesCheckpoints ||
             [...rest.removed, ...history].some(({ checkpoint, data }) => checkpoint ?? data),
+          heldReleases: [...rest.removed, ...history].some(
+            (one) => one.heldUntilMs > 0 || one.checkpoint?.ranNoJob,
+          ),
           dataRecords: answers.length > 0,
           checkpointLimits: history.some(({ checkpoint }) => checkpoint?.copyLimitMs),
           previews: preview !== undefined,
@@ -138,4 +144,25 @@ export const releaseParts: TableDescription<PartRow, ReleasePart> = plainTable({
     },
   ],
   keys: ({ spec }) => [stackKey(spec.stack), releaseKey(spec.releaseId)],
+});
+
+interface KeptObjectRow extends BaseRow {
+  readonly spec: KeptObjectSpec;
+  readonly specVersion: number;
+  readonly unknown: Uint8Array | undefined;
+}
+
+export const keptObjects: TableDescription<KeptObjectRow, KeptObject> = plainTable({
+  kind: 'keptObject',
+  level: featureLevel.heldReleases,
+  facets: [
+    {
+      facet: Facet.spec,
+      field: 'spec',
+      property: 'spec',
+      versionProperty: 'specVersion',
+      empty: newKeptObjectSpec,
+    },
+  ],
+  keys: ({ spec }) => [stackKey(spec.stack)],
 });

@@ -14,7 +14,7 @@ const names: Readonly<Record<TimeKind, string>> = {
     delaySinceMs endedAtMs failedAtMs failedOverAtMs failingSinceMs limitedSinceMs locationSinceMs
     newBackupAtMs placedAtMs plannedAtMs pushedAtMs releasesAfterMs removingSinceMs runningSinceMs
     seriesMs sinceMs startedAtMs stoppedAtMs updatedAtMs vanishedAtMs verifiedAtMs wallMs writtenAtMs`,
-  countdown: 'deployedAtMs graceUntilMs queuedAtMs untilMs unusedSinceMs wantedAtMs',
+  countdown: 'deployedAtMs graceUntilMs heldUntilMs queuedAtMs untilMs unusedSinceMs wantedAtMs',
   retry: 'nextAttemptMs readDueMs',
   due: 'dueAtMs',
 };

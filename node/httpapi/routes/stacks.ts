@@ -59,11 +59,9 @@ export function stackRoutes(parts: ApiParts, registries: RegistryLookups): reado
     logsRoute(parts, 'GET /shoal/stacks/:name/releases/:number/logs'),
     searchRoute(parts),
     changesRoute(parts),
-    shoalRoute('GET /shoal/stacks/:name/releases/:number', ({ context, params }) => {
-      if (!/^\d{1,15}$/.test(params.number))
-        throw new ShoalError('invalidArgument', 'a release is named by its number');
-      return stacks().status(context, params.name, Number(params.number));
-    }),
+    shoalRoute('GET /shoal/stacks/:name/releases/:number', ({ context, params }) =>
+      stacks().status(context, params.name, releaseNumber(params.number)),
+    ),
     shoalRoute(
       'POST /shoal/stacks/:name/plan',
       async (call) => {
@@ -97,6 +95,11 @@ export function stackRoutes(parts: ApiParts, registries: RegistryLookups): reado
   ];
 }
 
+function releaseNumber(text: string): number {
+  if (/^\d{1,15}$/.test(text)) return Number(text);
+  throw new ShoalError('invalidArgument', 'a release is named by its number');
+}
+
 function readRollback({ caller }: Call, body: JsonFields): RollbackRequest {
   const [To, Before] = [body.count('To') || undefined, body.count('Before')];
   const [Data, Undo] = [body.flag('Data'), body.flag('Undo')];
@@ -122,6 +125,9 @@ function removalRoutes(
     return stacks().remove(callerOf(call), name, withVolumes, { resumed, spared });
   };
   return [
+    shoalRoute('DELETE /shoal/stacks/:name/checkpoints/:number', ({ context, params }) =>
+      stacks().removeCheckpoint(context, params.name, releaseNumber(params.number)),
+    ),
     shoalRoute('POST /shoal/stacks/:name/keep', ({ context, params }) =>
       stacks().keep(context, params.name),
     ),

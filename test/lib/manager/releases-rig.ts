@@ -37,7 +37,7 @@ import { StoreProposer } from './store-proposer.ts';
 import { Disturbances } from '../../../manager/orchestrator/verdict/disturbances.ts';
 import { checkpointDraft, takingRelease } from '../../../manager/releases/checkpoints/steps.ts';
 import { checkpointScope } from '../../../manager/releases/checkpoints/scope.ts';
-import { keptReleases } from '../../../manager/releases/stack.ts';
+import { lastGood } from '../../../manager/releases/stack.ts';
 
 const sha256 = (bytes) => createHash('sha256').update(bytes).digest();
 
@@ -329,7 +329,7 @@ export class ReleasesRig extends DeciderRig {
         ...(sourceStack && { volumes: checkpointScope(this.view, sourceStack).volumes }),
         id: release.id,
         createdAtMs: this.fixture.wallMs,
-        release: keptReleases(stack.releases).at(-1)?.number ?? 0,
+        release: lastGood(stack.releases)?.number ?? 0,
         ...this.checkpointOutcome,
       };
       this.fixture.change(checkpointDraft(stack, release, outcome));

@@ -11,6 +11,7 @@ const keyedByName: ReadonlySet<Table> = new Set([
   Table.slots,
   Table.imagePins,
   Table.pulledImages,
+  Table.keptObjects,
 ]);
 
 /**

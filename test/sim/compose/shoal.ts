@@ -32,10 +32,9 @@ const options = Object.fromEntries([
   ...['prune', 'volumes', 'rm', 'overwrite', 'detach', 'checkpoint', 'data', 'undo', 'now'].map(
     (name) => [name, { type: 'boolean' }],
   ),
-  ...['expires', 'availability', 'schedule', 'to', 'from', 'node', 'data-from'].map((name) => [
-    name,
-    { type: 'string' },
-  ]),
+  ...['expires', 'availability', 'schedule', 'to', 'from', 'node', 'data-from', 'before'].map(
+    (name) => [name, { type: 'string' }],
+  ),
 ]);
 
 /** Each verb gets the context, its arguments, and the flags with the ports of the project. */

@@ -409,7 +409,8 @@ test('a removal keeps the checkpoints, unless it takes the volumes', async () =>
   await rig.deploy(app(2), mode('off'));
   expect(await rig.history()).toMatchObject([
     { Number: 3, Current: true },
-    { Number: 2, Kept: false, Checkpoint: { State: 'kept', Release: undefined } },
+    { Number: 2, Kept: false, Checkpoint: { State: 'kept', Release: 1 } },
+    { Number: 1, Kept: false },
   ]);
   await remove(true);
   expect(await rig.history()).toEqual([]);

@@ -1,27 +1,17 @@
-import { expect, onTestFinished, test } from 'vitest';
-import { ShoalError } from '../../../../common/pure/errors.ts';
-import { LeaderWriter } from '../../../../manager/leader/leader-writer.ts';
-import { latestRelease, putRelease } from '../../../../manager/releases/stack.ts';
+import { expect, test } from 'vitest';
+import { latestRelease } from '../../../../manager/releases/stack.ts';
 import { releaseFindings } from '../../../../manager/reports/problems/releases.ts';
-import { withDataRollbacks } from '../../../../manager/volumes/backup/rollback-runner.ts';
 import { putHome } from '../../../../manager/volumes/rules/changes.ts';
-import { VolumeKeeper } from '../../../../manager/volumes/volume-keeper.ts';
-import { decodeBackupJob } from '../../../../proto/gen/backups.ts';
 import {
-  CheckpointState,
-  newCheckpoint,
-  newCheckpointVolume,
   newCheckpointCopy,
   newOmittedData,
   newVolumeInventory,
   NodeState,
   Table,
-  VolumeOperationKind,
   newTaskStatus,
   TaskState,
+  newCheckpointVolume,
 } from '../../../../proto/gen/objects.ts';
-import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
-import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 import { putValue } from '../../../lib/manager/store-fixture.ts';
 import { StacksRig } from '../../../lib/stacks-rig.ts';
 import { isUp } from '../../../../manager/store/task-state.ts';
@@ -29,114 +19,15 @@ import { renderReleases } from '../../../../cli/commands/stack/render/stacks.ts'
 import { runSteps } from '../../../../common/pure/steps.ts';
 import { serviceFindings } from '../../../../manager/reports/problems/services.ts';
 import { missedJobFindings } from '../../../../manager/reports/problems/missed-jobs.ts';
-
-const on = (node, source) => ({
-  volumes: [{ type: 'volume', source, target: '/data' }],
-  deploy: { placement: { constraints: [`node.id==${node}`] } },
-});
-const project = (version) => ({
-  db: on('n1', 'data'),
-  files: on('n2', 'uploads'),
-  web: {
-    restart: 'always',
-    image: `web:${version}`,
-    depends_on: { db: { condition: 'service_started' } },
-  },
-  ...(version === 2 && { added: {} }),
-});
-const more = { volumes: { data: { name: 'shop_data' }, uploads: { name: 'shop_uploads' } } };
-const first = ['db db:1', 'files files:1', 'web web:1'];
-const second = ['added added:1', 'db db:1', 'files files:1', 'web web:2'];
-const ignore = () => undefined;
-
-/** Adds the leader's volume operations, and nodes that record their jobs. */
-class Rig extends ReleasesRig {
-  readonly jobs = [];
-  /** The code with which a job, such as `swap shop_data`, fails. */
-  faults = {};
-  readonly #clock = new VirtualClock();
-  readonly #listeners = new Set();
-  #term = new AbortController();
-
-  static async after(...versions) {
-    const rig = new Rig();
-    await rig.deploy(project(1), more);
-    for (const version of versions) {
-      await rig.deploy(project(version), more);
-      rig.checkpoint();
-    }
-    rig.started.length = 0;
-    rig.lead();
-    onTestFinished(() => rig.#term.abort());
-    return rig;
-  }
-
-  checkpoint(fields = {}) {
-    const stack = this.view.row(Table.stacks, 'shop');
-    const release = latestRelease(stack);
-    const checkpoint = newCheckpoint({
-      id: `c${release.number}`,
-      state: CheckpointState.checkpointKept,
-      release: 1,
-      createdAtMs: release.startedAtMs,
-      volumes: this.view
-        .rows(Table.volumes)
-        .map(({ id, home }) => newCheckpointVolume({ ...home, name: id })),
-      ...fields,
-    });
-    this.fixture.change({ ops: [putRelease(stack, { ...release, checkpoint })] });
-  }
-
-  lead() {
-    this.#term.abort();
-    this.#term = new AbortController();
-    this.newLeader();
-    const parts = {
-      proposer: this.proposer,
-      newSetId: this.proposer.newSetId,
-      clock: this.#clock,
-      log: { at: ignore },
-      streams: { openStream: async ({ request }) => this.#serve(decodeBackupJob(request).job) },
-      subscribe: (listener) => {
-        this.#listeners.add(listener);
-        return () => this.#listeners.delete(listener);
-      },
-    };
-    const runner = withDataRollbacks(parts, new LeaderWriter(parts, 0, 'volumes'));
-    const runners = new Map([[VolumeOperationKind.operationRestore, runner]]);
-    new VolumeKeeper({ ...parts, runners }, 0).run(this.#term.signal).catch(ignore);
-  }
-
-  #serve({ kind, value }) {
-    const code = this.faults[`${kind} ${value.name}`];
-    if (code) throw new ShoalError(code, code);
-    this.jobs.push({ kind, ...value, running: this.running(), started: [...this.started] });
-    return { read: async () => undefined, end: ignore, close: ignore, [Symbol.dispose]: ignore };
-  }
-
-  back(request = {}) {
-    return this.api.stacks.rollBack(this.caller, 'shop', {
-      Data: true,
-      Answers: ['data/2', 'data/3'],
-      ...request,
-    });
-  }
-
-  async planned(request = {}) {
-    return (await this.back({ ...request, PlanOnly: true })).Plan;
-  }
-
-  /** Runs the cluster for 40 s, and returns the state of the latest release. */
-  async work(each = ignore) {
-    for (let round = 0; round < 40; round += 1) {
-      this.run(1000);
-      each();
-      for (const listener of this.#listeners) listener([{ table: Table.volumes }]);
-      await this.#clock.advance(1000);
-    }
-    return (await this.api.stacks.get(this.caller.context, 'shop')).Release;
-  }
-}
+import {
+  first,
+  ignore,
+  more,
+  project,
+  Rig,
+  second,
+  on,
+} from '../../../lib/manager/data-rollback-rig.ts';
 
 test.for([false, true])(
   'all volumes are staged, then all tasks stop, and only the earlier code starts (new leaders: %s)',
@@ -173,8 +64,13 @@ test('an undo brings back the replaced data with its code, which a plain rollbac
 
 test('after repeated failures, status names the command, which returns to before the first', async () => {
   const rig = await Rig.after('crash', 'crash');
-  expect(releaseFindings(rig)[0].remedy).toContain('"shoal stack rollback shop --data"');
+  expect(releaseFindings(rig)[0].remedy).toContain(
+    '"shoal stack rollback shop --data --before 2"; --before 3',
+  );
   expect((await rig.planned()).Data.Before).toBe(2);
+  expect(JSON.stringify((await rig.planned()).Warnings)).toContain(
+    '--before 3 would return to a newer',
+  );
   expect((await rig.planned({ Before: 3 })).Data.Before).toBe(3);
   await expect(rig.back({ Before: 1 })).rejects.toThrow('no such checkpoint');
 });
@@ -396,13 +292,15 @@ test.for([2, 'crash'])(
   },
 );
 
-test('after a removal, the advice names the checkpoint, because the next deploy takes another', async () => {
+test('long after a removal, the advice names the checkpoint, because the next deploy takes another', async () => {
   const rig = await Rig.after();
   await rig.api.stacks.remove(rig.caller, 'shop', false);
+  rig.fixture.wallMs += 8 * 86_400_000;
+  rig.newLeader();
   rig.run();
   const { Number: number } = await rig.deploy(project('crash'), more);
   rig.checkpoint({ release: 0 });
-  const advice = `deploy the version of that time, then run "shoal stack rollback shop --data --before ${number}"`;
+  const advice = `deploy the version of that time or only its database, then run "shoal stack rollback shop --data --before ${number}"`;
   await expect(rig.back()).rejects.toThrow(advice);
   expect(releaseFindings(rig)[0].remedy).toContain(advice);
   await rig.deploy(project(1), more);

@@ -621,10 +621,13 @@ describe('history and removal', () => {
       rig.names('secrets'),
       rig.names('releaseParts'),
       rig.names('networks'),
-    ]).toEqual([[], [], [], ['ingress']]);
+    ]).toEqual([[], [], ['db', 'migrate', 'store', 'web'], ['ingress']]);
     expect(await rig.api.stacks.list(context)).toEqual([]);
     expect(await rig.api.stacks.get(context, 'shop')).toMatchObject({
-      Releases: [{ Number: 2, State: 'failed', Kept: false, Checkpoint: { State: 'kept' } }],
+      Releases: [
+        { Number: 2, State: 'failed', Kept: false, Checkpoint: { State: 'kept', Release: 1 } },
+        { Number: 1, Kept: false },
+      ],
       Volumes: ['shop_data'],
       PathClasses: { './data': 'data' },
     });

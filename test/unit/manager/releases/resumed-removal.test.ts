@@ -29,7 +29,7 @@ it.each(['deployed again', 'updated'])('leaves a stack that was %s', async (how)
   await expect(resume(true)).rejects.toThrow('was deployed or changed after its removal began');
   expect(await rig.api.stacks.get(rig.caller.context, 'shop')).toMatchObject({
     Services: [{ Name: 'app' }],
-    Releases: [{ Number: 1 }],
+    Releases: how === 'updated' ? [{ Number: 1 }] : [{ Number: 2 }, { Number: 1 }],
   });
 });
 

@@ -1,0 +1,38 @@
+// Tells the user how to undo what a failed release has done to the data.
+import type { Release } from '../../../proto/gen/objects.ts';
+import type { StackRow } from '../../store/tables/stacks.ts';
+import type { StoreView } from '../../store/view.ts';
+import { keptCheckpoints, partsOf } from '../stack.ts';
+import { defaultCheckpoint } from './retention.ts';
+import { hasFeature } from '../../store/levels.ts';
+import { isJobSpec } from '../../store/job.ts';
+import { isScheduled } from '../../specs/cron-labels.ts';
+
+/** Says how a stack returns to the checkpoint that a release has taken. */
+export function dataRollbackAdvice(stack: string, { number, checkpoint }: Release): string {
+  const first = checkpoint?.release
+    ? ''
+    : 'deploy the version of that time or only its database, then ';
+  return `${first}run "shoal stack rollback ${stack} --data --before ${number}"`;
+}
+
+/** Empty unless the release has failed, may have changed the data, and has its checkpoint. */
+export function failureAdvice({ id, releases }: StackRow, release: Release): string {
+  const own = keptCheckpoints(releases).find((one) => one === release && one.failure);
+  const first = own && defaultCheckpoint(releases, own);
+  if (!first || first.checkpoint.changedNothing) return '';
+  const advice = dataRollbackAdvice(id, first);
+  if (first !== own)
+    return `if the failed releases since ${first.number} have damaged the data, ${advice}; --before ${own.number} undoes only this one`;
+  return own.checkpoint.ranNoJob
+    ? `if the new version has damaged the data although no job ran, ${advice}`
+    : `if the release has damaged the data, ${advice}`;
+}
+
+/** Notes in the checkpoint how far a failed release has got, because its parts are not kept. */
+export function withEffects(view: StoreView, release: Release): Release['checkpoint'] {
+  if (!release.checkpoint || !hasFeature(view, 'heldReleases')) return release.checkpoint;
+  const written = partsOf(view, release).flatMap(({ step, spec }) => (step && spec.service) ?? []);
+  const ranNoJob = !written.some((spec) => isJobSpec(spec) && !isScheduled(spec));
+  return { ...release.checkpoint, ranNoJob, changedNothing: written.length === 0 };
+}

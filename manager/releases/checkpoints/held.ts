@@ -1,0 +1,63 @@
+// What a stack holds for a data rollback, also after its removal.
+import {
+  PartAction,
+  ReleaseState,
+  type Release,
+  type StackReleases,
+} from '../../../proto/gen/objects.ts';
+import { hasFeature } from '../../store/levels.ts';
+import type { PartRow, StackRow } from '../../store/tables/stacks.ts';
+import type { StoreView } from '../../store/view.ts';
+import {
+  allReleases,
+  heldReleases,
+  isMember,
+  keptCheckpoints,
+  lastGood,
+  lastRollbacks,
+  partsOf,
+} from '../stack.ts';
+import { checkpointKeptMs, hasData } from './retention.ts';
+
+/** The members of a release. A service that it has left alone has its part of an earlier release, if one is stored. */
+export function partsThatRan(view: StoreView, stack: StackRow, release: Release): PartRow[] {
+  const earlier = allReleases(stack.releases)
+    .filter((one) => one.number < release.number && one.state === ReleaseState.releaseSucceeded)
+    .flatMap((one) => partsOf(view, one).filter(isMember));
+  return partsOf(view, release).flatMap((part) => {
+    if (part.spec.action !== PartAction.partOrphan) return isMember(part) ? part : [];
+    return earlier.findLast(({ spec }) => spec.service?.name === part.spec.service?.name) ?? [];
+  });
+}
+
+export function heldParts(view: StoreView, stack: StackRow): readonly PartRow[] {
+  if (!hasFeature(view, 'heldReleases') || !hasData(view, stack)) return [];
+  return heldReleases(stack.releases).flatMap((one) => partsThatRan(view, stack, one));
+}
+
+/** Empties the history, which ends the release in progress. The checkpoints stay, and so does what a data rollback needs. */
+export function withoutHistory(
+  view: StoreView,
+  stack: StackRow,
+  nowMs: number,
+): Partial<StackReleases> {
+  const { releases } = stack;
+  if (releases.history.length === 0) return {};
+  const held = new Set(heldParts(view, stack).map(({ spec }) => spec.releaseId));
+  const timed = held.size > 0 ? [lastGood(releases), ...lastRollbacks(releases)] : [];
+  const checkpoints = keptCheckpoints(releases);
+  const revert = checkpoints[0] && releases.history.findLast(({ isWithdrawn }) => isWithdrawn);
+  // A printed command names a release, so its number must not be used again.
+  const latest = held.size > 0 && releases.history.at(-1);
+  const removed = releases.history
+    .filter((one) => held.has(one.id) || [...timed, ...checkpoints, revert, latest].includes(one))
+    .map((one) => ({
+      ...one,
+      ...(one.endedAtMs === 0 && { state: ReleaseState.releaseFailed, endedAtMs: nowMs }),
+      ...(one.checkpoint && held.size === 0 && { checkpoint: { ...one.checkpoint, release: 0 } }),
+      ...(one.checkpoint?.sourceStack && { checkpoint: undefined }),
+      isRemoved: true,
+      heldUntilMs: timed.includes(one) ? nowMs + checkpointKeptMs : 0,
+    }));
+  return { history: [], removed };
+}
