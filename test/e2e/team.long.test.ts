@@ -6,6 +6,7 @@ import { admitSteps } from './team/admit-steps.ts';
 import { buildSteps } from './team/build-steps.ts';
 import { heldSteps } from './team/held-steps.ts';
 import { previewSteps } from './team/preview-steps.ts';
+import { queueSteps } from './team/queue-steps.ts';
 import { tokenSteps } from './team/token-steps.ts';
 import { variableSteps } from './team/variable-steps.ts';
 import { undoSteps } from './team/undo-steps.ts';
@@ -38,4 +39,8 @@ describe('a checkpoint after compose down', () => {
 
 describe('a bad migration', () => {
   undoSteps(cluster);
+});
+
+describe('a queue in Redis', { tags: ['long'] }, () => {
+  queueSteps(cluster);
 });

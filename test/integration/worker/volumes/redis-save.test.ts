@@ -87,7 +87,7 @@ test.each([
       files: { 'u.acl': 'user default off\nuser app on ~* +@all >hush' },
     },
   ],
-])('a server with %s saves', async (_, args, options) => {
+])('a server with %s saves', { tags: ['long'] }, async (_, args, options) => {
   const { save, dump } = await serve(args, options);
   expect([await save(), dump()]).toEqual(['', expect.stringContaining('first')]);
 });

@@ -7,12 +7,12 @@ import { holdDirect, pathIn } from '../trees/beneath.ts';
 const most = { files: 16, fileBytes: 262_144, logins: 12 };
 const namedFile = /(?<=^|[\s"'=<])(?:\/run\/secrets\/[\w./-]+|[\w./-]+\.(?:conf|acl|sh)\b)/g;
 const passwordFile = /(?<=PASS\w{0,9}_FILE=|\bcat )\/[\w./-]+/g;
-/** An argument or variable as a whole, a directive in a script or file, and a user of an ACL. */
+/** Likeliest first: a usual variable, argument or one-line file, a directive, any other secret variable, and a user of an ACL. */
 const passwordForms = [
-  /^(?:REDISCLI_AUTH=|--requirepass\n)(.+)/gm,
+  /^(?:(?:REDIS|VALKEY)(?:CLI_AUTH|_PASS|_PASSWORD)=|FILE=|--requirepass\n)(.+)/gm,
   /\brequirepass[ \t]+(?:"([^"\n]+)"|'(.+?)'|([^\s"']+))/g,
-  /\buser\s(\S{1,99})\s(?:(?!\buser\s)[^>]){1,200}>(\S+)/g,
   /^(?=\w*(?:PASS|AUTH|SECRET|PW))\w+=(.+)/gim,
+  /\buser\s(\S{1,99})\s(?:(?!\buser\s)[^>]){1,200}>(\S+)/g,
 ];
 
 /** The container's arguments and variables, and the files that they name, without comments. */
@@ -27,7 +27,7 @@ export async function settingsOf(proc: string, start: ContainerStart): Promise<s
     const status = await file?.stat();
     if (!file || !status?.isFile() || status.size === 0 || status.size > most.fileBytes) continue;
     const text = (await readFile(pathIn(file), 'utf8')).trim();
-    texts.push(text.includes('\n') ? text.replaceAll(/^[ \t]*#.*/gm, '') : `SECRET=${text}`);
+    texts.push(text.includes('\n') ? text.replaceAll(/^[ \t]*#.*/gm, '') : `FILE=${text}`);
     for (const next of texts.at(-1)?.match(namedFile) ?? []) paths.add(next);
   }
   return texts.join('\n');

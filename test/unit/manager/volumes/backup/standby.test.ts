@@ -46,6 +46,14 @@ const hangs = (signal) =>
 const on = (node) => ({ name: 'data', node, token: '', dryRun: false });
 
 describe('a backup', () => {
+  test('on the standby reports what Redis has not saved on the home', async () => {
+    const rig = await setUp();
+    rig.reported = { unsaved: 'it refuses BGSAVE' };
+    rig.hooks.standby = () => void (rig.reported = {});
+    expect((await rig.backUp()).Unsaved).toContain('it refuses BGSAVE');
+    expect(rig.takeSteps()).toContain('standby@n3');
+  });
+
   test("reads all of a service's due volumes in one batch on the standby", async () => {
     const rig = await setUp({ labels: { schedule: '@hourly' }, mounts: ['v1', 'v2', 'v3', 'v4'] });
     rig.hooks.standby = hangs;
