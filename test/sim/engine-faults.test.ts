@@ -162,6 +162,7 @@ test('a task keeps at most three refused containers', async () => {
 
 test.each([
   ['holds SQLite data outside its volumes', 1, { databases: async () => sqlite }],
+  ['has too many files', 1, { databases: async () => 'tooLarge' }],
   ['process 7 still runs', 0, { processes: async ([one]) => new Map([[one.containerId, [7]]]) }],
 ])('a refused container stays, and status says: %s', async (text, workers, probe) => {
   await simulate(workers, { web }, async ({ world, node, first, refuse, running, problems }) => {

@@ -6,8 +6,7 @@ import {
   type ContainerLocation,
 } from '../../proto/gen/node.ts';
 import { RestartPhase, TaskState, type TaskStatus } from '../../proto/gen/objects.ts';
-import type { ContainerProbe } from '../../proto/ports/container-probe.ts';
-import type { FoundDatabase } from '../../proto/ports/volume-host.ts';
+import type { ContainerProbe, LayerDatabases } from '../../proto/ports/container-probe.ts';
 import { deadlines } from '../deadlines.ts';
 import type { ContainerView } from '../executor/contract.ts';
 import type { Journal } from '../journal/journal.ts';
@@ -28,7 +27,7 @@ export interface ProcessWatchParts {
 /** What is left of a container that does not run. */
 export interface Remains {
   readonly pids: readonly number[];
-  readonly databases: readonly FoundDatabase[];
+  readonly databases: LayerDatabases;
 }
 
 /** Records where the tasks' containers lie while they run, and finds those that have died while the engine is unavailable. */
@@ -110,7 +109,7 @@ export class ProcessWatch {
       const databases = await probe.databases(layer, signal);
       if (this.#engine !== outage) return;
       if (databases !== undefined) this.#searched.add(taskId);
-      if (databases?.length !== 0) continue;
+      if (databases === 'tooLarge' || databases?.length !== 0) continue;
       this.#dead.set(taskId, this.#statusOf(taskId)?.timestampMs);
       changed();
     }

@@ -2,6 +2,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import type { Assignment } from '../../proto/gen/dispatcher.ts';
 import { RestartPhase, type TaskStatus } from '../../proto/gen/objects.ts';
+import type { LayerDatabases } from '../../proto/ports/container-probe.ts';
 import { deadlines } from '../deadlines.ts';
 import type { ContainerView, Executor } from '../executor/contract.ts';
 import { mayRestart } from '../task/restart.ts';
@@ -81,10 +82,9 @@ export class RefusedStarts {
       if (error.code !== 'engineRefused' && error.code !== 'notFound') throw error;
       const refusedMs = clock.nowMs() - (this.#refusedSinceMs ??= clock.nowMs());
       const remains = await processes?.remainsOf(assignment.taskId, signal);
-      const [[found], [pid]] = [remains?.databases ?? [], remains?.pids ?? []];
-      if (found !== undefined) {
-        const path = found.path.replaceAll(/\p{C}/gu, '?').slice(0, 160);
-        const message = `the engine refuses to start the container ${status.containerId.slice(0, 12)}, which holds ${found.database} data outside its volumes (${path}). Save the data with "docker cp" on the node, then replace the container with "shoal service update --force ${assignment.serviceName}". The engine says: ${error.message}`;
+      const [data, [pid]] = [dataText(remains?.databases ?? []), remains?.pids ?? []];
+      if (data !== undefined) {
+        const message = `the engine refuses to start the container ${status.containerId.slice(0, 12)}, which ${data}. Save the data with "docker cp" on the node, then replace the container with "shoal service update --force ${assignment.serviceName}". The engine says: ${error.message}`;
         this.#hold = { message, untilMs: clock.nowMs() + retryMs };
         return false;
       }
@@ -102,4 +102,10 @@ export class RefusedStarts {
       return true;
     }
   }
+}
+
+function dataText(found: LayerDatabases): string | undefined {
+  if (found === 'tooLarge') return 'has too many files outside its volumes to rule out a database';
+  const path = found[0]?.path.replaceAll(/\p{C}/gu, '?').slice(0, 160);
+  return found[0] && `holds ${found[0].database} data outside its volumes (${path})`;
 }

@@ -21,7 +21,7 @@ const timedFilesMax = 2000;
 const hashedBytesMax = 16 * 1024 * 1024;
 const wholeTree = { depth: Infinity, directories: maxTreeEntries, entries: maxTreeEntries + 2 };
 
-interface Entry {
+export interface Entry {
   /** Relative to the volume. */
   readonly path: string;
   /** Reaches the entry until the walk continues. */

@@ -5,6 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 
 import { newContainerLocation } from '../../../../proto/gen/node.ts';
 import { KernelProbe } from '../../../../worker/volumes/platform/databases/kernel-probe.ts';
+import { inStoppedLayer } from '../../../../worker/volumes/platform/databases/find-databases.ts';
 
 const containerId = 'c'.repeat(64);
 const cgroup = `0::/system.slice/docker-${containerId}.scope`;
@@ -48,4 +49,12 @@ test('tells a layer without a database from a missing one', async () => {
   expect(await databases()).toEqual([]);
   await write('layer/app/pg/PG_VERSION', '17');
   expect(await databases()).toMatchObject([{ database: 'PostgreSQL' }]);
+});
+
+test('searches a wide and deep layer completely, or says that it has not', async () => {
+  const { root, write, probe } = await host();
+  for (let at = 0; at < 1100; at += 1) await mkdir(`${root}/${at}`);
+  await write(`700/${'deep/'.repeat(12)}PG_VERSION`, '17');
+  expect(await probe.databases(root, signal)).toMatchObject([{ database: 'PostgreSQL' }]);
+  expect(await inStoppedLayer(root, signal, 1000)).toBe('tooLarge');
 });

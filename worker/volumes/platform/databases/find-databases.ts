@@ -2,10 +2,11 @@
 import { lstat, readdir, readFile, readlink } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { databaseOfLock, serverInDirectory } from '../../../../common/pure/databases.ts';
+import type { LayerDatabases } from '../../../../proto/ports/container-probe.ts';
 import type { FoundDatabase } from '../../../../proto/ports/volume-host.ts';
 import { unless } from '../file-errors.ts';
 import { outOfReach } from '../trees/open-writers.ts';
-import { databaseOfEntry, walk } from '../volume-contents.ts';
+import { databaseOfEntry, walk, type Entry } from '../volume-contents.ts';
 
 /** A server is among a container's first processes, and takes its lock early. */
 const searched = { processes: 12, descriptors: 100 };
@@ -18,7 +19,7 @@ export async function findDatabases(pid: number, signal: AbortSignal): Promise<F
   const found: FoundDatabase[] = [];
   for await (const [, server] of serversBelow(pid)) found.push(server);
   const layer = await layerOf(pid);
-  if (layer) for await (const file of inLayer(layer, layerSearch, signal)) found.push(file);
+  if (layer) for await (const file of inLayer(layer, signal)) found.push(file);
   return found;
 }
 
@@ -34,12 +35,24 @@ export async function* serversBelow(pid: number): AsyncGenerator<[string, FoundD
   }
 }
 
-/** This search decides whether a task may do without its container, and is rare, so it reaches further. */
-export async function inStoppedLayer(layer: string, signal: AbortSignal): Promise<FoundDatabase[]> {
-  const found: FoundDatabase[] = [];
-  const limits = { ...layerSearch, depth: 10, directories: 512 };
-  for await (const file of inLayer(layer, limits, signal)) found.push(file);
-  return found;
+/**
+ * Returns the first database. This search decides whether a task may do without its container, so it reads the whole layer.
+ * @param budget an entry costs 1, and a directory 1 more for each level that is opened to reach it
+ */
+export async function inStoppedLayer(
+  layer: string,
+  signal: AbortSignal,
+  budget = 1_000_000,
+): Promise<LayerDatabases> {
+  const all = { depth: Infinity, directories: Infinity, entries: Infinity };
+  let left = budget;
+  for await (const entry of walk(layer, all, signal, scratch)) {
+    const found = await databaseAt(entry);
+    if (found) return [found];
+    left -= entry.dirent.isDirectory() ? 1 + entry.path.split('/').length : 1;
+    if (left < 0) return 'tooLarge';
+  }
+  return [];
 }
 
 async function* serversOf(process: string): AsyncGenerator<FoundDatabase> {
@@ -66,23 +79,22 @@ export function layerIn(mounts: string): string | undefined {
   return /^(?:\S+ ){4}\/ .*,upperdir=([^,\n]+)/m.exec(mounts)?.[1];
 }
 
-async function* inLayer(
-  layer: string,
-  limits: typeof layerSearch,
-  signal: AbortSignal,
-): AsyncGenerator<FoundDatabase> {
+async function* inLayer(layer: string, signal: AbortSignal): AsyncGenerator<FoundDatabase> {
   const seen = new Set<string>();
-  for await (const entry of walk(layer, limits, signal, scratch)) {
-    const database =
-      entry.path.endsWith('-wal') && entry.dirent.isFile()
-        ? 'SQLite'
-        : await databaseOfEntry(entry);
-    if (database === undefined || seen.has(database)) continue;
-    // Mount points and the marks of deleted files are empty.
-    if (!(await unless(outOfReach, lstat(entry.place)))?.size) continue;
-    if (database !== 'SQLite') seen.add(database);
-    yield { database, path: `/${entry.path.replace(/-wal$/, '')}`, isServer: false };
+  for await (const entry of walk(layer, layerSearch, signal, scratch)) {
+    const found = await databaseAt(entry);
+    if (found === undefined || seen.has(found.database)) continue;
+    if (found.database !== 'SQLite') seen.add(found.database);
+    yield found;
   }
+}
+
+async function databaseAt(entry: Entry): Promise<FoundDatabase | undefined> {
+  const isLog = entry.path.endsWith('-wal') && entry.dirent.isFile();
+  const database = isLog ? 'SQLite' : await databaseOfEntry(entry);
+  // Mount points and the marks of deleted files are empty.
+  if (!database || !(await unless(outOfReach, lstat(entry.place)))?.size) return undefined;
+  return { database, path: `/${entry.path.replace(/-wal$/, '')}`, isServer: false };
 }
 
 async function textOf(path: string): Promise<string> {
