@@ -70,6 +70,8 @@ export const deadlines = {
   memorySaveMs: 45_000,
   /** A backup's pause ends; `pauseLimitMs` adds time for the work. The containers then continue, and the backup fails. */
   pauseBaseMs: 120_000,
+  /** The engine resumes a container after its pause. If the container is still frozen then, its backup or checkpoint fails. */
+  resumeMs: 10_000,
   /** The most that `pauseLimitMs` allows. */
   pauseMaxMs: 3_600_000,
   /** The leader confirms that all nodes of a checkpoint have paused. The containers then continue, and the checkpoint fails. */

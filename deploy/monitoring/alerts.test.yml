@@ -465,6 +465,8 @@ tests:
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="volume-writes-held", volume="pg"}
         values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="container-frozen", node="n2"}
+        values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="standby-differs", volume="pg"}
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="next-kernel-lacks-drbd", node="n2"}
@@ -636,6 +638,12 @@ tests:
           - exp_labels: { severity: critical, kind: volume-writes-held, volume: pg }
             exp_annotations:
               summary: Volume pg takes no writes (volume-writes-held). Run shoal status.
+      - alertname: ShoalContainerFrozen
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: critical, kind: container-frozen, node: n2 }
+            exp_annotations:
+              summary: A container on node n2 is still frozen after a pause. Run shoal status.
       - alertname: ShoalStandbyDiffers
         eval_time: 5m
         exp_alerts:

@@ -394,6 +394,13 @@ groups:
         annotations:
           summary: Volume {{ $labels.volume }} takes no writes ({{ $labels.kind }}). Run shoal status.
 
+      - alert: ShoalContainerFrozen
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="container-frozen"}[45s]))
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: A container on node {{ $labels.node }} is still frozen after a pause. Run shoal status.
+
       - alert: ShoalStandbyDiffers
         expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="standby-differs"}[45s]))
         for: 1m

@@ -41,7 +41,7 @@ import { reportedCode, taskCode } from '../specs/task-code.ts';
 import type { ConditionCause, ServiceCondition } from '../../proto/http/conditions.ts';
 import { shortList } from '../../proto/http/doctor-report.ts';
 import type { WarmUp } from './exemptions.ts';
-import { nodeIs } from '../store/node-status.ts';
+import { frozenContainersOf, nodeIs } from '../store/node-status.ts';
 import { isParked } from '../lifecycle/course.ts';
 import { isStillStopping } from '../orchestrator/restart/plan-restart.ts';
 
@@ -144,6 +144,10 @@ export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch):
   if (service.lifecycle !== undefined && (openCanary(service.lifecycle)?.sinceMs ?? 0) > 0)
     return starting('canary', service.lifecycle.message, []);
   const fresh = heads.filter((task) => isFresh(task) && !completed.includes(task));
+  const frozen = fresh.filter((task) =>
+    frozenContainersOf(view.node(task.nodeId)).includes(task.containerId),
+  );
+  if (frozen.length > 0) return starting('frozen', 'its container is frozen after a pause', frozen);
   const known = fresh.filter((task) => !(watch.needsEngine && isUnconfirmed(view, task)));
   const running = known.filter((task) =>
     watch.isRequired ? isServing(view, task) : isWorking(view, task, watch.nowMs),

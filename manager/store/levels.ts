@@ -216,6 +216,8 @@ export const featureLevel = {
   checkpointLimits: 6,
   /** A node without its engine names the tasks whose processes have ended, and they get stand-ins. */
   deadTasks: 6,
+  /** A node names the containers that it cannot thaw after a pause. */
+  frozenContainers: 6,
   /** An image that a release left without a digest is pinned after its tasks have started. */
   latePins: 6,
   /** A backup or checkpoint records whether Redis has saved first. */

@@ -50,6 +50,12 @@ export function isDescribed({ status: { description } }: NodeRow): boolean {
   return description?.engineAvailable === true && description.nanoCpus > 0;
 }
 
+/** See `NodeDescription.frozenContainers`. They may have ended with the node. */
+export function frozenContainersOf(node: NodeRow | undefined): readonly string[] {
+  if (node?.status.state !== NodeState.nodeReady) return [];
+  return node.status.description?.frozenContainers ?? [];
+}
+
 /** See `NodeDescription.deadTasks`. */
 export function deadTasksOf(node: NodeRow | undefined): readonly string[] {
   return node?.status.description?.deadTasks ?? [];

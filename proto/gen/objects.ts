@@ -1909,6 +1909,8 @@ export interface NodeDescription {
    * works again or ends. It needs the feature `deadTasks`.
    */
   readonly deadTasks: readonly string[];
+  /** The ids of the containers that the node has paused and cannot thaw. It needs the feature `frozenContainers`. */
+  readonly frozenContainers: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1952,6 +1954,7 @@ export function newNodeDescription(fields: Partial<NodeDescription> = {}): NodeD
     taskWarnings: fields.taskWarnings ?? noEntries,
     resticVersion: fields.resticVersion ?? '',
     deadTasks: fields.deadTasks ?? noItems,
+    frozenContainers: fields.frozenContainers ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2053,10 +2056,11 @@ export function writeNodeDescription(writer: Writer, value: NodeDescription): vo
   writer.stringMap(6962, value.taskWarnings);
   if (value.resticVersion !== '') writer.string(7042, value.resticVersion);
   for (const item of value.deadTasks) writer.string(7226, item);
+  for (const item of value.frozenContainers) writer.string(7602, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 48, 70, 80, 95, 140, 300, 430, 580, 870, 880, 903];
+const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 48, 70, 80, 95, 140, 300, 430, 580, 870, 880, 903, 950];
 
 export function readNodeDescription(reader: Reader): NodeDescription {
   const value: Draft<NodeDescription> = {
@@ -2096,6 +2100,7 @@ export function readNodeDescription(reader: Reader): NodeDescription {
     taskWarnings: noEntries,
     resticVersion: '',
     deadTasks: noItems,
+    frozenContainers: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2244,6 +2249,9 @@ export function readNodeDescription(reader: Reader): NodeDescription {
         break;
       case 7226:
         value.deadTasks = reader.added('deadTasks', value.deadTasks, reader.string('deadTasks'));
+        break;
+      case 7602:
+        value.frozenContainers = reader.added('frozenContainers', value.frozenContainers, reader.string('frozenContainers'));
         break;
       default:
         unknown = reader.skip(tag, nodeDescriptionFields, unknown);

@@ -16,6 +16,7 @@ export type ConditionCause =
   | 'no-check-program'
   | 'not-listening'
   | 'restarting'
+  | 'frozen'
   | 'monitoring'
   | 'updating'
   | 'canary'

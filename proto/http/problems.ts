@@ -15,6 +15,7 @@ export const problemKinds = {
   'volume-writes-held': 'critical',
   'volume-read-only': 'critical',
   'standby-differs': 'critical',
+  'container-frozen': 'critical',
   'image-missing': 'critical',
   'address-failing': 'critical',
   'service-down': 'critical',

@@ -5,6 +5,7 @@ import { Cluster } from './lib/project-cluster.ts';
 import { admitSteps } from './team/admit-steps.ts';
 import { buildSteps } from './team/build-steps.ts';
 import { heldSteps } from './team/held-steps.ts';
+import { pauseSteps } from './team/pause-steps.ts';
 import { previewSteps } from './team/preview-steps.ts';
 import { queueSteps } from './team/queue-steps.ts';
 import { tokenSteps } from './team/token-steps.ts';
@@ -19,6 +20,10 @@ describe('deploys from CI', () => {
 
 describe('stack tokens', () => {
   tokenSteps(cluster);
+});
+
+describe('frequent health checks', { tags: ['long'] }, () => {
+  pauseSteps(cluster);
 });
 
 describe('previews', () => {

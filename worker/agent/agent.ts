@@ -450,6 +450,7 @@ export class Agent implements AsyncDisposable {
       ...description,
       floating: floating?.reports ?? [],
       standby: standbys?.report,
+      frozenContainers: volumes?.frozen.ids ?? [],
       deadTasks: processes?.deadTasks ?? [],
       impairment: this.impairment,
       taskWarnings: this.#parts.portWatch?.byTask ?? new Map(),

@@ -23,6 +23,7 @@ import { moveConversion } from './move/conversion.ts';
 import { NodePairs } from './node-pairs.ts';
 import type { PairVolumes } from '../../proto/ports/pair-volumes.ts';
 import type { StandbyHost } from '../../proto/ports/standby-host.ts';
+import { watchFrozen } from './backup/leftover-pauses.ts';
 import { TaskDatabases } from './task-databases.ts';
 import { retryingHost } from './retrying-host.ts';
 
@@ -64,6 +65,8 @@ export interface NodeVolumesParts extends VolumePorts {
 export interface NodeVolumes extends VolumeRemovals {
   readonly inventory: Inventory;
   readonly guard: StartGuard;
+  /** See `NodeDescription.frozenContainers`. */
+  readonly frozen: { readonly ids: readonly string[] };
   readonly databases: TaskDatabases | undefined;
   readonly trees: NodeTrees | undefined;
   readonly pairs: PairVolumes | undefined;
@@ -101,12 +104,14 @@ export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
   const move = parts.volumeCopier && { copies, copier: parts.volumeCopier, repair, clock };
   if (move !== undefined) streams.push(moveSource(move), moveDestination(move));
   if (move && pairs) streams.push(moveConversion({ ...move, nodeId, pairs }));
+  const frozen: { ids: readonly string[] } = { ids: [] };
   if (backupPorts !== undefined) {
     const backups = new BackupServer({ ...parts, ...backupPorts, copies });
     streams.push(backups);
     jobs.push(
       (signal) => backups.cleanUp(signal),
       (signal) => backups.sweep(signal),
+      (signal) => watchFrozen({ ...backupPorts, clock, changed }, frozen, signal),
     );
   }
   const trees = parts.treeHost && new NodeTrees({ ...parts, host: parts.treeHost, volumes: host });
@@ -122,6 +127,7 @@ export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
     hasStandby,
     inventory,
     guard,
+    frozen,
     databases,
     trees,
     pairs,

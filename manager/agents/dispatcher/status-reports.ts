@@ -159,6 +159,9 @@ export function nodeStatusOp(view: StoreView, nodeId: NodeId, seen: SeenStatus):
         standby: storedStandby(view, seen.description.standby),
         memoryPressure: storedPressure(view, seen.description),
         taskWarnings: hasFeature(view, 'taskWarnings') ? seen.description.taskWarnings : new Map(),
+        frozenContainers: hasFeature(view, 'frozenContainers')
+          ? seen.description.frozenContainers
+          : [],
         deadTasks: hasFeature(view, 'deadTasks') ? seen.description.deadTasks : [],
         resticVersion: hasFeature(view, 'resticVersions') ? seen.description.resticVersion : '',
         impairment: hasFeature(view, 'nodeHealth')

@@ -59,6 +59,7 @@ import { attempt, errorText } from '../../controlapi/stacks/draft.ts';
 import type { TrafficSource } from '../../orchestrator/update/update-watch.ts';
 import { RouteWatch } from './route-watch.ts';
 import { forwardStep, givingUpStep, restoringStep, undoingStep, type Scope } from './steps.ts';
+import { frozenContainersOf } from '../../store/node-status.ts';
 import { deadlineOf } from '../deadline.ts';
 import { extensionFor, extensionStepMs } from '../extensions.ts';
 import { fillCopy } from './copy-steps.ts';
@@ -109,6 +110,8 @@ export class ReleaseDecider implements Decider {
     if (event.table === Table.nodes && [event.before, event.after].some(isStalled))
       return [...this.allKeys(view)].flat();
     if (event.table === Table.nodes && copiesOn(event.after).some(({ isDiskLow }) => isDiskLow))
+      return [...this.allKeys(view)].flat();
+    if (event.table === Table.nodes && frozenContainersOf(event.before).length > 0)
       return [...this.allKeys(view)].flat();
     if (event.table === Table.releaseParts)
       return [stackKey((event.after ?? event.before)?.spec.stack ?? '')];

@@ -30,6 +30,7 @@ import {
 } from './standbys.ts';
 import { volumeFindings } from './volumes.ts';
 import { outputIn } from '../../../common/pure/private-text.ts';
+import { frozenFindings } from './frozen-containers.ts';
 import { groupFindings } from './groups.ts';
 import { previewFindings } from './previews.ts';
 import { machineFindings } from './machines.ts';
@@ -56,6 +57,7 @@ const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
   missedJobFindings,
   previewFindings,
   treeFindings,
+  frozenFindings,
   missingImageFindings,
   networkFindings,
   certificateFindings,

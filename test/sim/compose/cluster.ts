@@ -1,7 +1,6 @@
 import { CliError } from '../../../cli/commands/context.ts';
 import type { Outcome, Page, Receipt, Session, WalkCluster } from '../../walk/cluster.ts';
-import { aftermathMs } from '../../walk/excuses.ts';
-import { has, isOn, type StruckFault } from '../../walk/faults.ts';
+import type { StruckFault } from '../../walk/faults.ts';
 import type { WalkFault } from '../../walk/plan.ts';
 import { databasePort } from '../../walk/project.ts';
 import { Visitor } from '../clients/visitor.ts';
@@ -25,8 +24,6 @@ export class SimWalkCluster implements WalkCluster {
   readonly #nemesis: Nemesis;
   readonly #api: SimApi;
   readonly #visitor: Visitor;
-  /** When each stack and volume last had a paused container on a node whose unpause hangs. */
-  readonly #frozenAtMs = new Map<string, number>();
   readonly #turns = new Map<string, number>();
   #faults = 0;
 
@@ -74,7 +71,6 @@ export class SimWalkCluster implements WalkCluster {
   }
 
   async insert(stack: string, row: number): Promise<Receipt | undefined> {
-    this.#noteFrozen();
     const text = await this.#send(this.#nextNode(`db ${stack}`), databasePort(stack), String(row));
     return text.endsWith('}') ? JSON.parse(text) : undefined;
   }
@@ -116,12 +112,8 @@ export class SimWalkCluster implements WalkCluster {
     ]);
   }
 
-  /** A container that stays frozen breaks several invariants, and only the simulator knows why. */
   fail(invariant: string, cause: string, detail: string): void {
-    const isFrozen = [...this.#frozenAtMs].some(
-      ([stack, atMs]) => detail.includes(stack) && atMs >= this.nowMs() - aftermathMs,
-    );
-    this.#world.fail(invariant, detail, isFrozen ? 'a frozen container' : cause);
+    this.#world.fail(invariant, detail, cause);
   }
 
   reached(event: string): void {
@@ -130,13 +122,6 @@ export class SimWalkCluster implements WalkCluster {
 
   count(name: string): void {
     this.#world.count(name);
-  }
-
-  #noteFrozen(): void {
-    const freezes = this.faultsSince(this.nowMs()).filter((one) => has(one, 'freeze'));
-    for (const { node, container, stack, volume } of this.#world.programs.running)
-      if (container.isPaused && freezes.some((one) => isOn(one, [node.name])))
-        this.#frozenAtMs.set(stack, this.nowMs()).set(volume || stack, this.nowMs());
   }
 
   /** Clients take turns among the nodes that answer, as behind a load balancer. */

@@ -265,7 +265,7 @@ export class Programs {
   async #insert(process: Process, text: string): Promise<string> {
     const { node, volume, container } = process;
     await node.storage.pass();
-    while (container.isPaused) await this.#world.sleep(100);
+    while (container.isPaused && container.cgroup !== 'thawed') await this.#world.sleep(100);
     if (!this.#running.has(container) || !node.space.fits('a row')) return '';
     const rows = this.#rowsOf(process);
     this.#append(process, Number(text));

@@ -105,7 +105,8 @@ export function simContainers(engine: FakeEngine, life: Incarnation): BackupCont
       return { [Symbol.asyncDispose]: async () => void [set(false), forget()] };
     },
     output: notSimulated,
-    resumeLeftovers: async () => undefined,
+    resumeLeftovers: async () => [],
+    isHeld: () => undefined,
     wasMounted: async () => false,
   };
 }

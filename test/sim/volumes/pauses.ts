@@ -7,7 +7,11 @@ import {
   EngineBackupContainers,
   type PauseHost,
 } from '../../../worker/volumes/platform/backup/backup-containers.ts';
-import type { PauseWatchdog } from '../../../worker/volumes/platform/backup/pause-watchdog.ts';
+import type {
+  PausedContainer,
+  PauseWatchdog,
+} from '../../../worker/volumes/platform/backup/pause-watchdog.ts';
+import type { Freezer } from '../../../worker/volumes/platform/backup/cgroup-freezer.ts';
 import type { Incarnation } from '../machines/incarnation.ts';
 import type { Machine } from '../machines/machine.ts';
 import { override } from '../planted/override.ts';
@@ -24,10 +28,12 @@ export function enginePauses(node: Machine, life: Incarnation, clock: SimClock):
     readdir: () => onDisk(() => [...markers].map((path) => basename(path))),
     writeFile: (path) => onDisk(() => void markers.add(path)),
     rm: (path) => onDisk(() => void markers.delete(path)),
-    startPauseWatchdog: async (_, limitMs, paths) => watchdog(node, life, clock, limitMs, paths),
+    freezerOf: (id) => freezerOf(node, id),
+    startPauseWatchdog: async (_, limitMs, all) => watchdog(node, life, clock, limitMs, all),
   };
   const request = async ({ path, limitMs, accept }: EngineCall, signal: AbortSignal) => {
     const [id, verb] = path.split('/').slice(2);
+    if (verb === 'json') return { text: '' };
     await life
       .hold(node.engine.setPaused(id, verb === 'pause', limitMs, signal))
       .catch((error: unknown) => {
@@ -39,37 +45,64 @@ export function enginePauses(node: Machine, life: Incarnation, clock: SimClock):
   return override(new EngineBackupContainers(options, host), { wasMounted: async () => false });
 }
 
-/** A model of the process of `pause-watchdog.ts`, which takes any response for a thaw. */
+function freezerOf({ engine }: Machine, id: string): Freezer {
+  const paused = () => engine.containers().find((one) => one.id === id && one.isPaused);
+  return {
+    state: () => (paused() ? (paused().cgroup ?? 'frozen') : 'thawed'),
+    set: (isFrozen) => {
+      paused()?.stuck?.resolve();
+      Object.assign(paused() ?? {}, { cgroup: isFrozen ? 'frozen' : 'thawed', stuck: undefined });
+    },
+  };
+}
+
+/** A model of the process of `pause-watchdog.ts`. */
 function watchdog(
   node: Machine,
   life: Incarnation,
   clock: SimClock,
   limitMs: number,
-  markers: readonly string[],
+  containers: readonly PausedContainer[],
 ): PauseWatchdog {
   const { boots, engine, volumes } = node;
   let isDismissed = false;
   const isAlive = (): boolean => !isDismissed && node.boots === boots;
-  const resume = (marker: string): Promise<boolean> =>
-    engine.setPaused(basename(marker), false, 10_000, never).then(
-      () => true,
-      (error: unknown) => !isShoalError(error, 'engineUnavailable'),
-    );
+  const unpause = async ({ id, freezer }: PausedContainer, graceMs: number): Promise<string> => {
+    const cancel = clock.schedule(graceMs, () => freezer?.set(false));
+    const failure = await engine
+      .setPaused(id, false, 30_000, never)
+      .catch((error: unknown) => error);
+    cancel();
+    freezer?.set(false);
+    if (isShoalError(failure) && failure.message.includes('container not paused')) return 'refused';
+    return isShoalError(failure, 'engineUnavailable') ? '' : 'resumed';
+  };
+  const resume = async (one: PausedContainer): Promise<number> => {
+    for (let round = 1, clean = 0; round < 600; round += 1) {
+      await node.processes.pass();
+      if (!isAlive()) break;
+      let answer = await unpause(one, 500);
+      if (answer === 'refused') {
+        one.freezer?.set(true);
+        answer = await unpause(one, Math.min(round * 2000, 10_000));
+      }
+      if (answer === 'resumed' && (clean += 1) === 2) {
+        volumes.pauseMarkers.delete(one.marker);
+        return 0;
+      }
+      await clock.sleep(1000, never);
+    }
+    return 1;
+  };
   const { promise: due, resolve: trigger } = Promise.withResolvers<void>();
   const cancels = [clock.schedule(limitMs, trigger), life.onEnd(trigger)];
-  void due.then(async () => {
+  const closed = due.then(async () => {
     for (const cancel of cancels) cancel();
-    for (let round = 0, clean = 0; round < 600 && clean < 2; round += 1) {
-      await node.processes.pass();
-      if (!isAlive()) return;
-      if ((await Promise.all(markers.map(resume))).every(Boolean)) clean += 1;
-      if (clean < 2) await clock.sleep(1000, never);
-      else for (const marker of markers) volumes.pauseMarkers.delete(marker);
-    }
+    return Math.max(...(await Promise.all(containers.map(resume))));
   });
   const dismiss = (): void => {
     isDismissed = true;
     trigger();
   };
-  return { dismiss, trigger };
+  return { dismiss, closed: life.hold(closed) };
 }

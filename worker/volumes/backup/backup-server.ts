@@ -33,6 +33,7 @@ import { VolumeBackup, type VolumeBackupParts } from './volume-backup.ts';
 import { VolumeRestore } from './volume-restore.ts';
 import { StandbyBackup } from './standby-backup.ts';
 import { Checkpoints } from './checkpoint-job.ts';
+import { awaitResumed } from './leftover-pauses.ts';
 import { VolumeWriters } from './volume-writers.ts';
 import { piecesOf } from '../../../proto/streams/join.ts';
 
@@ -78,8 +79,7 @@ export class BackupServer implements StreamHandler {
 
   /** Ends the pauses of an earlier daemon, and cleans up after its restores. */
   async cleanUp(signal: AbortSignal): Promise<void> {
-    await this.#removeSnapshots(signal);
-    await this.#withEngine(() => this.#parts.containers.resumeLeftovers(signal), signal);
+    await Promise.all([awaitResumed(this.#parts, signal), this.#removeSnapshots(signal)]);
     await this.#withEngine(() => this.#parts.shadows.removeLeftovers(), signal);
     await this.#removeLeftovers(signal);
   }

@@ -147,12 +147,20 @@ export interface Repository {
   dump(id: string, fileName: string, signal: AbortSignal): AsyncIterable<Uint8Array>;
 }
 
+/** A container that the engine has not resumed after its pause. The kernel may have thawed it. */
+export interface LeftoverPause {
+  readonly id: string;
+  readonly isFrozen: boolean;
+}
+
 /** The engine calls that only backups make. */
 export interface BackupContainers {
   /** Pauses running containers until the result is disposed of. They also resume if the daemon dies, or soon after `limitMs`. */
   pause(ids: readonly string[], limitMs: number, signal: AbortSignal): Promise<AsyncDisposable>;
-  /** Resumes the containers that an earlier daemon has left paused. */
-  resumeLeftovers(signal: AbortSignal): Promise<void>;
+  /** Lists the leftovers, also those of an earlier daemon, and resumes them in the background. */
+  resumeLeftovers(): Promise<readonly LeftoverPause[]>;
+  /** Whether this daemon's pause holds a container, whatever the engine shows. False for a leftover, and undefined if only the engine knows. */
+  isHeld(id: string): boolean | undefined;
   /** True if the engine has mounted the named volume since that wall time, also for a container that is gone. */
   wasMounted(name: string, sinceMs: number, signal: AbortSignal): Promise<boolean>;
   /** Runs `sh -c command` in a container and streams its output. Throws at the end unless it exits with 0. */

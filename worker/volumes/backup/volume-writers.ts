@@ -7,6 +7,7 @@ import { Semaphore } from '../../../common/run/semaphore.ts';
 import { usedBy, type LocalCopies } from '../local-copies.ts';
 import { isHostPath, mounts } from '../users.ts';
 import { deadlines } from '../../deadlines.ts';
+import { awaitResumed } from './leftover-pauses.ts';
 import type { BackupContainers } from './port.ts';
 import { retryCall } from '../retrying-host.ts';
 
@@ -72,12 +73,16 @@ export class VolumeWriters {
       await pause.prepare();
       const ids = await this.running(volumes, signal);
       if (ids.length === 0) return await this.undisturbed(volumes, pause.read, signal, startedLate);
+      await this.#requireResumed(ids, signal);
       const startedMs = clock.nowMs();
       const error = (): Error => pauseTooLong(durationMs, pause.advice);
-      return await withDeadline({ clock, durationMs, signal, error }, async (timed) => {
+      const result = withDeadline({ clock, durationMs, signal, error }, async (timed) => {
         await using _pause = await containers.pause(ids, durationMs, timed);
         return await this.undisturbed(volumes, pause.read, timed, startedLate);
       }).finally(() => pause.ended(Math.ceil(clock.nowMs() - startedMs)));
+      await result.catch(() => undefined);
+      await this.#requireResumed(ids, signal);
+      return await result;
     } finally {
       permit.end();
     }
@@ -107,16 +112,25 @@ export class VolumeWriters {
     return result;
   }
 
+  async #requireResumed(ids: readonly string[], signal: AbortSignal): Promise<void> {
+    const id = (await awaitResumed(this.#parts, signal, ids))?.slice(0, 12);
+    if (id) throw new ShoalError('conflict', `container ${id} is still frozen after a pause`);
+  }
+
   async #writers(volumes: Volumes, signal: AbortSignal): Promise<readonly Writer[]> {
-    const { copies, engine, clock } = this.#parts;
+    const { copies, containers, engine, clock } = this.#parts;
     const writers: Writer[] = [];
     for (const user of await copies.host.users(signal)) {
       const volume = volumes.find(({ name }) => mounts(user, name))?.name;
       if (volume === undefined) continue;
       try {
         const { containerId: id, containerName } = user;
-        const { State } = await retryCall(clock, () => engine.inspectContainer(id, signal));
-        const { Status: status, StartedAt } = State;
+        // The engine may not answer about a container whose health check a pause has interrupted.
+        const isHeld = containers.isHeld(id);
+        const { Status, StartedAt } = isHeld
+          ? { Status: 'paused', StartedAt: '' }
+          : (await retryCall(clock, () => engine.inspectContainer(id, signal))).State;
+        const status = isHeld === false && Status === 'paused' ? 'running' : Status;
         if (status !== 'created' && status !== 'removing')
           writers.push({ id, name: containerName, volume, status, startedAt: StartedAt });
       } catch (error) {

@@ -27,6 +27,8 @@ export interface FakeContainer {
   status: ContainerStatus;
   /** True while a backup has frozen it. Its status stays `running`. */
   isPaused: boolean;
+  /** Set once its cgroup was written during this pause. The engine knows nothing of that. */
+  cgroup?: 'thawed' | 'frozen';
   /** Pending while its unpause hangs. Calls that would end it hang too. */
   stuck?: PromiseWithResolvers<void>;
   pid: number;

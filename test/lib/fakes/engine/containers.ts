@@ -168,6 +168,8 @@ export class FakeContainers {
     if (status !== 'running') throw engineFailure(409, `Container ${id} is not running`);
     if (isPaused && container.isPaused)
       throw engineFailure(409, `Container ${id} is already paused`);
+    if (container.cgroup === 'thawed')
+      throw engineFailure(500, 'OCI runtime resume failed: container not paused');
     container.isPaused = isPaused;
     release(container);
     this.#publish(container, isPaused ? 'pause' : 'unpause');
@@ -320,6 +322,7 @@ export class FakeContainers {
 function release(container: FakeContainer): void {
   container.stuck?.resolve();
   container.stuck = undefined;
+  container.cgroup = undefined;
 }
 
 function hasHealthcheck(container: FakeContainer): boolean {

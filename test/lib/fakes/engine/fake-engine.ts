@@ -148,7 +148,7 @@ export class FakeEngine implements EngineApi {
       .find(Boolean);
   }
 
-  /** Makes each unpause call `hung` and hang, until the returned function completes them. Undefined if they hang already. */
+  /** Makes each unpause call `hung` and hang, until a thaw or the returned function ends that. Undefined if they hang already. */
   hangUnpauses(hung: () => void): (() => void) | undefined {
     if (this.#unpauseHung !== undefined) return undefined;
     this.#unpauseHung = hung;
@@ -345,12 +345,14 @@ export class FakeEngine implements EngineApi {
   ): Promise<void> {
     await this.#gate.pass(isPaused ? 'pause' : 'unpause', limitMs, signal, () => {
       const found = this.#containers.find(container);
-      if (isPaused || !found.isPaused || this.#unpauseHung === undefined)
+      if (isPaused || !found.isPaused || found.cgroup || this.#unpauseHung === undefined)
         return this.#containers.setPaused(found, isPaused);
       if (!found.stuck) this.#unpauseHung();
       found.stuck ??= Promise.withResolvers();
     });
     await this.#whileStuck(container, limitMs, signal);
+    if (!isPaused && this.#containers.find(container).cgroup === 'thawed')
+      this.#containers.setPaused(this.#containers.find(container), false);
   }
 
   async stopContainer(container: string, graceSeconds: number, signal: AbortSignal): Promise<void> {

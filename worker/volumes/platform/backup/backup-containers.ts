@@ -14,13 +14,17 @@ import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { LogFrames } from '../../../../common/pure/log-frames.ts';
 import { commandError } from '../../backup/command-error.ts';
-import type { BackupContainers } from '../../backup/port.ts';
+import type { BackupContainers, LeftoverPause } from '../../backup/port.ts';
 import { explained } from '../file-errors.ts';
-import { startPauseWatchdog } from './pause-watchdog.ts';
+import { freezerOf } from './cgroup-freezer.ts';
+import { startPauseWatchdog, type PausedContainer } from './pause-watchdog.ts';
 
 const clock = new NodeClock();
 /** The watchdog waits this much longer than the daemon. */
 const watchdogSlackMs = 5000;
+/** How long a frozen container waits for the engine's response before the kernel thaws it. */
+const graceMs = { inspect: 250, unpause: 500 };
+const freezePollMs = 5;
 const frameBytesMax = 16_777_216;
 const stderrCharsMax = 300;
 /** The engine records an exit code shortly after the output has ended. */
@@ -37,17 +41,24 @@ export interface PauseHost {
   readdir(path: string): Promise<readonly string[]>;
   rm(path: string, options: { force: true }): Promise<void>;
   writeFile(path: string, text: string): Promise<void>;
+  readonly freezerOf: typeof freezerOf;
   readonly startPauseWatchdog: typeof startPauseWatchdog;
 }
 
-const realHost: PauseHost = { mkdir, readdir, rm, writeFile, startPauseWatchdog };
+const realHost: PauseHost = { mkdir, readdir, rm, writeFile, freezerOf, startPauseWatchdog };
 
-/** The calls carry no API version, because they mean the same in all of them. */
+/**
+ * The engine begins each pause, because its health checks fail in a cgroup that is frozen without
+ * its knowledge. The calls carry no API version, because they mean the same in all of them.
+ */
 export class EngineBackupContainers implements BackupContainers {
   readonly #options: BackupContainersOptions;
   readonly #host: PauseHost;
   /** The containers that this daemon holds paused. */
-  readonly #paused = new Set<string>();
+  readonly #paused = new Map<string, PausedContainer>();
+  /** The containers whose pause is over, until the engine has resumed them. */
+  readonly #left = new Map<string, PausedContainer & { hasWatchdog?: boolean }>();
+  #recovered: Promise<void> | undefined;
 
   constructor(options: BackupContainersOptions, host: PauseHost = realHost) {
     this.#host = host;
@@ -61,23 +72,21 @@ export class EngineBackupContainers implements BackupContainers {
   ): Promise<AsyncDisposable> {
     const { socketPath, markerDirectory } = this.#options;
     const host = this.#host;
-    const markers = ids.map((id) => join(markerDirectory, id));
-    const watchdog = await host.startPauseWatchdog(socketPath, limitMs + watchdogSlackMs, markers);
+    if (ids.some((id) => this.#left.has(id)))
+      throw new ShoalError('conflict', 'the Docker Engine has not ended an earlier pause');
+    const all = ids.map((id) => this.#locate(id));
+    const watchdog = await host.startPauseWatchdog(socketPath, limitMs + watchdogSlackMs, all);
     let isCertain = false;
     const resume = async (): Promise<void> => {
-      const results = await Promise.allSettled(ids.map((id) => this.#resume(id, unbounded())));
-      for (const id of ids) this.#paused.delete(id);
-      if (isCertain && results.every(({ status }) => status === 'fulfilled')) watchdog.dismiss();
-      else watchdog.trigger();
+      await Promise.all(all.map((one) => this.#resume(one, isCertain)));
+      watchdog.dismiss();
     };
     try {
-      for (const id of ids) this.#paused.add(id);
+      for (const one of all) this.#paused.set(one.id, one);
       const action = `record the pause in ${markerDirectory}`;
       await explained(action, host.mkdir(markerDirectory, { recursive: true, mode: 0o700 }));
-      for (const marker of markers) await explained(action, host.writeFile(marker, ''));
-      // A container that has just ended or was just paused needs no pause.
-      for (const id of ids)
-        await this.#call('POST', `/containers/${id}/pause`, signal, { accept: [404, 409] });
+      for (const { marker } of all) await explained(action, host.writeFile(marker, ''));
+      for (const one of all) await this.#freeze(one, signal);
       isCertain = true;
     } catch (error) {
       await resume();
@@ -86,9 +95,18 @@ export class EngineBackupContainers implements BackupContainers {
     return { [Symbol.asyncDispose]: resume };
   }
 
-  async resumeLeftovers(signal: AbortSignal): Promise<void> {
-    for (const id of await this.#host.readdir(this.#options.markerDirectory).catch(() => []))
-      if (!this.#paused.has(id)) await this.#resume(id, signal);
+  async resumeLeftovers(): Promise<readonly LeftoverPause[]> {
+    await (this.#recovered ??= this.#readMarkers());
+    await this.#startWatchdogs();
+    return [...this.#left].map(([id, one]) => ({
+      id,
+      isFrozen: one.freezer?.state() !== 'thawed',
+    }));
+  }
+
+  isHeld(id: string): boolean | undefined {
+    const freezer = this.#paused.get(id)?.freezer;
+    return !this.#left.has(id) && freezer && freezer.state() !== 'thawed';
   }
 
   async wasMounted(name: string, sinceMs: number, signal: AbortSignal): Promise<boolean> {
@@ -166,21 +184,67 @@ export class EngineBackupContainers implements BackupContainers {
     throw brokenOutput();
   }
 
-  async #resume(id: string, signal: AbortSignal): Promise<void> {
-    try {
-      await this.#call('POST', `/containers/${id}/unpause`, signal, { accept: [404, 409] });
-    } catch (error) {
-      if (!isShoalError(error) || !error.message.includes('is not paused')) throw error;
-    }
+  #locate(id: string): PausedContainer {
     const marker = join(this.#options.markerDirectory, id);
-    await explained('record the end of the pause', this.#host.rm(marker, { force: true }));
+    return { id, marker, freezer: this.#host.freezerOf(id) };
+  }
+
+  async #readMarkers(): Promise<void> {
+    for (const id of await this.#host.readdir(this.#options.markerDirectory).catch(() => []))
+      if (!this.#paused.has(id) && !this.#left.has(id)) this.#left.set(id, this.#locate(id));
+  }
+
+  async #freeze(container: PausedContainer, signal: AbortSignal): Promise<void> {
+    const path = `/containers/${container.id}`;
+    // A container that has just ended or was just paused needs no pause.
+    await this.#call('POST', `${path}/pause`, signal, { accept: [404, 409] });
+    // A runtime such as gVisor pauses without the freezer.
+    if (container.freezer?.state() === 'thawed') container.freezer = undefined;
+    const { freezer } = container;
+    if (freezer === undefined) return;
+    const inspect = (): Promise<string | undefined> =>
+      this.#call('GET', `${path}/json`, signal, { limitMs: graceMs.inspect }).catch(
+        () => undefined,
+      );
+    if ((await inspect()) !== undefined) return;
+    // The pause has caught the start of a health check or exec, for which the engine locks the container.
+    freezer.set(false);
+    await inspect();
+    for (freezer.set(true); freezer.state() === 'freezing'; freezer.set(true))
+      await clock.sleep(freezePollMs, signal);
+  }
+
+  /** @param isCertain is false if a request to pause may still be on its way */
+  async #resume(container: PausedContainer, isCertain: boolean): Promise<void> {
+    const { id, marker, freezer } = container;
+    const options = { accept: [404, 409], limitMs: graceMs.unpause };
+    const unpause = this.#call('POST', `/containers/${id}/unpause`, unbounded(), options);
+    const isResumed = await unpause.then(() => isCertain).catch(() => false);
+    freezer?.set(false);
+    if (isResumed) await this.#host.rm(marker, { force: true }).catch(() => undefined);
+    else this.#left.set(id, container);
+    this.#paused.delete(id);
+    await this.#startWatchdogs();
+  }
+
+  async #startWatchdogs(): Promise<void> {
+    for (const one of this.#left.values().filter(({ hasWatchdog }) => !hasWatchdog)) {
+      one.hasWatchdog = true;
+      const ended = (code: unknown): void => {
+        one.hasWatchdog = false;
+        if (code === 0) this.#left.delete(one.id);
+        else one.freezer?.set(false);
+      };
+      const started = this.#host.startPauseWatchdog(this.#options.socketPath, 0, [one]);
+      await started.then(({ closed }) => void closed.then(ended), ended);
+    }
   }
 
   async #call(
     method: EngineCall['method'],
     path: string,
     signal: AbortSignal,
-    more: Pick<EngineCall, 'body' | 'accept'> = {},
+    more: Partial<Pick<EngineCall, 'body' | 'accept' | 'limitMs'>> = {},
   ): Promise<string> {
     const call = { method, path, pool: 'call', limitMs: limits.engineWorkMs, ...more } as const;
     return (await this.#options.transport.request(call, signal)).text;

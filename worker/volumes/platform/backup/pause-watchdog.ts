@@ -1,50 +1,68 @@
 import { once } from 'node:events';
 import { startProgram } from '../../../../common/platform/programs.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
+import type { Freezer } from './cgroup-freezer.ts';
 
 /**
- * Resumes the containers when its input ends or its time is up, and then removes their markers. It
- * takes two clean rounds, because the dead daemon's request to pause may still be on its way. It
- * gives up after ten minutes, and the next daemon then finds the markers. It is text, so that it
- * runs the same from a checkout and from a bundle.
+ * Resumes the containers when its input ends or its time is up, and removes their markers. It thaws
+ * a cgroup itself if the engine is late. runc refuses to resume a thawed container, which would stay
+ * "paused" and unchecked, so that one is frozen again for a second request. It takes two clean
+ * rounds, because a request to pause may still be on its way. It fails after ten minutes. It is
+ * text, so that it runs the same from a checkout and from a bundle.
  */
 const script = `
-const [socketPath, limitMs, ...markers] = process.argv.slice(1);
-const resume = (marker) => new Promise((resolve) => {
+const fs = require('node:fs');
+const [socketPath, limitMs, containers] = JSON.parse(process.argv[1]);
+const resume = async ([marker, file, thaw, freeze]) => {
   const path = '/containers/' + require('node:path').basename(marker) + '/unpause';
-  const request = require('node:http').request({ socketPath, path, method: 'POST', agent: false, timeout: 10000 });
-  request.on('response', (response) => resolve(response.resume().statusCode !== 503));
-  request.on('timeout', () => request.destroy()).on('error', () => resolve(false)).end();
-});
-const work = async () => {
-  for (let round = 0, clean = 0; round < 600; round += 1) {
-    if ((await Promise.all(markers.map(resume))).every(Boolean)) clean += 1;
-    if (clean === 2) return markers.forEach((marker) => require('node:fs').rmSync(marker, { force: true }));
+  const set = (word) => { try { fs.writeFileSync(file, word); } catch {} };
+  const unpause = (graceMs) => {
+    const timer = setInterval(set, graceMs, thaw);
+    return new Promise((resolve, reject) => {
+      const request = require('node:http').request({ socketPath, path, method: 'POST', agent: false, timeout: 30000 }, resolve);
+      request.on('timeout', () => request.destroy()).on('error', reject).end();
+    }).then(async (response) => {
+      const text = (await response.toArray()).join('');
+      return [204, 404, 409].includes(response.statusCode) || text.includes('is not paused') ? 'resumed' : text;
+    }).catch(() => '').finally(() => { clearInterval(timer); set(thaw); });
+  };
+  for (let round = 1, clean = 0, endS = process.uptime() + 600; process.uptime() < endS; round += 1) {
+    let answer = await unpause(500);
+    if (answer.includes('not paused')) { set(freeze); answer = await unpause(Math.min(round * 2000, 10000)); }
+    if (answer === 'resumed' && ++clean === 2) return fs.promises.rm(marker).catch(() => {});
     await new Promise((resolve) => setTimeout(resolve, 1000));
   }
+  process.exitCode = 1;
 };
 new Promise((resolve) => {
-  setTimeout(resolve, Number(limitMs));
+  setTimeout(resolve, limitMs);
   process.stdin.on('close', resolve).on('end', resolve).resume();
-}).then(work).finally(() => process.exit());
+}).then(() => Promise.all(containers.map(resume))).then(() => process.exit());
 `;
+
+export interface PausedContainer {
+  readonly id: string;
+  /** The path of a file that is named by the id. */
+  readonly marker: string;
+  freezer: Freezer | undefined;
+}
 
 /** A process that outlives the daemon in order to end a pause. */
 export interface PauseWatchdog {
   /** The containers run again, so the process is not needed. */
   dismiss(): void;
-  /** Lets the process resume the containers now. */
-  trigger(): void;
+  /** Resolves with 0 once the engine has resumed them all. */
+  readonly closed: Promise<number | undefined>;
 }
 
-/** @param markers one file for each container, named by its id */
 export async function startPauseWatchdog(
   socketPath: string,
   limitMs: number,
-  markers: readonly string[],
+  containers: readonly PausedContainer[],
 ): Promise<PauseWatchdog> {
-  const args = ['--input-type=commonjs', '-e', script, '--', socketPath, String(limitMs)];
-  const child = startProgram(process.execPath, [...args, ...markers], {
+  const files = containers.map(({ marker, freezer }) => [marker, ...(freezer?.control ?? [])]);
+  const job = JSON.stringify([socketPath, limitMs, files]);
+  const child = startProgram(process.execPath, ['--input-type=commonjs', '-e', script, job], {
     detached: true,
     stdio: ['pipe', 'ignore', 'ignore'],
     env: {},
@@ -53,5 +71,5 @@ export async function startPauseWatchdog(
     throw new ShoalError('unavailable', 'cannot start the process that ends the pause', { cause });
   });
   child.unref();
-  return { dismiss: () => void child.kill('SIGKILL'), trigger: () => void child.stdin.destroy() };
+  return { dismiss: () => void child.kill('SIGKILL'), closed: child.closed };
 }

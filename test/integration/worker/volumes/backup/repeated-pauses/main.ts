@@ -1,0 +1,54 @@
+// Stands for a daemon that pauses containers, in the engine's mount namespace. It prints the outcomes.
+import { statSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { NodeClock } from '../../../../../../common/platform/clock.ts';
+import { EngineClient } from '../../../../../../common/platform/engine/client.ts';
+import { awaitResumed } from '../../../../../../worker/volumes/backup/leftover-pauses.ts';
+import { VolumeWriters } from '../../../../../../worker/volumes/backup/volume-writers.ts';
+import { hostBackupPorts } from '../../../../../../worker/volumes/platform/backup/backup-ports.ts';
+import { freezerOf } from '../../../../../../worker/volumes/platform/backup/cgroup-freezer.ts';
+import { EngineVolumeHost } from '../../../../../../worker/volumes/platform/engine-volume-host.ts';
+
+const [socketPath, directory, mode, rounds, ...names] = process.argv.slice(2);
+const [clock, { signal }] = [new NodeClock(), new AbortController()];
+const engine = new EngineClient(socketPath);
+const host = new EngineVolumeHost({ engine, volumes: engine.volumes, clock });
+const { containers } = hostBackupPorts(engine.connection, directory);
+const outcomes = [];
+
+/** The container and its volume have the same name. */
+async function pauseOften(name) {
+  const writers = new VolumeWriters({ copies: { host }, containers, engine, clock });
+  const volume = await host.find(name, signal);
+  const { Id } = await engine.inspectContainer(name, signal);
+  const size = () => statSync(`${volume.directory}/log`).size;
+  const read = async () => {
+    const before = size();
+    if (mode === 'thawed') freezerOf(Id).set(false);
+    await sleep(100);
+    return size() === before ? 'still' : 'written';
+  };
+  for (let round = 0; round < Number(rounds); round += 1) {
+    // The first health check starts 300 ms after a pause.
+    const prepare = () => sleep(200 + ((round * 37) % 200));
+    const pause = { limitMs: 10_000, prepare, read, ended: () => undefined };
+    outcomes.push(await writers.paused([volume], pause, signal).catch(String));
+  }
+}
+
+await awaitResumed({ containers, clock }, signal);
+if (mode === 'killed') {
+  // The engine gets only the requests to pause, so that a caught health check stays caught.
+  const { transport } = engine.connection;
+  const request = transport.request.bind(transport);
+  let frozen = 0;
+  transport.request = async (call, inner) => {
+    if (call.method === 'POST') return await request(call, inner);
+    if ((frozen += 1) === names.length) process.kill(process.pid, 'SIGKILL');
+    return { text: '' };
+  };
+  await containers.pause(names, 600_000, signal);
+}
+await Promise.all(names.map(pauseOften));
+console.log(JSON.stringify(outcomes));
+process.exit();

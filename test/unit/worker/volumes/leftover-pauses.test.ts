@@ -1,0 +1,70 @@
+import { expect, onTestFinished, test } from 'vitest';
+
+import { watchFrozen } from '../../../../worker/volumes/backup/leftover-pauses.ts';
+import { VolumeWriters } from '../../../../worker/volumes/backup/volume-writers.ts';
+import { EngineBackupContainers } from '../../../../worker/volumes/platform/backup/backup-containers.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
+
+const refusal = 'container db is still frozen after a pause';
+const nothing = async () => undefined;
+
+/** A node whose engine fails each unpause. */
+function nodeWith(cgroup) {
+  const [clock, stop, State] = [new VirtualClock(), new AbortController(), { Status: 'running' }];
+  onTestFinished(() => stop.abort());
+  const [watchdogs, reports, report] = [[], [], { ids: [] }];
+  let state = 'frozen';
+  const freezer = { state: () => state, set: () => cgroup === 'writable' && (state = 'thawed') };
+  const request = async ({ path }) => {
+    if (path.endsWith('/unpause')) throw new Error('no answer');
+    State.Status = 'paused';
+    return { text: '' };
+  };
+  const containers = new EngineBackupContainers(
+    { transport: { request }, markerDirectory: '/paused' },
+    {
+      mkdir: nothing,
+      writeFile: nothing,
+      readdir: async () => [],
+      freezerOf: () => (cgroup === 'hidden' ? undefined : freezer),
+      startPauseWatchdog: async () => ({
+        dismiss: () => undefined,
+        closed: new Promise((resolve) => watchdogs.push(resolve)),
+      }),
+    },
+  );
+  const users = async () => [{ containerId: 'db', containerName: 'db', mounts: ['data'] }];
+  const engine = { inspectContainer: async () => ({ State }) };
+  const writers = new VolumeWriters({ copies: { host: { users } }, containers, engine, clock });
+  const changed = () => reports.push(report.ids);
+  watchFrozen({ containers, clock, changed }, report, stop.signal).catch(nothing);
+  const copy = async () => {
+    const pause = { limitMs: 2000, prepare: nothing, read: async () => 'copied', ended: nothing };
+    const result = writers
+      .paused([{ name: 'data' }], pause, stop.signal)
+      .catch((error: unknown) => error.message);
+    await clock.advance(25_000);
+    return await result;
+  };
+  return { clock, copy, reports, watchdogs };
+}
+
+test.each(['read-only', 'hidden'])('a frozen %s cgroup is reported and retried', async (cgroup) => {
+  const { clock, copy, reports, watchdogs } = nodeWith(cgroup);
+  expect([await copy(), await copy()]).toEqual([refusal, refusal]);
+  for (const exitCode of [1, 0]) {
+    expect(reports).toEqual([['db']]);
+    watchdogs.at(-1)(exitCode);
+    await clock.advance(5000);
+  }
+  expect(reports).toEqual([['db'], []]);
+});
+
+test('a thawed container that the engine shows as paused is not copied again', async () => {
+  const { copy, reports } = nodeWith('writable');
+  expect([await copy(), await copy(), reports]).toEqual([
+    'copied',
+    expect.stringContaining('an earlier pause'),
+    [],
+  ]);
+});

@@ -1,0 +1,41 @@
+// The kernel's freezer. Its files are in memory, so synchronous calls cannot wait behind a hung disk.
+import { readdirSync, writeFileSync } from 'node:fs';
+import { basename } from 'node:path';
+import { cgroupOf, readKernelFile } from '../../../../common/platform/host-gauges.ts';
+
+export interface Freezer {
+  /** The control file, and the words that thaw and freeze. */
+  readonly control: readonly [path: string, thaw: string, freeze: string];
+  /** A cgroup that is gone counts as thawed. */
+  state(): 'thawed' | 'freezing' | 'frozen';
+  /** Does nothing if the cgroup is gone or read-only. */
+  set(isFrozen: boolean): void;
+}
+
+/** Finds a container's own cgroup without the engine. Undefined if this process cannot see it. */
+export function freezerOf(id: string): Freezer | undefined {
+  for (const pid of readdirSync('/proc').toReversed()) {
+    const listing = readKernelFile(`/proc/${pid}/cgroup`);
+    const v1 = cgroupOf(listing, id, 'freezer');
+    const cgroup = v1 ?? cgroupOf(listing, id, '') ?? '';
+    if (![id, `docker-${id}.scope`].includes(basename(cgroup))) continue;
+    const [path, thaw, freeze] = v1
+      ? [`${cgroup}/freezer.state`, 'THAWED', 'FROZEN']
+      : [`${cgroup}/cgroup.freeze`, '0', '1'];
+    if (readKernelFile(path) === '') return undefined;
+    return {
+      control: [path, thaw, freeze],
+      state: () => {
+        if (['', thaw].includes(readKernelFile(path).trim())) return 'thawed';
+        const report = readKernelFile(v1 ? path : `${cgroup}/cgroup.events`);
+        return /FROZEN|frozen 1/.test(report) ? 'frozen' : 'freezing';
+      },
+      set: (isFrozen) => {
+        try {
+          writeFileSync(path, isFrozen ? freeze : thaw);
+        } catch {}
+      },
+    };
+  }
+  return undefined;
+}
