@@ -8,6 +8,7 @@ import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import type { Dockerd } from '../../integration/lib/dockerd.ts';
+import { endProxies } from '../../lib/worker/end-proxies.ts';
 import { runCommand, type CommandResult, type DockerClient } from './clients.ts';
 
 const answerLimitMs = 120_000;
@@ -170,14 +171,14 @@ export class ShoalNode implements AsyncDisposable {
    */
   async abandon(): Promise<void> {
     await this.end('SIGKILL');
-    await this.#endProxy();
+    await endProxies(join(this.dataRoot, 'proxy'));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.#daemon === undefined) await this.start().catch(() => undefined);
     await this.shoal('leave', '--force');
     await this.end('SIGTERM');
-    await this.#endProxy();
+    await endProxies(join(this.dataRoot, 'proxy'));
     await this.#tellTroubles();
     await rm(this.directory, { recursive: true, force: true });
   }
@@ -196,17 +197,6 @@ export class ShoalNode implements AsyncDisposable {
       socket.destroy();
     }
     return until === 'socket' || (await this.shoal('status')).code === 0;
-  }
-
-  /**
-   * Kills a proxy that a failed test left running; normally it exits when the node leaves the
-   * swarm. Its process title hides its arguments.
-   */
-  async #endProxy(): Promise<void> {
-    const pid = await this.proxyPid().catch(() => 0);
-    if (pid <= 1) return;
-    const environment = await readFile(`/proc/${String(pid)}/environ`, 'utf8').catch(() => '');
-    if (environment.includes(this.dataRoot)) process.kill(pid, 'SIGKILL');
   }
 
   /** Prints the daemon's problems from its log, so that a failing test shows them. */

@@ -10,6 +10,7 @@ import { ProxyClient } from '../../../worker/proxy/client.ts';
 import { ProxyProcess } from '../../../worker/proxy/process/spawn.ts';
 import { KeptLog } from '../fakes/kept-log.ts';
 import type { Backend, BackendGroup } from '../sockets.ts';
+import { endProxies } from './end-proxies.ts';
 
 /** The daemon's side of a proxy process in a test. */
 export interface ProxyDaemon extends AsyncDisposable {
@@ -56,6 +57,7 @@ export async function startProxyDaemon(directory?: string, entry?: string): Prom
     [Symbol.asyncDispose]: async () => {
       if (!life.signal.aborted) await client.stop(0, AbortSignal.timeout(20_000));
       await leave();
+      await endProxies(root);
       await rm(join(root, '..'), { recursive: true, force: true });
     },
   };
