@@ -4,7 +4,7 @@ import { engineUpgradeSteps } from './lib/engine-upgrade-steps.ts';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 
 import { packageVersion } from '../../common/platform/package-version.ts';
 import { newestLevel } from '../../manager/store/levels.ts';
@@ -48,6 +48,7 @@ let isProxyReplaced: boolean;
 const traffic = new Map<Host, Traffic>();
 /** The period in which each host's proxy was being replaced, when requests may fail. */
 const outages = new Map<Host, Outage>();
+const stepStarts: { step: string; stepAtMs: number }[] = [];
 
 for (const release of releases) {
   if (!hasRelease(release))
@@ -58,10 +59,15 @@ for (const release of releases) {
       await startOldCluster(release);
     });
 
+    beforeEach(({ task }) => {
+      stepStarts.push({ step: task.name, stepAtMs: Date.now() });
+    });
+
     afterAll(async () => {
       for (const requests of traffic.values()) await requests.stop();
       traffic.clear();
       outages.clear();
+      stepStarts.length = 0;
       await bed[Symbol.asyncDispose]();
       await rm(directory, { recursive: true });
     });
@@ -183,7 +189,12 @@ function workerSteps(): void {
     for (const [host, requests] of traffic) {
       const report = await requests.stop();
       expect(report.requests).toBeGreaterThan(report.failures.length);
-      expect(unexplained(report.failures, [outages.get(host) ?? [0, 0]])).toEqual([]);
+      const failures = report.failures.map((failure) => ({
+        host: host.name,
+        ...stepStarts.findLast(({ stepAtMs }) => stepAtMs <= failure.atMs),
+        ...failure,
+      }));
+      expect.soft(unexplained(failures, [outages.get(host) ?? [0, 0]])).toEqual([]);
     }
   });
 }

@@ -27,7 +27,7 @@ import {
 } from '../dataplane/kernel/ip-script.ts';
 import { isStageChange } from '../dataplane/kernel/mesh-entries.ts';
 import type { TableListing } from '../dataplane/kernel/nft-listing.ts';
-import { emptyTableLines, nftLines } from '../dataplane/kernel/nft-script.ts';
+import { emptyTableLines, layoutLines, nftLines } from '../dataplane/kernel/nft-script.ts';
 import {
   needsKernelState,
   planKernelState,
@@ -330,7 +330,7 @@ export class KernelState {
     // This is no repair: the port of every new container starts without hairpin mode.
     await this.#hairpin(plan, links, signal);
     count('sysctl', await this.#setSysctls(plan, signal));
-    const isTableKept = table?.isIntact === true && table.owner === plan.nodeId;
+    const isTableKept = table?.owner === plan.nodeId;
     const actual = [
       ...(isTableKept ? table.entries : []),
       ...(plan.tunnel === undefined ? [] : await tools.tunnelEntries(signal)),
@@ -342,11 +342,12 @@ export class KernelState {
     );
     this.#ledger = pass.ledger;
     if (!sendsEncrypted(plan)) await tools.script('ip', sourceLines(plan, links), signal);
-    await this.#write(changes, isTableKept ? [] : emptyTableLines(plan.nodeId), plan, signal);
+    const tableLines = isTableKept ? layoutLines(table) : emptyTableLines(plan.nodeId);
+    await this.#write(changes, tableLines, plan, signal);
     if (sendsEncrypted(plan)) await tools.script('ip', sourceLines(plan, links), signal);
     const routes = routeLines(changes).length + fdbLines(changes).length;
     count('route', routes);
-    count('nft', isTableKept ? changes.length - routes : 1);
+    count('nft', tableLines.length === 0 ? changes.length - routes : 1);
     await this.#engineRules.place(count, signal);
   }
 
@@ -369,7 +370,15 @@ export class KernelState {
       else this.#routes.add(key);
     }
     if (routes.length > 0) this.#parts.routesChanged?.();
-    await tools.script('nft', [...tableLines, ...nftLines(changes)], signal);
+    try {
+      await tools.script('nft', [...tableLines, ...nftLines(changes)], signal);
+    } catch (error) {
+      if (tableLines.length === 0 || !isShoalError(error) || signal.aborted) throw error;
+      // The kernel refuses some changes to an existing table, such as another hook for a chain.
+      const elements = nftLines(diffEntries([], this.#ledger.entries()));
+      await tools.script('nft', [...emptyTableLines(plan.nodeId), ...elements], signal);
+      this.#parts.log.at('warn', 'replaced the nftables table after a failed update', { error });
+    }
     changed(changes, plan);
   }
 

@@ -14,8 +14,11 @@ import {
 export interface TableListing {
   /** The id of the node that wrote the table; empty when the table has no owner chain. */
   readonly owner: string;
-  /** False when a set, chain or rule is missing or foreign: the table must be replaced. */
+  /** False when a set, chain or rule is missing or foreign: the layout must be written again. */
   readonly isIntact: boolean;
+  readonly chains: readonly string[];
+  /** The names of the sets and maps. */
+  readonly collections: readonly string[];
   readonly entries: readonly Entry[];
   /** The packet count of each chain that has a counter. */
   readonly counts: ReadonlyMap<string, number>;
@@ -38,6 +41,8 @@ export function readTable(output: string): TableListing {
   return {
     owner: owner.slice(ownerPrefix.length),
     isIntact: isSameList(rules, expectedRules) && isSameList(names, Object.keys(nftCollections)),
+    chains,
+    collections: names,
     entries: [
       ...pickers.map((name): Entry => ({
         collection: 'picker',

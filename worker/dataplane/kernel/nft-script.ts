@@ -1,4 +1,5 @@
 import type { Change } from './entries.ts';
+import type { TableListing } from './nft-listing.ts';
 import {
   isNftCollection,
   layoutStamp,
@@ -17,10 +18,31 @@ export function emptyTableLines(nodeId: string): string[] {
     `add table ${nftTable}`,
     `delete table ${nftTable}`,
     `add table ${nftTable}`,
-    ...Object.entries(nftCollections).map(
-      ([name, type]) => `add ${type.includes(':') ? 'map' : 'set'} ${nftTable} ${name} { ${type} }`,
-    ),
-    ...[{ name: `${ownerPrefix}${nodeId}`, rules: [] }, ...nftChains].flatMap(chainLines),
+    ...collectionLines([]),
+    ...fixedChains(nodeId).flatMap(chainLines),
+  ];
+}
+
+/**
+ * Lines for `nft -f` that give a table this release's layout, and keep its elements and hooks.
+ *
+ * Replacing the table is not atomic for packets, even in one transaction: the new rules can apply before the new sets match. A packet
+ * that misses its conntrack zone in that moment gets another source port, and the task resets the connection.
+ */
+export function layoutLines(table: TableListing): string[] {
+  if (table.isIntact) return [];
+  const pickers = table.entries.filter(({ collection }) => collection === 'picker');
+  const chains = [...fixedChains(table.owner), ...pickers.map(({ key }) => picker(key))];
+  return [
+    `flush table ${nftTable}`,
+    ...table.collections
+      .filter((name) => !isNftCollection(name))
+      .map((name) => `delete set ${nftTable} ${name}`),
+    ...table.chains
+      .filter((name) => !chains.some((chain) => chain.name === name))
+      .map((name) => `delete chain ${nftTable} ${name}`),
+    ...collectionLines(table.collections),
+    ...chains.flatMap(chainLines),
   ];
 }
 
@@ -41,6 +63,18 @@ export function nftLines(changes: readonly Change[]): string[] {
       return after === undefined ? [`flush ${chain}`, `delete ${chain}`] : [];
     }),
   ];
+}
+
+function collectionLines(existing: readonly string[]): string[] {
+  return Object.entries(nftCollections)
+    .filter(([name]) => !existing.includes(name))
+    .map(
+      ([name, type]) => `add ${type.includes(':') ? 'map' : 'set'} ${nftTable} ${name} { ${type} }`,
+    );
+}
+
+function fixedChains(nodeId: string): NftChain[] {
+  return [{ name: `${ownerPrefix}${nodeId}`, rules: [] }, ...nftChains];
 }
 
 function chainLines({ name, hook, rules }: NftChain): string[] {

@@ -38,6 +38,7 @@ export const resetMark = 0x5348_0000;
 
 export const protocolNumbers = { tcp: '6', udp: '17' } as const;
 
+/** An upgrade keeps the sets and maps that exist, so one whose declaration changes needs a new name. */
 export const nftCollections: Readonly<Record<NftCollection, string>> = {
   nets: 'type ipv4_addr; flags interval;',
   internal: 'type ipv4_addr; flags interval;',
@@ -329,7 +330,7 @@ export const samplePickers: readonly string[] = [
   mssKey(1350),
 ];
 
-/** The comment of every rule. It changes with the layout, so a table of another release is recognised and replaced. */
+/** The comment of every rule. It changes with the layout, so the rules of another release are recognised and replaced. */
 export const layoutStamp: string = crc32(
   encodeUtf8(JSON.stringify([nftCollections, nftChains, samplePickers.map(picker)])),
 ).toString(16);

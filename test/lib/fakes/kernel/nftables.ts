@@ -66,6 +66,7 @@ export class FakeNftables {
     if (action === 'add table') this.table ??= { chains: new Map(), collections: new Map() };
     const { chains, collections } = present(this.table);
     if (action === 'delete table') this.table = undefined;
+    else if (action === 'flush table') for (const rules of chains.values()) rules.length = 0;
     else if (action === 'add set' || action === 'add map')
       collections.set(name, { kind: action.slice(4), elements: new Map() });
     else if (action === 'add chain') chains.set(name, chains.get(name) ?? []);

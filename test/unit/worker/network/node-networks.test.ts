@@ -171,6 +171,24 @@ describe('kernel state', () => {
     expect([...repairs]).toEqual([]);
   });
 
+  it.each([
+    ['in the same table', false],
+    ['in a new table if the kernel refuses that', true],
+  ])('of another release gets the new rules %s', async (_, isRefused) => {
+    const { kernel, startDaemon, stop } = await serving();
+    await stop();
+    const current = structuredClone(kernel.nftables.table);
+    kernel.nftables.transact('add chain ip shoal old\nadd rule ip shoal overlay jump old');
+    let isReplaced = false;
+    kernel.intercept = ({ args, input = '' }) => {
+      if (isRefused && input.includes('flush table')) throw new Refusal('Operation not supported');
+      isReplaced ||= !args.includes('-c') && input.includes('delete table');
+    };
+    await (await startDaemon()).apply(state);
+    expect(kernel.nftables.table).toEqual(current);
+    expect(isReplaced).toBe(isRefused);
+  });
+
   it('is repaired within a period, and the rule stays last', async () => {
     const { kernel, clock, repairs } = await serving();
     kernel.reboot();
