@@ -16,6 +16,8 @@ export interface ListedImage {
   readonly ID: string;
   /** True for the version that the tag means now. */
   readonly Current: boolean;
+  /** With the parameter `stack`: true for the version that the tag means if that stack builds it. */
+  readonly Own?: boolean | undefined;
   /** The stack that it was pushed for. */
   readonly Stack?: string | undefined;
   /** True if a stack token has pushed it, so that only `Stack` can run it. */

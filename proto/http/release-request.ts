@@ -31,6 +31,8 @@ export interface ReleaseService {
   readonly DependsOn: readonly ReleaseDependency[];
   /** Looks the image's tag up again. Otherwise an unchanged tag keeps its digest. */
   readonly Pull?: boolean;
+  /** The project builds the image, so its tag never means another stack's build. */
+  readonly Built?: boolean;
   /** Replaces its tasks even if nothing has changed. A job ignores it. */
   readonly Recreate?: boolean;
   /** A value of `X-Registry-Auth` for the image's registry. It is stored with the service and never shown. Without it, a stored one stays. */

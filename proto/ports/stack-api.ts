@@ -17,6 +17,7 @@ export interface ProjectService {
   readonly spec: ServiceSpec;
   readonly dependsOn: readonly ReleaseDependency[];
   readonly pull: boolean;
+  readonly isBuilt?: boolean | undefined;
   readonly recreate?: boolean;
   /** Absent from a rollback, and from the request of a CLI before 0.4.0. */
   readonly volumeFacts?: VolumeFacts | undefined;

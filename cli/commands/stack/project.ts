@@ -1,5 +1,6 @@
 import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
+import { canonicalTag } from '../../../common/pure/image-reference.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { StackPaths } from '../../../proto/http/stack-paths.ts';
 import { readRecipes, type Recipe } from '../../compose/build/recipes.ts';
@@ -12,6 +13,7 @@ import { runtimeDifferences } from '../../compose/translate/differences.ts';
 import type { Finding } from '../../compose/translate/findings.ts';
 import { withInheritedMounts } from '../../compose/translate/sharing.ts';
 import { translateProject, type Translation } from '../../compose/translate/translate.ts';
+import { textAt } from '../../render/json-fields.ts';
 import { printable } from '../../render/text.ts';
 import { CliError } from '../context.ts';
 import type { PlanQuestion } from '../../../proto/http/stacks.ts';
@@ -88,11 +90,13 @@ export function prepareProject(
     const sharing = paths.flatMap(({ services }) => (services.includes(service) ? services : []));
     return read.findings.filter(({ path }) => sharing.includes(String(path[1]))).map(text);
   };
+  const tags = new Set([...project.builtImages, ...builds.map(({ tag }) => tag)].map(canonicalTag));
   return {
     request: {
       ...request,
       Services: request.Services.map((one) => ({
         ...one,
+        Built: tags.has(canonicalTag(textAt(one.Spec, 'TaskTemplate', 'ContainerSpec', 'Image'))),
         Variables: variablesOf(project, one.Name, disk),
       })),
     },

@@ -33,6 +33,8 @@ export interface ComposeProject {
   readonly isRelativeSource: (path: string) => boolean;
   /** The sources that any service mounts for writing, also one whose profile is not active. */
   readonly writtenSources: readonly string[];
+  /** The `image` of each service that has a `build`, whatever its profile. */
+  readonly builtImages: readonly string[];
   readonly variableUses: (service: string) => VariableUses;
   /** Sentences that name the stored variables which have another value elsewhere. */
   readonly conflicts: readonly string[];
@@ -141,6 +143,9 @@ function loadProject(options: ComposeOptions, sources: Sources): ComposeProject 
     model: presentTree(tree, project, problems) as unknown as ComposeModel,
     directory: found.directory,
     isNamedByFolder: found.isNamedByFolder,
+    builtImages: [...entriesOf(treeAt(declared, 'services')).values()].flatMap(
+      (one) => (treeAt(one, 'build') && textAt(one, 'image')) ?? [],
+    ),
     locate: (path) => placeOf(nearestOrigin(tree, path), host),
     variable: (name) => found.variables(name) ?? assembly.includedVariables.get(name),
     variableUses: (name) => variableUses(name, { tree, declared }, found, sources),

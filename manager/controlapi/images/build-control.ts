@@ -16,7 +16,7 @@ import { type Change, submitChange, type SubmitParts } from '../../proposer/subm
 import { checkStackName } from '../../releases/stack.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
-import { versionsFor } from '../services/image.ts';
+import { pushedVersion, versionsFor } from '../services/image.ts';
 import { buildPlatform } from './build-platform.ts';
 import { pushedFor } from './pushed-for.ts';
 import { holdersOf, pushChange } from './pushed-image.ts';
@@ -58,12 +58,13 @@ export class BuildControl implements BuildApi {
     const found = versions.find(
       (one) => one.stack === stack && one.buildKeys.some((key) => Keys.includes(key)),
     );
+    const own = pushedVersion(view, Tag, { stack, scope, isBuilt: true }) ?? versions[0];
     const [ID, Current] = await Promise.all(
-      [...new Set([found?.imageId, versions[0]?.imageId])].map(async (id) =>
+      [...new Set([found?.imageId, own?.imageId])].map(async (id) =>
         id !== undefined && (await this.#isHeld(id, signal)) ? id : undefined,
       ),
     );
-    const isLost = versions.length > 0 && ![ID, Current].includes(versions[0]?.imageId);
+    const isLost = versions.length > 0 && ![ID, Current].includes(own?.imageId);
     return { ID, StoresKeys, NewestLost: isLost };
   }
 
@@ -76,9 +77,13 @@ export class BuildControl implements BuildApi {
         'failedPrecondition',
         'to store the keys of builds, upgrade all managers',
       );
-    const [newest] = versionsFor(view, Tag, { stack, scope: context.scope });
-    if (newest?.imageId === ID && (!Key || newest.buildKeys.includes(Key))) return;
-    if (context.role !== 'admin' && context.scope === undefined)
+    const { role, scope } = context;
+    const own = pushedVersion(view, Tag, { stack, scope, isBuilt: true });
+    const hasKey = !Key || (own?.stack === stack && own.buildKeys.includes(Key));
+    // An admin's deploy also moves the tag for the stacks that only name it.
+    const movesTag = role === 'admin' && pushedVersion(view, Tag, { stack })?.imageId !== ID;
+    if (own?.imageId === ID && hasKey && !movesTag) return;
+    if (role !== 'admin' && scope === undefined)
       throw new ShoalError(
         'permissionDenied',
         'changing a pushed tag needs the admin role or a stack token',

@@ -6,7 +6,7 @@ import { imageUsers } from '../../releases/image-users.ts';
 import { storedSpecs } from '../../releases/owners.ts';
 import { stackOf } from '../../releases/stack.ts';
 import type { StoreView } from '../../store/view.ts';
-import { versionsFor } from '../services/image.ts';
+import { pushedVersion, versionsFor } from '../services/image.ts';
 import { holdersOf } from './pushed-image.ts';
 
 /** The versions that the caller may see, or with `stack` those that it may run there. */
@@ -39,6 +39,9 @@ export function listImages(
         Tag: spec.tag,
         ID: one.imageId,
         Current: isCurrent(spec.tag, one),
+        ...(stack && {
+          Own: pushedVersion(view, spec.tag, { stack, scope, isBuilt: true }) === one,
+        }),
         ...(one.stack !== '' &&
           isInScope(scope, one.stack) && { Stack: one.stack, Confined: one.isConfined }),
         Platform: { OS: one.platform?.os, Architecture: one.platform?.architecture },

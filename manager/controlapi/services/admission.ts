@@ -68,6 +68,8 @@ export interface AdmissionParts extends TreeAdmission, WriterAdmission {
   readonly scope?: StackScope | undefined;
   /** For a plan: the spec's image will be pushed first. */
   readonly isImagePending?: boolean;
+  /** For a plan: the project builds the spec's image. */
+  readonly isBuilt?: boolean | undefined;
   /** For a release: the services whose hosts the spec may name, although it gets them only later. */
   readonly outgoingIds?: ReadonlySet<string>;
   readonly secrets?: SecretCertificates | undefined;
@@ -165,7 +167,7 @@ function subjectOf(
 function completeSpec(
   view: StoreView,
   spec: ServiceSpec,
-  { calendar, role, scope, pendingTrees, declaresPolicy }: AdmissionParts,
+  { calendar, role, scope, pendingTrees, declaresPolicy, isBuilt }: AdmissionParts,
   row?: ServiceRow,
 ): ServiceSpec {
   const current = row?.current.spec;
@@ -180,7 +182,7 @@ function completeSpec(
   const group = declaresPolicy === undefined ? current?.group : spec.group;
   const given = withOperatorVolumes(view, { ...spec, hasLegacyNetworks, group }, role, current);
   const shipping = withTrees(view, given, { role, pendingTrees }, current);
-  const pinned = withPushedImage(view, withBehaviours(view, shipping, current), scope);
+  const pinned = withPushedImage(view, withBehaviours(view, shipping, current), { scope, isBuilt });
   const barred = withBarredProxies(pinned, scope, current);
   const routed = withRoute(view, withHostOptions(barred, current), current);
   const scaled = withScaling(

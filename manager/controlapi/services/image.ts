@@ -6,7 +6,7 @@ import type { StoreView } from '../../store/view.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { isGranted, type StackScope } from '../../../common/pure/stack-scope.ts';
 import { storedSpecs } from '../../releases/owners.ts';
-import { stackOf } from '../../releases/stack.ts';
+import { servicesOfStack, stackOf } from '../../releases/stack.ts';
 import { isOpenToOperators } from '../../specs/privileged.ts';
 
 export function isPushed(spec: ServiceSpec): boolean {
@@ -17,6 +17,8 @@ export function isPushed(spec: ServiceSpec): boolean {
 export interface ImageUser {
   readonly stack: string;
   readonly scope?: StackScope | undefined;
+  /** The stack's project builds the tag. */
+  readonly isBuilt?: boolean | undefined;
 }
 
 /**
@@ -47,9 +49,24 @@ export function pushedVersion(
 ): ImageVersion | undefined {
   const versions = versionsFor(view, image, user ?? { stack: '' });
   const digest = digestOf(image);
-  if (digest === '') return versions[0];
+  if (digest === '') return user?.isBuilt ? ownVersion(view, versions, user.stack) : versions[0];
   // With the containerd image store, an id is also a registry's digest. Only the pushed name selects the pushed image.
   return versions.find(({ imageId }) => imageId === digest);
+}
+
+/** The newest version that is not another stack's build. Up to 0.5.0, an image that two stacks had built was recorded only for the first. */
+function ownVersion(
+  view: StoreView,
+  versions: readonly ImageVersion[],
+  stack: string,
+): ImageVersion | undefined {
+  const own = versions.filter((one) => one.stack === stack || one.stack === '');
+  const isUnrecorded = ({ imageId }: ImageVersion): boolean =>
+    own.every((one) => one.imageId !== imageId) &&
+    servicesOfStack(view, stack).some(({ current }) =>
+      current.spec.task?.container?.image.endsWith(imageId),
+    );
+  return versions.find((one) => own.includes(one) || isUnrecorded(one));
 }
 
 /**
@@ -72,12 +89,12 @@ export function checkImageTrusted(view: StoreView, asked: ServiceSpec, spec: Ser
 export function withPushedImage(
   view: StoreView,
   spec: ServiceSpec,
-  scope?: StackScope,
+  user?: Omit<ImageUser, 'stack'>,
 ): ServiceSpec {
   const { task } = spec;
   const given = task?.container;
   if (task === undefined || given === undefined) return spec;
-  const version = pushedVersion(view, given.image, { stack: stackOf(spec), scope });
+  const version = pushedVersion(view, given.image, { ...user, stack: stackOf(spec) });
   if (version === undefined) {
     if (!given.pushedImage) return spec;
     return { ...spec, task: { ...task, container: { ...given, pushedImage: false } } };

@@ -48,16 +48,26 @@ export async function chooseImages(
     const answer = await lookUp(image, registryAuth, service.pull);
     const kept = keptImage(spec, current);
     if (answer.kind !== 'found') {
+      if (isForeign(view, kept ?? spec, { stack, scope })) {
+        const message = `only another stack has built ${image}: run "shoal compose build" for this one, or share an image with "shoal push ${image}"`;
+        return { spec, doubt: { kind: 'missing', message } };
+      }
       const isPinned = digestOf(kept ? pinnedImage(view, kept) : image) !== '';
       const doubt = service.pull && digestOf(image) === '' ? failedPull(answer, isPinned) : answer;
       return { spec: kept ?? spec, doubt: isPinned ? doubt : leftUnpinned(doubt) };
     }
-    if (kept && pinOf(view, kept)?.spec.digest === answer.digest) return { spec: kept };
+    const isSame = kept && pinOf(view, kept)?.spec.digest === answer.digest;
+    if (isSame && !isForeign(view, kept, { stack, scope })) return { spec: kept };
     if (digestOf(image) !== '') return { spec: withImage(spec, image, answer.platforms) };
     return { spec: withImage(spec, `${canonicalTag(image)}@${answer.digest}`, answer.platforms) };
   };
   const choices = project.services.map(async (one) => [one.name, await choose(one)] as const);
   return new Map(await Promise.all(choices));
+}
+
+/** For a tag of which the stack has no build: true if a later admission would pin the spec to another stack's. */
+function isForeign(view: StoreView, spec: ServiceSpec, user: ImageUser): boolean {
+  return digestOf(imageOf(spec)) === '' && pushedVersion(view, imageOf(spec), user) !== undefined;
 }
 
 /** A lookup that the user asked for must succeed. It is only a warning for an image that nodes have and no registry has ever pinned. */
@@ -83,13 +93,13 @@ function leftUnpinned(doubt: Doubt): Doubt {
 /** The choice that needs no registry, if there is one. Admission pins a pushed tag, and refuses a malformed one. */
 function knownChoice(
   view: StoreView,
-  { spec, pull, stack, scope }: ProjectService & ImageUser,
+  { spec, pull, stack, scope, isBuilt }: ProjectService & ImageUser,
   current: ServiceSpec | undefined,
   pending: ReadonlyMap<string, string>,
 ): ImageChoice | undefined {
   const image = imageOf(spec);
   if (!isImageReference(image)) return { spec };
-  const pushed = pushedVersion(view, image, { stack, scope });
+  const pushed = pushedVersion(view, image, { stack, scope, isBuilt });
   const pendingId = pending.get(canonicalTag(image));
   // An admin's push of the same image lifts its confinement.
   const isLifted = scope === undefined && pushed?.isConfined === true;
@@ -98,6 +108,7 @@ function knownChoice(
   }
   if (pushed !== undefined) return { spec };
   const kept = pull ? undefined : keptImage(spec, current);
+  if (isForeign(view, kept ?? spec, { stack, scope })) return undefined;
   const message = kept && unpinnedText(view, kept);
   return kept && { spec: kept, ...(message && { doubt: { kind: 'unpinned', message } }) };
 }

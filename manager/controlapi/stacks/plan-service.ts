@@ -77,6 +77,7 @@ export function planService(given: ServiceContext, wanted: WantedService): Servi
   const admission = {
     ...given.admission,
     declaresPolicy: declaresPolicy(draft.view, wanted),
+    isBuilt: wanted.isBuilt,
     isImagePending: wanted.pendingImage !== undefined,
   };
   const context = { ...given, admission };

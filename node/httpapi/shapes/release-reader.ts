@@ -164,6 +164,7 @@ function readService(fields: JsonFields, name: string, names: ReadonlySet<string
     spec: withLogin(readServiceSpec(new JsonFields(json)), fields.text('RegistryAuth')),
     dependsOn,
     pull: fields.flag('Pull'),
+    isBuilt: fields.flag('Built'),
     recreate: fields.flag('Recreate'),
     groupFacts: readGroup(fields.child('Group')),
     variableFacts: readVariables(fields.child('Variables')),

@@ -54,11 +54,11 @@ export class StackBuilds {
     await callRoute(this.#context, 'POST /shoal/stacks/:name/builds/record', input, signal);
   }
 
-  /** The version that each pushed tag means for this stack. */
+  /** The version that each pushed tag means if this stack builds it. */
   async current(signal: AbortSignal): Promise<Map<string, ListedImage>> {
     const query = { stack: this.#name };
     const all = await callRoute(this.#context, 'GET /shoal/images', { query }, signal);
-    return new Map(all.filter(({ Current }) => Current).map((one) => [one.Tag, one]));
+    return new Map(all.filter((one) => one.Own ?? one.Current).map((one) => [one.Tag, one]));
   }
 }
 

@@ -141,3 +141,52 @@ test("a release stores and renews the client's login, without a restart or showi
   expect(rig.started).toHaveLength(1);
   expect((await rig.plan({ web: {} }, withLogin('a\r\nb'))).Errors[0].Message).toContain('base64');
 });
+
+describe('a tag that two stacks build', () => {
+  const built = (web = {}) => ({
+    options: { Services: requestOf({ web }).Services.map((one) => ({ ...one, Built: true })) },
+  });
+  const runs = async (more = built()) => {
+    await rig.deploy({ web: {} }, more);
+    return rig.named('web').current.spec.task.container.image.split('@')[1];
+  };
+  const staging = { stack: 'staging' };
+
+  test("means the stack's own build or a plain push, and without `build` the newest", async () => {
+    push(1);
+    push(2, staging);
+    const listed = await rig.api.images.list(admin, 'shop');
+    expect(listed.filter(({ Own }) => Own)).toMatchObject([{ ID: idOf(1), Current: false }]);
+    await record(1, undefined, operator);
+    expect(await runs()).toBe(idOf(1));
+    push(3, { stack: '' });
+    push(1, staging);
+    push(4, staging);
+    expect([await runs(), await runs({})]).toEqual([idOf(3), idOf(4)]);
+  });
+
+  test('keeps an equal build that an older version has recorded for the other stack', async () => {
+    push(1);
+    push(2, staging);
+    await runs({});
+    push(3, staging);
+    expect((await rig.plan({}, built())).Unchanged).toBe(true);
+  });
+
+  test('comes from its registry or is refused, until the stack has built it', async () => {
+    push(2, staging);
+    const { lookUpImage } = rig.caller;
+    rig.caller.lookUpImage = () => lookUpImage('web:silent');
+    await expect(runs()).rejects.toThrow('only another stack has built web:1');
+    rig.caller.lookUpImage = lookUpImage;
+    expect(await runs()).toBe((await lookUpImage(Tag)).digest);
+  });
+
+  test("gives a privileged service no stack token's build", async () => {
+    push(1, { isConfined: true });
+    push(2, staging);
+    await expect(runs(built({ cap_add: ['SYS_ADMIN'] }))).rejects.toThrow(
+      'a stack token has pushed',
+    );
+  });
+});
