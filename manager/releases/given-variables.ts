@@ -34,7 +34,8 @@ export function givenToStack(
 ): GivenVariable[] {
   if (mounts.length === 0) return [];
   const applied = releases.history.filter(
-    (one) => one.state !== ReleaseState.releaseRolledBack && !one.isRemoved,
+    (one) =>
+      one.state !== ReleaseState.releaseRolledBack && !one.isRemoved && !one.isCheckpointOnly,
   );
   const live = new Map<string, GivenVariable[]>();
   for (const part of applied.flatMap((one) => partsOf(view, one)).toReversed()) {

@@ -96,8 +96,9 @@ export function serviceOfPart(view: StoreView, { spec }: PartRow): ServiceRow | 
   return row !== undefined && stackOf(row.current.spec) === spec.stack ? row : undefined;
 }
 
+/** A release that only takes a checkpoint counts while it runs. */
 export function latestRelease(stack: StackRow | undefined): Release | undefined {
-  return stack?.releases.history.at(-1);
+  return stack?.releases.history.findLast((one) => !one.isCheckpointOnly || one.endedAtMs === 0);
 }
 
 export function activeRelease(stack: StackRow | undefined): Release | undefined {
@@ -108,16 +109,22 @@ export function activeRelease(stack: StackRow | undefined): Release | undefined 
 /** The successful release that the stack runs. Undefined if a later one has left something behind. */
 export function currentRelease(stack: StackRow | undefined): Release | undefined {
   const last = stack?.releases.history.findLast(
-    ({ state, endedAtMs }) => endedAtMs > 0 && state !== ReleaseState.releaseRolledBack,
+    (one) =>
+      one.endedAtMs > 0 && !one.isCheckpointOnly && one.state !== ReleaseState.releaseRolledBack,
   );
   return last?.state === ReleaseState.releaseSucceeded && !last.isRemoved ? last : undefined;
+}
+
+/** True if the release has succeeded, and has done more than take a checkpoint. */
+export function isGoodVersion({ state, isCheckpointOnly }: Release): boolean {
+  return state === ReleaseState.releaseSucceeded && !isCheckpointOnly;
 }
 
 /** The releases to which a rollback can return, oldest first. */
 export function keptReleases(releases: StackReleases): readonly Release[] {
   const pinned = keptCheckpoints(releases).map(({ checkpoint }) => checkpoint.release);
   return releases.history
-    .filter(({ state, isRemoved }) => state === ReleaseState.releaseSucceeded && !isRemoved)
+    .filter((one) => isGoodVersion(one) && !one.isRemoved)
     .filter(({ number }, at, { length }) => at >= length - releasesKept || pinned.includes(number));
 }
 
@@ -150,7 +157,7 @@ export function lastRollbacks(releases: StackReleases): readonly Release[] {
 
 /** The last release that has succeeded on the stack's data, also before a removal. */
 export function lastGood(releases: StackReleases): Release | undefined {
-  const last = allReleases(releases).findLast((one) => one.state === ReleaseState.releaseSucceeded);
+  const last = allReleases(releases).findLast(isGoodVersion);
   const isPinned = keptCheckpoints(releases).some((one) => one.checkpoint.release === last?.number);
   return last && (isPinned || !isLapsed(last)) ? last : undefined;
 }

@@ -128,7 +128,7 @@ function releaseSummary(view: StoreView, stack: StackRow, release: Release): htt
     RollbackTo: release.rollbackTo || undefined,
     DataBefore: swapped?.before,
     DataUndoable: swapped && isUndoable(stack, swapped),
-    DataAdvice: release.failure && failureAdvice(stack, release),
+    DataAdvice: failureAdvice(stack, release) || (release.failure && ''),
     Current: release === currentRelease(stack),
     Kept: keptReleases(stack.releases).includes(release),
     Checkpoint: checkpointView(view, release.checkpoint, release.failure !== undefined),

@@ -224,6 +224,8 @@ export const featureLevel = {
   memorySaves: 6,
   /** The specs, networks and files that a data rollback needs outlast the removal of their stack. */
   heldReleases: 6,
+  /** A release that only takes the checkpoint of `compose run --checkpoint`. */
+  runCheckpoints: 6,
   /** A pruned service keeps its route while its successor starts. */
   routeHandovers: 6,
   /** A second node holds the pulled image of a service that could fail over. */

@@ -9203,6 +9203,8 @@ export interface Release {
   readonly data: DataRollback | undefined;
   /** It only started the dependencies of a one-off, or returned to such a release. Needs the feature `oneOffReleases`. */
   readonly isForOneOff: boolean;
+  /** It only takes its checkpoint, and is no version of the stack. Needs the feature `runCheckpoints`. */
+  readonly isCheckpointOnly: boolean;
   /** Cluster time until which a removed release keeps its parts and its undo; 0 afterwards. Needs the feature `heldReleases`. */
   readonly heldUntilMs: number;
   /** Unknown fields, preserved as encoded bytes. */
@@ -9236,6 +9238,7 @@ export function newRelease(fields: Partial<Release> = {}): Release {
     isRemoved: fields.isRemoved ?? false,
     data: fields.data,
     isForOneOff: fields.isForOneOff ?? false,
+    isCheckpointOnly: fields.isCheckpointOnly ?? false,
     heldUntilMs: fields.heldUntilMs ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
@@ -9310,11 +9313,12 @@ export function writeRelease(writer: Writer, value: Release): void {
     writer.finish(mark);
   }
   if (value.isForOneOff) writer.bool(6640, value.isForOneOff);
+  if (value.isCheckpointOnly) writer.bool(6760, value.isCheckpointOnly);
   if (value.heldUntilMs !== 0) writer.uint64(7440, value.heldUntilMs, 'Release.heldUntilMs');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150, 750, 760, 761, 762, 800, 801, 820, 830, 930];
+const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150, 750, 760, 761, 762, 800, 801, 820, 830, 845, 930];
 
 export function readRelease(reader: Reader): Release {
   const value: Draft<Release> = {
@@ -9342,6 +9346,7 @@ export function readRelease(reader: Reader): Release {
     isRemoved: false,
     data: undefined,
     isForOneOff: false,
+    isCheckpointOnly: false,
     heldUntilMs: 0,
   };
   let unknown: number[] | undefined;
@@ -9443,6 +9448,9 @@ export function readRelease(reader: Reader): Release {
       }
       case 6640:
         value.isForOneOff = reader.bool('isForOneOff');
+        break;
+      case 6760:
+        value.isCheckpointOnly = reader.bool('isCheckpointOnly');
         break;
       case 7440:
         value.heldUntilMs = reader.uint64('heldUntilMs');

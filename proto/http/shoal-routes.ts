@@ -225,6 +225,8 @@ export const shoalRoutes = {
 
   /** Creates a one-off: a job that runs the body's service once, without its ports, routes and names. */
   'POST /shoal/stacks/:name/one-offs': admin as Post<stacks.DeployRequest, OneOffCreated>,
+  /** Starts a release that only takes a checkpoint, also of the volumes of the body's one-off. A stack without data gets none. */
+  'POST /shoal/stacks/:name/checkpoints': admin as Post<stacks.DeployRequest, stacks.ReleaseStart>,
   /** Streams the status of a one-off. One that is not detached is removed if this request ends before its command. */
   'POST /shoal/one-offs/:id/follow': admin as Route<AsyncIterable<OneOffStatus>>,
   /** With `Upgrade: tcp`, attaches to the container of a one-off's task as Docker's API does, and starts it. */

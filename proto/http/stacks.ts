@@ -237,7 +237,7 @@ export interface ReleaseSummary {
   readonly DataBefore?: number | undefined;
   /** With `DataBefore`: whether the replaced data fits a release, which an undo needs. */
   readonly DataUndoable?: boolean | undefined;
-  /** With `Failure`: how to undo what the release has done to the data. Empty if there is no need or no way. */
+  /** With `Failure`, or for `compose run --checkpoint`: how to undo what was done to the data. Empty if there is no need or no way. */
   readonly DataAdvice?: string | undefined;
   /** True for the release that the stack runs. */
   readonly Current: boolean;

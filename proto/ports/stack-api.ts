@@ -137,6 +137,8 @@ export interface StackApi {
     project: Project,
     options: http.ReleaseOptions,
   ): Promise<OneOffCreated>;
+  /** Starts a release that only takes a checkpoint for the project's one-off. */
+  checkpoint: StackApi['deploy'];
   /** Yields each new status, and keeps the one-off until the context's signal aborts. */
   followOneOff(context: RequestContext, id: string): Promise<AsyncIterable<OneOffStatus>>;
   /** Starts the container to which the caller has attached. */

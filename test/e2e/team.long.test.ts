@@ -8,6 +8,7 @@ import { heldSteps } from './team/held-steps.ts';
 import { pauseSteps } from './team/pause-steps.ts';
 import { previewSteps } from './team/preview-steps.ts';
 import { queueSteps } from './team/queue-steps.ts';
+import { runSteps } from './team/run-steps.ts';
 import { tokenSteps } from './team/token-steps.ts';
 import { variableSteps } from './team/variable-steps.ts';
 import { undoSteps } from './team/undo-steps.ts';
@@ -32,6 +33,10 @@ describe('previews', () => {
 
 describe('variables', () => {
   variableSteps(cluster);
+});
+
+describe('one-offs in production', { tags: ['long'] }, () => {
+  runSteps(cluster);
 });
 
 describe('builds', () => {

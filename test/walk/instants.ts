@@ -46,7 +46,9 @@ export class Instants {
     const settledRow = this.#nextRow() - 3;
     const before = await this.#insert();
     const outcome = await command();
-    const [, number, verb] = /^release (\d+) of \S+ (\w+)/.exec(verdictOf(outcome)) ?? [];
+    const ofOneOff = /^to return to it, .* --before (\d+)/m.exec(outcome.text)?.[1];
+    const [, number = ofOneOff, verb] =
+      /^release (\d+) of \S+ (\w+)/.exec(verdictOf(outcome)) ?? [];
     if (before && number) this.#known.set(number, { before, laterRow: this.#nextRow() });
     const wanted = this.#known.get(/data returns to before release (\d+)/.exec(outcome.text)?.[1]);
     const volumes = /everything written to (.*) since/.exec(outcome.text)?.[1].split(', ');

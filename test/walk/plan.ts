@@ -26,6 +26,7 @@ export type Action =
       readonly storesVersion?: boolean;
       readonly checkpoint?: boolean;
     }
+  | { readonly kind: 'run'; readonly checkpoint: true }
   | { readonly kind: 'drain' | 'move'; readonly node: number }
   | { readonly kind: 'fault'; readonly fault: WalkFault }
   | { readonly kind: (typeof plainKinds)[number] | 'rollbackData' | 'undoData' | 'copy' };

@@ -207,7 +207,7 @@ export class User {
       case 'restart':
         return await this.#start(action.kind, manner);
       case 'run':
-        return await this.run(['compose', 'run', '--detach', '--rm', 'web', 'report'], manner);
+        return await this.#runOneOff('checkpoint' in action ? ['--checkpoint'] : [], manner);
       case 'removeAll':
       case 'removePreview': {
         const stack = action.kind === 'removeAll' ? production : preview;
@@ -262,6 +262,12 @@ export class User {
       this.#release(['stack', 'rollback', production, '--data', ...flags], manner);
     const { code } = await ((await this.#isAtRest()) ? this.#instants.around(command) : command());
     if (code !== undefined) clients?.expect('web', wasServing);
+  }
+
+  async #runOneOff(flags: readonly string[], manner: Manner): Promise<void> {
+    const command = () =>
+      this.run(['compose', 'run', '--detach', '--rm', ...flags, 'web', 'report'], manner);
+    await (flags[0] && (await this.#isAtRest()) ? this.#instants.around(command) : command());
   }
 
   /** Checks invariant C12: a preview of `--data-from` has production's rows, and its own rows stay in it. */

@@ -21,6 +21,7 @@ import { withLostData } from '../stack/upload-trees.ts';
 import { getStack, type ProjectArgs } from './find-stack.ts';
 import { loadProject } from './project.ts';
 import { attachOneOff, awaitStart, holdOneOff } from './run-attach.ts';
+import { checkpointFirst } from './run-checkpoint.ts';
 import { shipServices } from './run-ship.ts';
 import { namedIn, dependenciesOf } from './selection.ts';
 import { asComposeFailure } from './up.ts';
@@ -42,6 +43,7 @@ export interface RunFlags {
   readonly capDrop?: readonly string[];
   readonly volume?: readonly string[];
   readonly build?: boolean;
+  readonly checkpoint?: boolean;
   readonly withRegistryAuth?: boolean;
   readonly deps: boolean;
   readonly pull?: string;
@@ -136,6 +138,7 @@ async function createOneOff(
   );
   const OneOff = { Name: flags.name, Detach: flags.detach, Remove: flags.rm };
   const body = await shipServices(quiet, { ...loaded, prepared }, { Services, OneOff }, signal);
+  if (flags.checkpoint === true) await checkpointFirst(quiet, { name, body }, signal);
   const created = await callRoute(
     context,
     'POST /shoal/stacks/:name/one-offs',

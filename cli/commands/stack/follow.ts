@@ -97,7 +97,7 @@ function verdictText({
   return `could not be rolled back: ${RollbackFailure?.Cause}. It had failed: ${cause}`;
 }
 
-function awaitEnd(
+export function awaitEnd(
   plain: CommandContext,
   name: string,
   number: number,
@@ -135,7 +135,9 @@ function awaitEnd(
     if (screen === undefined) for (const one of changed) noteProgress(one.Name, progressLine(one));
     noteUnchanged(status);
     await noteOutages(status, signal);
-    const isUp = status.Services.every(({ State }) => State === 'ready' || State === 'done');
+    const isUp =
+      status.Services.length > 0 &&
+      status.Services.every(({ State }) => State === 'ready' || State === 'done');
     upSinceMs =
       isUp && status.State === 'running' ? (upSinceMs ?? context.clock.nowMs()) : undefined;
     if (upSinceMs !== undefined && context.clock.nowMs() - upSinceMs >= silenceMs)

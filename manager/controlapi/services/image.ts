@@ -5,6 +5,7 @@ import { tagKey } from '../../store/tables/pushed-images.ts';
 import type { StoreView } from '../../store/view.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { isGranted, type StackScope } from '../../../common/pure/stack-scope.ts';
+import { imageOf } from '../../releases/needed-fetches.ts';
 import { storedSpecs } from '../../releases/owners.ts';
 import { servicesOfStack, stackOf } from '../../releases/stack.ts';
 import { isOpenToOperators } from '../../specs/privileged.ts';
@@ -49,23 +50,18 @@ export function pushedVersion(
 ): ImageVersion | undefined {
   const versions = versionsFor(view, image, user ?? { stack: '' });
   const digest = digestOf(image);
-  if (digest === '') return user?.isBuilt ? ownVersion(view, versions, user.stack) : versions[0];
+  if (digest === '') return user?.isBuilt ? ownVersion(view, image, user) : versions[0];
   // With the containerd image store, an id is also a registry's digest. Only the pushed name selects the pushed image.
   return versions.find(({ imageId }) => imageId === digest);
 }
 
 /** The newest version that is not another stack's build. Up to 0.5.0, an image that two stacks had built was recorded only for the first. */
-function ownVersion(
-  view: StoreView,
-  versions: readonly ImageVersion[],
-  stack: string,
-): ImageVersion | undefined {
+function ownVersion(view: StoreView, tag: string, user: ImageUser): ImageVersion | undefined {
+  const [versions, { stack }] = [versionsFor(view, tag, user), user];
   const own = versions.filter((one) => one.stack === stack || one.stack === '');
   const isUnrecorded = ({ imageId }: ImageVersion): boolean =>
     own.every((one) => one.imageId !== imageId) &&
-    servicesOfStack(view, stack).some(({ current }) =>
-      current.spec.task?.container?.image.endsWith(imageId),
-    );
+    servicesOfStack(view, stack).some(({ current }) => digestOf(imageOf(current.spec)) === imageId);
   return versions.find((one) => own.includes(one) || isUnrecorded(one));
 }
 

@@ -8,7 +8,6 @@ import type { NetworkSpec } from '../../../proto/gen/specs.ts';
 import { imageVolumesOfStack } from '../../volumes/rules/slots.ts';
 import {
   keptReleases,
-  latestRelease,
   managedLabel,
   oneOffsOfStack,
   putReleases,
@@ -109,7 +108,7 @@ export function nextCleanup(view: StoreView, stack: StackRow, nowMs: number): Dr
 
 /** True when `docker stack rm` has left nothing but the releases, which would keep their images for ever. */
 function isRemovedByDocker(view: StoreView, stack: StackRow, nowMs: number): boolean {
-  const latest = latestRelease(stack);
+  const latest = stack.releases.history.at(-1);
   if (latest === undefined || nowMs < latest.endedAtMs + verdictKeptMs) return false;
   return servicesOfStack(view, stack.id).length + objectsOfStack(view, stack.id).length === 0;
 }

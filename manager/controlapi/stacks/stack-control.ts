@@ -43,6 +43,7 @@ import { PlanDraft } from './draft.ts';
 import { unreportedLosses } from '../volumes/empty-start.ts';
 import { withLocalCopies, type Nodes } from './local-images.ts';
 import { followOneOff, startChange } from './one-off-client.ts';
+import { checkpointRelease } from './one-off-checkpoint.ts';
 import { storeOneOff } from './one-off-staging.ts';
 import { goalOfOneOff } from './plan-one-off.ts';
 import { nextOrigin } from './origin.ts';
@@ -220,6 +221,20 @@ export class StackControl implements StackApi {
       }
       await this.#parts.ca.clock.sleep(oneOffRetryMs, caller.context.signal);
     }
+  }
+
+  async checkpoint(
+    caller: ReleaseCaller,
+    stack: string,
+    project: Project,
+    { Answers, HostPaths: accepted }: http.ReleaseOptions,
+  ): Promise<http.ReleaseStart> {
+    const staging = await this.#staging(caller.context, stack);
+    const checked = await this.#planProject(staging, caller, { stack, accepted }, project);
+    checkAccepted(checked, { Answers });
+    const staged = checkpointRelease(staging.proposer.view, checked, project);
+    const Release = staged && (await startRelease(staging, caller.context, staged));
+    return { Plan: checked.plan, Release };
   }
 
   async followOneOff(context: RequestContext, ref: string): Promise<AsyncIterable<OneOffStatus>> {

@@ -84,6 +84,8 @@ export interface Staged extends Planned {
   readonly answers: readonly string[];
   readonly rollbackTo: number;
   readonly isForOneOff?: boolean | undefined;
+  /** Replaces fields of the new release. */
+  readonly release?: Partial<Release>;
   readonly data?: DataRollback | undefined;
   readonly origin: StackOrigin | undefined;
   readonly noteDigests?: readonly string[] | undefined;
@@ -295,13 +297,13 @@ async function stagePart(
 ): Promise<void> {
   const { name, action, before, variables } = service;
   const id = `${lock.id}/${String(index).padStart(4, '0')}`;
-  const isMember = action !== 'remove' && action !== 'orphan';
+  const keepsSpec = service.spec.oneOff ?? (action !== 'remove' && action !== 'orphan');
   const spec = newReleasePartSpec({
     stack,
     releaseId: lock.id,
     name,
     action: actions[action],
-    service: isMember ? service.spec : newServiceSpec({ name: service.spec.name }),
+    service: keepsSpec ? service.spec : newServiceSpec({ name: service.spec.name }),
     serviceId: service.id,
     dependsOn: service.dependsOn.map(({ Service, Condition, Required, Restart }) =>
       newPartDependency({
@@ -338,7 +340,7 @@ function startChange(
     conditionOf(view, row, { sinceRevision: Infinity, nowMs: begun.startedAtMs }).isUp;
   const release = {
     ...begun,
-    number: ((latest ?? stack.releases.removed.at(-1))?.number ?? 0) + 1,
+    number: ((stack.releases.history.at(-1) ?? stack.releases.removed.at(-1))?.number ?? 0) + 1,
     summary: shortList(changed.map(({ name }) => name)) || 'no changes',
     timeoutMs: timeoutMs || timeoutMsDefault,
     isExtensible: timeoutMs === 0 && hasFeature(view, 'patientReleases'),
@@ -349,6 +351,7 @@ function startChange(
     data: staged.data,
     hasFallback:
       present.length > 0 && (latest?.state !== ReleaseState.releaseFailed || present.every(works)),
+    ...staged.release,
   };
   const volumes = volumesOfStack(
     view,

@@ -16,8 +16,10 @@ export function dataRollbackAdvice(stack: string, { number, checkpoint }: Releas
   return `${first}run "shoal stack rollback ${stack} --data --before ${number}"`;
 }
 
-/** Empty unless the release has failed, may have changed the data, and has its checkpoint. */
+/** Empty unless the release has its checkpoint, and a one-off or its own failure may have changed the data. */
 export function failureAdvice({ id, releases }: StackRow, release: Release): string {
+  if (release.isCheckpointOnly && keptCheckpoints(releases).some((one) => one === release))
+    return `to return to it, ${dataRollbackAdvice(id, release)}`;
   const own = keptCheckpoints(releases).find((one) => one === release && one.failure);
   const first = own && defaultCheckpoint(releases, own);
   if (!first || first.checkpoint.changedNothing) return '';

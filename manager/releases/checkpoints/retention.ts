@@ -21,6 +21,7 @@ import {
   latestRelease,
   type Checkpointed,
   allReleases,
+  isGoodVersion,
 } from '../stack.ts';
 import { checkpointDraft } from './steps.ts';
 import { volumesOfStack } from '../stack-volumes.ts';
@@ -38,8 +39,8 @@ export function hasData(view: StoreView, { id }: StackRow): boolean {
 }
 
 /** True if the user has gone on with the data after the failures so far: by a success, a revert or a data rollback. */
-export function endsFailures({ state, isWithdrawn, data }: Release): boolean {
-  return state === ReleaseState.releaseSucceeded || isWithdrawn || (data?.stoppedAtMs ?? 0) > 0;
+export function endsFailures(release: Release): boolean {
+  return isGoodVersion(release) || release.isWithdrawn || (release.data?.stoppedAtMs ?? 0) > 0;
 }
 
 /**
@@ -55,6 +56,7 @@ export function defaultCheckpoint(
     (one) => one.number < last.number && endsFailures(one),
   );
   const series = keptCheckpoints(releases)
+    .filter(({ isCheckpointOnly }) => !isCheckpointOnly)
     .filter(({ number }) => number > (end?.number ?? 0) && number <= last.number)
     .filter(
       ({ checkpoint: one }) => one.release === last.checkpoint.release && !one.changedNothing,
@@ -102,8 +104,7 @@ function whyExpired(
   if (nowMs >= createdAtMs + checkpointKeptMs) return 'it was a week old';
   const kept = keptCheckpoints(stack.releases);
   const succeeded = allReleases(stack.releases).findLast(
-    ({ state, number, checkpoint }) =>
-      state === ReleaseState.releaseSucceeded && checkpoint && number < (kept.at(-1)?.number ?? 0),
+    (one) => isGoodVersion(one) && one.checkpoint && one.number < (kept.at(-1)?.number ?? 0),
   );
   // A fix that has succeeded may run on what the first failure has damaged.
   const firstAttempt = kept.find(({ number }) => number > (succeeded?.number ?? -1));

@@ -158,6 +158,7 @@ export class ReleaseDecider implements Decider {
     const extension = nextExtension(scope, this.#images);
     if (extension !== undefined) return extension;
     if (release.state !== ReleaseState.releaseRunning) return rollBack(scope);
+    if (release.isCheckpointOnly) return awaitCheckpoint(stack, release, nowMs) ?? succeed(scope);
     // A requested rollback is not judged by the routes, because the user may know that both versions fail.
     if (release.rollbackTo === 0 && !this.#routes.has(stack.id))
       this.#routes.set(stack.id, new RouteWatch(this.#traffic, { view, release, now }));

@@ -30,7 +30,9 @@ export function newVerdicts(view: StoreView, state: NotifierState): NewVerdicts 
   const fresh = view
     .rows(Table.stacks)
     .flatMap(({ id: stack, releases }) =>
-      releases.history.filter(isNew).map((release) => ({ stack, release })),
+      releases.history
+        .filter((one) => isNew(one) && !one.isCheckpointOnly)
+        .map((release) => ({ stack, release })),
     );
   const promoted = view.rows(Table.volumes).flatMap((row) => {
     const endedAtMs = row.home.standby?.failedOverAtMs ?? 0;

@@ -92,6 +92,7 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
           stackCommands: commands.length > 0 || isForCommands,
           patientReleases: history.some((one) => one.isExtensible || one.isWithdrawn),
           oneOffReleases: history.some((one) => one.isForOneOff),
+          runCheckpoints: history.some((one) => one.isCheckpointOnly),
           stackOrigins: history.some(({ origin }) => origin !== undefined),
           deployNotes: history.some(({ origin }) => origin?.isDirty),
           memorySaves: history.some(({ checkpoint }) =>

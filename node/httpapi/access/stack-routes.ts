@@ -110,6 +110,7 @@ export const stackRules: Readonly<Record<string, StackRule>> = {
   'POST /shoal/stacks/:name/releases': ofStack,
   'POST /shoal/stacks/:name/rollback': ofStack,
   'POST /shoal/stacks/:name/one-offs': { limit: 'stack', role: 'operator' },
+  'POST /shoal/stacks/:name/checkpoints': { limit: 'stack', role: 'operator' },
   'POST /shoal/stacks/:name/images': { limit: 'stack', role: 'operator' },
   'GET /shoal/stacks/:name/paths': ofStack,
   'POST /services/create': { limit: 'handler' },

@@ -1,6 +1,6 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { JsonFields } from '../../../common/pure/json-fields.ts';
-import type { Project, ReleaseCaller } from '../../../proto/ports/stack-api.ts';
+import type { Project, ReleaseCaller, StackApi } from '../../../proto/ports/stack-api.ts';
 import { authorizeRemoval } from '../access/operator-services.ts';
 import { authorizeEntry } from '../access/stack-exec.ts';
 import type { Call, Route } from '../call.ts';
@@ -23,17 +23,22 @@ export function oneOffRoutes(
   projectOf: (call: Call, body: JsonFields) => Project,
 ): readonly Route[] {
   const { control } = parts;
+  const argsOf = (call: Call, stack: string, body: JsonFields): Parameters<StackApi['deploy']> => {
+    const project = projectOf(call, body);
+    if (!project.oneOff)
+      throw new ShoalError('invalidArgument', 'a one-off needs the field OneOff');
+    return [callerOf(call), stack, project, readReleaseOptions(body)];
+  };
+  const stacks = (): StackApi => control.cluster().stacks;
   return [
     shoalRoute(
       'POST /shoal/stacks/:name/one-offs',
-      async (call) => {
-        const body = await call.body();
-        const [project, options] = [projectOf(call, body), readReleaseOptions(body)];
-        if (project.oneOff === undefined)
-          throw new ShoalError('invalidArgument', 'a one-off needs the field OneOff');
-        const { stacks } = control.cluster();
-        return await stacks.createOneOff(callerOf(call), call.params.name, project, options);
-      },
+      async (call) => stacks().createOneOff(...argsOf(call, call.params.name, await call.body())),
+      { deadlineMs: deadlines.longRequestMs },
+    ),
+    shoalRoute(
+      'POST /shoal/stacks/:name/checkpoints',
+      async (call) => stacks().checkpoint(...argsOf(call, call.params.name, await call.body())),
       { deadlineMs: deadlines.longRequestMs },
     ),
     rawShoalRoute(

@@ -14,6 +14,7 @@ import {
 } from '../../../../proto/gen/backups.ts';
 import {
   newCheckpointCopy,
+  newVolumeCopy,
   newVolumeInventory,
   newVolumeOperation,
   NodeState,
@@ -129,6 +130,59 @@ test.each([
 ])('the plan for %s', async (_, services, word, state) => {
   const plan = await (await deployed()).plan(services, mode(word));
   expect([plan.Checkpoint?.State, plan.Errors]).toEqual([state, []]);
+});
+
+function beforeRun(rig, web = { image: 'web:edited' }) {
+  const body = new JsonFields(requestOf({ web }, { volumes, options: { OneOff: {} } }));
+  return rig.api.stacks.checkpoint(rig.caller, 'shop', readProject(body, String), {});
+}
+
+test('the checkpoints of one-offs change no service, and are no versions of the stack', async () => {
+  const rig = await deployed();
+  await rig.deploy(app(2), mode());
+  rig.losesLeaders = true;
+  for (let number = 3; number < 10; number += 1)
+    expect(await rig.finish(await beforeRun(rig))).toMatchObject({
+      Number: number,
+      State: 'succeeded',
+      Current: false,
+      Checkpoint: { State: 'kept', Required: true, Release: 2 },
+    });
+  expect(rig.started).toEqual(['web web:2']);
+  // Each repeated command may have copied the first one's damage.
+  expect(await rig.kept()).toEqual([9, 8, 3]);
+  expect((await rig.plan(app(2), mode('required'))).Unchanged).toBe(true);
+  expect((await rig.rollBack()).RollbackTo).toBe(1);
+});
+
+test("a one-off's checkpoint neither hides a failed release nor counts as one", async () => {
+  const rig = await deployed();
+  await rig.deploy(app('crash'), mode());
+  await rig.finish(await beforeRun(rig));
+  rig.lead();
+  rig.answer = () => Promise.reject(new ShoalError('failedPrecondition', 'the disk is full'));
+  expect((await rig.verdict(await beforeRun(rig))).Failure.Cause).toContain('the disk is full');
+  expect((await rig.api.stacks.get(rig.caller.context, 'shop')).Release.Number).toBe(2);
+});
+
+test("a one-off's checkpoint has a volume that only the one-off mounts", async () => {
+  const rig = await deployed();
+  const { nodeId, lineage, generation } = rig.home;
+  const copies = [newVolumeCopy({ name: 'shop_data', lineage, generation })];
+  rig.nodeDescription(nodeId, { volumes: newVolumeInventory({ copies }) });
+  const options = { Prune: true, Answers: ['leave/db/shop_data'] };
+  await rig.deploy({ web: {} }, { ...mode('off'), options });
+  rig.lead();
+  const { Checkpoint } = await rig.verdict(await beforeRun(rig, app(1).db));
+  expect(Checkpoint).toMatchObject({ State: 'kept', Volumes: [{ Name: 'shop_data' }] });
+});
+
+test('a one-off goes without its checkpoint only if there is no data', async () => {
+  const rig = await deployed({ web: {} });
+  expect((await beforeRun(rig)).Release).toBeUndefined();
+  await expect(beforeRun(rig, { volumes: [mount('/srv', 'bind')] })).rejects.toThrow(
+    'no volume of its own',
+  );
 });
 
 test.each([{ deploy: { mode: 'replicated-job' } }, { restart: 'no' }])(

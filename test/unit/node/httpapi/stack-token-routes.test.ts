@@ -69,6 +69,7 @@ const inputs = {
   'POST /services/:id/update': { service: () => serviceIn('shop') },
   'POST /shoal/stacks/:name/plan': release,
   'POST /shoal/stacks/:name/releases': release,
+  'POST /shoal/stacks/:name/checkpoints': { stack: (name) => ({ body: oneOffOf(name) }) },
   'POST /shoal/stacks/:name/one-offs': { stack: (name) => ({ body: oneOffOf(name) }) },
   'POST /shoal/trees/missing': { tree: (one) => ({ body: { Hashes: [one] } }) },
   'POST /shoal/trees/:hash/upload': { tree: () => ({ raw: treeOf('shop') }) },
