@@ -55,7 +55,7 @@ export function runSteps(cluster: Cluster): void {
       'EDIT=pending shoal compose run --rm --checkpoint app sh -c "echo lost | tee /data/orders; exit 7"';
     const { code, stdout, stderr } = await cluster.run(line, 'live');
     console.log(stderr, await must('shoal stack history live'));
-    expect([code, stdout, await state()]).toEqual([7, 'lost\n', 'two lost']);
+    expect([code, stdout, await state()]).toEqual([7, 'lost', 'two lost']);
     expect((await cluster.container('live_app')).id).toBe(id);
     await must('shoal stack rollback live --yes');
     expect(await state()).toBe('one lost');
@@ -65,7 +65,9 @@ export function runSteps(cluster: Cluster): void {
 
   test('it does so after compose down too', async () => {
     await must('shoal compose down');
-    const printed = await must('shoal compose run --rm --checkpoint app rm /data/orders 2>&1');
+    const printed = await must(
+      'shoal compose run --rm --checkpoint app sh -c ">/data/orders" 2>&1',
+    );
     await must(`${/to return to it, run "(.*)"/.exec(printed)[1]} --yes`);
     expect(await state()).toBe('two orders');
   });
