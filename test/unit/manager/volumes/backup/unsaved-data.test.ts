@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 
+import { backupProblems } from '../../../../../manager/reports/problems/backup-problems.ts';
 import { BackupsRig } from '../../../../lib/manager/backups-rig.ts';
 import { volumeSpec } from '../../../../lib/manager/homes-rig.ts';
 
@@ -35,9 +36,12 @@ test('the remedy names the replica that has the volume', async () => {
 test("the node's report on the latest backup replaces the guess", async () => {
   const rig = new BackupsRig();
   await rig.setRepository();
-  await rig.deploy({}, { image: 'redis' });
+  await rig.deploy({ schedule: '@daily' }, { image: 'redis' });
+  const problems = () => backupProblems(rig.view, rig.clock.wallMs()).map(({ Message }) => Message);
   rig.reported = { unsaved: 'it refuses BGSAVE' };
   expect((await rig.backUp()).Unsaved).toMatch(/may LACK .* because it refuses BGSAVE$/);
+  expect(problems()).toEqual([expect.stringContaining('it refuses BGSAVE')]);
   rig.reported = { unsaved: '' };
   expect((await rig.backUp()).Unsaved).toBeUndefined();
+  expect(problems()).toEqual([]);
 });
