@@ -67,22 +67,15 @@ export class VolumeWriters {
 
   /** Like `undisturbed`, with the volumes' containers paused. */
   async paused<T>(volumes: Volumes, pause: Pause<T>, signal: AbortSignal): Promise<T> {
-    const { containers, clock, pauseLimitMs: durationMs = pause.limitMs } = this.#parts;
     const permit = await this.#pauses.take(signal);
     try {
       await pause.prepare();
       const ids = await this.running(volumes, signal);
-      if (ids.length === 0) return await this.undisturbed(volumes, pause.read, signal, startedLate);
-      await this.#requireResumed(ids, signal);
-      const startedMs = clock.nowMs();
-      const error = (): Error => pauseTooLong(durationMs, pause.advice);
-      const result = withDeadline({ clock, durationMs, signal, error }, async (timed) => {
-        await using _pause = await containers.pause(ids, durationMs, timed);
-        return await this.undisturbed(volumes, pause.read, timed, startedLate);
-      }).finally(() => pause.ended(Math.ceil(clock.nowMs() - startedMs)));
-      await result.catch(() => undefined);
-      await this.#requireResumed(ids, signal);
-      return await result;
+      const read =
+        ids.length === 0
+          ? pause.read
+          : (): Promise<T> => this.#frozen({ volumes, ids }, pause, signal);
+      return await this.undisturbed(volumes, read, signal, { inUse: startedLate, except: ids });
     } finally {
       permit.end();
     }
@@ -93,15 +86,15 @@ export class VolumeWriters {
     volumes: Volumes,
     read: Pause<T>['read'],
     signal: AbortSignal,
-    inUse: typeof usedBy = usedBy,
+    { inUse = usedBy, except }: { inUse?: typeof usedBy; except?: readonly string[] } = {},
   ): Promise<T> {
     const { containers, clock } = this.#parts;
     const sinceMs = clock.wallMs();
-    const before = await this.#writers(volumes, signal);
+    const before = await this.#writers(volumes, signal, except);
     const active = before.find(isActive);
     if (active !== undefined) throw inUse(active.volume, active.name);
     const result = await read(signal);
-    const after = await this.#writers(volumes, signal);
+    const after = await this.#writers(volumes, signal, except);
     const moved =
       after.find((now) => !before.some((then) => isSame(then, now))) ??
       before.find((then) => then.status === 'paused' && !after.some((now) => isSame(then, now)));
@@ -112,17 +105,45 @@ export class VolumeWriters {
     return result;
   }
 
+  /** If the kernel shows that the containers are frozen, the pause waits for no answer of a slow engine. */
+  async #frozen<T>(
+    { volumes, ids }: { volumes: Volumes; ids: readonly string[] },
+    pause: Pause<T>,
+    signal: AbortSignal,
+  ): Promise<T> {
+    const { containers, clock, pauseLimitMs: durationMs = pause.limitMs } = this.#parts;
+    await this.#requireResumed(ids, signal);
+    const startedMs = clock.nowMs();
+    const error = (): Error => pauseTooLong(durationMs, pause.advice);
+    const areHeld = (): boolean => ids.every((id) => containers.isHeld(id));
+    const result = withDeadline({ clock, durationMs, signal, error }, async (timed) => {
+      await using _pause = await containers.pause(ids, durationMs, timed);
+      if (!areHeld())
+        return await this.undisturbed(volumes, pause.read, timed, { inUse: startedLate });
+      const value = await pause.read(timed);
+      if (!areHeld()) throw disturbed('a container started or stopped');
+      return value;
+    }).finally(() => pause.ended(Math.ceil(clock.nowMs() - startedMs)));
+    await result.catch(() => undefined);
+    await this.#requireResumed(ids, signal);
+    return await result;
+  }
+
   async #requireResumed(ids: readonly string[], signal: AbortSignal): Promise<void> {
     const id = (await awaitResumed(this.#parts, signal, ids))?.slice(0, 12);
     if (id) throw new ShoalError('conflict', `container ${id} is still frozen after a pause`);
   }
 
-  async #writers(volumes: Volumes, signal: AbortSignal): Promise<readonly Writer[]> {
+  async #writers(
+    volumes: Volumes,
+    signal: AbortSignal,
+    except: readonly string[] = [],
+  ): Promise<readonly Writer[]> {
     const { copies, containers, engine, clock } = this.#parts;
     const writers: Writer[] = [];
     for (const user of await copies.host.users(signal)) {
       const volume = volumes.find(({ name }) => mounts(user, name))?.name;
-      if (volume === undefined) continue;
+      if (volume === undefined || except.includes(user.containerId)) continue;
       try {
         const { containerId: id, containerName } = user;
         // The engine may not answer about a container whose health check a pause has interrupted.
