@@ -115,8 +115,10 @@ export const deadlines = {
 
   /** A backup or a check of the repository ends. It then fails. The node ends one that stalls much sooner. */
   backupRunMs: 86_400_000,
-  /** A task starts, or a checkpoint ends, before a backup that stops tasks. The backup then begins anyway. */
+  /** A task starts before a backup that stops tasks. The backup then begins anyway. */
   backupYieldMs: 120_000,
+  /** A release takes its checkpoint and runs its jobs before such a backup. The backup then begins anyway. */
+  backupYieldToReleaseMs: 1_800_000,
   /** A backup with stopped tasks ends. It then fails, and the tasks start again. */
   backupStoppedMs: 3_600_000,
   /** The node of a volume returns during a cluster's restore, as after a reboot. That volume's restore then fails. */

@@ -30,6 +30,10 @@ import { activeStandby } from '../rules/standby/pairs.ts';
 import { backUpPair, type Batch } from './standby-backups.ts';
 import { seriesOf } from '../../store/tables/volumes.ts';
 import { takingRelease } from '../../releases/checkpoints/steps.ts';
+import { isSettled, progressOf } from '../../releases/progress.ts';
+import { activeRelease } from '../../releases/stack.ts';
+import { isJobSpec } from '../../store/job.ts';
+import type { StackRow } from '../../store/tables/stacks.ts';
 import { deployedStack } from '../../specs/deployed.ts';
 import { deadlines } from '../../deadlines.ts';
 import { storedUnsaved } from '../rules/unsaved-data.ts';
@@ -201,9 +205,8 @@ export class VolumeBackups {
   /** Returns the id of the new operation, which is not stored if another one came first. */
   async #begin(name: string, signal: AbortSignal): Promise<string> {
     const { writer, newOperationId, clock } = this.#parts;
-    const untilMs = clock.nowMs() + deadlines.backupYieldMs;
-    while (isBadTimeToStop(this.#view, name) && clock.nowMs() < untilMs)
-      await clock.sleep(1000, signal);
+    const sinceMs = clock.nowMs();
+    while (clock.nowMs() - sinceMs < yieldMs(this.#view, name)) await clock.sleep(1000, signal);
     const fields = { id: newOperationId(), kind: VolumeOperationKind.operationBackup };
     const begin = (view: StoreView): Write | undefined => {
       const row = volumeRow(view, name);
@@ -283,16 +286,24 @@ function commandJob(
   );
 }
 
-/** On a slow node, frequent backups would stop each task before it serves, and spoil each attempt at a checkpoint. */
-function isBadTimeToStop(view: StoreView, name: string): boolean {
-  return slotsUsing(view, name).some(
-    ({ service }) =>
-      takingRelease(deployedStack(view, service.current.spec)) !== undefined ||
-      view
-        .tasksOfService(service.id)
-        .some(
-          ({ desiredState, reportedState, restart }) =>
-            desiredState <= TaskState.running && reportedState < TaskState.running && !restart,
-        ),
-  );
+/** How long a backup waits before it stops tasks. On a slow node, frequent ones would stop each task before it serves. */
+function yieldMs(view: StoreView, name: string): number {
+  const services = slotsUsing(view, name).map(({ service }) => service);
+  if (services.some(({ current }) => needsItsData(view, deployedStack(view, current.spec))))
+    return deadlines.backupYieldToReleaseMs;
+  const isStarting = services
+    .flatMap(({ id }) => view.tasksOfService(id))
+    .some(
+      ({ desiredState, reportedState, restart }) =>
+        desiredState <= TaskState.running && reportedState < TaskState.running && !restart,
+    );
+  return isStarting ? deadlines.backupYieldMs : 0;
+}
+
+/** True until a release has taken its checkpoint and run its jobs. */
+function needsItsData(view: StoreView, stack: StackRow | undefined): boolean {
+  const release = activeRelease(stack);
+  const all = release && !release.failure ? progressOf(view, release, view.clusterMs) : [];
+  const open = all.filter((one) => !isSettled(one)).flatMap(({ part }) => part.spec.service ?? []);
+  return takingRelease(stack) !== undefined || open.some(isJobSpec);
 }

@@ -221,7 +221,7 @@ test('a step needs level 5', () => {
 
 test('every stored time has a kind in stored-times.ts, unless it is no cluster time', () => {
   const others = {
-    durations: 'delay duration hold lifetime loop shortestRun paused timeout',
+    durations: 'copyLimit delay duration hold lifetime loop shortestRun paused pauseLimit timeout',
     ofSchedules: 'lastSkippedAt nextRunAt scheduledAt',
     ofNodes: 'heldSince timestamp',
     ofCertificates: 'notAfter notBefore renewalHint',
