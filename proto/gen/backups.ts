@@ -2408,7 +2408,7 @@ export interface BackupResult {
   readonly pauseReason: string;
   /** For `PASS_FLUSH`. */
   readonly repositoryId: string;
-  /** For `checkpoint`: the job's volumes with their sizes. */
+  /** For `checkpoint`: the job's volumes with their sizes. `estimate_checkpoint` sets only their `unsaved`. */
   readonly copied: readonly CheckpointVolume[];
   /** For `list_files`. */
   readonly entries: readonly SnapshotEntry[];

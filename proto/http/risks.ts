@@ -81,6 +81,10 @@ export const riskKinds = {
     when: 'All replicas of a service run on one node, as after failures of the others, and `shoal rebalance` could spread them.',
     until: 'the service is removed',
   },
+  'backup-unsaved': {
+    when: "Redis or Valkey could not save before its volume's last backup.",
+    until: 'the volume is removed',
+  },
   'long-pause': {
     when: "A volume's last backup paused its containers for 5 seconds or more.",
     until: 'the volume is removed',

@@ -116,7 +116,12 @@ export interface DatabaseHost {
     signal: AbortSignal,
   ): Promise<string | undefined>;
   /** Has the container's Redis or Valkey save, if it does so to that volume. Returns `BackupResult.unsaved`, also when `signal` ends the wait. */
-  save?(containerId: string, volume: string, signal: AbortSignal): Promise<string | undefined>;
+  save?(
+    containerId: string,
+    volume: string,
+    signal: AbortSignal,
+    isDryRun: boolean,
+  ): Promise<string | undefined>;
   /** Keeps hold of the files that a running container mounts, so that `checkpoint` still has one that is replaced on the host. */
   hold?(containerId: string, pid: number, signal: AbortSignal): Promise<Disposable>;
   /** Writes an exited container's logs to their files. If another process has used or replaced a file, it sets a copy of both aside instead. */

@@ -192,7 +192,10 @@ export async function saveMemory(
   { copies: { host }, clock }: { copies: { host: VolumeHost }; clock: Clock },
   name: string,
   signal: AbortSignal,
-  durationMs: number = deadlines.memorySaveMs,
+  {
+    durationMs = deadlines.memorySaveMs,
+    isDryRun = false,
+  }: { durationMs?: number; isDryRun?: boolean } = {},
 ): Promise<string | undefined> {
   if (host.databases?.save === undefined) return undefined;
   const users = (await host.users(signal)).filter((one) => one.isRunning && writesTo(one, name));
@@ -200,7 +203,9 @@ export async function saveMemory(
   const limit = { clock, durationMs, signal, error: () => new ShoalError('timeout', late) };
   const saves = users.map(({ containerId }) =>
     withDeadline(limit, async (timed) => {
-      const why = await host.databases?.save?.(containerId, name, timed).catch(() => undefined);
+      const why = await host.databases
+        ?.save?.(containerId, name, timed, isDryRun)
+        .catch(() => undefined);
       return why && timed.aborted ? late : why;
     }),
   );

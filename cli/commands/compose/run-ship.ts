@@ -32,7 +32,7 @@ interface Shipment extends Pick<DeployArgs, 'disk' | 'archives' | 'docker'> {
 export async function shipServices(
   context: CommandContext,
   shipment: Shipment,
-  more: Partial<Pick<DeployRequest, 'Services' | 'OneOff' | 'ForOneOff'>>,
+  more: Partial<Pick<DeployRequest, 'Services' | 'OneOff' | 'ForOneOff' | 'Checkpoint'>>,
   signal: AbortSignal,
 ): Promise<DeployRequest> {
   const { project, disk, archives, docker } = shipment;

@@ -229,7 +229,12 @@ async function startDependencies(
   const { name } = project.model;
   // The flags of the one-off must not change the specs of other services.
   const prepared = onlyServices(loaded.whole(), needed);
-  const body = await shipServices(context, { ...loaded, prepared }, { ForOneOff: true }, signal);
+  // A dependency may be a migration.
+  const more = {
+    ForOneOff: true,
+    ...(loaded.flags.checkpoint === true && { Checkpoint: 'required' as const }),
+  };
+  const body = await shipServices(context, { ...loaded, prepared }, more, signal);
   const { Plan, Release } = await callRoute(
     context,
     'POST /shoal/stacks/:name/releases',

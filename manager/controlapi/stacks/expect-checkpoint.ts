@@ -1,5 +1,6 @@
 // Says in a plan whether its checkpoint is expected. The release asks the nodes again.
 import type { StreamOpener } from '../../../common/ports/streams.ts';
+import { unsavedAdvice } from '../../../common/pure/data-advice.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { deadlines } from '../../deadlines.ts';
@@ -18,9 +19,14 @@ export async function expectCheckpoint(
   if (!streams || !checkpoint || !plan.Checkpoint || plan.Errors.length > 0) return planned;
   const error = (): Error => new ShoalError('timeout', 'the node gave no estimate');
   const limit = { ...nodes, durationMs: deadlines.checkpointEstimateMs, error };
+  const Warnings = [...plan.Warnings];
   const asked = jobsByNode(streams, checkpoint).map(async ({ nodeId, client, job }) => {
     try {
-      const obstacle = await withDeadline(limit, (timed) => client.estimateCheckpoint(job, timed));
+      const { obstacle, copied } = await withDeadline(limit, (timed) =>
+        client.estimateCheckpoint(job, timed),
+      );
+      for (const { name, unsaved } of copied)
+        if (unsaved) Warnings.push({ Message: unsavedAdvice(name, unsaved) });
       return obstacle && `node ${nodeNameOf(view, nodeId)}: ${obstacle}`;
     } catch (cause) {
       if (signal.aborted || !isShoalError(cause)) throw cause;
@@ -31,6 +37,6 @@ export async function expectCheckpoint(
   const Reason = answers.find(Boolean);
   const Expected = Reason === undefined && (answers.includes(undefined) ? undefined : true);
   const Checkpoint = { ...plan.Checkpoint, Expected, Reason };
-  const told = { ...planned, plan: { ...plan, Checkpoint } };
+  const told = { ...planned, plan: { ...plan, Checkpoint, Warnings } };
   return Expected || checkpoint.isDemanded ? told : withJobWarnings(view, told, 'may run');
 }

@@ -18,7 +18,7 @@ import { conditionOf } from '../../releases/condition.ts';
 import { hasHealthCheck } from '../../specs/serving.ts';
 import { localMountsOf } from '../../volumes/rules/mounts.ts';
 import { proxiesAskedFor } from '../../../common/pure/proxy-marks.ts';
-import { defaultCheckpoint, endsFailures } from '../../releases/checkpoints/retention.ts';
+import { checkpointOfFailure, endsFailures } from '../../releases/checkpoints/retention.ts';
 import { allReleases } from '../../releases/stack.ts';
 import { dataRollbackAdvice } from '../../releases/checkpoints/advice.ts';
 
@@ -92,7 +92,7 @@ export function withJobWarnings(
 export function withRerunWarning(view: StoreView, planned: Planned): Planned {
   const { plan, services } = planned;
   const releases = view.row(Table.stacks, plan.Stack)?.releases;
-  const failed = releases && defaultCheckpoint(releases);
+  const failed = releases && checkpointOfFailure(releases);
   if (!failed?.failure || failed.checkpoint.ranNoJob) return planned;
   if (allReleases(releases).some((one) => one.number >= failed.number && endsFailures(one)))
     return planned;

@@ -174,7 +174,11 @@ export function goalWithData(
   const known = members.map(({ spec }) => spec.service?.name);
   const orphans = partsOf(view, target).filter(({ spec }) => spec.action === PartAction.partOrphan);
   for (const part of orphans.filter(({ spec }) => !known.includes(spec.service?.name)))
-    if ((serviceOfPart(view, part)?.current.writtenAtMs ?? 0) > data.atMs)
+    if (!serviceOfPart(view, part))
+      draft.warnings.push({
+        Message: `no kept release has ${part.spec.name}, so it does not start: deploy it first`,
+      });
+    else if ((serviceOfPart(view, part)?.current.writtenAtMs ?? 0) > data.atMs)
       ask(
         `newer/${part.spec.name}`,
         `${part.spec.name} was not part of release ${target.number} and has changed since, so its current version would run on that data.`,

@@ -230,8 +230,10 @@ export class StackControl implements StackApi {
     { Answers, HostPaths: accepted }: http.ReleaseOptions,
   ): Promise<http.ReleaseStart> {
     const staging = await this.#staging(caller.context, stack);
-    const checked = await this.#planProject(staging, caller, { stack, accepted }, project);
+    const stored = { ...project, ...nothingPending };
+    const checked = await this.#planProject(staging, caller, { stack, accepted }, stored);
     checkAccepted(checked, { Answers });
+    checkAcceptedPaths(checked.plan, accepted);
     const staged = checkpointRelease(staging.proposer.view, checked, project);
     const Release = staged && (await startRelease(staging, caller.context, staged));
     return { Plan: checked.plan, Release };

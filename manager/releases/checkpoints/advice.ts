@@ -2,8 +2,8 @@
 import type { Release } from '../../../proto/gen/objects.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
-import { keptCheckpoints, partsOf } from '../stack.ts';
-import { defaultCheckpoint } from './retention.ts';
+import { allReleases, keptCheckpoints, partsOf } from '../stack.ts';
+import { defaultCheckpoint, endsFailures } from './retention.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
@@ -23,7 +23,14 @@ export function failureAdvice({ id, releases }: StackRow, release: Release): str
   const own = keptCheckpoints(releases).find((one) => one === release && one.failure);
   const first = own && defaultCheckpoint(releases, own);
   if (!first || first.checkpoint.changedNothing) return '';
-  const advice = dataRollbackAdvice(id, first);
+  const end = allReleases(releases).findLast(
+    (one) => one.number < first.number && endsFailures(one) && !one.isForOneOff,
+  );
+  const earlier = keptCheckpoints(releases)
+    .filter(({ number }) => number > (end?.number ?? 0) && number < first.number)
+    .find(({ failure, checkpoint }) => failure && !checkpoint.changedNothing);
+  const further = earlier ? `; --before ${earlier.number} also undoes that earlier failure` : '';
+  const advice = dataRollbackAdvice(id, first) + further;
   if (first !== own)
     return `if the failed releases since ${first.number} have damaged the data, ${advice}; --before ${own.number} undoes only this one`;
   return own.checkpoint.ranNoJob

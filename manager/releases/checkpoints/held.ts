@@ -11,6 +11,7 @@ import type { StoreView } from '../../store/view.ts';
 import {
   allReleases,
   heldReleases,
+  isGoodVersion,
   isMember,
   keptCheckpoints,
   lastGood,
@@ -24,7 +25,17 @@ export function partsThatRan(view: StoreView, stack: StackRow, release: Release)
   const earlier = allReleases(stack.releases)
     .filter((one) => one.number < release.number && one.state === ReleaseState.releaseSucceeded)
     .flatMap((one) => partsOf(view, one).filter(isMember));
-  return partsOf(view, release).flatMap((part) => {
+  const own = partsOf(view, release);
+  // After a removal, the release of a one-off's dependencies does not name the rest of the application.
+  const whole =
+    release.isForOneOff &&
+    allReleases(stack.releases).findLast(
+      (one) => one.number < release.number && isGoodVersion(one) && !one.isForOneOff,
+    );
+  const rest = (whole && whole.isRemoved ? partsThatRan(view, stack, whole) : []).filter(
+    ({ spec }) => own.every((one) => one.spec.name !== spec.name),
+  );
+  return [...own, ...rest].flatMap((part) => {
     if (part.spec.action !== PartAction.partOrphan) return isMember(part) ? part : [];
     return earlier.findLast(({ spec }) => spec.service?.name === part.spec.service?.name) ?? [];
   });

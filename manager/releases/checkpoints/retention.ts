@@ -64,6 +64,12 @@ export function defaultCheckpoint(
   return series.find(({ checkpoint }) => !checkpoint.ranNoJob) ?? series[0] ?? last;
 }
 
+/** The checkpoint that undoes the last deploy, if that has failed. Attempts to repair the data by one-offs may follow it. */
+export function checkpointOfFailure(releases: StackReleases): Checkpointed | undefined {
+  const last = keptCheckpoints(releases).findLast(({ isCheckpointOnly }) => !isCheckpointOnly);
+  return last?.failure && defaultCheckpoint(releases, last);
+}
+
 /** The nodes delete the copies that no record names. */
 export function deletionDraft(stack: StackRow, release: Release, reason: string): Draft {
   const state = CheckpointState.checkpointDeleted;
@@ -110,7 +116,8 @@ function whyExpired(
   const firstAttempt = kept.find(({ number }) => number > (succeeded?.number ?? -1));
   const last = kept.slice(-checkpointsKept);
   const advised = last.map((one) => defaultCheckpoint(stack.releases, one));
-  if (![firstAttempt, ...advised, ...last].includes(release)) return 'newer ones replaced it';
+  if (![firstAttempt, checkpointOfFailure(stack.releases), ...advised, ...last].includes(release))
+    return 'newer ones replaced it';
   // The failed release itself may have filled the disk.
   if (release.state !== ReleaseState.releaseSucceeded) return undefined;
   // The rollback's own copies may have filled the disk, and the user will repeat it.

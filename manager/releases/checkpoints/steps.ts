@@ -7,8 +7,10 @@ import {
 } from '../../../proto/gen/objects.ts';
 import type { Draft } from '../../store/decider.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
-import { afterFailure, faultWith } from '../progress.ts';
-import { activeRelease, putRelease, readReleases } from '../stack.ts';
+import { frozenContainersOf } from '../../store/node-status.ts';
+import type { StoreView } from '../../store/view.ts';
+import { afterFailure, faultWith, type ReleaseEvidence } from '../progress.ts';
+import { activeRelease, putRelease, readReleases, stackOf } from '../stack.ts';
 import { verdictDraft } from '../verdict.ts';
 import { unchangedBecause } from '../../../common/pure/unchanged-cause.ts';
 
@@ -45,4 +47,22 @@ export function awaitCheckpoint(
   if (state !== CheckpointState.checkpointSkipped || !isDemanded) return undefined;
   const fault = faultWith('', unchangedBecause(`the checkpoint failed: ${reason}`));
   return verdictDraft(stack, afterFailure(release, fault, nowMs));
+}
+
+/** A checkpoint also pauses the services that the release does not judge. */
+export function frozenEvidence(
+  view: StoreView,
+  stack: StackRow,
+  deadlineMs: number,
+): readonly ReleaseEvidence[] {
+  return view
+    .nodes()
+    .flatMap((node) =>
+      frozenContainersOf(node).flatMap((id) =>
+        view.tasksOfNode(node.id).filter(({ containerId }) => containerId === id),
+      ),
+    )
+    .filter(({ revision }) => stackOf(revision.spec) === stack.id)
+    .map(({ revision }) => faultWith('', `${revision.spec.name} is frozen after a pause`))
+    .map((fault) => ({ kind: 'unready', deadlineMs, fault: { ...fault, timedOut: true } }));
 }

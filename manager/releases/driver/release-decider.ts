@@ -67,7 +67,7 @@ import { nextCommandStep } from './command-steps.ts';
 import { earlier } from '../../orchestrator/slot/decision-time.ts';
 import { checkedStepBack, checkFetched, nextRecord } from './data-steps.ts';
 import { copiesOn, nextExpiry } from '../checkpoints/retention.ts';
-import { awaitCheckpoint } from '../checkpoints/steps.ts';
+import { awaitCheckpoint, frozenEvidence } from '../checkpoints/steps.ts';
 import { awaitData } from './data-rollback.ts';
 import { routeHandovers } from './route-handover.ts';
 import { withEffects } from '../checkpoints/advice.ts';
@@ -234,7 +234,11 @@ function advance(scope: Scope, now: DecideTime, routes?: RouteWatch): Next {
   const deadlineMs = Math.min(deadline.atMs(), ...open.map(deadline.atMs));
   const ofRoutes = routes?.evidence({ view, release, now }, all) ?? [];
   const verdict = verdictOf(
-    [...evidenceOf(open, deadline), ...ofRoutes.map((one) => ({ ...one, deadlineMs }))],
+    [
+      ...evidenceOf(open, deadline),
+      ...ofRoutes.map((one) => ({ ...one, deadlineMs })),
+      ...frozenEvidence(view, stack, deadlineMs),
+    ],
     nowMs,
   );
   if (verdict.outcome === 'fail') return fail(verdict.cause.fault);

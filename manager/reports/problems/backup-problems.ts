@@ -1,4 +1,3 @@
-import { unsavedAdvice } from '../../../common/pure/data-advice.ts';
 import { BackupLabel } from '../../../common/pure/labels.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
@@ -107,9 +106,6 @@ function findingsOf(state: BackupState | undefined, what: string, nowMs: number)
       Kind: 'backup-failed',
       Message: `the backup of ${what} ${outcome}: ${errorWithOutput(state)}`,
     });
-  } else if (schedule !== '' && success?.unsaved) {
-    const Message = `the last backup is incomplete: ${unsavedAdvice(what, success.unsaved)}`;
-    findings.push({ Kind: 'backup-failed', Message });
   }
   if (dueAtMs > 0 && nowMs - dueAtMs > overdueAfterMs) {
     const last = success ? `the last one is from ${timeText(success.atMs)}` : 'there is none yet';

@@ -168,9 +168,8 @@ export class NodeBackupClient {
     await stream.read();
   }
 
-  /** Returns why the node expects the checkpoint to fail, or no text. */
-  async estimateCheckpoint(job: CheckpointJob, signal: AbortSignal): Promise<string> {
-    return (await this.#run({ kind: 'estimateCheckpoint', value: job }, signal)).obstacle;
+  async estimateCheckpoint(job: CheckpointJob, signal: AbortSignal): Promise<BackupResult> {
+    return await this.#run({ kind: 'estimateCheckpoint', value: job }, signal);
   }
 
   async removeCheckpoint(copy: CheckpointCopy, signal: AbortSignal): Promise<void> {

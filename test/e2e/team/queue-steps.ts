@@ -58,7 +58,11 @@ export function queueSteps(cluster: Cluster): void {
 
   test('a rollback brings back the queued jobs, or says beforehand that it will not', async () => {
     await enqueue();
-    expect(await lacking('VERSION=2 shoal deploy --checkpoint --yes')).toEqual(['jobs_closed']);
+    // Both the plan and the release warn.
+    expect(await lacking('VERSION=2 shoal deploy --checkpoint --yes')).toEqual([
+      'jobs_closed',
+      'jobs_closed',
+    ]);
     await ask('flushall');
     expect(await lacking('shoal stack rollback jobs --data --yes')).toEqual(['jobs_closed']);
     expect(await ask('llen queue')).toEqual(['100', '100', '0', '0']);

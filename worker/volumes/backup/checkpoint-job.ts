@@ -50,7 +50,11 @@ export class Checkpoints {
     }
     const obstacle =
       this.#forecast.whyTooSlow(this.#attempt(job, estimates)) ?? whyNoRoom(estimates) ?? '';
-    return newBackupResult({ obstacle });
+    const asked = job.volumes.map(async (one) => ({
+      ...one,
+      unsaved: await saveMemory(this.#parts, one.name, signal, { isDryRun: true }),
+    }));
+    return newBackupResult({ obstacle, copied: await Promise.all(asked) });
   }
 
   /** Holds the volumes in order of name, so that two jobs cannot wait for each other. */
@@ -113,7 +117,7 @@ export class Checkpoints {
     const [parts, { limits }] = [this.#parts, attempt];
     let [pausedMs, rehearsedMs, hasCopied] = [0, 0, false];
     let unsaved: readonly (string | undefined)[] = [];
-    const saveMs = Math.min(deadlines.memorySaveMs, limits.copy / 3);
+    const durationMs = Math.min(deadlines.memorySaveMs, limits.copy / 3);
     const options = {
       ...(job.isDemanded
         ? { advice: 'deploy when the services write less' }
@@ -121,7 +125,7 @@ export class Checkpoints {
       freeShare: freeShareOf(job),
       save: async () => {
         unsaved = await Promise.all(
-          job.volumes.map(({ name }) => saveMemory(parts, name, signal, saveMs)),
+          job.volumes.map(({ name }) => saveMemory(parts, name, signal, { durationMs })),
         );
       },
       ended: (ms: number) => void (pausedMs = ms),

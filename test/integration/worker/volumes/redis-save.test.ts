@@ -46,8 +46,8 @@ async function serve(args, { env = {}, files = {}, login = [] } = {}) {
     databases: new EngineDatabases({ volumes: { startOf } }),
     users: async () => [{ containerId: '', isRunning: true, mounts: ['data', 'outer'] }],
   };
-  const save = (name = 'data', limitMs?) =>
-    saveMemory({ copies: { host }, clock: new NodeClock() }, name, signal, limitMs);
+  const save = (name = 'data', options?) =>
+    saveMemory({ copies: { host }, clock: new NodeClock() }, name, signal, options);
   const path = `${directory}/dump.rdb`;
   return { cli, save, path, dump: () => existsSync(path) && readFileSync(path, 'latin1') };
 }
@@ -107,6 +107,7 @@ test.each([
 test('a server saves only for its own volume, and a failure is reported', async () => {
   const { save, dump, path } = await serve([]);
   expect([await save('outer'), dump()]).toEqual(['', false]);
+  expect([await save('data', { isDryRun: true }), dump()]).toEqual(['', false]);
   mkdirSync(path);
   expect(await save()).toBe('BGSAVE failed: see its log');
 });
@@ -116,7 +117,7 @@ test('a running save does not count, and a slow one is not awaited', async () =>
   for (const line of ['bgsave', 'set job second', 'config set rdb-key-save-delay 0']) cli(line);
   expect([await save(), dump()]).toEqual(['', expect.stringContaining('second')]);
   for (const line of ['set job third', 'config set rdb-key-save-delay 90000000']) cli(line);
-  expect([await save('data', 500), cli('get job')]).toEqual([
+  expect([await save('data', { durationMs: 500 }), cli('get job')]).toEqual([
     'it did not save within 0.5 s',
     'third',
   ]);

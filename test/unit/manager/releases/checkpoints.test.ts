@@ -165,6 +165,24 @@ test("a one-off's checkpoint neither hides a failed release nor counts as one", 
   expect((await rig.api.stacks.get(rig.caller.context, 'shop')).Release.Number).toBe(2);
 });
 
+test('attempts to repair a failed release by one-offs leave its checkpoint', async () => {
+  const rig = await deployed();
+  await rig.finish(await beforeRun(rig));
+  await rig.deploy(app('crash'), mode());
+  for (const _ of [4, 5, 6]) await rig.finish(await beforeRun(rig));
+  expect(await rig.kept()).toEqual([6, 5, 3, 2]);
+});
+
+test("a one-off's checkpoint stores no file tree that was only announced", async () => {
+  const [rig, hash] = [await deployed(), 'a'.repeat(64)];
+  const options = { OneOff: {}, PendingTrees: [hash] };
+  const project = readProject(new JsonFields(requestOf({ web: {} }, { volumes, options })), String);
+  project.services[0].spec.labels.set('shoal.files', `ro:${hash}:/code`);
+  await expect(rig.api.stacks.checkpoint(rig.caller, 'shop', project, {})).rejects.toThrow(
+    'has not been uploaded',
+  );
+});
+
 test("a one-off's checkpoint has a volume that only the one-off mounts", async () => {
   const rig = await deployed();
   const { nodeId, lineage, generation } = rig.home;

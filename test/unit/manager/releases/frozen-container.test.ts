@@ -11,6 +11,7 @@ test('a frozen container is a problem, and no deploy succeeds until it runs agai
   expect(frozenFindings(rig)[0].cause).toContain('of shop_db on n1 is still frozen');
   const { Failure } = await rig.deploy({ ...services, web: {} });
   expect(Failure.Cause).toMatch(/db is not ready .* frozen after a pause/);
+  expect((await rig.deploy({ web: {} })).Failure.Cause).toBe('shop_db is frozen after a pause');
   const { Release } = await rig.start(services);
   rig.run(20_000);
   expect((await rig.status(Release)).State).toBe('running');

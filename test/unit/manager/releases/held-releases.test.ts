@@ -126,6 +126,22 @@ test.for(
   },
 );
 
+test("the release of a one-off's dependencies does not replace a removed application", async () => {
+  const rig = await deployed();
+  await down(rig);
+  await rig.deploy({ db: project(1).db }, { ...more, options: { ForOneOff: true } });
+  const { Number: Before } = await rig.deploy(app(2, 'crash'), files('new'));
+  expect(await back(rig, { Before })).toEqual([...first, 'old', 'old']);
+});
+
+test('the advice names an earlier failure without a job, which may have migrated at its start', async () => {
+  const rig = await deployed();
+  await rig.deploy(app('crash', 1), files('old'));
+  expect((await rig.deploy(app(2, 'crash'), files('old'))).DataAdvice).toContain(
+    '--before 4"; --before 3 also undoes',
+  );
+});
+
 test('a rollback and its undo each start a removed stack', async () => {
   const rig = await deployed();
   await rig.deploy(app(2), files('new'));

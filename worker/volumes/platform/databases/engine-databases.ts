@@ -121,7 +121,12 @@ export class EngineDatabases implements DatabaseHost {
     return await explained(`read ${name}`, search());
   }
 
-  async save(containerId: string, name: string, signal: AbortSignal): Promise<string | undefined> {
+  async save(
+    containerId: string,
+    name: string,
+    signal: AbortSignal,
+    isDryRun: boolean,
+  ): Promise<string | undefined> {
     const start = await this.#parts.volumes.startOf(containerId, signal);
     let unsaved: string | undefined;
     for await (const [proc, { database, path }] of serversBelow(start.pid)) {
@@ -131,7 +136,7 @@ export class EngineDatabases implements DatabaseHost {
       const around = [...start.sources.keys()].filter((one) => `${path}/`.startsWith(`${one}/`));
       const sources = start.sources.get(around.toSorted().at(-1) ?? '') ?? [];
       const own = mounts({ mounts: sources }, name)
-        ? await saveRedis(proc, start, signal).catch(() => 'it does not answer')
+        ? await saveRedis(proc, start, signal, isDryRun).catch(() => 'it does not answer')
         : '';
       unsaved ||= own;
     }

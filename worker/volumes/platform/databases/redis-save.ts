@@ -21,6 +21,7 @@ export async function saveRedis(
   proc: string,
   container: ContainerStart,
   signal: AbortSignal,
+  isDryRun: boolean,
 ): Promise<string> {
   // Such as `redis-server *:6379`, or `redis-server unixsocket:/run/redis.sock`.
   const title = await readFile(`${proc}/cmdline`, 'utf8');
@@ -57,6 +58,7 @@ export async function saveRedis(
   const { bavail, bsize } = await statfs(`${proc}/cwd`);
   if (bavail * bsize < Number(/^used_memory:(\d+)/m.exec(state)?.[1]))
     return 'its disk is too full';
+  if (isDryRun) return '';
   const whenIdle = async (command: string): Promise<string> => {
     for (let pauseMs = 50; ; pauseMs = Math.min(2 * pauseMs, 1000)) {
       const response = await ask(command);

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 
-import { backupProblems } from '../../../../../manager/reports/problems/backup-problems.ts';
+import { unsavedRisks } from '../../../../../manager/reports/risks/unsaved.ts';
+import { backupCoverage } from '../../../../../manager/volumes/rules/backup-coverage.ts';
 import { BackupsRig } from '../../../../lib/manager/backups-rig.ts';
 import { volumeSpec } from '../../../../lib/manager/homes-rig.ts';
 
@@ -37,11 +38,11 @@ test("the node's report on the latest backup replaces the guess", async () => {
   const rig = new BackupsRig();
   await rig.setRepository();
   await rig.deploy({ schedule: '@daily' }, { image: 'redis' });
-  const problems = () => backupProblems(rig.view, rig.clock.wallMs()).map(({ Message }) => Message);
+  const risks = () => unsavedRisks({ volumes: backupCoverage(rig.view) }).map(({ cause }) => cause);
   rig.reported = { unsaved: 'it refuses BGSAVE' };
   expect((await rig.backUp()).Unsaved).toMatch(/may LACK .* because it refuses BGSAVE$/);
-  expect(problems()).toEqual([expect.stringContaining('it refuses BGSAVE')]);
+  expect(risks()).toEqual([expect.stringContaining('it refuses BGSAVE')]);
   rig.reported = { unsaved: '' };
   expect((await rig.backUp()).Unsaved).toBeUndefined();
-  expect(problems()).toEqual([]);
+  expect(risks()).toEqual([]);
 });
