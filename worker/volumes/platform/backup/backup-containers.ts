@@ -24,7 +24,7 @@ const clock = new NodeClock();
 const watchdogSlackMs = 5000;
 /** How long a frozen container waits for the engine's response before the kernel thaws it. */
 const graceMs = { inspect: 250, unpause: 500 };
-const freezePollMs = 5;
+const freezeMs = { wait: 25, retry: 10 };
 const frameBytesMax = 16_777_216;
 const stderrCharsMax = 300;
 /** The engine records an exit code shortly after the output has ended. */
@@ -210,8 +210,14 @@ export class EngineBackupContainers implements BackupContainers {
     // The pause has caught the start of a health check or exec, for which the engine locks the container.
     freezer.set(false);
     await inspect();
-    for (freezer.set(true); freezer.state() === 'freezing'; freezer.set(true))
-      await clock.sleep(freezePollMs, signal);
+    for (let round = 1; ; round += 1) {
+      freezer.set(true);
+      await clock.sleep(round * freezeMs.wait, signal);
+      if (freezer.state() !== 'freezing') return;
+      // With cgroup v1, a process that waits for a frozen one may never freeze.
+      freezer.set(false);
+      await clock.sleep(freezeMs.retry, signal);
+    }
   }
 
   /** @param isCertain is false if a request to pause may still be on its way */

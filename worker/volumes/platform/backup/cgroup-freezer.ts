@@ -1,5 +1,5 @@
 // The kernel's freezer. Its files are in memory, so synchronous calls cannot wait behind a hung disk.
-import { readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { cgroupOf, readKernelFile } from '../../../../common/platform/host-gauges.ts';
 
@@ -16,13 +16,14 @@ export interface Freezer {
 export function freezerOf(id: string): Freezer | undefined {
   for (const pid of readdirSync('/proc').toReversed()) {
     const listing = readKernelFile(`/proc/${pid}/cgroup`);
-    const v1 = cgroupOf(listing, id, 'freezer');
-    const cgroup = v1 ?? cgroupOf(listing, id, '') ?? '';
+    // On a host with both versions, a process that starts or ends may be only in the container's cgroup v2.
+    const v1 = /[:,]freezer[:,]/.test(listing) && existsSync('/sys/fs/cgroup/freezer');
+    const cgroup = cgroupOf(listing, id, v1 ? 'freezer' : '') ?? '';
     if (![id, `docker-${id}.scope`].includes(basename(cgroup))) continue;
     const [path, thaw, freeze] = v1
       ? [`${cgroup}/freezer.state`, 'THAWED', 'FROZEN']
       : [`${cgroup}/cgroup.freeze`, '0', '1'];
-    if (readKernelFile(path) === '') return undefined;
+    if (readKernelFile(path) === '') continue;
     return {
       control: [path, thaw, freeze],
       state: () => {

@@ -13,9 +13,18 @@ import type { Freezer } from './cgroup-freezer.ts';
 const script = `
 const fs = require('node:fs');
 const [socketPath, limitMs, containers] = JSON.parse(process.argv[1]);
+const sleep = require('node:timers/promises').setTimeout;
 const resume = async ([marker, file, thaw, freeze]) => {
   const path = '/containers/' + require('node:path').basename(marker) + '/unpause';
   const set = (word) => { try { fs.writeFileSync(file, word); } catch {} };
+  const isFreezing = () => { try { return fs.readFileSync(file).includes('FREEZING'); } catch {} };
+  const refreeze = async () => {
+    for (let round = 1; round <= 8; round += 1, set(thaw), await sleep(10)) {
+      set(freeze);
+      await sleep(25 * round);
+      if (!isFreezing()) return;
+    }
+  };
   const unpause = (graceMs) => {
     const timer = setInterval(set, graceMs, thaw);
     return new Promise((resolve, reject) => {
@@ -28,9 +37,9 @@ const resume = async ([marker, file, thaw, freeze]) => {
   };
   for (let round = 1, clean = 0, endS = process.uptime() + 600; process.uptime() < endS; round += 1) {
     let answer = await unpause(500);
-    if (answer.includes('not paused')) { set(freeze); answer = await unpause(Math.min(round * 2000, 10000)); }
+    if (answer.includes('not paused')) { await refreeze(); answer = await unpause(Math.min(round * 2000, 10000)); }
     if (answer === 'resumed' && ++clean === 2) return fs.promises.rm(marker).catch(() => {});
-    await new Promise((resolve) => setTimeout(resolve, 1000));
+    await sleep(1000);
   }
   process.exitCode = 1;
 };

@@ -23,6 +23,7 @@ async function pauseOften(name) {
   const { Id } = await engine.inspectContainer(name, signal);
   const size = () => statSync(`${volume.directory}/log`).size;
   const read = async () => {
+    if (!containers.isHeld(Id)) return 'no cgroup';
     const before = size();
     if (mode === 'thawed') freezerOf(Id).set(false);
     await sleep(100);
