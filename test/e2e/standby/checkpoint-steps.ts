@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Database, Say } from './database.ts';
 import { assertEqualImages } from './drbd.ts';
 
-/** Takes a checkpoint while a client writes. Only the node that took it can return to it, and the standby follows. Either node can undo that. */
+/** Takes a checkpoint while a client writes. Only the node that took it can return to it, and the standby follows. The survivor of a takeover can undo that. */
 export async function returnToCheckpoint(database: Database, say: Say): Promise<void> {
   const { cluster, acknowledged } = database;
   const { directory } = cluster.manager.node;
@@ -31,12 +31,15 @@ export async function returnToCheckpoint(database: Database, say: Say): Promise<
     later,
   );
   await database.untilInSync();
-  await cluster.must('volume', 'move', 'shop_pgdata', standby.name);
+  await home.powerOff();
+  await database.untilWritable([standby]);
   say(await cluster.must(...rollback, '--undo'));
   assert.deepEqual(
     (await database.missingRows()).filter(({ id }) => later.includes(id)),
     [],
   );
+  await home.powerOn();
+  await database.untilInSync();
   await cluster.must('volume', 'prune', '--yes');
   await assertEqualImages(await database.untilInSync());
 }
