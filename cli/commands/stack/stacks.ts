@@ -82,7 +82,7 @@ export async function runStackRollback(
   if (flags.json === true && flags.plan === true) printJson(context, plan);
   else
     (flags.json === true ? context.err : context.out)(
-      `${renderPlan(plan)}! ${data}, and no job runs\n`,
+      `${renderPlan(plan, 'not part of that release; it keeps its current version')}! ${data}, and no job runs\n`,
     );
   const Answers = await acceptPlan(context, { plan, flags }, signal);
   if (Answers === undefined) return;

@@ -54,6 +54,8 @@ export async function runVolumePrune(
   const names = new Set(plan.Removed.map(({ Volume }) => Volume));
   const question = `Prune ${counted(names.size, 'volume')}?`;
   const consequences = ['This deletes:', ...listed, ...kept];
+  if (plan.Removed.some(({ State }) => State === 'replaced'))
+    consequences.push('Those restores and data rollbacks can then no longer be undone.');
   await confirm(context, { consequences, question, yes }, signal);
   const failed = [];
   for (const name of names) {

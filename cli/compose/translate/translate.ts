@@ -96,7 +96,7 @@ function projectSettings(
   // Beside a service's own, it is probably the YAML anchor of that one.
   if (isSet(others) && !Object.values(model.services).some((service) => 'x-shoal' in service))
     place.ignored(
-      'it belongs directly in a service, except for checkpoint, checkpoint-timeout and checkpoint-pause',
+      `it belongs directly in a service; the keys here are checkpoint, checkpoint-timeout and checkpoint-pause, not ${Object.keys(others).join(', ')}`,
     );
   const limits = {
     CheckpointTimeoutSeconds: limitSeconds(timeout, place.at('checkpoint-timeout')),

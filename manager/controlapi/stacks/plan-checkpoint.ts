@@ -112,11 +112,10 @@ function isWatched({ before }: ServicePlan): boolean {
 }
 
 function mayMigrate(view: StoreView, service: ServicePlan): boolean {
-  const { spec, before } = service;
-  return (
-    starts(service) &&
-    (!before || codeOf(before.current.spec) !== codeOf(spec) || isJob(view, service))
-  );
+  const { spec, before, pendingImage } = service;
+  const isNew =
+    !before || pendingImage !== undefined || codeOf(before.current.spec) !== codeOf(spec);
+  return starts(service) && (isNew || isJob(view, service));
 }
 
 function jobsOf(view: StoreView, { services }: Planned): readonly ServicePlan[] {

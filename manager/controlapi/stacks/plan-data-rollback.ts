@@ -152,6 +152,7 @@ export function goalWithData(
     if (
       then &&
       !row?.job &&
+      !target.isRemoved &&
       then.writtenAtMs > target.endedAtMs &&
       !isSameUnforced(then.spec, one.spec)
     ) {

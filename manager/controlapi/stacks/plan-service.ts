@@ -46,7 +46,10 @@ export interface WantedService extends ProjectService {
 export interface ServicePlan
   extends
     ServiceChange,
-    Pick<WantedService, 'dependsOn' | 'groupFacts' | 'variableFacts' | 'variables'> {
+    Pick<
+      WantedService,
+      'dependsOn' | 'groupFacts' | 'variableFacts' | 'variables' | 'pendingImage'
+    > {
   readonly changes: readonly string[];
   readonly downtime: PlannedService['Downtime'];
   readonly isReadinessUnknown?: boolean;

@@ -114,7 +114,12 @@ function whyExpired(
   );
   // A fix that has succeeded may run on what the first failure has damaged.
   const firstAttempt = kept.find(({ number }) => number > (succeeded?.number ?? -1));
-  const last = kept.slice(-checkpointsKept);
+  // The damage of a failed job may show only days later.
+  const beforeJobs = kept.filter(
+    (one) =>
+      one.failure && !one.checkpoint.ranNoJob && defaultCheckpoint(stack.releases, one) === one,
+  );
+  const last = [kept, beforeJobs].flatMap((all) => all.slice(-checkpointsKept));
   const advised = last.map((one) => defaultCheckpoint(stack.releases, one));
   if (![firstAttempt, checkpointOfFailure(stack.releases), ...advised, ...last].includes(release))
     return 'newer ones replaced it';

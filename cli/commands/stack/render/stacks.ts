@@ -40,20 +40,26 @@ const downtimes: Readonly<Record<PlannedService['Downtime'], string>> = {
 };
 
 /** One line a service, then the plan's warnings. */
-export function renderPlan({
-  Stack,
-  Preview,
-  Checkpoint,
-  Services,
-  Groups = [],
-  Creates,
-  HostPaths = [],
-  Standbys = [],
-  Warnings,
-}: StackPlan): string {
+export function renderPlan(
+  {
+    Stack,
+    Preview,
+    Checkpoint,
+    Services,
+    Groups = [],
+    Creates,
+    HostPaths = [],
+    Standbys = [],
+    Warnings,
+  }: StackPlan,
+  orphanText = 'not in the project; it stays without --prune',
+): string {
   const width = Math.max(0, ...Services.map(({ Name }) => Name.length));
   const lines = [
-    ...Services.map((one) => `${signs[one.Action]} ${one.Name.padEnd(width)}  ${serviceText(one)}`),
+    ...Services.map(
+      (one) =>
+        `${signs[one.Action]} ${one.Name.padEnd(width)}  ${one.Action === 'orphan' ? orphanText : serviceText(one)}`,
+    ),
     ...Creates.map(({ Kind, Name }) => `+ ${Kind} ${Name}`),
     ...HostPaths.map(hostPathText),
     ...Standbys.map(standbyLine),
@@ -91,7 +97,6 @@ export function noteText({ Service, Message }: PlanNote): string {
 
 function serviceText(service: PlannedService): string {
   const { Action, Job, Changes, Node, SharesNodeWith, Downtime } = service;
-  if (Action === 'orphan') return 'not in the project; it stays without --prune';
   if (Action === 'remove')
     return `${['remove', ...Changes].join(' ')}${Downtime === 'none' ? '' : `; ${downtimes[Downtime]}`}; its volumes stay`;
   const downtime = service.ReadinessUnknown

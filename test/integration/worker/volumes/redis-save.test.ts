@@ -60,6 +60,7 @@ test.each([
   ['another address', '--port 7000 --bind 127.0.0.9', {}],
   ['only a socket', '--port 0', {}],
   ['a password argument', ['--requirepass', odd], { login: ['-a', odd] }],
+  ['a variable of any name', '--requirepass "${SEC}"', { login, env: { SEC: 'hush' } }],
   ['a password in a script', '--requirepass hush', { login }],
   [
     'a variable',

@@ -223,6 +223,23 @@ test('changed mounted files are a new version', async () => {
   expect([plan.Errors, plan.Checkpoint?.State]).toEqual([[], 'planned']);
 });
 
+test('the plan announces the checkpoint before a built image is pushed', async () => {
+  const options = { PendingImages: [{ Tag: 'web:1', ID: `sha256:${'b'.repeat(64)}` }] };
+  const plan = await (await deployed()).plan(app(1), { ...mode(), options });
+  expect(plan.Checkpoint).toMatchObject({ State: 'planned', Expected: true });
+});
+
+test('the checkpoints before the last two failed jobs outlast later successes', async () => {
+  const rig = await deployed();
+  const waits = { depends_on: { migrate: { condition: 'service_completed_successfully' } } };
+  for (const tag of [2, 3, 4]) {
+    await rig.deploy({ ...app(tag, waits), migrate: { image: 'job:crash' } }, mode());
+    await rig.deploy(app(tag), mode());
+  }
+  for (const tag of [5, 6]) await rig.deploy(app(tag), mode());
+  expect(await rig.kept()).toEqual([9, 8, 6, 4]);
+});
+
 const job = (tag) => ({
   ...app(1),
   migrate: { image: 'job:exit', command: [tag], deploy: { mode: 'replicated-job' } },

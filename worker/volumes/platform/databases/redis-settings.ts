@@ -30,7 +30,12 @@ export async function settingsOf(proc: string, start: ContainerStart): Promise<s
     texts.push(text.includes('\n') ? text.replaceAll(/^[ \t]*#.*/gm, '') : `FILE=${text}`);
     for (const next of texts.at(-1)?.match(namedFile) ?? []) paths.add(next);
   }
-  return texts.join('\n');
+  // A shell gives the server the values of the variables that its script names.
+  const variable = /\brequirepass[ \t]+"?\$\{?(\w+)/.exec(texts.join('\n'))?.[1];
+  const value = start.env
+    .find((one) => one.startsWith(`${variable}=`))
+    ?.replace(/^\w+/, 'REDISCLI_AUTH');
+  return [...texts, value].join('\n');
 }
 
 /** An inline `AUTH` command for each likely password. */
