@@ -172,19 +172,31 @@ export function goalWithData(
       `left-out/${name}`,
       `${name} is not in the checkpoint, so it keeps its current data, which may not match the rest.`,
     );
-  const known = members.map(({ spec }) => spec.service?.name);
-  const orphans = partsOf(view, target).filter(({ spec }) => spec.action === PartAction.partOrphan);
-  for (const part of orphans.filter(({ spec }) => !known.includes(spec.service?.name)))
-    if (!serviceOfPart(view, part))
-      draft.warnings.push({
-        Message: `no kept release has ${part.spec.name}, so it does not start: deploy it first`,
-      });
-    else if ((serviceOfPart(view, part)?.current.writtenAtMs ?? 0) > data.atMs)
-      ask(
-        `newer/${part.spec.name}`,
-        `${part.spec.name} was not part of release ${target.number} and has changed since, so its current version would run on that data.`,
-      );
+  noteOrphans(
+    context,
+    target,
+    data,
+    members.map(({ spec }) => spec.service?.name),
+  );
   return { ...goal, services, data };
+}
+
+/** Names the services that the release left alone, and whose specs of that time are not kept. */
+function noteOrphans(
+  { stored: view, draft }: PlanContext,
+  target: Release,
+  data: DataRollback,
+  known: readonly (string | undefined)[],
+): void {
+  for (const part of partsOf(view, target)) {
+    const [{ name, action, service }, row] = [part.spec, serviceOfPart(view, part)];
+    if (action !== PartAction.partOrphan || known.includes(service?.name)) continue;
+    const Text = `${name} was not part of release ${target.number} and has changed since, so its current version would run on that data.`;
+    const Message = `no kept release has ${name}, so it does not start: deploy it first`;
+    if (!row) draft.warnings.push({ Message });
+    else if (row.current.writtenAtMs > data.atMs)
+      draft.questions.push({ ID: `newer/${name}`, Text, Consent: 'explicit' });
+  }
 }
 
 /** Names the other instants that the user may have meant. */
