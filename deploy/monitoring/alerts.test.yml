@@ -465,6 +465,8 @@ tests:
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="volume-writes-held", volume="pg"}
         values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="checkpoint-large", stack="shop"}
+        values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="container-frozen", node="n2"}
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="standby-differs", volume="pg"}
@@ -638,6 +640,12 @@ tests:
           - exp_labels: { severity: critical, kind: volume-writes-held, volume: pg }
             exp_annotations:
               summary: Volume pg takes no writes (volume-writes-held). Run shoal status.
+      - alertname: ShoalCheckpointLarge
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: checkpoint-large, stack: shop }
+            exp_annotations:
+              summary: A checkpoint of stack shop lies on a nearly full disk. Run shoal status.
       - alertname: ShoalContainerFrozen
         eval_time: 5m
         exp_alerts:

@@ -254,11 +254,18 @@ groups:
   - name: shoal-problems
     rules:
       - alert: ShoalReleaseFailed
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"release-failed|release-stuck|command-unfinished|checkpoint-large"}[45s]))
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"release-failed|release-stuck|command-unfinished"}[45s]))
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: The latest release or command of stack {{ $labels.stack }} has failed or is stuck, or its checkpoint fills a disk. Run shoal status.
+          summary: The latest release or command of stack {{ $labels.stack }} has failed or is stuck. Run shoal status.
+
+      - alert: ShoalCheckpointLarge
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="checkpoint-large"}[45s]))
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: A checkpoint of stack {{ $labels.stack }} lies on a nearly full disk. Run shoal status.
 
       - alert: ShoalJobUndone
         expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="job-undone"}[45s]))
