@@ -106,7 +106,7 @@ export function simContainers(engine: FakeEngine, life: Incarnation): BackupCont
     },
     output: notSimulated,
     resumeLeftovers: async () => [],
-    isHeld: () => undefined,
+    isHeld: (id) => engine.containers().some((one) => one.id === id && one.isPaused) || undefined,
     wasMounted: async () => false,
   };
 }

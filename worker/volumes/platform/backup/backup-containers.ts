@@ -86,7 +86,10 @@ export class EngineBackupContainers implements BackupContainers {
       const action = `record the pause in ${markerDirectory}`;
       await explained(action, host.mkdir(markerDirectory, { recursive: true, mode: 0o700 }));
       for (const { marker } of all) await explained(action, host.writeFile(marker, ''));
-      for (const one of all) await this.#freeze(one, signal);
+      const freezes = all.map((one) => this.#freeze(one, signal));
+      // None may freeze its cgroup again after another's failure has resumed them all.
+      await Promise.allSettled(freezes);
+      await Promise.all(freezes);
       isCertain = true;
     } catch (error) {
       await resume();
