@@ -32,8 +32,12 @@ import {
 import { verdictDraft } from '../verdict.ts';
 import type { Scope } from './steps.ts';
 import { unchangedBecause } from '../../../common/pure/unchanged-cause.ts';
+import { asId } from '../../../common/pure/ids.ts';
+import { isStalled } from '../../lifecycle/node-health.ts';
 
 const pollMs = 500;
+/** A disk or an engine that does not answer gets this long before it ends the rollback. */
+const stallMs = 20_000;
 
 /** Holds the first step until every volume is swapped. Returns a change set, or when to look again. */
 export function awaitData(scope: Scope): Draft | number | undefined {
@@ -54,12 +58,13 @@ export function awaitData(scope: Scope): Draft | number | undefined {
   const isStopped =
     data.phase === DataPhase.dataStopping &&
     unstoppedTasks(view, stack.id).length === 0 &&
-    data.volumes.every((one) => isUnused(one) && !isOnSuspect(view, one));
+    data.volumes.every((one) => isUnused(one) && !mayRecover(scope, one));
   return isStopped ? commit(scope, data) : nowMs + pollMs;
 }
 
 /** After the commit there is no way back, so a lost node and a timeout are no faults any more. */
-function faultOf({ view, stack, release, nowMs }: Scope, data: DataRollback): string | undefined {
+function faultOf(scope: Scope, data: DataRollback): string | undefined {
+  const { view, stack, release, nowMs } = scope;
   for (const { name } of data.phase === DataPhase.dataWanted ? [] : data.volumes) {
     const row = volumeRow(view, name);
     if (activeOperation(row)?.id !== release.id)
@@ -68,10 +73,16 @@ function faultOf({ view, stack, release, nowMs }: Scope, data: DataRollback): st
   if (data.phase === DataPhase.dataSwapping) return undefined;
   if (!release.isExtensible && nowMs >= release.startedAtMs + release.timeoutMs)
     return `it was still ${dataProgress(view, stack)} after ${release.timeoutMs / 1000} s`;
-  // A suspect node, such as a former leader, soon returns or is given up.
   const needed = [...data.volumes, ...unstoppedTasks(view, stack.id)];
-  if (needed.some((one) => isOnSuspect(view, one))) return undefined;
+  if (needed.some((one) => mayRecover(scope, one))) return undefined;
   return dataObstacles(view, stack.id, data)[0];
+}
+
+/** A suspect node, such as a former leader, soon returns or is given up. */
+function mayRecover({ view, release, nowMs }: Scope, on: { readonly nodeId: string }): boolean {
+  const node = view.node(asId<'node'>(on.nodeId));
+  const sinceMs = Math.min(node?.updatedAtMs ?? 0, release.startedAtMs + release.timeoutMs);
+  return isOnSuspect(view, on) || (isStalled(node) && nowMs < sinceMs + stallMs);
 }
 
 /** Begins one restore for all volumes, once none has another operation. */

@@ -311,3 +311,19 @@ test('long after a removal, the advice names the checkpoint, because the next de
     Text: expect.stringContaining(`--before ${number}.`),
   });
 });
+
+test.for([
+  [5, 'succeeded'],
+  [35, 'rolled-back'],
+])('after an engine is away for %i s, the rollback has %s', async ([seconds, State]) => {
+  const rig = await Rig.after(2);
+  await rig.back();
+  rig.nodeDescription('n1', { engineAvailable: false });
+  let round = 0;
+  const release = await rig.work(() => {
+    if ((round += 1) !== seconds) return;
+    expect(rig.jobs.filter(({ kind }) => kind === 'swap')).toEqual([]);
+    rig.nodeDescription('n1', { engineAvailable: true });
+  });
+  expect(release.State).toBe(State);
+});
