@@ -115,7 +115,10 @@ export class CheckpointKeeper {
       ? release.timeoutMs
       : checkpointLimits(release.checkpoint).copyLimitMs;
     const key = release.checkpoint?.isDemanded ? '--timeout' : 'x-shoal.checkpoint-timeout';
-    const text = `it took more than ${durationMs / 1000} s, or a backup held a volume that long: ${key} sets this limit`;
+    const advice = release.isCheckpointOnly
+      ? 'repeat the command, which continues the copy'
+      : `${key} sets this limit`;
+    const text = `it took more than ${durationMs / 1000} s, or a backup held a volume that long: ${advice}`;
     const limit = {
       ...this.#parts,
       durationMs,
