@@ -4,6 +4,13 @@
  * Those that pass through `withStallLimit`, as all API requests and calls to nodes do, grow on a machine that is short of CPU.
  */
 export const deadlines = {
+  // ---- Disks ----
+
+  /** Other work ends that has claimed the room which optional work needs. That work is then refused. */
+  otherDiskWorkMs: 30_000,
+  /** One kind of garbage is deleted. The next clean-up then begins beside it. */
+  cleanUpMs: 300_000,
+
   // ---- Tasks ----
 
   /** A container exits after its stop signal, if its spec sets no grace period (swarm mode's default). It is then killed. */

@@ -1,6 +1,7 @@
 import type { Clock } from '../common/ports/clock.ts';
 import type { Commands } from '../common/ports/commands.ts';
 import type { Disk } from '../common/ports/disk.ts';
+import type { Reclaimer } from '../common/ports/disk-room.ts';
 import type { EngineApi } from '../common/ports/engine-api.ts';
 import type { EngineImages } from '../common/ports/engine-images.ts';
 import type { HostGauges } from '../common/ports/host-gauges.ts';
@@ -50,6 +51,8 @@ import { ImageCollector } from './executor/pulled/image-collector.ts';
 import { PulledImages } from './executor/pulled/pulled-images.ts';
 import { HeldImages } from './executor/pushed/held-images.ts';
 import { imageServer, type ImageServer } from './executor/pushed/image-server.ts';
+import { newDiskWatch } from './disk-wiring.ts';
+import type { DiskOwner } from './disk/disk-owner.ts';
 import { newFloating } from './floating-wiring.ts';
 import type { FloatingHost } from './floating/port.ts';
 import { Journal, isolatedTasks } from './journal/journal.ts';
@@ -140,6 +143,7 @@ export interface WorkerParts extends VolumePorts {
   readonly serviceNames: ServiceNames;
   readonly routeCertificates?: RouteCertificates | undefined;
   readonly disk: Disk;
+  readonly room: DiskOwner;
   readonly probeDisks: DiskProbe;
   readonly files: TaskFiles;
   /** Absent only where no container resolves a name, as in the simulator. */
@@ -179,9 +183,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   const { nodeId, clock, log } = parts;
   const random = parts.random.fork('worker');
   const journal = await Journal.open(parts.disk, `${parts.directory}/journal`, log);
-  const statusChanged = (): void => {
-    agent.describeAgain();
-  };
+  const statusChanged = (): void => agent.describeAgain();
   const deadBackends = newDeadBackends(parts, journal, () => ({ agent, networks }));
   const planned = deadBackends.planned.bind(deadBackends);
   let addressError = '';
@@ -189,7 +191,8 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   const { guard, networks, ports } = newDataPlane(parts, journal, hooks, deadBackends, () => agent);
   await networks.probe(new AbortController().signal);
   const servers = newServers(parts, journal, statusChanged, () => ({ agent, executor, ...care }));
-  const care: ImageCare = await newImageCare(parts, journal, servers, () => agent);
+  const care: ImageCare = await newImageCare(parts, journal, servers);
+  const diskWatch = newDiskWatch(parts, reclaimersOf(servers, care), () => ({ agent, executor }));
   const watches = newWatches(parts, journal, statusChanged, () => executor);
   const executor: DockerExecutor = new DockerExecutor({
     ...parts,
@@ -212,6 +215,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     deadBackends,
     portWatch: newPortWatch(parts, journal, executor),
     imageCollector: care.imageCollector,
+    diskWatch,
     ...watches,
     imageKeeper: servers.pushed?.keeper,
     volumes: servers.volumes,
@@ -231,7 +235,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     connect: parts.connect,
     replaceManager: parts.replaceManager,
     describe: (description) => {
-      const diskNearlyFull = care.imageCollector?.isNearlyFull === true;
+      const diskNearlyFull = diskWatch?.isNearlyFull === true;
       const paths = deadBackends.pathReport;
       const memoryPressure = watches.memoryWatch?.report;
       const described = parts.describe({ ...description, diskNearlyFull, paths, memoryPressure });
@@ -463,6 +467,10 @@ function newLogServer(
   });
 }
 
+function reclaimersOf({ volumes }: Servers, care: ImageCare): readonly Reclaimer[] {
+  return [care.imageCollector, volumes?.reclaimers].flatMap((one) => one ?? []);
+}
+
 interface ImageCare {
   readonly pulledImages?: PulledImages;
   readonly imageCollector?: ImageCollector;
@@ -472,7 +480,6 @@ async function newImageCare(
   parts: WorkerParts,
   journal: Journal,
   { streams }: Servers,
-  agent: () => Agent,
 ): Promise<ImageCare> {
   const { imageStore: store } = parts;
   if (store === undefined) return {};
@@ -481,13 +488,9 @@ async function newImageCare(
     ...parts,
     store,
     pulled,
-    labels: () => (agent().isEngineAvailable ? agent().labels : undefined),
     assignedImages: () =>
       [...journal.content.assignments.values()].flatMap(({ spec }) => spec?.container?.image ?? []),
     manager: () => streams.manager(),
-    changed: () => {
-      agent().describeAgain();
-    },
   });
   return { pulledImages: pulled, imageCollector };
 }

@@ -2,6 +2,8 @@ export interface StoredImage {
   readonly id: string;
   /** Its tags and its `name@digest` references. */
   readonly names: readonly string[];
+  /** With the layers that it shares. */
+  readonly bytes?: number;
 }
 
 export interface ImageDisk {
@@ -15,6 +17,8 @@ export interface ImageDisk {
 
 /** The engine's images as users of disk space. The calls fail as those of `EngineApi` do. */
 export interface ImageStore {
+  /** The directory that holds the engine's images. */
+  directory(signal: AbortSignal): Promise<string>;
   /** Undefined if this process cannot see the directory, as beside an engine in a virtual machine. */
   disk(signal: AbortSignal): Promise<ImageDisk | undefined>;
   list(signal: AbortSignal): Promise<readonly StoredImage[]>;

@@ -1,6 +1,6 @@
 import { diskThresholdLabel, labelValueError } from './labels.ts';
 
-const defaultPercent = 85;
+export const defaultDiskThreshold = 85;
 const rule = 'must be a percentage from 10 to 99, or off';
 
 /** A nearly full disk counts as such until it is this many percentage points below the threshold. */
@@ -9,7 +9,7 @@ export const diskMarginPercent = 5;
 /** Reads a node's threshold in percent. Undefined if it is off, or is not valid because an older manager stored it. */
 export function diskThresholdOf(labels: ReadonlyMap<string, string>): number | undefined {
   const text = labels.get(diskThresholdLabel);
-  if (text === undefined) return defaultPercent;
+  if (text === undefined) return defaultDiskThreshold;
   const digits = /^([1-9]\d)\s*%?$/.exec(text.trim())?.[1];
   return digits === undefined ? undefined : Number(digits);
 }

@@ -34,6 +34,8 @@ import type { VolumePorts } from '../../worker/volumes/node-volumes.ts';
 import { hostBackupPorts } from '../../worker/volumes/platform/backup/backup-ports.ts';
 import { EngineVolumeHost } from '../../worker/volumes/platform/engine-volume-host.ts';
 import { RsyncCopier } from '../../worker/volumes/platform/rsync-copier.ts';
+import { readDisk } from '../../common/platform/read-disk.ts';
+import { DiskOwner } from '../../worker/disk/disk-owner.ts';
 import { startWorker } from '../../worker/worker.ts';
 import type { DataRootPaths } from '../dataroot/data-root.ts';
 import { certificateFacts, issuerFacts } from '../identity/certificate.ts';
@@ -205,12 +207,19 @@ export async function startHostWorker(
   return agent;
 }
 
-function hostVolumePorts({ engine, paths, clock, log }: HostWorkerParts): VolumePorts {
+function hostVolumePorts({
+  engine,
+  paths,
+  clock,
+  log,
+}: HostWorkerParts): VolumePorts & { readonly room: DiskOwner } {
+  const room = new DiskOwner({ read: readDisk, clock, log });
   const standbyHost =
     engine.volumes && new SnapshottingHost({ volumes: engine.volumes, clock, log });
   const volumeHost =
     engine.volumes && new EngineVolumeHost({ engine, volumes: engine.volumes, clock });
   return {
+    room,
     ...(standbyHost && { standbyHost }),
     backupPorts: engine.connection &&
       volumeHost && {

@@ -116,6 +116,7 @@ const managerEdge = [
 const workerPure = ['worker/task', 'worker/dataplane'];
 const workerRow = [
   'worker/attachments',
+  'worker/disk',
   'worker/floating',
   'worker/journal',
   'worker/logs',

@@ -21,6 +21,7 @@ import { newJournalRecord } from '../../proto/gen/node.ts';
 import type { JournalMark, PortFailure } from '../../proto/gen/node.ts';
 import type { NodeAttachments } from '../attachments/node-attachments.ts';
 import type { Executor } from '../executor/contract.ts';
+import type { ThresholdWatch } from '../disk/threshold-watch.ts';
 import type { ImageCollector } from '../executor/pulled/image-collector.ts';
 import type { ImageKeeper } from '../executor/pushed/image-keeper.ts';
 import type { HeldImages } from '../executor/pushed/held-images.ts';
@@ -107,7 +108,8 @@ export interface AgentParts extends ManagerWatchParts {
   /** Receives the certificates of HTTP routes. */
   readonly certificates?: SessionServer | undefined;
   readonly traffic?: SessionServer | undefined;
-  readonly imageCollector?: Pick<ImageCollector, 'warnings' | 'run'> | undefined;
+  readonly imageCollector?: Pick<ImageCollector, 'run'> | undefined;
+  readonly diskWatch?: Pick<ThresholdWatch, 'warnings' | 'run'> | undefined;
   readonly imageKeeper?: Pick<ImageKeeper, 'warnings' | 'run'> | undefined;
   readonly history?: { run(signal: AbortSignal): Promise<void> } | undefined;
   readonly memoryWatch?: { run(signal: AbortSignal): Promise<void> } | undefined;
@@ -226,7 +228,8 @@ export class Agent implements AsyncDisposable {
     this.#group.spawn('session', (signal) => this.#keepSession(signal));
     const { attachments, deadBackends, history, imageCollector, imageKeeper, portWatch } =
       this.#parts;
-    const { processes } = this.#parts;
+    const { processes, diskWatch } = this.#parts;
+    if (diskWatch) this.#group.spawn('disks', (signal) => diskWatch.run(signal));
     if (processes) this.#group.spawn('processes', (signal) => processes.run(signal));
     if (portWatch) this.#group.spawn('ports of tasks', (signal) => portWatch.run(signal));
     if (history) this.#group.spawn('history', (signal) => history.run(signal));
@@ -283,11 +286,11 @@ export class Agent implements AsyncDisposable {
 
   /** Warnings about the disk, the data plane, ports and peers, shown by `docker info`. */
   get warnings(): readonly string[] {
-    const { imageCollector, imageKeeper, dataPlane, ingressPorts, portWatch, deadBackends } =
+    const { diskWatch, imageKeeper, dataPlane, ingressPorts, portWatch, deadBackends } =
       this.#parts;
     // A node that is cut off altogether could report its silent peers only once they answer again.
     const peers = this.#watch.isOverdue ? undefined : deadBackends;
-    const sources = [imageCollector, imageKeeper, dataPlane, ingressPorts, peers, portWatch];
+    const sources = [diskWatch, imageKeeper, dataPlane, ingressPorts, peers, portWatch];
     const { databases, inventory } = this.#parts.volumes ?? {};
     return [...sources, databases, inventory, this.#parts.executor].flatMap(
       (part) => part?.warnings ?? [],

@@ -1,4 +1,5 @@
 import type { Clock } from '../../common/ports/clock.ts';
+import type { Reclaimer } from '../../common/ports/disk-room.ts';
 import type { EngineApi } from '../../common/ports/engine-api.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { RpcHandler } from '../../common/ports/rpc.ts';
@@ -70,6 +71,7 @@ export interface NodeVolumes extends VolumeRemovals {
   readonly databases: TaskDatabases | undefined;
   readonly trees: NodeTrees | undefined;
   readonly pairs: PairVolumes | undefined;
+  readonly reclaimers: readonly Reclaimer[];
   readonly calls: readonly RpcHandler[];
   readonly streams: readonly StreamHandler[];
   /** Background jobs that run as long as the agent does. */
@@ -131,6 +133,7 @@ export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
     databases,
     trees,
     pairs,
+    reclaimers: [],
     calls,
     streams,
     jobs,

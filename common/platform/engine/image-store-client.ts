@@ -1,8 +1,8 @@
-import { statfs } from 'node:fs/promises';
 import type { ImageDisk, ImageStore, StoredImage } from '../../ports/image-store.ts';
 import { limits } from '../../pure/limits.ts';
+import { readDisk } from '../read-disk.ts';
 import { imageDirectoryOf } from './image-directory.ts';
-import { parseEngineJson, textOf, textsOf } from './parse.ts';
+import { numberOf, parseEngineJson, textOf, textsOf } from './parse.ts';
 import type { EngineTransport } from './transport.ts';
 
 /** How many readings of the disk share one `/info` request. */
@@ -19,24 +19,19 @@ export class ImageStoreClient implements ImageStore {
     this.#transport = transport;
   }
 
-  async disk(signal: AbortSignal): Promise<ImageDisk | undefined> {
+  async directory(signal: AbortSignal): Promise<string> {
     if (this.#readings === 0)
       this.#directory = await imageDirectoryOf(await this.#get('/info', signal));
     this.#readings = (this.#readings + 1) % readingsPerInfo;
-    const directory = this.#directory;
-    const {
-      blocks = 0,
-      bfree = 0,
-      bavail = 0,
-      bsize = 0,
-    } = (await statfs(directory).catch(() => undefined)) ?? {};
-    const used = blocks - bfree;
-    if (blocks === 0) return undefined;
-    return {
-      directory,
-      usedPercent: (100 * used) / (used + bavail),
-      bytes: (used + bavail) * bsize,
-    };
+    return this.#directory;
+  }
+
+  async disk(signal: AbortSignal): Promise<ImageDisk | undefined> {
+    const directory = await this.directory(signal);
+    const disk = await readDisk(directory);
+    if (disk === undefined) return undefined;
+    const { bytes } = disk.size;
+    return { directory, usedPercent: (100 * (bytes - disk.free.bytes)) / bytes, bytes };
   }
 
   async list(signal: AbortSignal): Promise<readonly StoredImage[]> {
@@ -44,6 +39,7 @@ export class ImageStoreClient implements ImageStore {
       const names = new Set([...textsOf(image, 'RepoTags'), ...textsOf(image, 'RepoDigests')]);
       return {
         id: textOf(image, 'Id'),
+        bytes: numberOf(image, 'Size'),
         names: [...names].filter((name) => !name.startsWith('<none>')),
       };
     });

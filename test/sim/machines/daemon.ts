@@ -31,6 +31,7 @@ import type { Agent } from '../../../worker/agent/agent.ts';
 import type { PeerSockets } from '../../../worker/probes/port.ts';
 import { ProxyClient } from '../../../worker/proxy/client.ts';
 import type { PublishedPorts, ServiceNames } from '../../../worker/proxy/port.ts';
+import { DiskOwner } from '../../../worker/disk/disk-owner.ts';
 import { startWorker } from '../../../worker/worker.ts';
 import { productInfo } from '../../lib/api-fixture.ts';
 import { noPushedImages, registryEngine } from '../compose/images.ts';
@@ -485,8 +486,10 @@ export class Daemon {
   async #startWorker(identity: PersistedIdentity, session: WorkerSession): Promise<Agent> {
     const { node, random, shipping } = this.#parts;
     const { clock } = this;
+    const room = new DiskOwner({ read: node.space.read, clock, log: this.#log });
     return await startWorker({
       ...session,
+      room,
       ...volumeParts(this.#parts, this),
       nodeId: identity.current.nodeId,
       hostname: node.name,

@@ -22,6 +22,11 @@ export class NodeSpace {
       return { bsize: 1, blocks: diskBytes, bfree: free, bavail: free, files: 0, ffree: 0 };
     },
   };
+  readonly read = async () => ({
+    device: 1,
+    size: { bytes: diskBytes, inodes: 0 },
+    free: { bytes: this.freeBytes, inodes: 0 },
+  });
   readonly #engine: FakeEngine;
   #filledBytes = 0;
 
@@ -76,8 +81,10 @@ export class NodeSpace {
       life.hold(engine.info(signal).then(action));
     const used = () => engine.containers().flatMap(({ body }) => engine.imageId(body.Image) ?? []);
     return {
+      directory: async () => directory,
       disk: async () => ({ directory, usedPercent: this.usedPercent, bytes: diskBytes }),
-      list: (signal) => call(signal, () => engine.localImages()),
+      list: (signal) =>
+        call(signal, () => engine.localImages().map((one) => ({ ...one, bytes: imageBytes }))),
       idsOfContainers: (signal) => call(signal, used),
       remove: (reference, signal) =>
         call(signal, () => {

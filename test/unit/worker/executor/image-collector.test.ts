@@ -6,6 +6,8 @@ import { imageUseTest } from '../../../../common/pure/image-use.ts';
 import { Images } from '../../../../worker/executor/docker/images.ts';
 import { ImageCollector } from '../../../../worker/executor/pulled/image-collector.ts';
 import { PulledImages } from '../../../../worker/executor/pulled/pulled-images.ts';
+import { ThresholdWatch } from '../../../../worker/disk/threshold-watch.ts';
+import { diskOwner, diskWith } from '../../../lib/disk-owner.ts';
 import { KeptLog } from '../../../lib/fakes/kept-log.ts';
 import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
@@ -30,10 +32,7 @@ class Node {
     images: images.filter((one) => !imageUseTest(this.needed)(one)),
   });
   store = {
-    disk: async () => ({
-      directory: '/images',
-      usedPercent: this.otherPercent + 4 * this.held.size,
-    }),
+    directory: async () => '/images',
     list: async () => [...this.held].map(([id, names]) => ({ id, names })),
     idsOfContainers: async () => this.containers,
     remove: async (reference) => {
@@ -64,14 +63,23 @@ class Node {
       clock,
       log,
       pulled: this.pulled,
-      labels: () => this.labels,
       assignedImages: () => this.assigned,
       manager: () => ({ unary: (_, request) => this.select(request) }),
+    });
+    const read = async () => diskWith(100 - this.otherPercent - 4 * this.held.size, 100);
+    const owner = diskOwner({ read, clock, log });
+    owner.serve({ labels: () => this.labels, reclaimers: [this.collector] });
+    this.watch = new ThresholdWatch({
+      owner,
+      clock,
+      log,
+      directories: async () => ['/images'],
       changed: () => (this.changes += 1),
     });
     this.ending?.abort();
     this.ending = new AbortController();
-    void this.collector.run(this.ending.signal).catch(() => undefined);
+    for (const part of [this.collector, this.watch])
+      void part.run(this.ending.signal).catch(() => undefined);
     onTestFinished(() => this.ending.abort());
     return this;
   }
@@ -167,7 +175,7 @@ test.each(['unavailable', 'notImplemented', 'late'])(
       return request;
     };
     expect(await node.after(90, 200_000)).toBe('x');
-    expect(node.collector.isNearlyFull).toBe(true);
+    expect(node.watch.isNearlyFull).toBe(true);
     node.select = select;
     expect(await node.after(90, 70_000)).toBe('');
   },
@@ -219,7 +227,7 @@ test('a node is nearly full from the threshold down to the lower mark', async ()
   const seen = [];
   for (const percent of [84, 86, 84, 86, 81, 79, 84]) {
     await node.after(percent);
-    seen.push(node.collector.warnings.length);
+    seen.push(node.watch.warnings.length);
   }
   expect([seen.join(''), node.changes]).toEqual(['0111100', 2]);
 });
@@ -233,7 +241,7 @@ test.each([
   const node = await new Node().start();
   node.labels = new Map([['shoal.disk.threshold', value]]);
   await node.pull('x');
-  expect([await node.after(90), node.collector.isNearlyFull]).toEqual([left, isFull]);
+  expect([await node.after(90), node.watch.isNearlyFull]).toEqual([left, isFull]);
 });
 
 test.each([
