@@ -52,6 +52,8 @@ import { PulledImages } from './executor/pulled/pulled-images.ts';
 import { HeldImages } from './executor/pushed/held-images.ts';
 import { imageServer, type ImageServer } from './executor/pushed/image-server.ts';
 import { newDiskWatch } from './disk-wiring.ts';
+import { BuildCache } from './disk/build-cache.ts';
+import { buildRoom } from './disk/build-room.ts';
 import type { DiskOwner } from './disk/disk-owner.ts';
 import { newFloating } from './floating-wiring.ts';
 import type { FloatingHost } from './floating/port.ts';
@@ -214,7 +216,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     ingressPorts: ports,
     deadBackends,
     portWatch: newPortWatch(parts, journal, executor),
-    imageCollector: care.imageCollector,
+    ...care,
     diskWatch,
     ...watches,
     imageKeeper: servers.pushed?.keeper,
@@ -468,10 +470,12 @@ function newLogServer(
 }
 
 function reclaimersOf({ volumes }: Servers, care: ImageCare): readonly Reclaimer[] {
-  return [care.imageCollector, volumes?.reclaimers].flatMap((one) => one ?? []);
+  const all = [care.buildCache, care.imageCollector, volumes?.reclaimers];
+  return all.flatMap((one) => one ?? []).map((one) => care.buildCache?.after(one) ?? one);
 }
 
-interface ImageCare {
+interface ImageCare extends Pick<AgentParts, 'buildRoom'> {
+  readonly buildCache?: BuildCache;
   readonly pulledImages?: PulledImages;
   readonly imageCollector?: ImageCollector;
 }
@@ -492,7 +496,9 @@ async function newImageCare(
       [...journal.content.assignments.values()].flatMap(({ spec }) => spec?.container?.image ?? []),
     manager: () => streams.manager(),
   });
-  return { pulledImages: pulled, imageCollector };
+  const buildCache = new BuildCache({ ...parts, store });
+  const room = buildRoom({ ...parts, store }, buildCache);
+  return { pulledImages: pulled, imageCollector, buildCache, buildRoom: room };
 }
 
 function newResolvers(

@@ -4,6 +4,7 @@ export interface StoredImage {
   readonly names: readonly string[];
   /** With the layers that it shares. */
   readonly bytes?: number;
+  readonly createdMs?: number;
 }
 
 export interface ImageDisk {
@@ -25,5 +26,9 @@ export interface ImageStore {
   /** The ids of the images of all containers, running or not. */
   idsOfContainers(signal: AbortSignal): Promise<readonly string[]>;
   /** Removes a name or an id without force. An image goes with its last name. Succeeds if there is no such image. */
-  remove(reference: string, signal: AbortSignal): Promise<void>;
+  remove(reference: string, signal: AbortSignal, how?: { withParents: true }): Promise<void>;
+  /** Removes BuildKit's records that no image shares, and that no build has used for this long. */
+  pruneBuildCache(unusedSeconds: number, signal: AbortSignal): Promise<void>;
+  /** What `pruneBuildCache` can free. An engine before version 23 walks all volumes for it. */
+  unusedBuildCacheBytes(signal: AbortSignal): Promise<number>;
 }

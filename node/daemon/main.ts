@@ -184,7 +184,7 @@ async function serve(
       resumed: resumed.promise,
       doctor: doctor.doctor,
       engine: engineSocket,
-      volumes: () => node.volumes(),
+      worker: () => node.agent,
       attachments: () => node.attachments(),
       clock,
       log,

@@ -39,7 +39,6 @@ import { loadManagerCode } from './load-manager-code.ts';
 import { requireManagerPorts } from './ports-check.ts';
 import { roleHost, startHostWorker, type RoleHostParts } from './role-host.ts';
 import { sweepNode } from './sweep.ts';
-import type { VolumeRemovals } from '../../proto/ports/volume-host.ts';
 import type { ClusterRestorePlan } from '../../proto/http/cluster-restore.ts';
 import type { RestoreLocation } from './restore-location.ts';
 import { prepareStop } from './prepare-stop.ts';
@@ -208,10 +207,6 @@ export class Node implements NodeControl, AsyncDisposable {
     const api = this.#roles?.api;
     if (api !== undefined) return api;
     throw new ShoalError('notSwarmManager', 'this node is not a swarm manager');
-  }
-
-  volumes(): VolumeRemovals | undefined {
-    return this.#roles?.agent?.volumes;
   }
 
   /** Returns the agent's container attachments; undefined while the node is in no swarm. */

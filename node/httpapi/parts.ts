@@ -6,6 +6,7 @@ import type { NodeControl } from '../../proto/ports/node-control.ts';
 import type { NodeNetwork } from '../../proto/gen/dispatcher.ts';
 import type { DoctorReport } from '../../proto/http/doctor-report.ts';
 import type { ContainerAttachments } from '../../worker/attachments/port.ts';
+import type { BuildRoom } from '../../proto/ports/build-api.ts';
 import type { EngineHttp } from './engine-port.ts';
 import type { VolumeRemovals } from '../../proto/ports/volume-host.ts';
 
@@ -38,7 +39,9 @@ export interface ApiParts {
   /** Attaches containers to the cluster's networks. Returns undefined while the node is in no swarm. */
   readonly attachments?: () => ContainerAttachments | undefined;
   /** Returns undefined while the node is in no swarm. */
-  readonly volumes?: () => VolumeRemovals | undefined;
+  readonly worker?: () =>
+    | { readonly volumes: VolumeRemovals | undefined; readonly buildRoom: BuildRoom | undefined }
+    | undefined;
   readonly clock: Clock;
   readonly log: Log;
   /** Generates names for services that are created without one. */

@@ -41,3 +41,10 @@ export interface BuildRecord {
   /** The hash of the inputs that the image was built from. No route returns it. */
   readonly Key?: string | undefined;
 }
+
+export interface BuildRoomRequest {
+  /** Chosen by the client. A request replaces the earlier one with its id. */
+  readonly ID: string;
+  /** Before the builds, before their repetition after a lack of space, or between them and the push. */
+  readonly Phase: 'first' | 'repeat' | 'built';
+}

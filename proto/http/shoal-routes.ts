@@ -340,6 +340,8 @@ export const shoalRoutes = {
     builds.BuildRecord,
     void
   >,
+  /** Frees disk space for builds on this node's engine, and then sends a line feed. Their images stay while the response is open, for at most an hour. */
+  'POST /shoal/builds/room': admin as Post<builds.BuildRoomRequest, Uint8Array>,
   /** Removes a pushed tag and its copies. */
   'DELETE /shoal/images/**:name': { ...admin, status: 204 } as Route<void>,
 

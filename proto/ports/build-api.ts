@@ -3,6 +3,7 @@ import type {
   BuildPlatform,
   BuildQuery,
   BuildRecord,
+  BuildRoomRequest,
   FoundBuild,
   PlatformQuery,
 } from '../http/builds.ts';
@@ -14,3 +15,6 @@ export interface BuildApi {
   /** Makes a pushed version the newest of its tag, and stores its key. */
   record(context: RequestContext, stack: string, record: BuildRecord): Promise<void>;
 }
+
+/** Yields a line feed once this node has freed disk space, and keeps the builds' images until `signal` aborts. */
+export type BuildRoom = (asked: BuildRoomRequest, signal: AbortSignal) => AsyncIterable<Uint8Array>;

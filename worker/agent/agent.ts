@@ -45,6 +45,7 @@ import { Session } from './session.ts';
 import type { Intent, SessionServer, SessionSink } from './session.ts';
 import type { TaskSecrets } from './task-secrets.ts';
 import { TaskSet } from './task-set.ts';
+import type { BuildRoom } from '../../proto/ports/build-api.ts';
 import type { VolumeRemovals } from '../../proto/ports/volume-host.ts';
 import type { HealthWatch } from '../usage/health-watch.ts';
 import type { ProcessWatch } from './process-watch.ts';
@@ -109,6 +110,8 @@ export interface AgentParts extends ManagerWatchParts {
   readonly certificates?: SessionServer | undefined;
   readonly traffic?: SessionServer | undefined;
   readonly imageCollector?: Pick<ImageCollector, 'run'> | undefined;
+  readonly buildCache?: { run(signal: AbortSignal): Promise<void> } | undefined;
+  readonly buildRoom?: BuildRoom | undefined;
   readonly diskWatch?: Pick<ThresholdWatch, 'warnings' | 'run'> | undefined;
   readonly imageKeeper?: Pick<ImageKeeper, 'warnings' | 'run'> | undefined;
   readonly history?: { run(signal: AbortSignal): Promise<void> } | undefined;
@@ -228,7 +231,8 @@ export class Agent implements AsyncDisposable {
     this.#group.spawn('session', (signal) => this.#keepSession(signal));
     const { attachments, deadBackends, history, imageCollector, imageKeeper, portWatch } =
       this.#parts;
-    const { processes, diskWatch } = this.#parts;
+    const { processes, diskWatch, buildCache } = this.#parts;
+    if (buildCache) this.#group.spawn('build cache', (signal) => buildCache.run(signal));
     if (diskWatch) this.#group.spawn('disks', (signal) => diskWatch.run(signal));
     if (processes) this.#group.spawn('processes', (signal) => processes.run(signal));
     if (portWatch) this.#group.spawn('ports of tasks', (signal) => portWatch.run(signal));
@@ -238,6 +242,10 @@ export class Agent implements AsyncDisposable {
     if (deadBackends) this.#group.spawn('dead backends', (signal) => deadBackends.run(signal));
     if (attachments) this.#group.spawn('attachments', (signal) => attachments.run(signal));
     for (const job of this.#parts.volumes?.jobs ?? []) this.#group.spawn('volumes', job);
+  }
+
+  get buildRoom(): BuildRoom | undefined {
+    return this.#parts.buildRoom;
   }
 
   get volumes(): VolumeRemovals | undefined {

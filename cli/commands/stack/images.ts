@@ -42,6 +42,8 @@ interface Setup {
 export class ProjectImages implements Disposable {
   readonly #parts: ImageParts;
   readonly #builds: StackBuilds;
+  /** Aborts once the node that has built may remove the results. */
+  readonly #pushed = new AbortController();
   #local: Promise<(DaemonApi & Disposable) | undefined> | undefined;
   #opened: Disposable | undefined;
   #setup: Setup | undefined;
@@ -93,7 +95,7 @@ export class ProjectImages implements Disposable {
       this.#say([
         printable(`${service} is built only as the base of another image, and not pushed`),
       ]);
-    const all = await buildImages(parts, needed, signal);
+    const all = await buildImages(parts, needed, AbortSignal.any([signal, this.#pushed.signal]));
     for (const built of all.filter(({ recipe }) => due.includes(recipe))) {
       const note = `cannot skip later builds of ${built.recipe.service}: a base image has ONBUILD steps`;
       if (built.hasUnknownSteps) this.#say([printable(note)]);
@@ -142,6 +144,7 @@ export class ProjectImages implements Disposable {
         decision.ids !== undefined || access === 'none' ? undefined : this.#keyOf(decision);
       await this.#builds.record({ Tag: tag, ID: target.id, Key }, signal);
     }
+    this.#pushed.abort();
   }
 
   /** The client's own engine, if it has one. */
@@ -152,6 +155,7 @@ export class ProjectImages implements Disposable {
   }
 
   [Symbol.dispose](): void {
+    this.#pushed.abort();
     this.#opened?.[Symbol.dispose]();
   }
 

@@ -2,7 +2,7 @@ import type { ImageDisk, ImageStore, StoredImage } from '../../ports/image-store
 import { limits } from '../../pure/limits.ts';
 import { readDisk } from '../read-disk.ts';
 import { imageDirectoryOf } from './image-directory.ts';
-import { numberOf, parseEngineJson, textOf, textsOf } from './parse.ts';
+import { listOf, member, numberOf, parseEngineJson, textOf, textsOf } from './parse.ts';
 import type { EngineTransport } from './transport.ts';
 
 /** How many readings of the disk share one `/info` request. */
@@ -40,6 +40,7 @@ export class ImageStoreClient implements ImageStore {
       return {
         id: textOf(image, 'Id'),
         bytes: numberOf(image, 'Size'),
+        createdMs: numberOf(image, 'Created') * 1000,
         names: [...names].filter((name) => !name.startsWith('<none>')),
       };
     });
@@ -49,9 +50,20 @@ export class ImageStoreClient implements ImageStore {
     return (await this.#all('containers', signal)).map((one) => textOf(one, 'ImageID'));
   }
 
-  async remove(reference: string, signal: AbortSignal): Promise<void> {
-    const path = `/images/${reference.split('/').map(encodeURIComponent).join('/')}?noprune=1`;
+  async remove(reference: string, signal: AbortSignal, how?: { withParents: true }): Promise<void> {
+    const path = `/images/${reference.split('/').map(encodeURIComponent).join('/')}?noprune=${how ? 0 : 1}`;
     await this.#transport.request({ ...ordinary, method: 'DELETE', path, accept: [404] }, signal);
+  }
+
+  async pruneBuildCache(unusedSeconds: number, signal: AbortSignal): Promise<void> {
+    const path = `/build/prune?filters=${encodeURIComponent(`{"until":["${unusedSeconds}s"]}`)}`;
+    await this.#transport.request({ ...ordinary, pool: 'wait', method: 'POST', path }, signal);
+  }
+
+  async unusedBuildCacheBytes(signal: AbortSignal): Promise<number> {
+    return listOf(await this.#get('/system/df?type=build-cache', signal), 'BuildCache')
+      .filter((one) => member(one, 'Shared') !== true && member(one, 'InUse') !== true)
+      .reduce((sum: number, one) => sum + numberOf(one, 'Size'), 0);
   }
 
   async #all(kind: string, signal: AbortSignal): Promise<readonly unknown[]> {

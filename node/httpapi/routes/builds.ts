@@ -1,10 +1,20 @@
 import type { Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
-import { shoalRoute } from '../shoal-route.ts';
+import { emptyReply, streamReply } from '../reply.ts';
+import { rawShoalRoute, shoalRoute } from '../shoal-route.ts';
+
+const phases = { first: 'first', repeat: 'repeat', built: 'built' } as const;
 
 /** `/shoal/stacks/:name/builds`: the platform to build for, and the images of earlier builds. */
-export function buildRoutes({ control }: ApiParts): readonly Route[] {
+export function buildRoutes({ control, worker }: ApiParts): readonly Route[] {
+  const room = rawShoalRoute('POST /shoal/builds/room', async (call) => {
+    const body = await call.body();
+    const Phase = body.choice('Phase', 'phase', phases, undefined);
+    const held = worker?.()?.buildRoom?.({ ID: body.text('ID'), Phase }, call.context.signal);
+    return held ? streamReply(held, 'application/octet-stream') : emptyReply(200);
+  });
   return [
+    { ...room, deadlineMs: undefined },
     shoalRoute('POST /shoal/stacks/:name/builds/platform', async (call) => {
       const Services = (await call.body()).children('Services').map((one) => ({
         Name: one.text('Name'),

@@ -7,14 +7,14 @@ import { checkComposeRemoval } from './compose-guard.ts';
 
 /** `docker volume rm` names the volume, unlike a prune, so the managers take it as consent to an empty start. */
 export function volumeRemovalRoute(parts: ApiParts, engine: EngineCalls): Route {
-  const { volumes, log } = parts;
+  const { worker, log } = parts;
   return {
     method: 'DELETE',
     path: '/volumes/:name',
     role: 'admin',
     deadlineMs: undefined,
     handle: async (call) => {
-      const [node, name] = [volumes?.(), call.params['name'] ?? ''];
+      const [node, name] = [worker?.()?.volumes, call.params['name'] ?? ''];
       if (node === undefined || name.includes('/')) return undefined;
       await checkComposeRemoval(parts, engine, call);
       // Compose would hide the message of a 409, and exit with 0.

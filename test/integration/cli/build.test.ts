@@ -216,3 +216,14 @@ test("the relay passes a BuildKit session's repeated headers and its bytes", asy
   socket.write('hello');
   expect(Buffer.concat(await Array.fromAsync(socket)).toString()).toBe('hello a+b');
 });
+
+test.for([
+  ['once', { text: '\n' }, ['first', 'repeat']],
+  ['never with an older daemon', { status: 404, json: { message: 'page not found' } }, ['first']],
+])('a build on a full node is repeated %s', async ([, response, phases]) => {
+  for (const one of [daemon, engine]) one.answer('GET /info', { json: { ID: 'same' } });
+  daemon.answer('POST /shoal/builds/room', response);
+  write('bin/docker', '#!/bin/sh\necho "no space left on device"; exit 1');
+  expect((await deploy('')).match(/^building web/gm)).toHaveLength(phases.length);
+  expect(daemon.seen('POST /shoal/builds/room').map(({ body }) => body.Phase)).toEqual(phases);
+});

@@ -1,5 +1,7 @@
 import { buildRepository } from '../../../../common/pure/image-reference.ts';
 import { encodeUtf8 } from '../../../../common/pure/utf8.ts';
+import { withDeadline } from '../../../../common/run/deadline.ts';
+import type { BuildRoomRequest } from '../../../../proto/http/builds.ts';
 import { basesOf, outsideImages, type Recipe } from '../../../compose/build/recipes.ts';
 import type { ProjectDisk } from '../../../compose/paths/disk.ts';
 import { printable } from '../../../render/text.ts';
@@ -10,12 +12,15 @@ import { type BuildSite, isPlatform, selectedBuilder } from './build-site.ts';
 import { type BuildJob, runBuild } from './builders.ts';
 import { type EngineImage, findImage } from './engine.ts';
 import type { DockerHost } from './host.ts';
-import { isSameEngine, NodeBuild } from './node-builds.ts';
+import { holdRoom, isSameEngine, NodeBuild } from './node-builds.ts';
 import { TriggerWatch } from './trigger-watch.ts';
 
 const parallelBuilds = 4;
 const failureLines = 30;
 const progressMs = 200;
+/** Time to tag the stages of an interrupted build. */
+const tidyMs = 3000;
+const lacksSpace = /no space left|ENOSPC|enough free space|disk quota exceeded/i;
 
 export interface BuildParts {
   readonly context: CommandContext;
@@ -39,7 +44,7 @@ export interface BuiltImage {
 }
 
 /**
- * Builds each recipe after its bases, a few at a time.
+ * Builds each recipe after its bases, a few at a time. A node frees disk space first, and keeps the results until `signal` aborts.
  * @throws CliError with the last output of a build that fails
  */
 export async function buildImages(
@@ -47,10 +52,37 @@ export async function buildImages(
   recipes: readonly Recipe[],
   signal: AbortSignal,
 ): Promise<readonly BuiltImage[]> {
-  const { context, site } = parts;
+  const { context, site, disk } = parts;
+  const isOnNode = !site.isLocal || (await isSameEngine([site.engine, context.api], signal));
+  const ID = disk.sha256(encodeUtf8(`${context.clock.nowMs()} ${recipes[0]?.tags[0]}`));
+  const hold = async (Phase: BuildRoomRequest['Phase'], until: AbortSignal): Promise<boolean> =>
+    isOnNode && (await holdRoom(context.api, { ID, Phase }, AbortSignal.any([signal, until])));
+  const attempt = async (phase: 'first' | 'repeat'): Promise<readonly BuiltImage[]> => {
+    const ended = new AbortController();
+    const mayRepeat = (await hold(phase, ended.signal)) && phase === 'first';
+    try {
+      const built = await buildAll({ ...parts, isOnNode }, recipes, signal);
+      await hold('built', signal);
+      return built;
+    } catch (error) {
+      if (!mayRepeat || !lacksSpace.test(String(error))) throw error;
+    } finally {
+      ended.abort();
+    }
+    context.err("the node's disk is full: freeing space, and building again\n");
+    return await attempt('repeat');
+  };
+  return await attempt('first');
+}
+
+async function buildAll(
+  parts: BuildParts & { readonly isOnNode: boolean },
+  recipes: readonly Recipe[],
+  signal: AbortSignal,
+): Promise<readonly BuiltImage[]> {
+  const { context, site, isOnNode } = parts;
   const { engine, isLocal } = site;
   const builders = await prepareBuilders(parts, recipes, signal);
-  const isOnNode = !isLocal || (await isSameEngine([engine, context.api], signal));
   const failed = new AbortController();
   const inner = AbortSignal.any([signal, failed.signal]);
   const names = recipes.map(({ service }) => service).join(', ');
@@ -74,7 +106,11 @@ export async function buildImages(
         onNode?.read(text);
         watch.read(text);
       };
-      const isBuilt = await runBuild({ ...job, output }, inner);
+      const isBuilt = await runBuild({ ...job, output }, inner).catch(async (error: unknown) => {
+        const limit = { ...context, durationMs: tidyMs, signal: new AbortController().signal };
+        await withDeadline(limit, async (late) => onNode?.end(false, late)).catch(() => {});
+        throw error;
+      });
       await onNode?.end(isBuilt, inner);
       const image = isBuilt ? await findImage(engine, given[0] ?? '', inner) : undefined;
       const hasUnknownSteps = watch.hasTriggers && outsideImages(recipe, recipes).length > 0;

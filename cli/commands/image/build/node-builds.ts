@@ -1,6 +1,8 @@
 // Marks the images that a build leaves in a node's engine, and removes those of the build before. The node removes the last ones.
 import { buildRepository, resultTagOf } from '../../../../common/pure/image-reference.ts';
-import { type DaemonApi, DaemonError } from '../../context.ts';
+import type { BuildRoomRequest } from '../../../../proto/http/builds.ts';
+import { CliError, type DaemonApi, DaemonError } from '../../context.ts';
+import { routeRequest } from '../../shoal-api.ts';
 import { findImage, getJson } from './engine.ts';
 
 interface Listed {
@@ -21,6 +23,21 @@ export async function isSameEngine(
   };
   const [first, second] = await Promise.all(engines.map(identify));
   return first !== undefined && first === second;
+}
+
+/** Waits until the node has freed disk space, which it holds until `signal` aborts. Returns false if it cannot, as an older daemon. */
+export async function holdRoom(
+  api: DaemonApi,
+  body: BuildRoomRequest,
+  signal: AbortSignal,
+): Promise<boolean> {
+  try {
+    const held = await api.stream(routeRequest('POST /shoal/builds/room', { body }), signal);
+    return (await held[Symbol.asyncIterator]().next()).done !== true;
+  } catch (error) {
+    if (error instanceof CliError) return false;
+    throw error;
+  }
 }
 
 /** One build whose result gets `resultTag`. It never touches an image that has no tag of an earlier build and was there before. */
@@ -56,19 +73,19 @@ export class NodeBuild {
   async end(isBuilt: boolean, signal: AbortSignal): Promise<void> {
     const [engine, resultTag, before] = [this.#engine, this.#resultTag, this.#before];
     if (before === undefined) return;
+    const remove = (name: string): Promise<unknown> =>
+      unlessRefused(engine.call({ method: 'DELETE', path: `/images/${name}` }, signal));
     const known = new Set(before.map(({ Id }) => Id));
     const filters = JSON.stringify({ dangling: ['true'] });
     for (const { Id = '' } of (await list(engine, { filters }, signal)) ?? []) {
       if (known.has(Id) || !this.#steps.has(shortId(Id))) continue;
       const tag = `${resultTag.slice(buildRepository.length + 1)}-${shortId(Id)}`;
       const query = { repo: buildRepository, tag };
-      await unlessRefused(
-        engine.call({ method: 'POST', path: `/images/${Id}/tag`, query }, signal),
-      );
+      const tagged = engine.call({ method: 'POST', path: `/images/${Id}/tag`, query }, signal);
+      // A full disk has no room for the tag, and nothing would find the stage later.
+      await tagged.catch(() => remove(Id));
     }
     if (!isBuilt) return;
-    const remove = (name: string): Promise<unknown> =>
-      unlessRefused(engine.call({ method: 'DELETE', path: `/images/${name}` }, signal));
     for (const { Id = '', RepoTags } of before) {
       if (this.#steps.has(shortId(Id))) continue;
       for (const tag of (RepoTags ?? []).filter((one) => resultTagOf(one) === resultTag)) {

@@ -371,7 +371,9 @@ describe('a Compose container', () => {
     });
     const withVolume = new ApiFixture(undefined, undefined, {
       engine: { ...engineHttp, request },
-      volumes: () => ({ reportRemoval: async () => undefined, hasStandby: async () => false }),
+      worker: () => ({
+        volumes: { reportRemoval: async () => undefined, hasStandby: async () => false },
+      }),
       clock: rig.clock,
       attachments: () => attachments,
     });

@@ -1,0 +1,46 @@
+import type { Clock } from '../../common/ports/clock.ts';
+import type { DiskReading, GarbageKind } from '../../common/ports/disk-room.ts';
+import type { ImageStore } from '../../common/ports/image-store.ts';
+import { excessOf, type Amount } from '../../common/pure/amount.ts';
+import { limits } from '../../common/pure/limits.ts';
+import type { BuildRoom } from '../../proto/ports/build-api.ts';
+import type { BuildCache } from './build-cache.ts';
+import type { DiskOwner } from './disk-owner.ts';
+import { freeBelow } from './room-rules.ts';
+
+/** BuildKit releases the records of a failed build, and a manager notices free space, within this time. */
+const settleMs = 2500;
+/** Ends the hold of a client that has vanished. */
+const holdMs = 3_600_000;
+
+/** A build is guessed to write a tenth of the disk, up to 2 GiB. Spare images and checkpoints go only if that would use up the reserve. */
+export function buildRoom(
+  { room, store, clock }: { room: DiskOwner; store: ImageStore; clock: Clock },
+  cache: BuildCache,
+): BuildRoom {
+  return async function* ({ ID, Phase }, signal) {
+    using held = new DisposableStack();
+    // No build of this deploy runs during the clean-up, so its stages may go.
+    const deploy = { isBuilding: false };
+    cache.deploys.set(ID, deploy);
+    held.defer(() => void (cache.deploys.get(ID) === deploy && cache.deploys.delete(ID)));
+    await cache.noteBuilds(signal);
+    if (Phase === 'repeat') await clock.sleep(settleMs, signal);
+    const path = await store.directory(signal);
+    const disk = await room.read(path);
+    if (disk === undefined) return;
+    const bytes = Phase === 'built' ? 0 : Math.min(2 ** 31, disk.size.bytes / 10);
+    const wanted = Phase === 'repeat' ? disk.size : { bytes, inodes: 0 };
+    const missing = (now: DiskReading, kind: GarbageKind): Amount | undefined =>
+      kind === 'spares' || kind === 'checkpoints'
+        ? undefined
+        : excessOf(wanted, freeBelow(now, room.threshold));
+    await room.cleanUp({ path, device: disk.device }, missing, signal);
+    const wants = [{ path, bytes }];
+    held.use(await room.claim({ work: 'image', what: 'a build', wants }, signal));
+    if (disk.free.bytes < limits.diskFreeBytesAmple) await clock.sleep(settleMs, signal);
+    deploy.isBuilding = Phase !== 'built';
+    yield Uint8Array.of(10);
+    await clock.sleep(holdMs, signal);
+  };
+}
