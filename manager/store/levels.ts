@@ -212,6 +212,8 @@ export const featureLevel = {
   oneOffReleases: 5,
   /** A node's description has the version of its restic. */
   resticVersions: 6,
+  /** The timeline keeps what people did, and failures, for longer than routine. */
+  timelineArchive: 6,
   /** An automatic checkpoint has its own time limits. */
   checkpointLimits: 6,
   /** A node without its engine names the tasks whose processes have ended, and they get stand-ins. */

@@ -73,6 +73,10 @@ export class LiveView extends TableView implements StoreView {
     return this.#current().specRevision(id, version);
   }
 
+  specRevisions(id: ServiceId): readonly SpecRevisionRow[] {
+    return this.#current().specRevisions(id);
+  }
+
   claimOwner(space: string, key: string): string | undefined {
     return this.#current().claimOwner(space, key);
   }

@@ -35,7 +35,8 @@ function lineOf(
   { id: setId, wallMs, actor, reason, traceId }: ChangeSet,
   { revision, applied, refusal, changes }: Ending,
 ): TimelineLine {
-  return { setId, revision, wallMs, actor, reason, traceId, applied, refusal, changes };
+  const isArchived = false;
+  return { setId, revision, wallMs, actor, reason, traceId, applied, refusal, changes, isArchived };
 }
 
 function changesOf({ rows }: Effect): readonly string[] {

@@ -209,6 +209,10 @@ export class PendingView extends TableView implements StoreView, OpLookup {
     return this.#base.specRevision(id, version);
   }
 
+  specRevisions(id: ServiceId): readonly SpecRevisionRow[] {
+    return this.#base.specRevisions(id);
+  }
+
   claimOwner(space: string, key: string): string | undefined {
     this.#follow();
     return this.#claims.owner(space, key);

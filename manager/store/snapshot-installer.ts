@@ -152,7 +152,7 @@ export function restoreContent(state: State, record: Content): void {
       state.setBucket({ name: record.value.name, version: record.value.version });
       break;
     case 'timeline':
-      state.timeline.add(record.value);
+      state.timeline.add(record.value, state);
       break;
   }
 }

@@ -117,6 +117,10 @@ export class State extends TableView implements StoreView {
     return this.#taskIndex.services();
   }
 
+  specRevisions(id: ServiceId): readonly SpecRevisionRow[] {
+    return this.revisions.list(id);
+  }
+
   specRevision(id: ServiceId, version: number): SpecRevisionRow | undefined {
     return this.revisions.get(id, version);
   }

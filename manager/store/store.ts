@@ -123,7 +123,7 @@ export class Store {
     return this.#state.timeline.isWholeSince(revision);
   }
 
-  /** The last sets that were applied or refused, oldest first. */
+  /** The archived sets, then the last ones that were applied or refused, oldest first. */
   timeline(): readonly TimelineLine[] {
     return this.#state.timeline.lines();
   }
@@ -195,7 +195,7 @@ export class Store {
     const evaluation = evaluateSet(state, set, at);
     if (evaluation.kind === 'refused') return this.#refuse(set, evaluation.refusal);
     state.commit(evaluation.effect, at);
-    state.timeline.add(appliedLine(set, evaluation.effect, at.revision));
+    state.timeline.add(appliedLine(set, evaluation.effect, at.revision), state);
     this.#publish(evaluation.effect, at.revision);
     const outcome = { kind: 'done', revision: at.revision } as const;
     return { setId: set.id, outcome, repeated: false };
@@ -219,7 +219,7 @@ export class Store {
 
   #refuse(set: ChangeSet, refusal: Refusal): SetResult {
     const state = this.#state;
-    if (set.id !== '') state.timeline.add(refusedLine(set, refusal, state.revision));
+    if (set.id !== '') state.timeline.add(refusedLine(set, refusal, state.revision), state);
     return { setId: set.id, outcome: { kind: 'refused', refusal }, repeated: false };
   }
 

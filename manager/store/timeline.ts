@@ -1,4 +1,6 @@
 import type { TimelineLine } from '../../proto/gen/changeset.ts';
+import { hasFeature } from './levels.ts';
+import { Archive, categoryOf } from './timeline-archive.ts';
 
 /** Change sets in the timeline. The timeline also deduplicates retried change sets. */
 export const maxTimelineSets = 10_000;
@@ -13,10 +15,12 @@ const lineAllowance = 64;
  * that deduplicate retries.
  *
  * It is bounded by `maxTimelineSets` and `maxTimelineBytes`. Eviction is part of the
- * replicated state, so sizes are counted in characters, which is deterministic.
+ * replicated state, so sizes are counted in characters, which is deterministic. Evicted lines
+ * that are not routine move to an archive, which only reports read.
  */
 export class Timeline {
   readonly #bySet = new Map<string, TimelineLine>();
+  readonly #archives = { people: new Archive(), nodes: new Archive(), incidents: new Archive() };
   #lines: TimelineLine[] = [];
   /** Lines before this position in `#lines` have been dropped. */
   #first = 0;
@@ -37,22 +41,34 @@ export class Timeline {
     return oldest === undefined || oldest.revision <= revision;
   }
 
-  /** Appends the line of a new change set and evicts the oldest lines beyond the limits. */
-  add(line: TimelineLine): void {
+  /** Appends the line of a new change set or of a snapshot, and evicts the oldest lines beyond the limits. */
+  add(line: TimelineLine, cluster: { readonly level: number }): void {
+    if (line.isArchived) return this.#archive(line);
     this.#lines.push(line);
     this.#bySet.set(line.setId, line);
     this.#weight += weightOf(line);
-    while (this.size > maxTimelineSets || this.#weight > maxTimelineBytes) this.#drop();
+    while (this.size > maxTimelineSets || this.#weight > maxTimelineBytes)
+      this.#drop(hasFeature(cluster, 'timelineArchive'));
   }
 
   /** All lines, oldest first, as they are now. */
   lines(): readonly TimelineLine[] {
-    return this.#lines.slice(this.#first);
+    return Object.values(this.#archives)
+      .flatMap(({ entries }) => entries.map(({ line }) => line))
+      .sort((left, right) => left.revision - right.revision)
+      .concat(this.#lines.slice(this.#first));
   }
 
-  #drop(): void {
+  #archive(line: TimelineLine): void {
+    const category = categoryOf(line);
+    if (category)
+      this.#archives[category].add(category, { ...line, isArchived: true }, weightOf(line));
+  }
+
+  #drop(archives: boolean): void {
     const line = this.#lines[this.#first];
     if (line === undefined) return;
+    if (archives) this.#archive(line);
     this.#first += 1;
     this.#bySet.delete(line.setId);
     this.#weight -= weightOf(line);

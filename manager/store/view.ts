@@ -31,6 +31,8 @@ export interface StoreView extends TableView {
   /** Ids of services that some task names, each once; the service itself may be gone. */
   servicesWithTasks(): Iterable<ServiceId>;
   specRevision(id: ServiceId, version: number): SpecRevisionRow | undefined;
+  /** The committed revisions of a service that the store keeps, oldest first. */
+  specRevisions(id: ServiceId): readonly SpecRevisionRow[];
   /** Owner of a claimed key, or undefined when it is free. */
   claimOwner(space: string, key: string): string | undefined;
   /** Returns the owner's claims, sorted by space and key. */

@@ -2156,6 +2156,8 @@ export interface TimelineLine {
   readonly refusal: string;
   /** What changed, as `create tasks/<id>`; bounded. */
   readonly changes: readonly string[];
+  /** The line has outlasted the routine around it, and answers no retry. Needs the feature `timelineArchive`. */
+  readonly isArchived: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2172,6 +2174,7 @@ export function newTimelineLine(fields: Partial<TimelineLine> = {}): TimelineLin
     applied: fields.applied ?? false,
     refusal: fields.refusal ?? '',
     changes: fields.changes ?? noItems,
+    isArchived: fields.isArchived ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2198,10 +2201,11 @@ export function writeTimelineLine(writer: Writer, value: TimelineLine): void {
   if (value.applied) writer.bool(56, value.applied);
   if (value.refusal !== '') writer.string(66, value.refusal);
   for (const item of value.changes) writer.string(74, item);
+  if (value.isArchived) writer.bool(7800, value.isArchived);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const timelineLineFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
+const timelineLineFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 975];
 
 export function readTimelineLine(reader: Reader): TimelineLine {
   const value: Draft<TimelineLine> = {
@@ -2214,6 +2218,7 @@ export function readTimelineLine(reader: Reader): TimelineLine {
     applied: false,
     refusal: '',
     changes: noItems,
+    isArchived: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2245,6 +2250,9 @@ export function readTimelineLine(reader: Reader): TimelineLine {
         break;
       case 74:
         value.changes = reader.added('changes', value.changes, reader.string('changes'));
+        break;
+      case 7800:
+        value.isArchived = reader.bool('isArchived');
         break;
       default:
         unknown = reader.skip(tag, timelineLineFields, unknown);

@@ -1,6 +1,8 @@
 export interface TimelineReport {
   /** The time (RFC 3339) of the oldest record that the cluster still has. */
   readonly Start: string;
+  /** Before this time (RFC 3339), routine entries and the oldest of other kinds are missing. Absent if nothing after `Start` is. */
+  readonly CompleteSince?: string;
   /** Oldest first. */
   readonly Entries: readonly TimelineEntry[];
 }

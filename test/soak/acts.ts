@@ -118,11 +118,11 @@ async function followLogs(cluster: SoakCluster, round: number): Promise<void> {
 }
 
 /**
- * Creates and removes configs, so that the store's events and the timeline reach their limits within the warm-up. Filling them once
+ * Creates and removes configs, so that the store's events and the timeline with its archive reach their limits within the warm-up. Filling them once
  * would not do: the heap would grow while larger records replace the filling.
  */
 async function writeOften(host: Host, round: number): Promise<void> {
-  for (let writes = 0; writes < limits.watchHistoryEvents / warmUpRounds; writes += 2) {
+  for (let writes = 0; writes < (1.5 * limits.watchHistoryEvents) / warmUpRounds; writes += 2) {
     const Name = `filler-${round}-${writes}`;
     const created = await host.api('POST', '/configs/create', { Name, Data: btoa('x') });
     assert.equal(created.status, 201, created.text);

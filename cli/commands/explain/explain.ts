@@ -41,6 +41,9 @@ export async function runTimeline(
   context.out(renderTimeline(report.Entries));
   if (since !== undefined && Number(seconds) * 1000 < (parseRfc3339(report.Start) ?? 0))
     context.err(`The timeline begins at ${report.Start.replace(/\.\d+/, '')}.\n`);
+  const complete = report.CompleteSince?.replace(/\.\d+/, '') ?? '';
+  if (Number(seconds) * 1000 < (parseRfc3339(complete) ?? 0))
+    context.err(`The timeline is complete since ${complete}. Older routine has been dropped.\n`);
 }
 
 function explainMissing(error: unknown): never {

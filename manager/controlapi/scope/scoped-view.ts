@@ -127,6 +127,10 @@ class ScopedView extends TableView implements StoreView {
     return this.service(id) && this.#whole.specRevision(id, version);
   }
 
+  specRevisions(id: ServiceId): readonly SpecRevisionRow[] {
+    return this.service(id) ? this.#whole.specRevisions(id) : [];
+  }
+
   claimOwner(space: string, key: string): string | undefined {
     return this.#whole.claimOwner(space, key);
   }

@@ -1,6 +1,7 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { maxSpecRevisions } from '../../store/spec-revisions.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeNameOf, shortId, taskName } from './names.ts';
 import type { RowNote, TimelineRecord } from './records.ts';
@@ -21,22 +22,13 @@ export class History {
   readonly view: StoreView;
   readonly #removed = new Map<string, { readonly table: string; readonly name: string }>();
   readonly #deletedTasks = new Map<string, TaskOrigin>();
-  /** For each revision that wrote a service spec, the version of the spec that it replaced. */
-  readonly #replaced = new Map<number, number>();
 
   constructor(view: StoreView, records: readonly TimelineRecord[]) {
     this.view = view;
-    const versions = new Map<string, number>();
-    for (const { line, action, detail, rows } of records) {
-      for (const row of rows) {
-        const { verb, table, id } = row;
+    for (const { action, detail, rows } of records)
+      for (const { verb, table, id } of rows)
         if (verb === 'delete' && detail !== '' && `${action.replace(' remove', '')}s` === table)
           this.#removed.set(id, { table, name: detail });
-        if (!writesServiceSpec(row)) continue;
-        this.#replaced.set(line.revision, versions.get(id) ?? 0);
-        versions.set(id, line.revision);
-      }
-    }
     for (const record of records.toReversed()) this.#traceDeletedTasks(record);
   }
 
@@ -74,11 +66,9 @@ export class History {
     revision: number,
   ): Readonly<Record<'before' | 'after', ServiceSpec | undefined>> {
     const serviceId = asId<'service'>(id);
-    const service = this.view.service(serviceId);
-    const before =
-      service?.current.version === revision
-        ? service.previous
-        : this.view.specRevision(serviceId, this.#replaced.get(revision) ?? 0);
+    // Only the newest revisions of an existing service have no gaps.
+    const kept = this.view.service(serviceId) && this.view.specRevisions(serviceId);
+    const before = kept?.slice(-maxSpecRevisions).findLast(({ version }) => version < revision);
     return { before: before?.spec, after: this.view.specRevision(serviceId, revision)?.spec };
   }
 

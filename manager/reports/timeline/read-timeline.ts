@@ -59,8 +59,10 @@ export function readTimeline(
       newest.set(fact.serviceId, entry);
     }
   }
+  const recent = lines[0]?.isArchived ? lines.find((line) => !line.isArchived) : undefined;
   return {
     Start: formatRfc3339(lines[0]?.wallMs ?? view.clusterMs),
+    ...(recent && { CompleteSince: formatRfc3339(recent.wallMs) }),
     Entries: entries.slice(Math.max(0, entries.length - limit)).map((one) => entryOf(history, one)),
   };
 }

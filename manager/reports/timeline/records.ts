@@ -24,7 +24,7 @@ export interface TimelineRecord {
 
 /**
  * Parses the lines of applied change sets; refused ones changed nothing. Before `sinceMs` it skips the
- * lines about tasks, which are most, and keeps the others for their names and spec versions.
+ * lines about tasks, which are most, and keeps the others for their names.
  */
 export function parseLines(
   lines: readonly TimelineLine[],

@@ -102,6 +102,8 @@ export class ReleasesRig extends DeciderRig {
   checkpointOutcome = { state: CheckpointState.checkpointKept };
   /** Each node's estimate of a checkpoint. Undefined for a node that gives none. */
   checkpointObstacle = '';
+  /** Further deciders of the next leader. */
+  moreDeciders = [];
   #term = 0;
   #deciders = [];
   #timers = [];
@@ -241,6 +243,7 @@ export class ReleasesRig extends DeciderRig {
       ...standardDeciders(traffic, this.images),
       new ReleaseDecider({ calendar: systemCalendar }, traffic, this.images),
       new OneOffDecider(),
+      ...this.moreDeciders,
     ];
     this.#events();
     this.#timers = this.#deciders.flatMap((decider) =>
