@@ -235,7 +235,7 @@ const byAccess: Readonly<Record<FormOf<'request'>, Template>> = {
 /** The sentence of a record, also for a reason that this release does not know. It is empty if the record is left out. */
 export function sentenceOf(history: History, record: TimelineRecord): Sentence<string> {
   const { line, action, detail, rows } = record;
-  const reading = readReason('change', line.reason);
+  const reading = byAction.has(action) ? undefined : readReason('change', line.reason);
   // These requests are recorded even if they have had no effect.
   if (rows.length === 0 && (action === 'rebalance' || reading?.form === 'seed')) return leftOut;
   const { names, where } = splitVolumeDetail(detail);
