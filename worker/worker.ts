@@ -286,8 +286,7 @@ function newServers(
   const labels = (): ReadonlyMap<string, string> | undefined => later().agent.labels;
   const cluster = (): StreamServer => streams;
   const pushed =
-    engine &&
-    imageServer({ engine, archives, labels, cluster, clock, log, random: random.fork('images') });
+    engine && imageServer({ ...parts, engine, archives, cluster, random: random.fork('images') });
   const volumes = nodeVolumes({
     ...parts,
     cluster: {
@@ -469,8 +468,8 @@ function newLogServer(
   });
 }
 
-function reclaimersOf({ volumes }: Servers, care: ImageCare): readonly Reclaimer[] {
-  const all = [care.buildCache, care.imageCollector, volumes?.reclaimers];
+function reclaimersOf({ volumes, pushed }: Servers, care: ImageCare): readonly Reclaimer[] {
+  const all = [care.buildCache, care.collectors, pushed?.keeper, volumes?.reclaimers];
   return all.flatMap((one) => one ?? []).map((one) => care.buildCache?.after(one) ?? one);
 }
 
@@ -478,6 +477,7 @@ interface ImageCare extends Pick<AgentParts, 'buildRoom'> {
   readonly buildCache?: BuildCache;
   readonly pulledImages?: PulledImages;
   readonly imageCollector?: ImageCollector;
+  readonly collectors?: readonly ImageCollector[];
 }
 
 async function newImageCare(
@@ -488,17 +488,19 @@ async function newImageCare(
   const { imageStore: store } = parts;
   if (store === undefined) return {};
   const pulled = await PulledImages.open({ ...parts, store });
-  const imageCollector = new ImageCollector({
+  const own = {
     ...parts,
     store,
     pulled,
     assignedImages: () =>
       [...journal.content.assignments.values()].flatMap(({ spec }) => spec?.container?.image ?? []),
     manager: () => streams.manager(),
-  });
+  };
+  const imageCollector = new ImageCollector(own);
+  const collectors = [imageCollector, new ImageCollector(own, 'spares')];
   const buildCache = new BuildCache({ ...parts, store });
   const room = buildRoom({ ...parts, store }, buildCache);
-  return { pulledImages: pulled, imageCollector, buildCache, buildRoom: room };
+  return { pulledImages: pulled, imageCollector, collectors, buildCache, buildRoom: room };
 }
 
 function newResolvers(

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
-import { statfs } from 'node:fs/promises';
 import type { Disk, DiskEntry } from '../ports/disk.ts';
 import type { ImageArchives } from '../ports/image-archives.ts';
+import { sumOf, type Amount } from '../pure/amount.ts';
 import { isShoalError, ShoalError } from '../pure/errors.ts';
 import { encodeUtf8 } from '../pure/utf8.ts';
 import { blockBytes, damaged, padded, readerOf, tarHeader } from '../run/image-archive/tar.ts';
@@ -20,6 +20,8 @@ export class ImageArchiveFiles implements ImageArchives {
   readonly #disk: Disk;
   readonly #index: string;
   readonly #entries: string;
+  /** The entries of the archive that is being written, which a sweep leaves. */
+  #written: Set<string> | undefined;
 
   constructor(disk: Disk, directory: string) {
     this.#disk = disk;
@@ -47,14 +49,16 @@ export class ImageArchiveFiles implements ImageArchives {
   async write(
     imageId: string,
     archive: AsyncIterable<Uint8Array>,
-    admit: (bytes: number) => Promise<void>,
+    admit: (bytes: number) => Promise<Disposable>,
   ): Promise<void> {
     const path = `${this.#index}/${hexOf(imageId)}`;
     for (const one of [this.#index, this.#entries]) await this.#disk.makeDirectory(one);
     await using source = readerOf(archive);
+    this.#written = new Set(['new']);
+    using _ = { [Symbol.dispose]: () => (this.#written = undefined) };
     let text = '';
     for (let entry = await source.reader.header(); entry; entry = await source.reader.header()) {
-      await admit(entry.size);
+      using _claim = await admit(entry.size);
       text += `${await this.#writeEntry(entry, source.reader)}\n`;
     }
     await this.#disk.syncDirectory(this.#entries);
@@ -66,20 +70,22 @@ export class ImageArchiveFiles implements ImageArchives {
   }
 
   async sweep(): Promise<void> {
+    const [indexes, entries] = [await this.#files(this.#index), await this.#files(this.#entries)];
+    const written = this.#written;
     const complete = await this.#complete();
-    const used = new Set([...complete.values()].flat());
-    for (const { name } of await this.#files(this.#index))
+    const used = new Set([...[...complete.values()].flat(), ...(written ?? [])]);
+    for (const { name } of written ? [] : indexes)
       if (!complete.has(name)) await this.#disk.remove(`${this.#index}/${name}`);
-    for (const { name } of await this.#files(this.#entries))
-      if (!used.has(name)) await this.#disk.remove(this.#pathOf(name));
+    for (const { name } of entries)
+      if (!used.has(name) && !this.#written?.has(name)) await this.#disk.remove(this.#pathOf(name));
   }
 
-  async space(): Promise<{ readonly usedBytes: number; readonly freeBytes: number }> {
-    await this.#disk.makeDirectory(this.#entries);
-    const { blocks, bfree, bavail, bsize } = await statfs(this.#entries).catch((cause: unknown) => {
-      throw new ShoalError('storageFailed', 'cannot measure the free disk space', { cause });
-    });
-    return { usedBytes: (blocks - bfree) * bsize, freeBytes: bavail * bsize };
+  async sizeOf(imageIds: readonly string[]): Promise<Amount> {
+    const complete = await this.#complete();
+    const own = new Set([...complete.values()].flat());
+    for (const [hex, names] of complete)
+      if (!imageIds.includes(`sha256:${hex}`)) for (const name of names) own.delete(name);
+    return sumOf([...own].map((name) => ({ bytes: Number(name.split('-')[1]), inodes: 1 })));
   }
 
   async *#readEntry(name: string): AsyncGenerator<Uint8Array> {
@@ -116,6 +122,7 @@ export class ImageArchiveFiles implements ImageArchives {
     for await (const chunk of reader.chunks(padded(entry.size))) await append(chunk);
     await file.sync();
     const name = `${hash.digest('hex')}-${offset}`;
+    this.#written?.add(name);
     await this.#disk.rename(temporary, this.#pathOf(name));
     return name;
   }

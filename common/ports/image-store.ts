@@ -5,6 +5,8 @@ export interface StoredImage {
   /** With the layers that it shares. */
   readonly bytes?: number;
   readonly createdMs?: number;
+  /** 0 unless `list` was asked for it, and before Engine 23. */
+  readonly sharedBytes?: number;
 }
 
 export interface ImageDisk {
@@ -22,7 +24,8 @@ export interface ImageStore {
   directory(signal: AbortSignal): Promise<string>;
   /** Undefined if this process cannot see the directory, as beside an engine in a virtual machine. */
   disk(signal: AbortSignal): Promise<ImageDisk | undefined>;
-  list(signal: AbortSignal): Promise<readonly StoredImage[]>;
+  /** Newest first. */
+  list(signal: AbortSignal, withShared?: boolean): Promise<readonly StoredImage[]>;
   /** The ids of the images of all containers, running or not. */
   idsOfContainers(signal: AbortSignal): Promise<readonly string[]>;
   /** Removes a name or an id without force. An image goes with its last name. Succeeds if there is no such image. */

@@ -456,6 +456,10 @@ export function readFetchProgress(reader: Reader): FetchProgress {
 /** Also the content of a node's file `worker/pulled-images`. */
 export interface ImageList {
   readonly images: readonly NamedImage[];
+  /** Pushed images, under the cluster's ids. `SelectUnused` returns the outdated builds, and before 0.6.0 neither of these lists. */
+  readonly pushed: readonly NamedImage[];
+  /** Images of both kinds. `SelectUnused` returns those that another node keeps. */
+  readonly spares: readonly NamedImage[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -464,6 +468,8 @@ export interface ImageList {
 export function newImageList(fields: Partial<ImageList> = {}): ImageList {
   const value: ImageList = {
     images: fields.images ?? noItems,
+    pushed: fields.pushed ?? noItems,
+    spares: fields.spares ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -486,14 +492,26 @@ export function writeImageList(writer: Writer, value: ImageList): void {
     writeNamedImage(writer, item);
     writer.finish(mark);
   }
+  for (const item of value.pushed) {
+    const mark = writer.begin(7682);
+    writeNamedImage(writer, item);
+    writer.finish(mark);
+  }
+  for (const item of value.spares) {
+    const mark = writer.begin(7690);
+    writeNamedImage(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const imageListFields: readonly number[] = [1];
+const imageListFields: readonly number[] = [1, 960, 961];
 
 export function readImageList(reader: Reader): ImageList {
   const value: Draft<ImageList> = {
     images: noItems,
+    pushed: noItems,
+    spares: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -502,6 +520,18 @@ export function readImageList(reader: Reader): ImageList {
       case 10: {
         const outerEnd = reader.enter('images');
         value.images = reader.added('images', value.images, readNamedImage(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 7682: {
+        const outerEnd = reader.enter('pushed');
+        value.pushed = reader.added('pushed', value.pushed, readNamedImage(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 7690: {
+        const outerEnd = reader.enter('spares');
+        value.spares = reader.added('spares', value.spares, readNamedImage(reader));
         reader.leave(outerEnd);
         break;
       }

@@ -64,9 +64,9 @@ async function until(what: string, holds: () => Promise<boolean>): Promise<void>
 }
 
 /** Pushes an image with a layer of its own, removes the local copy, and returns its digest reference. */
-async function push(tag: string): Promise<string> {
+async function push(tag: string, data = randomBytes(1_000_000)): Promise<string> {
   const container = await onEngine(`create ${testImage}`);
-  await writeFile(`${folder}/data`, randomBytes(1_000_000));
+  await writeFile(`${folder}/data`, data);
   await onEngine(`cp ${folder}/data ${container}:/data`);
   await onEngine(`commit ${container} ${app}:${tag}`);
   await onEngine(`rm ${container}`);
@@ -163,6 +163,51 @@ test(
       async () => !(await shoal('explain idle')).includes('nearly full'),
     );
     await shoal('service rm again');
+  },
+);
+
+/** Leaves 180 MB of unused images on a disk that is 84 % full. */
+async function age(): Promise<void> {
+  const data = `${folder}/engine/data`;
+  await engine.exec('rm', ['-f', `${data}/filler`]);
+  for (const tag of ['a', 'b', 'c']) await shoal(`service create --name ${tag} ${app}:${tag}`);
+  await shoal('service rm a b c');
+  await until('no container is left', async () => (await onEngine('ps -aq')) === '');
+  const fill = `set -- $(df --output=used,avail ${data} | tail -1); fallocate -l $(($2 - ($1 + $2) * 16 / 100))K ${data}/filler`;
+  await engine.exec('sh', ['-c', fill]);
+}
+
+test(
+  'an image that is larger than the rest of the disk is pulled, or loaded from its archive',
+  { timeout: 300_000 },
+  async () => {
+    await engine.exec('rm', ['-f', `${folder}/engine/data/filler`]);
+    // The threshold must not do the work.
+    await shoal(`node update --label-add shoal.disk.threshold=99 ${engine.hostname}`);
+    for (const tag of ['a', 'b', 'c']) await push(tag, Buffer.alloc(60e6, tag));
+    // Its download is tiny, so only a failure shows its size.
+    const large = await push('large', Buffer.alloc(75e6, 'large'));
+    await age();
+    await shoal(`service create --restart-condition none --name large ${large}`);
+    expect(await shoal('service ps large')).not.toMatch(/Rejected|Failed/i);
+
+    await engine.exec('rm', [`${folder}/engine/data/filler`]);
+    await onEngine(`tag ${large} large:1`);
+    await shoal('push large:1');
+    await shoal('service create --restart-condition none --replicas 0 --name loaded large:1');
+    await shoal('service rm large');
+    await until('no container is left', async () => (await onEngine('ps -aq')) === '');
+    await until('it is archived', async () =>
+      (await readFile(node.logPath, 'utf8')).includes('archived a pushed image'),
+    );
+    await onEngine(`rmi -f ${await onEngine('images -q large:1')}`);
+    await age();
+    await shoal('service scale loaded=1');
+    expect(await shoal('service ps loaded')).not.toMatch(/Rejected|Failed/i);
+    expect(await readFile(node.logPath, 'utf8')).toContain(
+      'loaded a pushed image from its archive',
+    );
+    await shoal('service rm loaded');
   },
 );
 

@@ -34,13 +34,14 @@ export class ImageStoreClient implements ImageStore {
     return { directory, usedPercent: (100 * (bytes - disk.free.bytes)) / bytes, bytes };
   }
 
-  async list(signal: AbortSignal): Promise<readonly StoredImage[]> {
-    return (await this.#all('images', signal)).map((image) => {
+  async list(signal: AbortSignal, withShared = false): Promise<readonly StoredImage[]> {
+    return (await this.#all('images', signal, `&shared-size=${withShared}`)).map((image) => {
       const names = new Set([...textsOf(image, 'RepoTags'), ...textsOf(image, 'RepoDigests')]);
       return {
         id: textOf(image, 'Id'),
         bytes: numberOf(image, 'Size'),
         createdMs: numberOf(image, 'Created') * 1000,
+        sharedBytes: Math.max(0, numberOf(image, 'SharedSize')),
         names: [...names].filter((name) => !name.startsWith('<none>')),
       };
     });
@@ -66,8 +67,8 @@ export class ImageStoreClient implements ImageStore {
       .reduce((sum: number, one) => sum + numberOf(one, 'Size'), 0);
   }
 
-  async #all(kind: string, signal: AbortSignal): Promise<readonly unknown[]> {
-    const all = await this.#get(`/${kind}/json?all=1`, signal);
+  async #all(kind: string, signal: AbortSignal, query = ''): Promise<readonly unknown[]> {
+    const all = await this.#get(`/${kind}/json?all=1${query}`, signal);
     return Array.isArray(all) ? (all as unknown[]) : [];
   }
 

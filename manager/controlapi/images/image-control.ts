@@ -5,13 +5,11 @@ import type { RpcChannel, ServerCall } from '../../../common/ports/rpc.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag, digestOf, keeperTag } from '../../../common/pure/image-reference.ts';
-import { imageUseTest } from '../../../common/pure/image-use.ts';
 import {
   newDescribeImageRequest,
   newDropImageRequest,
   newFindImageResponse,
   newFindTagResponse,
-  newImageList,
   type ImageList,
   newReportImageResponse,
   type DescribeImageResponse,
@@ -39,7 +37,7 @@ import {
   type FetchParts,
 } from './image-copies.ts';
 import { findNode } from '../nodes/node.ts';
-import { neededImages } from './needed-images.ts';
+import { selectSurplus } from './surplus-copies.ts';
 import {
   holderOf,
   holdersOf,
@@ -216,9 +214,9 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
     return newReportImageResponse();
   }
 
-  async selectUnused({ images }: ImageList, call: ServerCall): Promise<ImageList> {
-    const isNeeded = imageUseTest(neededImages(await this.#viewFor(call)));
-    return newImageList({ images: images.filter((image) => !isNeeded(image)) });
+  async selectUnused(list: ImageList, call: ServerCall): Promise<ImageList> {
+    const query = { nodeId: call.peer.nodeId, wallMs: this.#parts.wallMs(), signal: call.signal };
+    return selectSurplus({ ...query, view: await this.#viewFor(call), nodes: this.#nodes }, list);
   }
 
   /** Every task of a service fails the same pull, so the callers share a search. */

@@ -10,10 +10,13 @@ export function neededImages(view: StoreView): readonly string[] {
 }
 
 export function neededSpecs(view: StoreView): readonly ServiceSpec[] {
-  const ofServices = view.services().flatMap(({ id, current, previous }) => {
+  return [...serviceSpecs(view), ...keptSpecs(view)];
+}
+
+export function serviceSpecs(view: StoreView): readonly ServiceSpec[] {
+  return view.services().flatMap(({ id, current, previous }) => {
     const live = view.tasksOfService(id).filter((task) => !isTerminal(task));
     const revisions = new Set([current, previous, ...live.map(({ revision }) => revision)]);
     return [...revisions].flatMap((revision) => revision?.spec ?? []);
   });
-  return [...ofServices, ...keptSpecs(view)];
 }

@@ -116,7 +116,7 @@ export class BuiltImages {
     return {
       ...facts,
       Id: id,
-      RepoTags: this.#tagsOf(id),
+      RepoTags: this.tagsOf(id),
       RootFS: { Layers: layers.map(digestOf) },
     };
   }
@@ -171,7 +171,7 @@ export class BuiltImages {
 
   #remove(reference: string, isForced: boolean): void {
     const { id } = this.#find(reference);
-    const isLast = reference === id || this.#tagsOf(id).length === 1;
+    const isLast = reference === id || this.tagsOf(id).length === 1;
     if (isLast && this.#isUsed(id) && !isForced)
       throw engineFailure(409, `conflict: a container is using the image ${reference}`);
     this.#tags.delete(familiarReference(reference));
@@ -179,7 +179,7 @@ export class BuiltImages {
   }
 
   #drop(id: string): void {
-    for (const tag of this.#tagsOf(id)) this.#tags.delete(tag);
+    for (const tag of this.tagsOf(id)) this.#tags.delete(tag);
     this.#images.delete(id);
     this.#parts.engine.dropImage(id);
   }
@@ -190,7 +190,7 @@ export class BuiltImages {
     return image;
   }
 
-  #tagsOf(id: string): string[] {
+  tagsOf(id: string): string[] {
     return [...this.#tags.keys()].filter((tag) => this.#tags.get(tag) === id);
   }
 

@@ -58,6 +58,7 @@ export class Shipping {
         images: imagesOf(name, engine),
         trees: new NodeTreeFiles(volumes, writes),
       });
+    for (const node of nodes) node.space.tagsOf = (id) => this.on(node).images.tagsOf(id);
   }
 
   on({ name }: { readonly name: string }): { images: BuiltImages; trees: NodeTreeFiles } {
@@ -76,13 +77,9 @@ export class Shipping {
   }
 
   workerParts(node: Machine, { life, clock, disk }: Process, folder: string): Partial<WorkerParts> {
-    const space = async () => ({
-      usedBytes: node.space.usedBytes,
-      freeBytes: await disk.freeBytes('/'),
-    });
     return {
       engineImages: vetoedImages(node.engine, this.#client(node, life)),
-      imageArchives: override(new ImageArchiveFiles(disk, `${folder}/images`), { space }),
+      imageArchives: new ImageArchiveFiles(disk, `${folder}/images`),
       treeHost: this.on(node).trees.host(clock, async () => void (await disk.exists('/'))),
     };
   }

@@ -27,6 +27,8 @@ export class NodeSpace {
     size: { bytes: diskBytes, inodes: 0 },
     free: { bytes: this.freeBytes, inodes: 0 },
   });
+  /** The tags of a built or loaded image, which the fake engine knows only by its id. */
+  tagsOf: (id: string) => readonly string[] = () => [];
   readonly #engine: FakeEngine;
   #filledBytes = 0;
 
@@ -80,11 +82,16 @@ export class NodeSpace {
     const call = <T>(signal: AbortSignal, action: () => T): Promise<T> =>
       life.hold(engine.info(signal).then(action));
     const used = () => engine.containers().flatMap(({ body }) => engine.imageId(body.Image) ?? []);
+    const namesOf = ({ names }) => (this.tagsOf(names[0])[0] ? this.tagsOf(names[0]) : names);
     return {
       directory: async () => directory,
       disk: async () => ({ directory, usedPercent: this.usedPercent, bytes: diskBytes }),
       list: (signal) =>
-        call(signal, () => engine.localImages().map((one) => ({ ...one, bytes: imageBytes }))),
+        call(signal, () =>
+          engine
+            .localImages()
+            .map((one) => ({ id: one.id, names: namesOf(one), bytes: imageBytes })),
+        ),
       idsOfContainers: (signal) => call(signal, used),
       remove: (reference, signal) =>
         call(signal, () => {

@@ -61,8 +61,7 @@ const keptPerTaskMax = 3;
 /** How long a description waits for the engine's `/info`, in milliseconds. */
 const infoDeadlineMs = 1_000;
 
-export interface DockerExecutorParts
-  extends Pick<ImagesParts, 'pulledImages'>, Pick<EngineWatchParts, 'health'> {
+export interface DockerExecutorParts extends ImagesParts, Pick<EngineWatchParts, 'health'> {
   readonly engine: EngineApi;
   readonly pushedImages?: Pick<PushedImages, 'ensure' | 'withPushHint'> | undefined;
   readonly trees?: TaskTrees | undefined;

@@ -1,8 +1,8 @@
-import type { Clock } from '../../../common/ports/clock.ts';
-import type { EngineApi, ImageDetails, PullProgress } from '../../../common/ports/engine-api.ts';
+import type { ImageDetails, PullProgress } from '../../../common/ports/engine-api.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { isFromRegistry } from '../../../common/pure/image-reference.ts';
 import { SingleFlight } from '../../../common/run/single-flight.ts';
+import { isDiskFull, withRoom, type Expect, type ImageRoomParts } from '../image-room.ts';
 import type { PulledImages } from '../pulled/pulled-images.ts';
 import { pullFailure } from './pull-failure.ts';
 import { PullProgressText } from './pull-progress.ts';
@@ -10,8 +10,9 @@ import { TagRefresh, type TagRefreshParts } from './tag-refresh.ts';
 import { engineImageSeenMs, maxEngineImagesSeen } from './limits.ts';
 
 type Progress = (message: string) => void;
+type OnLine = (line: PullProgress) => Promise<void>;
 
-export interface ImagesParts extends TagRefreshParts {
+export interface ImagesParts extends TagRefreshParts, ImageRoomParts {
   readonly pulledImages?: Pick<PulledImages, 'record' | 'afterRemoval'> | undefined;
 }
 
@@ -21,6 +22,8 @@ interface ImageRequest {
   readonly registryAuth: string | undefined;
   /** Pull the tag again even if the engine has it, provided that it came from a registry. */
   readonly refresh: boolean;
+  /** The pull fails with `diskFull` unless the disk has room for a spare copy. */
+  readonly isSpare?: boolean;
 }
 
 /**
@@ -43,9 +46,7 @@ interface Audience {
  * single inspect and pull, and a recently found image is not checked again.
  */
 export class Images {
-  readonly #engine: EngineApi;
-  readonly #clock: Clock;
-  readonly #pulled: ImagesParts['pulledImages'];
+  readonly #parts: ImagesParts;
   readonly #tags: TagRefresh;
   /** By image, oldest first. */
   readonly #seen = new Map<string, Sighting>();
@@ -53,9 +54,7 @@ export class Images {
   readonly #audiences = new Map<string, Audience>();
 
   constructor(parts: ImagesParts) {
-    this.#pulled = parts.pulledImages;
-    this.#engine = parts.engine;
-    this.#clock = parts.clock;
+    this.#parts = parts;
     this.#tags = new TagRefresh(parts);
   }
 
@@ -67,9 +66,10 @@ export class Images {
    */
   async ensure(request: ImageRequest, progress: Progress, signal: AbortSignal): Promise<void> {
     const { image, registryAuth, refresh } = request;
-    if (this.#pulled !== undefined) await this.#pulled.afterRemoval(signal);
+    if (this.#parts.pulledImages !== undefined) await this.#parts.pulledImages.afterRemoval(signal);
     const seen = this.#seen.get(image);
-    const isRecent = seen !== undefined && this.#clock.nowMs() - seen.atMs < engineImageSeenMs;
+    const isRecent =
+      seen !== undefined && this.#parts.clock.nowMs() - seen.atMs < engineImageSeenMs;
     if (isRecent && !(refresh && seen.mayMove)) return;
     const key = JSON.stringify([image, registryAuth, refresh]);
     const audience = this.#audiences.get(key) ?? { listeners: new Set(), text: '' };
@@ -101,22 +101,29 @@ export class Images {
     const mayMove =
       !image.includes('@') &&
       (local === undefined || isFromRegistry(image, local.PulledFrom ?? local.RepoDigests));
-    const recorded = (pull: () => Promise<boolean>): Promise<unknown> =>
-      this.#pulled?.record(image, pull, signal) ?? pull();
+    const recorded = (pull: (onLine: OnLine) => Promise<boolean>): Promise<unknown> => {
+      const run = (): Promise<boolean> =>
+        withRoom(this.#parts, request, (to) => pull(this.#follow(image, progress, to)), signal);
+      return this.#parts.pulledImages?.record(image, run, signal) ?? run();
+    };
     if (local === undefined) {
       if (registryAuth === undefined)
         throw new ShoalError(
           'unavailable',
           'cannot pull the image until a manager resends the registry credentials',
         );
-      await recorded(() => this.#pull(image, registryAuth, progress, signal));
+      await recorded((onLine) => this.#pull(image, registryAuth, onLine, signal));
     } else if (refresh && mayMove && registryAuth !== undefined) {
-      await recorded(() =>
-        this.#tags.pull(image, registryAuth, this.#follow(image, progress), signal),
-      );
+      const pull = recorded((onLine) => this.#tags.pull(image, registryAuth, onLine, signal));
+      await pull.catch((error: unknown) => {
+        if (!isDiskFull(error)) throw error;
+        this.#parts.log.at('warn', 'the disk is full; using the local copy of the image', {
+          image,
+        });
+      });
     }
     this.#seen.delete(image);
-    this.#seen.set(image, { atMs: this.#clock.nowMs(), mayMove });
+    this.#seen.set(image, { atMs: this.#parts.clock.nowMs(), mayMove });
     if (this.#seen.size <= maxEngineImagesSeen) return;
     const [oldest] = this.#seen.keys();
     if (oldest !== undefined) this.#seen.delete(oldest);
@@ -124,7 +131,7 @@ export class Images {
 
   async #local(image: string, signal: AbortSignal): Promise<ImageDetails | undefined> {
     try {
-      return await this.#engine.inspectImage(image, signal);
+      return await this.#parts.engine.inspectImage(image, signal);
     } catch (error) {
       if (isShoalError(error, 'notFound')) return undefined;
       throw error;
@@ -133,13 +140,15 @@ export class Images {
 
   /**
    * Reports the start of a pull, and returns a callback that turns the engine's pull output into
-   * progress messages.
+   * progress messages and claims.
    */
-  #follow(image: string, progress: Progress): (line: PullProgress) => void {
-    const text = new PullProgressText(image, this.#clock.nowMs());
+  #follow(image: string, progress: Progress, expect: Expect): OnLine {
+    const text = new PullProgressText(image, this.#parts.clock.nowMs());
     progress(text.text);
-    return (line) => {
-      if (text.take(line, this.#clock.nowMs())) progress(text.text);
+    return async (line) => {
+      const { pendingBytes } = text;
+      if (text.take(line, this.#parts.clock.nowMs())) progress(text.text);
+      if (text.pendingBytes !== pendingBytes) await expect({ bytes: text.pendingBytes });
     };
   }
 
@@ -149,15 +158,16 @@ export class Images {
   async #pull(
     image: string,
     registryAuth: string,
-    progress: Progress,
+    onLine: OnLine,
     signal: AbortSignal,
   ): Promise<boolean> {
-    const onLine = this.#follow(image, progress);
     try {
-      for await (const line of this.#engine.pullImage(image, registryAuth, signal)) onLine(line);
+      for await (const line of this.#parts.engine.pullImage(image, registryAuth, signal))
+        await onLine(line);
       return true;
     } catch (error) {
-      if (!isShoalError(error) || error.code === 'engineUnavailable') throw error;
+      if (!isShoalError(error) || ['engineUnavailable', 'diskFull'].includes(error.code))
+        throw error;
       if ((await this.#local(image, signal)) !== undefined) return false;
       const { fields, message } = error;
       throw new ShoalError('notFound', pullFailure(image, message), { fields, cause: error });

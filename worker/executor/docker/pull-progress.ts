@@ -14,6 +14,7 @@ const reportBackoff = { firstMs: pullProgressMs, maxMs: pullProgressMsMax };
 interface Layer {
   readonly current: number;
   readonly total: number;
+  readonly pending: number;
 }
 
 /**
@@ -41,6 +42,11 @@ export class PullProgressText {
     return this.#text;
   }
 
+  /** What the layers that have begun are yet to write: their download, and about twice as much when they are unpacked. */
+  get pendingBytes(): number {
+    return this.#layers.values().reduce((sum, { pending }) => sum + pending, 0);
+  }
+
   /**
    * Processes one line of pull output. @returns true when `text` has changed and should be reported
    */
@@ -63,9 +69,10 @@ export class PullProgressText {
     const known = this.#layers.get(id);
     if (status === 'Downloading' && total > 0) {
       if (known !== undefined || this.#layers.size < maxPullProgressLayers)
-        this.#layers.set(id, { current, total });
+        this.#layers.set(id, { current, total, pending: 3 * total });
     } else if (known !== undefined && /^(?:Download|Pull) complete$/.test(status)) {
-      this.#layers.set(id, { current: known.total, total: known.total });
+      const pending = status === 'Pull complete' ? 0 : 2 * known.total;
+      this.#layers.set(id, { current: known.total, total: known.total, pending });
     }
   }
 

@@ -6,6 +6,7 @@ import { limits } from '../../../common/pure/limits.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import { withStallLimit } from '../../../common/run/deadline.ts';
 import { deadlines } from '../../deadlines.ts';
+import { isDiskFull } from '../image-room.ts';
 
 const tagRefreshPauseMs = 60_000;
 
@@ -25,11 +26,11 @@ export class TagRefresh {
     this.#parts = parts;
   }
 
-  /** Returns true if the pull succeeded. @throws ShoalError `engineUnavailable` */
+  /** Returns true if the pull succeeded. @throws ShoalError `engineUnavailable`, or that of a full disk */
   async pull(
     image: string,
     registryAuth: string,
-    onLine: (line: PullProgress) => void,
+    onLine: (line: PullProgress) => Promise<void>,
     signal: AbortSignal,
   ): Promise<boolean> {
     const { engine, clock, log } = this.#parts;
@@ -51,11 +52,12 @@ export class TagRefresh {
         },
       );
       hasAnswered = true;
-      for (; next.done !== true; next = await lines.next()) onLine(next.value);
+      for (; next.done !== true; next = await lines.next()) await onLine(next.value);
       return true;
     } catch (error) {
       signal.throwIfAborted();
       if (!isShoalError(error) || error.code === 'engineUnavailable') throw error;
+      if (error.code === 'diskFull' || isDiskFull(error)) throw error;
       log.at('warn', 'cannot pull the image; using the local copy', { image, error });
       if (!hasAnswered && clock.nowMs() - beganMs >= limits.apiDistributionMs)
         this.#silentUntilMs.set(registry, clock.nowMs() + tagRefreshPauseMs);

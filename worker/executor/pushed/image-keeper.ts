@@ -2,10 +2,10 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import type { EngineImages } from '../../../common/ports/engine-images.ts';
 import type { ImageArchives } from '../../../common/ports/image-archives.ts';
 import type { Log } from '../../../common/ports/log.ts';
-import { diskThresholdOf } from '../../../common/pure/disk-threshold.ts';
+import type { CleanUp, DiskRoom, Reclaimer, TargetDisk } from '../../../common/ports/disk-room.ts';
+import { nothing, type Amount } from '../../../common/pure/amount.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag, digestOf } from '../../../common/pure/image-reference.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { newImageInventory } from '../../../proto/gen/images.ts';
@@ -23,21 +23,23 @@ import { deadlines } from '../../deadlines.ts';
 /** The pause before a failed archive is tried again, and how long the leader hears of the failure. */
 const retryMs = 60_000;
 const failureKeptMs = 600_000;
-/** Free space that archives leave at any threshold, because a manager's log shares the disk. */
-const reserveBytes = 4 * limits.diskFreeBytesMin;
+/** How long the leader's assignment counts as current. The leader repeats it twice as often. */
+const assignmentValidMs = 60_000;
 
 export interface ImageKeeperParts {
   readonly engine: EngineImages;
   readonly archives: ImageArchives;
   readonly images: Pick<PushedImages, 'copyInto' | 'report'>;
-  /** The node's labels. Undefined until a manager has sent them. */
-  readonly labels: () => ReadonlyMap<string, string> | undefined;
+  readonly room: DiskRoom;
+  /** A directory on the disk of the archives. */
+  readonly directory: string;
   readonly clock: Clock;
   readonly log: Log;
 }
 
 /** Writes the archives that the leader assigns to this node, one at a time, and removes the others. Without a leader it removes nothing. */
-export class ImageKeeper {
+export class ImageKeeper implements Reclaimer {
+  readonly kind = 'images';
   readonly #parts: ImageKeeperParts;
   readonly #wakeup = new Wakeup();
   readonly #unassigned: GracePeriod;
@@ -47,7 +49,7 @@ export class ImageKeeper {
   #request: KeepImagesRequest | undefined;
   /** The images that the leader has assigned again after their failure, because no other node can take them. */
   #unprotected: readonly string[] = [];
-  #needsSweep = true;
+  #assigned = { ids: new Array<string>(), atMs: -Infinity };
 
   constructor(parts: ImageKeeperParts) {
     this.#parts = parts;
@@ -78,6 +80,8 @@ export class ImageKeeper {
 
   async keep(request: KeepImagesRequest, signal: AbortSignal): Promise<void> {
     this.#request = request;
+    const ids = request.archives.map(({ image }) => digestOf(image));
+    this.#assigned = { ids, atMs: this.#parts.clock.nowMs() };
     this.#unprotected = request.archives
       .map(({ image }) => image)
       .filter((image) => this.#failures.has(digestOf(image)));
@@ -85,23 +89,33 @@ export class ImageKeeper {
     for (const imageId of request.misrecorded) await this.#parts.images.report(imageId, signal);
   }
 
-  /** Removes the archive of an image that is no longer pushed. */
   async drop(imageId: string): Promise<void> {
     await this.#parts.archives.remove(imageId);
-    this.#needsSweep = true;
-    this.#wakeup.notify();
+    await this.#parts.archives.sweep();
+  }
+
+  async measure(disk: TargetDisk): Promise<Amount> {
+    const { archives, directory } = this.#parts;
+    return (await disk.holds(directory)) ? archives.sizeOf(await this.#surplus()) : nothing;
+  }
+
+  /** The leader's next pass corrects the stored holders. */
+  async free(cleanUp: CleanUp): Promise<void> {
+    if (!(await cleanUp.holds(this.#parts.directory))) return;
+    for (const imageId of await this.#surplus())
+      if (await cleanUp.missing()) await this.#remove(imageId);
   }
 
   /** @throws the signal's reason once `signal` aborts */
   async run(signal: AbortSignal): Promise<void> {
-    for (;;) {
+    for (let isFirst = true; ; isFirst = false) {
       await this.#wakeup.wait(signal);
       signal.throwIfAborted();
       const request = this.#request;
       this.#request = undefined;
       try {
+        if (isFirst) await this.#parts.archives.sweep();
         if (request !== undefined) await this.#reconcile(request, signal);
-        await this.#sweep();
       } catch (error) {
         signal.throwIfAborted();
         if (!isShoalError(error)) throw error;
@@ -111,20 +125,13 @@ export class ImageKeeper {
   }
 
   async #reconcile(request: KeepImagesRequest, signal: AbortSignal): Promise<void> {
-    const { archives, images, clock, log } = this.#parts;
+    const { archives, images, clock } = this.#parts;
     const archived = await archives.list();
-    const assigned = new Set(request.archives.map(({ image }) => digestOf(image)));
     const missing = request.archives.filter(({ image }) => !archived.includes(digestOf(image)));
-    const unassigned = archived.filter((imageId) => !assigned.has(imageId));
-    const expired = this.#unassigned.expired(unassigned);
-    const wantedBytes = Math.max(0, ...missing.map(({ sizeBytes }) => sizeBytes));
-    const isShort = unassigned.length > 0 && !(await this.#hasRoom(wantedBytes));
-    for (const imageId of isShort ? unassigned : expired) {
-      await this.drop(imageId);
-      log.at('info', 'removed the archive of a pushed image', { imageId });
+    for (const imageId of this.#unassigned.expired(await this.#surplus())) {
+      await this.#remove(imageId);
       await images.report(imageId, signal);
     }
-    await this.#sweep();
     for (const one of missing) {
       const failedAtMs = this.#failures.get(digestOf(one.image))?.atMs ?? -Infinity;
       if (clock.nowMs() - failedAtMs < retryMs) continue;
@@ -135,14 +142,14 @@ export class ImageKeeper {
   }
 
   async #archive({ image, sizeBytes }: ImageToArchive, signal: AbortSignal): Promise<void> {
-    const { archives, images, clock, log } = this.#parts;
+    const { archives, images, room, directory: path, clock, log } = this.#parts;
     const imageId = digestOf(image);
-    const admit = async (bytes: number): Promise<void> => {
-      if (!(await this.#hasRoom(bytes)))
-        throw new ShoalError('diskFull', 'the disk of the data root is nearly full: free space');
-    };
+    const use = { work: 'archive', what: 'the archive' } as const;
+    const admit = (bytes: number): Promise<Disposable> =>
+      room.claim({ ...use, wants: [{ path, bytes }] }, signal);
     try {
-      await admit(sizeBytes);
+      const refusal = await room.refusal({ ...use, wants: [{ path, bytes: sizeBytes }] }, signal);
+      if (refusal) throw new ShoalError('diskFull', refusal);
       await withDeadline({ clock, durationMs: deadlines.imageArchiveMs, signal }, (inner) =>
         images.copyInto(image, (archive) => archives.write(imageId, archive, admit), inner),
       );
@@ -158,16 +165,14 @@ export class ImageKeeper {
     }
   }
 
-  async #sweep(): Promise<void> {
-    if (!this.#needsSweep) return;
-    this.#needsSweep = false;
-    await this.#parts.archives.sweep();
+  async #surplus(): Promise<readonly string[]> {
+    if (this.#parts.clock.nowMs() - this.#assigned.atMs > assignmentValidMs) return [];
+    return (await this.#parts.archives.list()).filter((id) => !this.#assigned.ids.includes(id));
   }
 
-  async #hasRoom(bytes: number): Promise<boolean> {
-    const { usedBytes, freeBytes } = await this.#parts.archives.space();
-    const threshold = diskThresholdOf(this.#parts.labels() ?? new Map()) ?? 100;
-    const usedPercent = (100 * (usedBytes + bytes)) / (usedBytes + freeBytes);
-    return usedPercent <= threshold && freeBytes - bytes >= reserveBytes;
+  async #remove(imageId: string): Promise<void> {
+    if (this.#assigned.ids.includes(imageId)) return;
+    await this.drop(imageId);
+    this.#parts.log.at('info', 'removed the archive of a pushed image', { imageId });
   }
 }

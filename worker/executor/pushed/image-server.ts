@@ -78,7 +78,7 @@ function imageCalls(
 }
 
 export function imageServer(
-  parts: PushedImagesParts & Pick<ImageKeeperParts, 'labels'>,
+  parts: PushedImagesParts & Pick<ImageKeeperParts, 'room' | 'directory'>,
 ): ImageServer {
   const { engine, archives } = parts;
   const images = new PushedImages(parts);
@@ -128,15 +128,14 @@ async function load(
   if ((await engine.find(keeperTag(imageId), signal)) === undefined) {
     await using source = readerOf(archive);
     const identity = new ImageIdentity(imageId, (content) => engine.digest(content));
-    const id = await engine.load(untaggedArchive(source.reader, { identity }), signal);
-    await engine.tag(id, keeperTag(imageId), signal);
+    await images.keep(imageId, untaggedArchive(source.reader, { identity }), signal);
   }
   await images.report(imageId, signal);
 }
 
 /** Checks the archive even if the engine has the image, so that knowing an id does not give a client that image. */
-async function receive({ engine }: Holder, imageId: string, stream: ByteStream): Promise<void> {
-  const { signal } = stream;
+async function receive(holder: Holder, imageId: string, stream: ByteStream): Promise<void> {
+  const [{ engine, images }, { signal }] = [holder, stream];
   const identity = new ImageIdentity(imageId, (content) => engine.digest(content));
   const untagged = untaggedArchive(new TarReader(() => stream.read()), {
     identity,
@@ -144,7 +143,7 @@ async function receive({ engine }: Holder, imageId: string, stream: ByteStream):
   });
   const archive = withCheckedLayers(untagged, imageId, engine);
   if ((await engine.find(keeperTag(imageId), signal)) === undefined)
-    await engine.tag(await engine.load(archive, signal), keeperTag(imageId), signal);
+    await images.keep(imageId, archive, signal);
   else for await (const _ of archive);
   // Padding may follow the archive's end marker.
   while ((await stream.read()) !== undefined);

@@ -30,6 +30,7 @@ import {
   untaggedArchive,
 } from '../../../common/run/image-archive/untagged-archive.ts';
 import { deadlines } from '../../deadlines.ts';
+import { isDiskFull, metered, withRoom, type Expect, type ImageRoomParts } from '../image-room.ts';
 
 /** Holders that a node tries for one image. */
 const maxImageSources = 8;
@@ -45,7 +46,7 @@ const maxOffers = 256;
 
 type Progress = (message: string) => void;
 
-export interface PushedImagesParts {
+export interface PushedImagesParts extends ImageRoomParts {
   readonly engine: EngineImages;
   readonly archives?: ImageArchives | undefined;
   /** `manager` throws while the node has no session. */
@@ -103,6 +104,14 @@ export class PushedImages {
     const [oldest = ''] = this.#offers.keys();
     if (this.#offers.size > maxOffers) this.#offers.delete(oldest);
     return imageId;
+  }
+
+  /** Makes a checked archive this node's copy. It cannot be read twice, so a full disk gets room for the sender's next attempt. */
+  async keep(id: string, archive: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void> {
+    const { engine } = this.#parts;
+    const load = (expect: Expect): Promise<string> => engine.load(metered(archive, expect), signal);
+    const loaded = await withRoom(this.#parts, { attempts: 1 }, load, signal);
+    await engine.tag(loaded, keeperTag(id), signal);
   }
 
   /** The engine's copy of an image, if other nodes can get it from there. */
@@ -186,8 +195,9 @@ export class PushedImages {
     for (const reference of [this.#offers.get(imageId), imageId, keeper])
       if (reference !== undefined) local ??= await engine.find(reference, signal);
     const isKept = local?.tags.includes(keeper) === true;
-    const id =
-      local?.id ?? (await this.#unarchive(image, signal)) ?? (await this.#fetch(image, signal));
+    const load = async (expect: Expect): Promise<string> =>
+      (await this.#unarchive(image, expect, signal)) ?? (await this.#fetch(image, expect, signal));
+    const id = local?.id ?? (await withRoom(this.#parts, {}, load, signal));
     if (!isKept) await engine.tag(id, keeper, signal);
     // A push that is repeated after a broken call needs the offer until here.
     this.#offers.delete(imageId);
@@ -211,13 +221,13 @@ export class PushedImages {
   }
 
   /** Loads this node's archive, which needs no manager. Undefined if it has none that is whole. */
-  async #unarchive(image: string, signal: AbortSignal): Promise<string | undefined> {
+  async #unarchive(image: string, to: Expect, signal: AbortSignal): Promise<string | undefined> {
     const { engine, archives, log } = this.#parts;
     const imageId = digestOf(image);
     try {
       if (archives === undefined || !(await archives.has(imageId))) return undefined;
       await using source = readerOf(archives.read(imageId));
-      const id = await engine.load(this.#checked(source.reader, imageId), signal);
+      const id = await engine.load(metered(this.#checked(source.reader, imageId), to), signal);
       log.at('info', 'loaded a pushed image from its archive', { image });
       return id;
     } catch (error) {
@@ -234,7 +244,7 @@ export class PushedImages {
   }
 
   /** Repeats a transfer that breaks, as when a holder's daemon or engine restarts. A transfer that gets further than all before it is progress. */
-  async #fetch(image: string, signal: AbortSignal): Promise<string> {
+  async #fetch(image: string, expect: Expect, signal: AbortSignal): Promise<string> {
     await this.report(digestOf(image), signal);
     const { clock } = this.#parts;
     let endMs: number | undefined;
@@ -246,7 +256,7 @@ export class PushedImages {
       try {
         return await this.#tryHolders(
           image,
-          (one) => this.#load({ ...one, arrived }, signal),
+          (one) => this.#load({ ...one, arrived, expect }, signal),
           signal,
         );
       } catch (error) {
@@ -304,7 +314,7 @@ export class PushedImages {
   }
 
   /** Asks for the missing layers, and then for the whole archive if the holder or the engine needs that. */
-  async #load(transfer: Transfer, signal: AbortSignal): Promise<string> {
+  async #load(transfer: Load, signal: AbortSignal): Promise<string> {
     try {
       return await this.#receive(transfer, imageStreams.sendMissing, signal);
     } catch (error) {
@@ -315,7 +325,7 @@ export class PushedImages {
   }
 
   async #receive(
-    { image, sizeBytes, holder, arrived }: Transfer,
+    { image, sizeBytes, holder, arrived, expect }: Load,
     handler: string,
     signal: AbortSignal,
   ): Promise<string> {
@@ -335,7 +345,7 @@ export class PushedImages {
     const reader = new TarReader(async () => {
       const bytes = await stream.read();
       received += bytes?.length ?? 0;
-      arrived?.(received);
+      arrived(received);
       if (clock.nowMs() - shownAtMs >= imageProgressMs) show();
       return bytes;
     });
@@ -344,7 +354,7 @@ export class PushedImages {
       held = await engine.countHeldLayers(await readLayers(reader), signal);
       await stream.write(Uint8Array.of(Math.min(held, 255)));
     }
-    const id = await engine.load(this.#checked(reader, imageId, held), signal);
+    const id = await engine.load(metered(this.#checked(reader, imageId, held), expect), signal);
     this.#parts.log.at('info', 'fetched a pushed image', { image, bytes: received });
     return id;
   }
@@ -366,8 +376,9 @@ interface Transfer {
   readonly image: string;
   readonly sizeBytes: number;
   readonly holder: ImageHolder;
-  readonly arrived?: (totalBytes: number) => void;
 }
+
+type Load = Transfer & { readonly arrived: (totalBytes: number) => void; readonly expect: Expect };
 
 async function readLayers(reader: TarReader): Promise<readonly string[]> {
   const { name, size = 0 } = (await reader.header()) ?? {};
@@ -375,13 +386,9 @@ async function readLayers(reader: TarReader): Promise<readonly string[]> {
   return decodeUtf8((await reader.whole(padded(size))).subarray(0, size)).split(' ');
 }
 
-/** True if the local engine has no room, so that another holder would not help. A holder's errors arrive as `unavailable`. */
-function isDiskFull(error: ShoalError): boolean {
-  return error.code === 'engineRefused' && /no space left|quota exceeded/i.test(error.message);
-}
-
-function diskFull(image: string, { message }: ShoalError): ShoalError {
-  return unobtainable(image, `the disk of this node is full: ${message}`);
+function diskFull(image: string, cause: ShoalError): ShoalError {
+  const { message } = unobtainable(image, `the disk of this node is full: ${cause.message}`);
+  return new ShoalError('notFound', message, { cause });
 }
 
 function unobtainable(image: string, reason: string, isTransient = false): ShoalError {

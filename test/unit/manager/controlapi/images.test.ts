@@ -183,7 +183,11 @@ describe('pushed images', () => {
     const value = newReleasePart({ id: 'r/0', spec: part });
     rig.proposer.fixture.change({ ops: [createOp({ kind: 'releasePart', value })] });
     const tags = ['task', 'old', 'previous', 'current', 'idle', 'released', 'never'];
-    const request = { images: tags.map((id) => ({ id, names: [`app:${id}`] })) };
+    const request = {
+      pushed: [],
+      spares: [],
+      images: tags.map((id) => ({ id, names: [`app:${id}`] })),
+    };
     const unused = await images.selectUnused(request, {
       peer: { nodeId: 'n1' },
       signal: context.signal,

@@ -3,6 +3,7 @@ import { seededRandom } from '../../../../common/pure/random.ts';
 import { expect, onTestFinished, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { imageUseTest } from '../../../../common/pure/image-use.ts';
+import { newImageList } from '../../../../proto/gen/images.ts';
 import { Images } from '../../../../worker/executor/docker/images.ts';
 import { ImageCollector } from '../../../../worker/executor/pulled/image-collector.ts';
 import { PulledImages } from '../../../../worker/executor/pulled/pulled-images.ts';
@@ -21,6 +22,7 @@ class Node {
   files = new MemoryDisk({ random: seededRandom(1) });
   /** Names by id. */
   held = new Map();
+  sizes = {};
   otherPercent = 0;
   containers = [];
   needed = [];
@@ -33,7 +35,7 @@ class Node {
   });
   store = {
     directory: async () => '/images',
-    list: async () => [...this.held].map(([id, names]) => ({ id, names })),
+    list: async () => [...this.held].map(([id, names]) => ({ id, names, ...this.sizes[id] })),
     idsOfContainers: async () => this.containers,
     remove: async (reference) => {
       if (this.removalMs > 0) await this.clock.sleep(this.removalMs, signal);
@@ -63,8 +65,9 @@ class Node {
       clock,
       log,
       pulled: this.pulled,
+      engineImages: store,
       assignedImages: () => this.assigned,
-      manager: () => ({ unary: (_, request) => this.select(request) }),
+      manager: () => ({ unary: async (_, request) => newImageList(await this.select(request)) }),
     });
     const read = async () => diskWith(100 - this.otherPercent - 4 * this.held.size, 100);
     const owner = diskOwner({ read, clock, log });
@@ -180,6 +183,25 @@ test.each(['unavailable', 'notImplemented', 'late'])(
     expect(await node.after(90, 70_000)).toBe('');
   },
 );
+
+test("a pushed image goes if the manager names it and it has no tag of the user's", async () => {
+  const node = await new Node().start();
+  for (const id of ['a', 'b', 'c']) node.name(`engine-${id}`, `shoal-pushed:${id}`);
+  node.name('engine-b', 'mine:1');
+  expect(await node.after(90), 'under an older manager').toBe('engine-a engine-b engine-c');
+  node.select = async ({ pushed }) => ({ pushed: pushed.filter(({ id }) => id !== 'sha256:c') });
+  expect(await node.after(90, 70_000)).toBe('engine-b engine-c');
+});
+
+test('a shared base counts once, and only if all its images can go', async () => {
+  const node = await new Node().start();
+  await node.pull('x', 'y');
+  node.sizes = { x: { bytes: 101, sharedBytes: 100 }, y: { bytes: 102, sharedBytes: 100 } };
+  const measure = () => node.collector.measure({ holds: async () => true }, signal);
+  expect((await measure()).bytes).toBe(103);
+  node.needed = ['y:1'];
+  expect((await measure()).bytes).toBe(1);
+});
 
 test('a slow collection asks the manager again', async () => {
   const node = await new Node().start();

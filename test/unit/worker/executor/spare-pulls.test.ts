@@ -2,11 +2,19 @@ import { expect, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { newSparePull } from '../../../../proto/gen/images.ts';
 import { sparePullCalls } from '../../../../worker/executor/pulled/spare-pulls.ts';
+import { diskOwner, diskWith } from '../../../lib/disk-owner.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 test.each([
   ['completes', {}, { usedPercent: 79 }, { hasBegun: true }, true],
-  ['needs room to begin', { usedPercent: 76 }, {}, { diskPercentMax: 75 }, false],
+  ['needs room to begin', { usedPercent: 81 }, {}, { diskPercentMax: 80 }, false],
+  [
+    'stops at a layer that would not fit',
+    { total: 4 },
+    {},
+    { hasBegun: true, diskPercentMax: 80 },
+    false,
+  ],
   [
     'stops below the threshold',
     {},
@@ -29,16 +37,18 @@ test.each([
     inspectImage: () => Promise.reject(new ShoalError('notFound', 'No such image')),
     async *pullImage(_image, _auth, signal) {
       Object.assign(node, during);
+      yield { id: 'a', status: 'Downloading', current: 0, total: node.total ?? 0 };
       await clock.sleep(10_000, signal);
       node.isPulled = true;
-      yield* [];
     },
   };
-  const imageStore = { disk: async () => node };
+  const imageStore = { directory: async () => '/images' };
+  const room = diskOwner({ clock, read: async () => diskWith(100 - node.usedPercent, 100) });
   const [call] = sparePullCalls(() => ({
     engine,
     clock,
     imageStore,
+    room,
     executor: node,
     labels: new Map(),
   }));

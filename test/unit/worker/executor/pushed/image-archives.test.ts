@@ -9,6 +9,7 @@ import { ImageArchiveFiles } from '../../../../../common/platform/image-archive-
 import { keeperTag } from '../../../../../common/pure/image-reference.ts';
 import { tarFile } from '../../../../../common/run/image-archive/tar.ts';
 import { ImageKeeper } from '../../../../../worker/executor/pushed/image-keeper.ts';
+import { diskOwner, diskWith } from '../../../../lib/disk-owner.ts';
 import { KeptLog } from '../../../../lib/fakes/kept-log.ts';
 import { VirtualClock } from '../../../../lib/fakes/virtual-clock.ts';
 
@@ -25,8 +26,10 @@ test('archives share equal layers, and a damaged file ends those that have it', 
     new Uint8Array(1024),
   ];
   const entries = () => fs.readdir(join(directory, 'entries'));
-  for (const id of [one, two]) await files.write(id, ReadableStream.from(tar(id)), async () => {});
+  for (const id of [one, two])
+    await files.write(id, ReadableStream.from(tar(id)), () => files.sweep());
   expect(await entries()).toHaveLength(3);
+  expect(await files.sizeOf([one])).toEqual({ bytes: 1024, inodes: 1 });
   await files.remove(one);
   await files.sweep();
   expect(await entries()).toHaveLength(2);
@@ -41,7 +44,8 @@ test('archives share equal layers, and a damaged file ends those that have it', 
 function node() {
   const clock = new VirtualClock();
   const [archived, tags] = [new Set(), new Map()];
-  const space = { usedBytes: 50e9, freeBytes: 50e9 };
+  const space = { freeBytes: 50e9 };
+  const room = diskOwner({ clock, read: async () => diskWith(space.freeBytes, 100e9) });
   const keeper = new ImageKeeper({
     engine: {
       list: async () => [...tags].map(([tag, id]) => ({ id, tags: [tag] })),
@@ -53,13 +57,15 @@ function node() {
       write: async (id) => archived.add(id),
       remove: async (id) => archived.delete(id),
       sweep: async () => {},
-      space: async () => space,
+      sizeOf: async ({ length }) => ({ bytes: length * 2e9, inodes: length }),
     },
     images: { copyInto: (_, write) => write([]), report: async () => {} },
-    labels: () => new Map(),
+    room,
+    directory: '/worker',
     clock,
     log: new KeptLog(),
   });
+  room.serve({ labels: () => new Map(), reclaimers: [keeper] });
   const stop = new AbortController();
   const running = keeper.run(stop.signal).catch(() => {});
   onTestFinished(() => (stop.abort(), running));
@@ -70,26 +76,35 @@ function node() {
     await clock.settle();
     return [...archived];
   };
-  return { keeper, space, tags, assign };
+  const cleanUp = async (afterMs = 0) => {
+    await clock.advance(afterMs);
+    await room.cleanUp({ path: '/', device: 1 }, () => ({ bytes: 1, inodes: 0 }), stop.signal);
+    return [...archived];
+  };
+  return { cleanUp, keeper, space, tags, assign };
 }
 
 test('an archive that is no longer assigned goes after an hour, or at once from a full disk', async () => {
-  const { assign, space } = node();
+  const { assign, cleanUp } = node();
   await assign([one, two]);
   expect(await assign([one])).toEqual([one, two]);
   expect(await assign([one], hourMs)).toEqual([one]);
-  Object.assign(space, { usedBytes: 90e9, freeBytes: 10e9 });
-  expect(await assign([one])).toEqual([one]);
-  expect(await assign([])).toEqual([]);
+  expect(await cleanUp()).toEqual([one]);
+  await assign([]);
+  expect(await cleanUp(61_000), 'without a leader').toEqual([one]);
+  await assign([]);
+  expect(await cleanUp()).toEqual([]);
 });
 
 test('no archive fills the disk above its threshold, and the node warns if it is asked again', async () => {
   const { assign, space, keeper } = node();
-  Object.assign(space, { usedBytes: 84e9, freeBytes: 16e9 });
+  Object.assign(space, { freeBytes: 16e9 });
   expect([await assign([one]), keeper.warnings]).toEqual([[], []]);
   await assign([one]);
-  expect(keeper.warnings).toEqual([expect.stringMatching(/cannot archive app:1.*nearly full/)]);
-  Object.assign(space, { usedBytes: 50e9, freeBytes: 50e9 });
+  expect(keeper.warnings).toEqual([
+    expect.stringMatching(/cannot archive app:1.*more free disk space/),
+  ]);
+  Object.assign(space, { freeBytes: 50e9 });
   expect([await assign([one], 60_000), keeper.warnings]).toEqual([[one], []]);
 });
 
