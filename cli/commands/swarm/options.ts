@@ -29,7 +29,7 @@ export function addSwarmVerbs(program: Command, run: RunBody): void {
   program
     .command('status')
     .description('show this node, its swarm, the services and what is wrong')
-    .option('--all', 'show the effects of each problem in full')
+    .option('--all', 'list every service, and the effects of each problem in full')
     .option('--check', 'exit with 1 if there is a problem')
     .addOption(jsonOption())
     .action(async (flags: { all?: boolean; check?: boolean; json?: boolean }) => {

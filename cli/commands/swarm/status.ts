@@ -6,6 +6,7 @@ import { problemId, problemKinds, type Problem } from '../../../proto/http/probl
 import type { Risk } from '../../../proto/http/risks.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';
 import type { VolumeProblem } from '../../../proto/http/volume-problem.ts';
+import { askHealthyStacks } from './healthy-stacks.ts';
 import { renderStatus } from './render/status.ts';
 import { textAt } from '../../render/json-fields.ts';
 import { printable } from '../../render/text.ts';
@@ -41,6 +42,9 @@ const noLists: Lists = { nodes: [], services: [], tasks: [], volumeProblems: [] 
 
 /** The most services that one request names in its filter, which is part of the URL. */
 const filterServicesMax = 100;
+
+/** With more services than this, a terminal gets one line for all healthy stacks. */
+const unfoldedServicesMax = 20;
 
 const clockSlackMs = 600_000;
 
@@ -93,7 +97,14 @@ export async function runStatus(
       Addresses: addresses,
     });
   } else {
+    const isKnown = known !== undefined && refusal === undefined;
+    const isLong = services.length > unfoldedServicesMax && context.sinks.out.isTerminal;
+    const foldable = isLong && isKnown && flags.all !== true;
+    const healthy = foldable
+      ? await orRefusal(askHealthyStacks(context, services, problems, signal))
+      : [];
     const views = {
+      folded: healthy instanceof DaemonError ? [] : healthy,
       nodes: nodes.map(readNode),
       services: await shownServices(context, { nodes, services }, signal),
       tasks: tasks.map(readTask),
@@ -102,7 +113,6 @@ export async function runStatus(
       addresses,
       all: flags.all,
     };
-    const isKnown = known !== undefined && refusal === undefined;
     context.out(renderStatus({ info, ...views, problems, risks, volumeProblems, nowMs, isKnown }));
   }
   if (stacks !== undefined)

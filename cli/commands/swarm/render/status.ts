@@ -34,6 +34,8 @@ export interface StatusView {
   readonly info: InfoView;
   readonly nodes: readonly NodeView[];
   readonly services: readonly ServiceView[];
+  /** The service ids of each stack that is only counted. */
+  readonly folded?: readonly (readonly string[])[];
   /** At least the tasks of the services whose update is unfinished. */
   readonly tasks: readonly TaskView[];
   readonly isRehearsal: boolean | undefined;
@@ -105,15 +107,19 @@ function managerLines(info: InfoView, nodes: readonly NodeView[]): readonly stri
   });
 }
 
-function renderServices({ services, nodes, tasks }: StatusView): string {
+function renderServices({ services, nodes, tasks, folded = [] }: StatusView): string {
+  const hidden = new Set(folded.flat());
+  const shown = services.filter(({ id }) => !hidden.has(id));
+  const summary = `${countText(folded.length, 'healthy stack')} with ${countText(hidden.size, 'service')}: see "shoal status --all"\n`;
+  if (shown.length === 0) return summary;
   const down = new Set(nodes.filter(({ state }) => state === 'down').map(({ id }) => id));
   const running = Map.groupBy(
     tasks.filter(({ state, nodeId }) => state === 'running' && !down.has(nodeId)),
     ({ serviceId }) => serviceId,
   );
-  return renderTable(
+  const table = renderTable(
     ['SERVICE', 'MODE', 'REPLICAS', 'IMAGE', 'PORTS'],
-    sortServices(services).map((service) => [
+    sortServices(shown).map((service) => [
       service.name,
       service.mode,
       service.isAsleep ? 'asleep' : replicasText(service),
@@ -121,6 +127,7 @@ function renderServices({ services, nodes, tasks }: StatusView): string {
       portsText(service.ports),
     ]),
   );
+  return hidden.size === 0 ? table : `${table}… and ${summary}`;
 }
 
 /** The images that run. The image of an unfinished update is named as wanted. */
