@@ -20,8 +20,8 @@ export const limits = {
   snapshotSliceBytes: 524_288,
   /** Size of one snapshot record. */
   snapshotRecordBytes: 2_097_152,
-  /** Store events kept for watchers that resume. */
-  watchHistoryEvents: 16_384,
+  /** Store events at which the history is cut back to `watchQueueEvents`. Each keeps old rows in memory. */
+  watchHistoryEvents: 8704,
   /** Store events queued for one watcher. A watcher that falls further behind must list again. */
   watchQueueEvents: 8192,
 

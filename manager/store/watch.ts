@@ -114,13 +114,10 @@ export class WatchHub {
     return index < 0 ? this.#end : this.#start + index;
   }
 
-  /**
-   * Enforces `limits.watchHistoryEvents` by dropping about a quarter of the history at once, in
-   * whole revisions.
-   */
+  /** Drops the events that no watcher can take any more, in batches of whole revisions. */
   #trim(): void {
     if (this.#history.length <= limits.watchHistoryEvents) return;
-    let drop = this.#history.length - (limits.watchHistoryEvents * 3) / 4;
+    let drop = this.#history.length - limits.watchQueueEvents;
     const last = this.#history[drop - 1]?.revision ?? this.#floor;
     while (this.#history[drop]?.revision === last) drop += 1;
     this.#history = this.#history.slice(drop);

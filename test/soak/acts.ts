@@ -122,7 +122,7 @@ async function followLogs(cluster: SoakCluster, round: number): Promise<void> {
  * would not do: the heap would grow while larger records replace the filling.
  */
 async function writeOften(host: Host, round: number): Promise<void> {
-  for (let writes = 0; writes < (1.5 * limits.watchHistoryEvents) / warmUpRounds; writes += 2) {
+  for (let writes = 0; writes < (3 * limits.watchQueueEvents) / warmUpRounds; writes += 2) {
     const Name = `filler-${round}-${writes}`;
     const created = await host.api('POST', '/configs/create', { Name, Data: btoa('x') });
     assert.equal(created.status, 201, created.text);

@@ -93,6 +93,14 @@ describe('a watcher', () => {
     expect(next).toBe(30_001);
   });
 
+  it.each([1, 3, 64])('keeps a full queue of revisions with %i events across a trim', (count) => {
+    const hub = new WatchHub(0);
+    const last = Math.floor(limits.watchHistoryEvents / count) + 1;
+    for (let revision = 1; revision <= last; revision += 1) publish(hub, revision, count);
+    const missed = Math.floor(limits.watchQueueEvents / count);
+    expect(hub.watch(last - missed, noWake).take().events).toHaveLength(missed * count);
+  });
+
   it('is woken once until it takes', () => {
     const hub = new WatchHub(0);
     let wakes = 0;
