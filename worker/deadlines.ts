@@ -95,4 +95,6 @@ export const deadlines = {
   dumpListenMs: 120_000,
   /** A swap claims the staged files of a restore. They are then deleted. */
   stagedRestoreMs: 1_800_000,
+  /** The node measures what uses its disks. The measurement then fails. */
+  diskWalkMs: 1_800_000,
 } as const;

@@ -28,6 +28,7 @@ import { addressChecksHandlers } from '../proto/rpc/floating.ts';
 import { routeReportsHandlers } from '../proto/rpc/routes.ts';
 import {
   callerReportsHandlers,
+  diskReportsHandlers,
   historyReportsHandlers,
   listenerReportsHandlers,
   usageReportsHandlers,
@@ -51,10 +52,11 @@ import { ImageCollector } from './executor/pulled/image-collector.ts';
 import { PulledImages } from './executor/pulled/pulled-images.ts';
 import { HeldImages } from './executor/pushed/held-images.ts';
 import { imageServer, type ImageServer } from './executor/pushed/image-server.ts';
-import { newDiskWatch } from './disk-wiring.ts';
+import { newDiskWatch, type DiskUsePorts } from './disk-wiring.ts';
 import { BuildCache } from './disk/build-cache.ts';
 import { buildRoom } from './disk/build-room.ts';
 import type { DiskOwner } from './disk/disk-owner.ts';
+import type { DiskUse } from './disk/disk-use.ts';
 import { newFloating } from './floating-wiring.ts';
 import type { FloatingHost } from './floating/port.ts';
 import { Journal, isolatedTasks } from './journal/journal.ts';
@@ -113,7 +115,7 @@ const capabilities = [
   Capability.mesh,
 ];
 
-export interface WorkerParts extends VolumePorts {
+export interface WorkerParts extends VolumePorts, DiskUsePorts {
   readonly nodeId: NodeId;
   readonly hostname: string;
   readonly engine: EngineApi;
@@ -194,8 +196,8 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   await networks.probe(new AbortController().signal);
   const servers = newServers(parts, journal, statusChanged, () => ({ agent, executor, ...care }));
   const care: ImageCare = await newImageCare(parts, journal, servers);
-  const diskWatch = newDiskWatch(parts, reclaimersOf(servers, care), () => ({ agent, executor }));
-  const watches = newWatches(parts, journal, statusChanged, () => executor);
+  const disks = newDiskWatch(parts, reclaimersOf(servers, care), () => ({ agent, executor }));
+  const watches = { ...disks, ...newWatches(parts, journal, statusChanged, () => executor) };
   const executor: DockerExecutor = new DockerExecutor({
     ...parts,
     ...newResolvers(parts, journal, networks),
@@ -206,7 +208,8 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     networks,
     random: random.fork('executor'),
   });
-  const served = newSessionServers(parts, journal, { ...servers, ports, executor }, () => agent);
+  const sources = { ...servers, ...disks, ports, executor };
+  const served = newSessionServers(parts, journal, sources, () => agent);
   const agent: Agent = new Agent({
     nodeId,
     networkSinks: [networks, parts.serviceNames.namesSink(nodeId)],
@@ -217,7 +220,6 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     deadBackends,
     portWatch: newPortWatch(parts, journal, executor),
     ...care,
-    diskWatch,
     ...watches,
     imageKeeper: servers.pushed?.keeper,
     volumes: servers.volumes,
@@ -237,7 +239,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     connect: parts.connect,
     replaceManager: parts.replaceManager,
     describe: (description) => {
-      const diskNearlyFull = diskWatch?.isNearlyFull === true;
+      const diskNearlyFull = disks.diskWatch?.isNearlyFull === true;
       const paths = deadBackends.pathReport;
       const memoryPressure = watches.memoryWatch?.report;
       const described = parts.describe({ ...description, diskNearlyFull, paths, memoryPressure });
@@ -326,7 +328,8 @@ function newSessionServers(
     fetches,
     ports,
     executor,
-  }: Servers & { readonly ports: IngressPorts; readonly executor: DockerExecutor },
+    diskUse,
+  }: Servers & Readonly<{ ports: IngressPorts; executor: DockerExecutor; diskUse?: DiskUse }>,
   agent: () => Agent,
 ): Pick<
   AgentParts,
@@ -362,6 +365,7 @@ function newSessionServers(
     ...(floating === undefined ? [] : addressChecksHandlers(floating)),
     ...(volumes?.calls ?? []),
     ...routeReportsHandlers(routeReports(publishedPorts, () => ports.failures)),
+    ...(diskUse === undefined ? [] : diskReportsHandlers(diskUse)),
     ...usageReportsHandlers(new UsageSampler(parts)),
     ...callerReportsHandlers(new CallerReports({ ...parts, setOf })),
     ...(history === undefined ? [] : historyReportsHandlers(history)),

@@ -12,6 +12,16 @@ export interface DiskReading {
 /** Undefined if this process cannot see the path, as beside an engine in a virtual machine. */
 export type ReadDisk = (path: string) => Promise<DiskReading | undefined>;
 
+/**
+ * Sizes by relative path, down to `depth` levels. The deepest entries include their contents, and a file with several names counts once.
+ * Other file systems and files that vanish are left out.
+ */
+export type WalkDirectory = (
+  path: string,
+  depth: number,
+  signal: AbortSignal,
+) => Promise<ReadonlyMap<string, Amount>>;
+
 /** `worker/disk/room-rules.ts` says what each kind of work is, and how full it may make a disk. */
 export type Work =
   | 'spare'

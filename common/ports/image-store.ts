@@ -22,6 +22,8 @@ export interface ImageDisk {
 export interface ImageStore {
   /** The directory that holds the engine's images. */
   directory(signal: AbortSignal): Promise<string>;
+  /** The bytes there that are part of no image. The engine walks directories for this. */
+  otherLayers(signal: AbortSignal): Promise<Record<'containers' | 'build-cache', number>>;
   /** Undefined if this process cannot see the directory, as beside an engine in a virtual machine. */
   disk(signal: AbortSignal): Promise<ImageDisk | undefined>;
   /** Newest first. */

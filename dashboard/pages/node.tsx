@@ -10,6 +10,7 @@ import { useSession } from '../api/session.ts';
 import { useLive, useRoute } from '../api/use-live.ts';
 import { Action } from '../components/action.tsx';
 import { Card } from '../components/card.tsx';
+import { DisksCard } from '../components/disks-card.tsx';
 import { Facts, LabelsCard } from '../components/facts.tsx';
 import { UseMeter } from '../components/meter.tsx';
 import { Page } from '../components/page.tsx';
@@ -30,6 +31,7 @@ export function NodePage({
 }): VNode {
   const { data: details } = useLive<Node>(`/nodes/${node.ID}`, node.ID);
   const tasks = useLive<readonly Task[]>(`/tasks?${filters({ node: [node.ID] })}`, node.ID);
+  const { stacks } = useSession();
   const hosts = useHosts();
   const platform = details?.Description.Platform;
   const problems = cluster.problems.filter(({ Subject }) => Subject.ID === node.ID);
@@ -52,6 +54,7 @@ export function NodePage({
         <div>
           <UsageCard key={node.ID} of="node" id={node.ID} />
           <TasksCard cluster={cluster} tasks={tasks} of="node" />
+          {stacks === undefined && <DisksCard key={`disks ${node.ID}`} id={node.ID} />}
         </div>
         <div>
           <Card title="Resources">

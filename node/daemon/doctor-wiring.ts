@@ -1,6 +1,7 @@
 import { namespaceRunner } from '../doctor/host/namespace-runner.ts';
 import { createHash, X509Certificate } from 'node:crypto';
 
+import { readDisk } from '../../common/platform/read-disk.ts';
 import { KernelMemory } from '../../common/platform/host-memory.ts';
 import type { RpcHandler } from '../../common/ports/rpc.ts';
 import {
@@ -53,6 +54,7 @@ export function wireDoctor(parts: DoctorWiringParts): DoctorWiring {
   });
   const inspector = new Inspector({
     ...parts,
+    readDisk,
     udp: udpHost,
     memory: new KernelMemory(),
     auditDataPlane: async (signal) => await node().agent?.auditDataPlane(signal),

@@ -36,7 +36,7 @@ import { EngineVolumeHost } from '../../worker/volumes/platform/engine-volume-ho
 import { RsyncCopier } from '../../worker/volumes/platform/rsync-copier.ts';
 import { readDisk } from '../../common/platform/read-disk.ts';
 import { DiskOwner } from '../../worker/disk/disk-owner.ts';
-import { startWorker } from '../../worker/worker.ts';
+import { startWorker, type WorkerParts } from '../../worker/worker.ts';
 import type { DataRootPaths } from '../dataroot/data-root.ts';
 import { certificateFacts, issuerFacts } from '../identity/certificate.ts';
 import { dataKeyBytes } from '../identity/identity.ts';
@@ -59,6 +59,7 @@ import { hostSockets } from '../../common/platform/host-sockets.ts';
 import { taskSockets } from '../../common/platform/task-sockets.ts';
 import { standDown } from './sweep.ts';
 import { probeDisks } from '../../common/platform/disk-probe.ts';
+import { walkDirectory } from '../../common/platform/walk-directory.ts';
 import { KernelProbe } from '../../worker/volumes/platform/databases/kernel-probe.ts';
 
 export interface RoleHostParts {
@@ -212,7 +213,8 @@ function hostVolumePorts({
   paths,
   clock,
   log,
-}: HostWorkerParts): VolumePorts & { readonly room: DiskOwner } {
+  room: dataRoot,
+}: HostWorkerParts): VolumePorts & Pick<WorkerParts, 'room' | 'dataRoot' | 'walkDirectory'> {
   const room = new DiskOwner({ read: readDisk, clock, log });
   const standbyHost =
     engine.volumes && new SnapshottingHost({ volumes: engine.volumes, clock, log });
@@ -220,6 +222,8 @@ function hostVolumePorts({
     engine.volumes && new EngineVolumeHost({ engine, volumes: engine.volumes, clock });
   return {
     room,
+    dataRoot,
+    walkDirectory,
     ...(standbyHost && { standbyHost }),
     backupPorts: engine.connection &&
       volumeHost && {

@@ -1,6 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Commands, Program } from '../../common/ports/commands.ts';
 import type { Disk } from '../../common/ports/disk.ts';
+import type { ReadDisk } from '../../common/ports/disk-room.ts';
 import type { EngineApi, EngineInfo } from '../../common/ports/engine-api.ts';
 import type { HostMemory } from '../../common/ports/host-memory.ts';
 import type { ImageStore } from '../../common/ports/image-store.ts';
@@ -48,6 +49,7 @@ export interface InspectorParts {
   readonly commands: Commands;
   readonly engine: Pick<EngineApi, 'info'> & { readonly imageStore: Pick<ImageStore, 'disk'> };
   readonly disk: Pick<Disk, 'freeBytes' | 'list'>;
+  readonly readDisk?: ReadDisk;
   readonly net: Pick<Net, 'dial'>;
   readonly udp: UdpHost;
   readonly memory?: Pick<HostMemory, 'units'>;
@@ -193,10 +195,14 @@ export class Inspector {
   }
 
   async #disk(path: string, durationMs: number, signal: AbortSignal): Promise<DiskFacts> {
-    const { clock, disk } = this.#parts;
-    const free = await attempt({ clock, durationMs, signal }, () => disk.freeBytes(path));
+    const { clock, disk, readDisk } = this.#parts;
+    const free = await attempt({ clock, durationMs, signal }, () =>
+      Promise.all([disk.freeBytes(path), readDisk?.(path)]),
+    );
     const error = free.error === undefined ? '' : `${path}: ${free.error}`;
-    return newDiskFacts({ path, freeBytes: free.value ?? 0, error });
+    const [freeBytes = 0, read] = free.value ?? [];
+    const lacksInodes = read !== undefined && read.free.inodes < read.size.inodes * 0.05;
+    return newDiskFacts({ path, freeBytes, lacksInodes, error });
   }
 
   async #firewall(signal: AbortSignal): Promise<FirewallFacts> {

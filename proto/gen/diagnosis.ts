@@ -619,6 +619,8 @@ export interface DiskFacts {
   readonly error: string;
   /** False for the engine's directories. */
   readonly dataRoot: boolean;
+  /** Less than 5 % of the inodes are free. */
+  readonly lacksInodes: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -630,6 +632,7 @@ export function newDiskFacts(fields: Partial<DiskFacts> = {}): DiskFacts {
     freeBytes: fields.freeBytes ?? 0,
     error: fields.error ?? '',
     dataRoot: fields.dataRoot ?? false,
+    lacksInodes: fields.lacksInodes ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -651,10 +654,11 @@ export function writeDiskFacts(writer: Writer, value: DiskFacts): void {
   if (value.freeBytes !== 0) writer.uint64(16, value.freeBytes, 'DiskFacts.freeBytes');
   if (value.error !== '') writer.string(26, value.error);
   if (value.dataRoot) writer.bool(32, value.dataRoot);
+  if (value.lacksInodes) writer.bool(7760, value.lacksInodes);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const diskFactsFields: readonly number[] = [1, 2, 3, 4];
+const diskFactsFields: readonly number[] = [1, 2, 3, 4, 970];
 
 export function readDiskFacts(reader: Reader): DiskFacts {
   const value: Draft<DiskFacts> = {
@@ -662,6 +666,7 @@ export function readDiskFacts(reader: Reader): DiskFacts {
     freeBytes: 0,
     error: '',
     dataRoot: false,
+    lacksInodes: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -678,6 +683,9 @@ export function readDiskFacts(reader: Reader): DiskFacts {
         break;
       case 32:
         value.dataRoot = reader.bool('dataRoot');
+        break;
+      case 7760:
+        value.lacksInodes = reader.bool('lacksInodes');
         break;
       default:
         unknown = reader.skip(tag, diskFactsFields, unknown);

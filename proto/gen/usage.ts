@@ -917,3 +917,297 @@ export function readSavedSeries(reader: Reader): SavedSeries {
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
   return value;
 }
+
+export interface ReportDisksRequest {
+  readonly maxAgeMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ReportDisksRequest of `fields`, with defaults for the rest. */
+export function newReportDisksRequest(fields: Partial<ReportDisksRequest> = {}): ReportDisksRequest {
+  const value: ReportDisksRequest = {
+    maxAgeMs: fields.maxAgeMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeReportDisksRequest(value: ReportDisksRequest): Uint8Array {
+  const writer = new Writer();
+  writeReportDisksRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeReportDisksRequest(bytes: Uint8Array): ReportDisksRequest {
+  return readReportDisksRequest(new Reader(bytes, 'ReportDisksRequest'));
+}
+
+export function writeReportDisksRequest(writer: Writer, value: ReportDisksRequest): void {
+  if (!Object.is(value.maxAgeMs, 0)) writer.double(9, value.maxAgeMs);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const reportDisksRequestFields: readonly number[] = [1];
+
+export function readReportDisksRequest(reader: Reader): ReportDisksRequest {
+  const value: Draft<ReportDisksRequest> = {
+    maxAgeMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 9:
+        value.maxAgeMs = reader.double('maxAgeMs');
+        break;
+      default:
+        unknown = reader.skip(tag, reportDisksRequestFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface DisksReport {
+  /** Empty while the node is measuring. */
+  readonly disks: readonly DiskReport[];
+  readonly ageMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A DisksReport of `fields`, with defaults for the rest. */
+export function newDisksReport(fields: Partial<DisksReport> = {}): DisksReport {
+  const value: DisksReport = {
+    disks: fields.disks ?? noItems,
+    ageMs: fields.ageMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeDisksReport(value: DisksReport): Uint8Array {
+  const writer = new Writer();
+  writeDisksReport(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeDisksReport(bytes: Uint8Array): DisksReport {
+  return readDisksReport(new Reader(bytes, 'DisksReport'));
+}
+
+export function writeDisksReport(writer: Writer, value: DisksReport): void {
+  for (const item of value.disks) {
+    const mark = writer.begin(10);
+    writeDiskReport(writer, item);
+    writer.finish(mark);
+  }
+  if (!Object.is(value.ageMs, 0)) writer.double(17, value.ageMs);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const disksReportFields: readonly number[] = [1, 2];
+
+export function readDisksReport(reader: Reader): DisksReport {
+  const value: Draft<DisksReport> = {
+    disks: noItems,
+    ageMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const outerEnd = reader.enter('disks');
+        value.disks = reader.added('disks', value.disks, readDiskReport(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 17:
+        value.ageMs = reader.double('ageMs');
+        break;
+      default:
+        unknown = reader.skip(tag, disksReportFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** See `DiskUse` and `DiskUser` in http/disks.ts. */
+export interface DiskReport {
+  readonly path: string;
+  readonly bytes: number;
+  readonly usedBytes: number;
+  readonly inodes: number;
+  readonly usedInodes: number;
+  readonly users: readonly DiskUserReport[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A DiskReport of `fields`, with defaults for the rest. */
+export function newDiskReport(fields: Partial<DiskReport> = {}): DiskReport {
+  const value: DiskReport = {
+    path: fields.path ?? '',
+    bytes: fields.bytes ?? 0,
+    usedBytes: fields.usedBytes ?? 0,
+    inodes: fields.inodes ?? 0,
+    usedInodes: fields.usedInodes ?? 0,
+    users: fields.users ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeDiskReport(value: DiskReport): Uint8Array {
+  const writer = new Writer();
+  writeDiskReport(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeDiskReport(bytes: Uint8Array): DiskReport {
+  return readDiskReport(new Reader(bytes, 'DiskReport'));
+}
+
+export function writeDiskReport(writer: Writer, value: DiskReport): void {
+  if (value.path !== '') writer.string(10, value.path);
+  if (!Object.is(value.bytes, 0)) writer.double(17, value.bytes);
+  if (!Object.is(value.usedBytes, 0)) writer.double(25, value.usedBytes);
+  if (!Object.is(value.inodes, 0)) writer.double(33, value.inodes);
+  if (!Object.is(value.usedInodes, 0)) writer.double(41, value.usedInodes);
+  for (const item of value.users) {
+    const mark = writer.begin(50);
+    writeDiskUserReport(writer, item);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const diskReportFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+
+export function readDiskReport(reader: Reader): DiskReport {
+  const value: Draft<DiskReport> = {
+    path: '',
+    bytes: 0,
+    usedBytes: 0,
+    inodes: 0,
+    usedInodes: 0,
+    users: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.path = reader.string('path');
+        break;
+      case 17:
+        value.bytes = reader.double('bytes');
+        break;
+      case 25:
+        value.usedBytes = reader.double('usedBytes');
+        break;
+      case 33:
+        value.inodes = reader.double('inodes');
+        break;
+      case 41:
+        value.usedInodes = reader.double('usedInodes');
+        break;
+      case 50: {
+        const outerEnd = reader.enter('users');
+        value.users = reader.added('users', value.users, readDiskUserReport(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, diskReportFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface DiskUserReport {
+  readonly kind: string;
+  readonly name: string;
+  readonly bytes: number;
+  readonly inodes: number;
+  readonly freeableBytes: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A DiskUserReport of `fields`, with defaults for the rest. */
+export function newDiskUserReport(fields: Partial<DiskUserReport> = {}): DiskUserReport {
+  const value: DiskUserReport = {
+    kind: fields.kind ?? '',
+    name: fields.name ?? '',
+    bytes: fields.bytes ?? 0,
+    inodes: fields.inodes ?? 0,
+    freeableBytes: fields.freeableBytes ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeDiskUserReport(value: DiskUserReport): Uint8Array {
+  const writer = new Writer();
+  writeDiskUserReport(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeDiskUserReport(bytes: Uint8Array): DiskUserReport {
+  return readDiskUserReport(new Reader(bytes, 'DiskUserReport'));
+}
+
+export function writeDiskUserReport(writer: Writer, value: DiskUserReport): void {
+  if (value.kind !== '') writer.string(10, value.kind);
+  if (value.name !== '') writer.string(18, value.name);
+  if (!Object.is(value.bytes, 0)) writer.double(25, value.bytes);
+  if (!Object.is(value.inodes, 0)) writer.double(33, value.inodes);
+  if (!Object.is(value.freeableBytes, 0)) writer.double(41, value.freeableBytes);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const diskUserReportFields: readonly number[] = [1, 2, 3, 4, 5];
+
+export function readDiskUserReport(reader: Reader): DiskUserReport {
+  const value: Draft<DiskUserReport> = {
+    kind: '',
+    name: '',
+    bytes: 0,
+    inodes: 0,
+    freeableBytes: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.kind = reader.string('kind');
+        break;
+      case 18:
+        value.name = reader.string('name');
+        break;
+      case 25:
+        value.bytes = reader.double('bytes');
+        break;
+      case 33:
+        value.inodes = reader.double('inodes');
+        break;
+      case 41:
+        value.freeableBytes = reader.double('freeableBytes');
+        break;
+      default:
+        unknown = reader.skip(tag, diskUserReportFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}

@@ -36,6 +36,7 @@ import type {
   NewTokenRequest,
 } from './tokens.ts';
 import type { SeedRequest, SeedState, TreeHashes } from './trees.ts';
+import type { DisksUse } from './disks.ts';
 import type { ClusterUsage } from './usage.ts';
 import type { ExportQuery, ImportQuery, VolumeImport } from './volume-archives.ts';
 import type * as backups from './volume-backups.ts';
@@ -112,6 +113,11 @@ export const shoalRoutes = {
   'GET /shoal/usage': reader as Route<ClusterUsage, { query: { filters?: string } }>,
   /** The CPU, memory and disk that each host uses, from its newest sample. */
   'GET /shoal/usage/hosts': reader as Route<HostsUse>,
+  /** What uses the disks of `nodes` (comma-separated; all by default). A node measures again if its figures are older than `max-age` (`5m`). */
+  'GET /shoal/usage/disks': reader as Route<
+    DisksUse,
+    { query: { nodes?: string; 'max-age'?: string } }
+  >,
   /** A service's CPU, memory and route figures over time, summed over the nodes. */
   'GET /shoal/services/:id/history': reader as Route<History, { query: HistoryQuery }>,
   /** The CPU and memory of a node's host over time. */

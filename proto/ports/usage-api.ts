@@ -1,3 +1,4 @@
+import type { DisksUse } from '../http/disks.ts';
 import type { History, HostsUse } from '../http/history.ts';
 import type { ClusterUsage } from '../http/usage.ts';
 import type { HistoryRange } from '../../common/pure/history-ranges.ts';
@@ -9,10 +10,11 @@ export interface UsageScope {
   readonly nodes: readonly string[];
 }
 
-/** The CPU and memory that tasks use. Lookups and errors are as `ClusterApi` describes them. */
+/** The CPU and memory that tasks use, and what uses the disks. Lookups and errors are as `ClusterApi` describes them. */
 export interface UsageApi {
   /** Asks the nodes. A node that does not report in time is listed as missing and is no error. */
   measure(context: RequestContext, scope: UsageScope): Promise<ClusterUsage>;
+  disks(context: RequestContext, nodes: readonly string[], maxAgeMs: number): Promise<DisksUse>;
 }
 
 /** What the nodes have recorded. A node that does not report in time is listed as missing and is no error. */

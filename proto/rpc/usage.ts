@@ -14,19 +14,24 @@ import {
 import {
   type CallersReport,
   decodeCallersReport,
+  decodeDisksReport,
   decodeHistoryReport,
   decodeHostUseReport,
   decodeNodeUsageReport,
   decodeReportCallersRequest,
+  decodeReportDisksRequest,
   decodeReportHistoryRequest,
   decodeReportHostUseRequest,
   decodeReportListenersRequest,
   decodeReportUsageRequest,
+  type DisksReport,
   encodeCallersReport,
+  encodeDisksReport,
   encodeHistoryReport,
   encodeHostUseReport,
   encodeNodeUsageReport,
   encodeReportCallersRequest,
+  encodeReportDisksRequest,
   encodeReportHistoryRequest,
   encodeReportHostUseRequest,
   encodeReportListenersRequest,
@@ -35,6 +40,7 @@ import {
   type HostUseReport,
   type NodeUsageReport,
   type ReportCallersRequest,
+  type ReportDisksRequest,
   type ReportHistoryRequest,
   type ReportHostUseRequest,
   type ReportListenersRequest,
@@ -266,6 +272,58 @@ export function historyReportsHandlers(
       method: historyReportsMethods.reportHostUse,
       handle: (request, call) =>
         server.reportHostUse(request as ReportHostUseRequest, call),
+    },
+  ];
+}
+
+/** The methods of DiskReports: names, roles and codecs. */
+export const diskReportsMethods: {
+  readonly reportDisks: RpcMethod<ReportDisksRequest, DisksReport>;
+} = {
+  reportDisks: {
+    name: 'DiskReports/reportDisks',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeReportDisksRequest,
+    decodeRequest: decodeReportDisksRequest,
+    encodeResponse: encodeDisksReport,
+    decodeResponse: decodeDisksReport,
+  },
+};
+
+/** Served through `NodeCalls`. An older node fails with `notImplemented`. */
+export interface DiskReportsServer {
+  /** Starts a measurement unless one is recent enough, and waits only briefly for it. */
+  reportDisks(request: ReportDisksRequest, call: ServerCall): Promise<DisksReport>;
+}
+
+/** Served through `NodeCalls`. An older node fails with `notImplemented`. */
+export interface DiskReportsClient {
+  /** Starts a measurement unless one is recent enough, and waits only briefly for it. */
+  reportDisks(
+    request: ReportDisksRequest,
+    options: CallOptions,
+  ): Promise<DisksReport>;
+}
+
+/** Calls DiskReports over `channel`. */
+export function diskReportsClient(channel: RpcChannel): DiskReportsClient {
+  return {
+    reportDisks: (request, options) =>
+      channel.unary(diskReportsMethods.reportDisks, request, options),
+  };
+}
+
+/** Returns the RPC handlers that serve DiskReports with `server`. */
+export function diskReportsHandlers(
+  server: DiskReportsServer,
+): readonly RpcHandler[] {
+  return [
+    {
+      kind: 'unary',
+      method: diskReportsMethods.reportDisks,
+      handle: (request, call) =>
+        server.reportDisks(request as ReportDisksRequest, call),
     },
   ];
 }

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startDockerd, type Dockerd } from '../integration/lib/dockerd.ts';
 import { Registry } from '../integration/lib/registry.ts';
 import { loadTestImage, testImage } from '../integration/lib/test-image.ts';
+import { diskUseSteps } from './disk-use-steps.ts';
 import { outputOf, runCommand } from './lib/clients.ts';
 import { eventually, ShoalNode } from './lib/shoal-node.ts';
 
@@ -165,6 +166,8 @@ test(
     await shoal('service rm again');
   },
 );
+
+diskUseSteps(() => ({ engine, node }));
 
 /** Leaves 180 MB of unused images on a disk that is 84 % full. */
 async function age(): Promise<void> {

@@ -131,6 +131,13 @@ test('on a full disk a container or proxy that fails is replaced, and a service 
   await eventually('another proxy serves the port', async () => await curl(engine, 8080));
 });
 
+test('status and node df say what uses the full disk', async () => {
+  await expect
+    .poll(async () => (await node.shoal('status')).stdout, { timeout: 60_000, interval: 1000 })
+    .toMatch(/no space left.*files other than .* use \d+MiB.*"shoal node df /s);
+  expect((await node.shoal('node', 'df')).stdout).toContain('used (100 %)');
+});
+
 test('a daemon that is killed starts on the full disk, knows everything that was acknowledged and refuses changes', async () => {
   const before = await node.containers();
   await using traffic = new Traffic(engine, 8080);

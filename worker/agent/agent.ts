@@ -15,7 +15,12 @@ import { Wakeup } from '../../common/run/wakeup.ts';
 import type { DataPlaneFacts } from '../../proto/gen/diagnosis.ts';
 import { reportOf, statusIn } from './task-reports.ts';
 import type { Assignment, NodeNetwork, SessionMessage } from '../../proto/gen/dispatcher.ts';
-import { encodeNodeDescription, Impairment } from '../../proto/gen/objects.ts';
+import {
+  encodeNodeDescription,
+  Impairment,
+  type StandbyReport,
+  type VolumeInventory,
+} from '../../proto/gen/objects.ts';
 import type { NodeDescription, TaskStatus, Machine } from '../../proto/gen/objects.ts';
 import { newJournalRecord } from '../../proto/gen/node.ts';
 import type { JournalMark, PortFailure } from '../../proto/gen/node.ts';
@@ -113,6 +118,7 @@ export interface AgentParts extends ManagerWatchParts {
   readonly buildCache?: { run(signal: AbortSignal): Promise<void> } | undefined;
   readonly buildRoom?: BuildRoom | undefined;
   readonly diskWatch?: Pick<ThresholdWatch, 'warnings' | 'run'> | undefined;
+  readonly diskUse?: AgentParts['diskWatch'];
   readonly imageKeeper?: Pick<ImageKeeper, 'warnings' | 'run'> | undefined;
   readonly history?: { run(signal: AbortSignal): Promise<void> } | undefined;
   readonly memoryWatch?: { run(signal: AbortSignal): Promise<void> } | undefined;
@@ -231,9 +237,10 @@ export class Agent implements AsyncDisposable {
     this.#group.spawn('session', (signal) => this.#keepSession(signal));
     const { attachments, deadBackends, history, imageCollector, imageKeeper, portWatch } =
       this.#parts;
-    const { processes, diskWatch, buildCache } = this.#parts;
+    const { processes, diskWatch, diskUse, buildCache } = this.#parts;
     if (buildCache) this.#group.spawn('build cache', (signal) => buildCache.run(signal));
     if (diskWatch) this.#group.spawn('disks', (signal) => diskWatch.run(signal));
+    if (diskUse) this.#group.spawn('disk use', (signal) => diskUse.run(signal));
     if (processes) this.#group.spawn('processes', (signal) => processes.run(signal));
     if (portWatch) this.#group.spawn('ports of tasks', (signal) => portWatch.run(signal));
     if (history) this.#group.spawn('history', (signal) => history.run(signal));
@@ -294,15 +301,23 @@ export class Agent implements AsyncDisposable {
 
   /** Warnings about the disk, the data plane, ports and peers, shown by `docker info`. */
   get warnings(): readonly string[] {
-    const { diskWatch, imageKeeper, dataPlane, ingressPorts, portWatch, deadBackends } =
+    const { diskWatch, diskUse, imageKeeper, dataPlane, ingressPorts, portWatch, deadBackends } =
       this.#parts;
     // A node that is cut off altogether could report its silent peers only once they answer again.
     const peers = this.#watch.isOverdue ? undefined : deadBackends;
-    const sources = [diskWatch, imageKeeper, dataPlane, ingressPorts, peers, portWatch];
+    const sources = [diskWatch, diskUse, imageKeeper, dataPlane, ingressPorts, peers, portWatch];
     const { databases, inventory } = this.#parts.volumes ?? {};
     return [...sources, databases, inventory, this.#parts.executor].flatMap(
       (part) => part?.warnings ?? [],
     );
+  }
+
+  get localData(): Pick<VolumeInventory, 'copies'> & Pick<StandbyReport, 'pairs'> {
+    const { volumes, standbys } = this.#parts;
+    return {
+      copies: volumes?.inventory.current?.copies ?? [],
+      pairs: standbys?.report.pairs ?? [],
+    };
   }
 
   /** The node's labels as a manager last sent them; undefined before the first session. */

@@ -71,6 +71,15 @@ function addListing(node: Command, run: RunBody): void {
       const { runNodePs } = await import('./ps.ts');
       await run((context, signal) => runNodePs(context, { nodes, flags }, signal));
     });
+  node
+    .command('df')
+    .description('show what uses the disks of nodes, and what can be freed')
+    .argument('[node...]', 'host names or ids (default: all nodes)')
+    .addOption(jsonOption())
+    .action(async (nodes: string[], flags: { json?: boolean }) => {
+      const { runNodeDf } = await import('./df.ts');
+      await run((context, signal) => runNodeDf(context, { nodes, ...flags }, signal));
+    });
 }
 
 function addUpdate(group: Command, run: RunBody): void {

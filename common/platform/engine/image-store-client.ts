@@ -1,5 +1,6 @@
 import type { ImageDisk, ImageStore, StoredImage } from '../../ports/image-store.ts';
 import { limits } from '../../pure/limits.ts';
+import { Lanes } from '../../run/lanes.ts';
 import { readDisk } from '../read-disk.ts';
 import { imageDirectoryOf } from './image-directory.ts';
 import { listOf, member, numberOf, parseEngineJson, textOf, textsOf } from './parse.ts';
@@ -12,6 +13,7 @@ const ordinary = { pool: 'call', limitMs: limits.engineWorkMs } as const;
 /** The calls carry no API version, because they mean the same in all of them. */
 export class ImageStoreClient implements ImageStore {
   readonly #transport: EngineTransport;
+  readonly #usages = new Lanes(1);
   #directory = '';
   #readings = 0;
 
@@ -24,6 +26,15 @@ export class ImageStoreClient implements ImageStore {
       this.#directory = await imageDirectoryOf(await this.#get('/info', signal));
     this.#readings = (this.#readings + 1) % readingsPerInfo;
     return this.#directory;
+  }
+
+  async otherLayers(signal: AbortSignal): Promise<Record<'containers' | 'build-cache', number>> {
+    const usage = await this.#usage('type=container&type=build-cache', signal);
+    const sum = (list: string, size: string): number =>
+      listOf(usage, list)
+        .filter((one) => member(one, 'Shared') !== true)
+        .reduce((bytes: number, one) => bytes + Math.max(0, numberOf(one, size)), 0);
+    return { containers: sum('Containers', 'SizeRw'), 'build-cache': sum('BuildCache', 'Size') };
   }
 
   async disk(signal: AbortSignal): Promise<ImageDisk | undefined> {
@@ -62,9 +73,14 @@ export class ImageStoreClient implements ImageStore {
   }
 
   async unusedBuildCacheBytes(signal: AbortSignal): Promise<number> {
-    return listOf(await this.#get('/system/df?type=build-cache', signal), 'BuildCache')
+    return listOf(await this.#usage('type=build-cache', signal), 'BuildCache')
       .filter((one) => member(one, 'Shared') !== true && member(one, 'InUse') !== true)
       .reduce((sum: number, one) => sum + numberOf(one, 'Size'), 0);
+  }
+
+  /** Engine 20.10 refuses a second such request while one runs. */
+  #usage(query: string, signal: AbortSignal): Promise<unknown> {
+    return this.#usages.run('', () => this.#get(`/system/df?${query}`, signal), signal);
   }
 
   async #all(kind: string, signal: AbortSignal, query = ''): Promise<readonly unknown[]> {

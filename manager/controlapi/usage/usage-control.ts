@@ -1,6 +1,6 @@
 import { usageReportMs } from '../../agents/usage/service-poll.ts';
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import type { RpcChannel } from '../../../common/ports/rpc.ts';
+import type { CallOptions, RpcChannel } from '../../../common/ports/rpc.ts';
 import type { UsageApi, UsageScope } from '../../../proto/ports/usage-api.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
@@ -8,9 +8,15 @@ import { asId } from '../../../common/pure/ids.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { RecentResults } from '../../../common/run/recent-results.ts';
 import { NodeState } from '../../../proto/gen/objects.ts';
-import { newReportUsageRequest, type ServiceUsageReport } from '../../../proto/gen/usage.ts';
+import {
+  newReportDisksRequest,
+  newReportUsageRequest,
+  type ServiceUsageReport,
+} from '../../../proto/gen/usage.ts';
 import type { ClusterUsage, MissingNode, NodeUsage, Usage } from '../../../proto/http/usage.ts';
-import { usageReportsClient } from '../../../proto/rpc/usage.ts';
+import type { DisksUse } from '../../../proto/http/disks.ts';
+import { diskReportsClient, usageReportsClient } from '../../../proto/rpc/usage.ts';
+import { compareText } from '../../store/order.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -18,15 +24,25 @@ import { findNode } from '../nodes/node.ts';
 import { findService } from '../services/service.ts';
 import type { SubmitParts } from '../../proposer/submit.ts';
 import { viewFor } from '../scope/scoped-view.ts';
+import { nodeName } from '../../volumes/rules/copies.ts';
+import { diskViews } from './disk-views.ts';
 
 /** A node's figures, or the reason why it has none. */
-type NodeAnswer = readonly ServiceUsageReport[] | Required<Pick<MissingNode, 'Code' | 'Reason'>>;
+type NodeAnswer<Figures = readonly ServiceUsageReport[]> =
+  | Figures
+  | Required<Pick<MissingNode, 'Code' | 'Reason'>>;
+type Call<Figures> = (channel: RpcChannel, options: CallOptions) => Promise<Figures>;
+
+const older = { Code: 'older-release', Reason: 'it runs an older release of Shoal' } as const;
+const busy = { Code: 'measuring', Reason: 'it is still measuring' } as const;
+const usageOf: Call<readonly ServiceUsageReport[]> = async (channel, options) =>
+  (await usageReportsClient(channel).reportUsage(newReportUsageRequest(), options)).services;
 
 interface UsageControlParts extends Pick<SubmitParts, 'proposer'> {
   readonly wallMs: () => number;
 }
 
-/** Gathers the CPU and memory use of tasks from the nodes. All viewers share one call to each node. */
+/** Gathers the use of CPU, memory and disks from the nodes. All viewers of the first two share one call to each node. */
 export class UsageControl implements UsageApi {
   readonly #parts: UsageControlParts;
   readonly #channelTo: (nodeId: string) => RpcChannel;
@@ -46,7 +62,11 @@ export class UsageControl implements UsageApi {
     const answers = await Promise.all(
       nodesToAsk(view, scope.nodes, serviceIds).map(async (node) => ({
         node,
-        answer: await this.#answers.run(node.id, (inner) => this.#ask(node, inner), signal),
+        answer: await this.#answers.run(
+          node.id,
+          (inner) => this.#ask(node, inner, usageOf),
+          signal,
+        ),
       })),
     );
     const Nodes: NodeUsage[] = [];
@@ -75,19 +95,44 @@ export class UsageControl implements UsageApi {
     return { Services, Nodes, Missing };
   }
 
-  async #ask({ id, status }: NodeRow, signal: AbortSignal): Promise<NodeAnswer> {
+  async disks(
+    { signal }: RequestContext,
+    refs: readonly string[],
+    maxAgeMs: number,
+  ): Promise<DisksUse> {
+    const { proposer, wallMs } = this.#parts;
+    await proposer.barrier(signal);
+    const request = newReportDisksRequest({ maxAgeMs });
+    // The broker would extend the full deadline for a slow node, which would hold up the others.
+    const options = { signal, deadlineMs: usageReportMs - 1 };
+    const ask = async (node: NodeRow): Promise<DisksUse> => {
+      const answer = await this.#ask(node, signal, (channel) =>
+        diskReportsClient(channel).reportDisks(request, options),
+      );
+      const Disks = 'disks' in answer ? diskViews(proposer.view, node, answer, wallMs()) : [];
+      const why = { ID: node.id, Hostname: nodeName(node), ...('disks' in answer ? busy : answer) };
+      return { Disks, Missing: Disks.length === 0 ? [why] : [] };
+    };
+    const byName = (a: NodeRow, b: NodeRow): number => compareText(nodeName(a), nodeName(b));
+    const nodes = nodesToAsk(proposer.view, refs, new Set()).toSorted(byName);
+    const all = await Promise.all(nodes.map(ask));
+    return { Disks: all.flatMap((one) => one.Disks), Missing: all.flatMap((one) => one.Missing) };
+  }
+
+  async #ask<T>(
+    { id, status }: NodeRow,
+    signal: AbortSignal,
+    call: Call<T>,
+  ): Promise<NodeAnswer<T>> {
     if (status.state === NodeState.nodeDown) return { Code: 'down', Reason: 'it is down' };
-    if (status.description?.capabilities.includes(Capability.usage) === false)
-      return { Code: 'older-release', Reason: 'it runs an older release of Shoal' };
+    if (status.description?.capabilities.includes(Capability.usage) === false) return older;
     try {
-      const client = usageReportsClient(this.#channelTo(id));
-      const options = { signal, deadlineMs: usageReportMs };
-      return (await client.reportUsage(newReportUsageRequest(), options)).services;
+      return await call(this.#channelTo(id), { signal, deadlineMs: usageReportMs });
     } catch (error) {
       if (!isShoalError(error) || signal.aborted) throw error;
-      const Code = error.code === 'notImplemented' ? 'older-release' : 'unreachable';
+      if (error.code === 'notImplemented') return older;
       const late = `it did not respond within ${String(usageReportMs / 1000)} s`;
-      return { Code, Reason: error.code === 'timeout' ? late : error.message };
+      return { Code: 'unreachable', Reason: error.code === 'timeout' ? late : error.message };
     }
   }
 }

@@ -212,12 +212,13 @@ export function judgeDisks(seen: Observation): Finding[] {
  * Checks free disk space. Messages name the threshold, not the free space, so that findings of
  * several nodes can be grouped.
  */
-function diskVerdicts({ path, freeBytes, error, dataRoot }: DiskFacts): Verdict[] {
+function diskVerdicts({ path, freeBytes, error, dataRoot, lacksInodes }: DiskFacts): Verdict[] {
   if (error !== '') return [skip(error)];
   const fix = dataRoot
     ? 'free space there'
     : 'free space there, for example "docker image prune -a"';
   const below = (bytes: number): string => `less than ${bytes / mebibyte} MiB is free at ${path}`;
   if (freeBytes < limits.diskFreeBytesAmple) return [fail(below(limits.diskFreeBytesAmple), fix)];
+  if (lacksInodes) return [warn(`less than 5 % of the inodes are free at ${path}`, fix)];
   return freeBytes < diskWarnBytes ? [warn(below(diskWarnBytes), fix)] : [];
 }

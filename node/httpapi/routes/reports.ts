@@ -33,6 +33,12 @@ export function reportRoutes({ control, doctor }: ApiParts): readonly Route[] {
       const scope = { services: filters.get('service') ?? [], nodes: filters.get('node') ?? [] };
       return control.cluster().usage.measure(context, scope);
     }),
+    shoalRoute('GET /shoal/usage/disks', ({ query, context }) => {
+      const age = parseDuration(query.get('max-age') || '5m');
+      if (age === undefined) throw new ShoalError('invalidArgument', 'max-age is not a duration');
+      const nodes = query.get('nodes')?.split(',').filter(Boolean) ?? [];
+      return control.cluster().usage.disks(context, nodes, age / 1e6);
+    }),
     shoalRoute('GET /shoal/usage/hosts', ({ context }) => control.cluster().history.hosts(context)),
     shoalRoute('GET /shoal/services/:id/history', ({ params, query, context }) =>
       control.cluster().history.ofService(context, params.id, rangeParameter(query)),

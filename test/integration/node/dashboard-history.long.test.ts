@@ -37,6 +37,28 @@ test("a node's charts show the time before a restart and before the page was ope
   await expectAccessibleAndFitting();
 }, 90_000);
 
+test("a node's page asks what uses its disks until the node has measured it", async () => {
+  const Users = [
+    { Kind: 'volumes', Bytes: 9e9, Inodes: 50_100, Remedy: markup },
+    { Kind: 'volumes', Name: 'f'.repeat(64), Bytes: 8e9, Inodes: 50_000 },
+    { Kind: 'build-cache', Bytes: 2 ** 31, Inodes: 0, FreeableBytes: 2 ** 30 },
+  ];
+  const sizes = { Bytes: 4e10, UsedBytes: 2e10, Inodes: 2e6, UsedInodes: 9e4 };
+  const disk = { ...sizes, Path: '/var/lib/docker', MeasuredAt: new Date().toISOString(), Users };
+  const answers = [
+    { Disks: [], Missing: [{ Code: 'measuring' }] },
+    { Disks: [disk], Missing: [] },
+  ];
+  await dashboard.page.route(
+    '**/usage/disks?*',
+    (route) => route.fulfill({ json: answers.shift() }),
+    { times: 2 },
+  );
+  await follow(dashboard.page, 'Nodes', 'one');
+  await card('Disk use').getByText('Shoal frees 1 GiB when needed').waitFor();
+  await expectAccessibleAndFitting();
+}, 60_000);
+
 test('tasks without cgroups on this host are a gap with a reason', async () => {
   await follow(dashboard.page, 'Services', 'web');
   await card('History').getByText("one (it cannot read its tasks' cgroups)").waitFor();

@@ -85,6 +85,7 @@ export class NodeSpace {
     const namesOf = ({ names }) => (this.tagsOf(names[0])[0] ? this.tagsOf(names[0]) : names);
     return {
       directory: async () => directory,
+      otherLayers: (signal) => call(signal, () => ({ containers: 0, 'build-cache': 0 })),
       disk: async () => ({ directory, usedPercent: this.usedPercent, bytes: diskBytes }),
       list: (signal) =>
         call(signal, () =>

@@ -60,7 +60,10 @@ export function volumeParts(
       override(held(node.containerProbe, life, delay), {
         locate: (id, pid) => node.containerProbe.locate(id, pid),
       }),
-    ...(options.faults.includes('diskFills') && { imageStore: node.space.imageStore(life) }),
+    ...(options.faults.includes('diskFills') && {
+      imageStore: node.space.imageStore(life),
+      walkDirectory: () => delay().then(() => new Map()),
+    }),
     volumeHost: override(held(override<VolumeHost>(node.volumes, { watch }), life, delay), {
       databases: node.volumes.databases && held(node.volumes.databases, life, () => life.pass()),
     }),

@@ -28,15 +28,17 @@ function start() {
   const time = { nowMs: 0 };
   const figures = { tasks: 2, unmeasured: 1, cpuPercent: 10.004, memoryBytes: 5 };
   const control = new UsageControl({ proposer, wallMs: () => time.nowMs }, (id) => ({
-    unary: async () => {
+    unary: async ({ name }) => {
       asked.push(id);
       if (id === 'slow') throw new ShoalError('timeout', 'deadline passed');
+      const disk = { path: '/d', users: [{ kind: 'old-copies', bytes: 1e9 }] };
+      if (name.startsWith('Disk')) return { ageMs: 0, disks: id === 'a' ? [disk] : [] };
       const services = id === 'a' ? ['web'] : ['web', 'db'];
       return { services: services.map((serviceId) => ({ serviceId, ...figures })) };
     },
   }));
   const measure = (scope = {}) => control.measure(context, { services: [], nodes: [], ...scope });
-  return { asked, time, measure };
+  return { control, asked, time, measure };
 }
 
 test('sums by service and by node, and names the nodes that are missing', async () => {
@@ -54,6 +56,13 @@ test('sums by service and by node, and names the nodes that are missing', async 
       { Hostname: 'old', Reason: 'it runs an older release of Shoal' },
       { Hostname: 'slow', Reason: 'it did not respond within 5 s' },
     ],
+  });
+});
+
+test('nodes without a measurement of their disks do not fail the others', async () => {
+  expect(await start().control.disks(context, [], 0)).toMatchObject({
+    Disks: [{ Hostname: 'a', Users: [{ Remedy: expect.stringContaining('shoal volume prune') }] }],
+    Missing: ['measuring', 'down', 'older-release', 'unreachable'].map((Code) => ({ Code })),
   });
 });
 

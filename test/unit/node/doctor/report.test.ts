@@ -215,6 +215,10 @@ test.for<[Partial<HostFacts>, string]>([
   [{ engineFromSnap: true }, 'warn engine n2: Docker comes from a snap'],
   [{ engineVersion: 'dev' }, 'skipped engine n2'],
   [disk(500), 'warn disk n2: less than 1024 MiB is free at /data'],
+  [
+    { disks: [{ ...disk(5000).disks[0], lacksInodes: true }] },
+    'warn disk n2: less than 5 % of the inodes are free at /data',
+  ],
   [disk(50), 'fail disk n2: less than 80 MiB is free at /data'],
   [
     { certificate: { notBeforeMs: nowMs - 85 * dayMs, notAfterMs: nowMs + 5 * dayMs } },
