@@ -1,3 +1,5 @@
+import { ShoalError } from '../../common/pure/errors.ts';
+import { expendableOn } from '../releases/checkpoints/retention.ts';
 import type { RpcHandler } from '../../common/ports/rpc.ts';
 import { volumeHomesHandlers } from '../../proto/rpc/volumes.ts';
 import { submitAnyway, type SubmitParts } from '../proposer/submit.ts';
@@ -26,6 +28,17 @@ export function volumeHandlers(parts: SubmitParts): readonly RpcHandler[] {
         const row = ownRow(view);
         const change = row === undefined ? { reads: [], ops: [] } : giveUpData(view, row);
         return { ...change, reason: reasonWith('volume remove', name), claims: [], result: {} };
+      });
+    },
+    spareCheckpoints: async ({ giveUp }, { peer: { nodeId }, signal }) => {
+      await parts.proposer.barrier(signal);
+      const ids = [...expendableOn(parts.proposer.view, nodeId).keys()];
+      if (!ids.includes(giveUp)) return { ids };
+      const context = { actor: { kind: 'node', nodeId }, traceId: '', signal } as const;
+      return await submitAnyway(parts, context, (view) => {
+        const draft = expendableOn(view, nodeId).get(giveUp)?.();
+        if (!draft) throw new ShoalError('failedPrecondition', 'the checkpoint is in use or gone');
+        return { ...draft, result: { ids } };
       });
     },
   });

@@ -217,7 +217,7 @@ function hostVolumePorts({
 }: HostWorkerParts): VolumePorts & Pick<WorkerParts, 'room' | 'dataRoot' | 'walkDirectory'> {
   const room = new DiskOwner({ read: readDisk, clock, log });
   const standbyHost =
-    engine.volumes && new SnapshottingHost({ volumes: engine.volumes, clock, log });
+    engine.volumes && new SnapshottingHost({ volumes: engine.volumes, clock, log }, room);
   const volumeHost =
     engine.volumes && new EngineVolumeHost({ engine, volumes: engine.volumes, clock });
   return {
@@ -227,7 +227,7 @@ function hostVolumePorts({
     ...(standbyHost && { standbyHost }),
     backupPorts: engine.connection &&
       volumeHost && {
-        ...hostBackupPorts(engine.connection, `${paths.worker}/backup`, volumeHost.paths),
+        ...hostBackupPorts(engine.connection, `${paths.worker}/backup`, room, volumeHost.paths),
         copySnapshots: standbyHost?.snapshots,
       },
     volumeHost,

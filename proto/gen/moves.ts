@@ -17,6 +17,8 @@ export interface MoveEndRequest {
   readonly pairId: string;
   readonly copyId: string;
   readonly toPlain: boolean;
+  /** For the destination: what this volume and those before it need. See `InspectVolumesRequest`. */
+  readonly wantedBytes: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -33,6 +35,7 @@ export function newMoveEndRequest(fields: Partial<MoveEndRequest> = {}): MoveEnd
     pairId: fields.pairId ?? '',
     copyId: fields.copyId ?? '',
     toPlain: fields.toPlain ?? false,
+    wantedBytes: fields.wantedBytes ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -59,10 +62,11 @@ export function writeMoveEndRequest(writer: Writer, value: MoveEndRequest): void
   if (value.pairId !== '') writer.string(2522, value.pairId);
   if (value.copyId !== '') writer.string(2530, value.copyId);
   if (value.toPlain) writer.bool(2536, value.toPlain);
+  if (value.wantedBytes !== 0) writer.uint64(2544, value.wantedBytes, 'MoveEndRequest.wantedBytes');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const moveEndRequestFields: readonly number[] = [1, 2, 3, 4, 5, 140, 315, 316, 317];
+const moveEndRequestFields: readonly number[] = [1, 2, 3, 4, 5, 140, 315, 316, 317, 318];
 
 export function readMoveEndRequest(reader: Reader): MoveEndRequest {
   const value: Draft<MoveEndRequest> = {
@@ -75,6 +79,7 @@ export function readMoveEndRequest(reader: Reader): MoveEndRequest {
     pairId: '',
     copyId: '',
     toPlain: false,
+    wantedBytes: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -106,6 +111,9 @@ export function readMoveEndRequest(reader: Reader): MoveEndRequest {
         break;
       case 2536:
         value.toPlain = reader.bool('toPlain');
+        break;
+      case 2544:
+        value.wantedBytes = reader.uint64('wantedBytes');
         break;
       default:
         unknown = reader.skip(tag, moveEndRequestFields, unknown);
@@ -219,6 +227,8 @@ export interface MovePass {
   readonly totalBytes: number;
   /** The labels with which the destination creates the volume. */
   readonly labels: ReadonlyMap<string, string>;
+  /** The bytes by which the destination's copy is expected to grow. */
+  readonly roomBytes: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -231,6 +241,7 @@ export function newMovePass(fields: Partial<MovePass> = {}): MovePass {
     comparesAll: fields.comparesAll ?? false,
     totalBytes: fields.totalBytes ?? 0,
     labels: fields.labels ?? noEntries,
+    roomBytes: fields.roomBytes ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -253,10 +264,11 @@ export function writeMovePass(writer: Writer, value: MovePass): void {
   if (value.comparesAll) writer.bool(24, value.comparesAll);
   if (value.totalBytes !== 0) writer.uint64(32, value.totalBytes, 'MovePass.totalBytes');
   writer.stringMap(42, value.labels);
+  if (value.roomBytes !== 0) writer.uint64(48, value.roomBytes, 'MovePass.roomBytes');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const movePassFields: readonly number[] = [1, 2, 3, 4, 5];
+const movePassFields: readonly number[] = [1, 2, 3, 4, 5, 6];
 
 export function readMovePass(reader: Reader): MovePass {
   const value: Draft<MovePass> = {
@@ -265,6 +277,7 @@ export function readMovePass(reader: Reader): MovePass {
     comparesAll: false,
     totalBytes: 0,
     labels: noEntries,
+    roomBytes: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -284,6 +297,9 @@ export function readMovePass(reader: Reader): MovePass {
         break;
       case 42:
         value.labels = reader.stringEntry('labels', value.labels);
+        break;
+      case 48:
+        value.roomBytes = reader.uint64('roomBytes');
         break;
       default:
         unknown = reader.skip(tag, movePassFields, unknown);

@@ -14,6 +14,111 @@ import {
 } from './objects.ts';
 import { type Draft, noBytes, noItems, Reader, Writer } from './wire.ts';
 
+export interface SpareCheckpointsRequest {
+  /** If the response lists this checkpoint, its record has been ended. */
+  readonly giveUp: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A SpareCheckpointsRequest of `fields`, with defaults for the rest. */
+export function newSpareCheckpointsRequest(fields: Partial<SpareCheckpointsRequest> = {}): SpareCheckpointsRequest {
+  const value: SpareCheckpointsRequest = {
+    giveUp: fields.giveUp ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeSpareCheckpointsRequest(value: SpareCheckpointsRequest): Uint8Array {
+  const writer = new Writer();
+  writeSpareCheckpointsRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeSpareCheckpointsRequest(bytes: Uint8Array): SpareCheckpointsRequest {
+  return readSpareCheckpointsRequest(new Reader(bytes, 'SpareCheckpointsRequest'));
+}
+
+export function writeSpareCheckpointsRequest(writer: Writer, value: SpareCheckpointsRequest): void {
+  if (value.giveUp !== '') writer.string(10, value.giveUp);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const spareCheckpointsRequestFields: readonly number[] = [1];
+
+export function readSpareCheckpointsRequest(reader: Reader): SpareCheckpointsRequest {
+  const value: Draft<SpareCheckpointsRequest> = {
+    giveUp: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.giveUp = reader.string('giveUp');
+        break;
+      default:
+        unknown = reader.skip(tag, spareCheckpointsRequestFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface CheckpointIds {
+  readonly ids: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A CheckpointIds of `fields`, with defaults for the rest. */
+export function newCheckpointIds(fields: Partial<CheckpointIds> = {}): CheckpointIds {
+  const value: CheckpointIds = {
+    ids: fields.ids ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeCheckpointIds(value: CheckpointIds): Uint8Array {
+  const writer = new Writer();
+  writeCheckpointIds(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeCheckpointIds(bytes: Uint8Array): CheckpointIds {
+  return readCheckpointIds(new Reader(bytes, 'CheckpointIds'));
+}
+
+export function writeCheckpointIds(writer: Writer, value: CheckpointIds): void {
+  for (const item of value.ids) writer.string(10, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const checkpointIdsFields: readonly number[] = [1];
+
+export function readCheckpointIds(reader: Reader): CheckpointIds {
+  const value: Draft<CheckpointIds> = {
+    ids: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.ids = reader.added('ids', value.ids, reader.string('ids'));
+        break;
+      default:
+        unknown = reader.skip(tag, checkpointIdsFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
 export interface ReportRemovalRequest {
   readonly name: string;
   /** Unknown fields, preserved as encoded bytes. */
@@ -339,6 +444,8 @@ export interface InspectVolumesRequest {
   readonly measure: boolean;
   /** Also fill `CopyDetails.digest`. */
   readonly digest: boolean;
+  /** `free_bytes` is at least this, if the node can free that much. */
+  readonly wantedBytes: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -349,6 +456,7 @@ export function newInspectVolumesRequest(fields: Partial<InspectVolumesRequest> 
     names: fields.names ?? noItems,
     measure: fields.measure ?? false,
     digest: fields.digest ?? false,
+    wantedBytes: fields.wantedBytes ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -369,16 +477,18 @@ export function writeInspectVolumesRequest(writer: Writer, value: InspectVolumes
   for (const item of value.names) writer.string(10, item);
   if (value.measure) writer.bool(16, value.measure);
   if (value.digest) writer.bool(1200, value.digest);
+  if (value.wantedBytes !== 0) writer.uint64(1208, value.wantedBytes, 'InspectVolumesRequest.wantedBytes');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const inspectVolumesRequestFields: readonly number[] = [1, 2, 150];
+const inspectVolumesRequestFields: readonly number[] = [1, 2, 150, 151];
 
 export function readInspectVolumesRequest(reader: Reader): InspectVolumesRequest {
   const value: Draft<InspectVolumesRequest> = {
     names: noItems,
     measure: false,
     digest: false,
+    wantedBytes: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -392,6 +502,9 @@ export function readInspectVolumesRequest(reader: Reader): InspectVolumesRequest
         break;
       case 1200:
         value.digest = reader.bool('digest');
+        break;
+      case 1208:
+        value.wantedBytes = reader.uint64('wantedBytes');
         break;
       default:
         unknown = reader.skip(tag, inspectVolumesRequestFields, unknown);

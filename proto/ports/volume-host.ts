@@ -85,7 +85,7 @@ export interface VolumeHost {
   /** Writes the dirty pages of the volume's file system to disk (`syncfs`). */
   flush(volume: HostVolume, signal: AbortSignal): Promise<void>;
   /** Describes the file system that holds the engine's volumes; see `InspectVolumesResponse`. */
-  storage(signal: AbortSignal): Promise<{ readonly freeBytes: number; readonly idMapping: string }>;
+  storage(signal: AbortSignal): Promise<VolumeStorage>;
   /** Calls `changed` whenever the engine creates, mounts, unmounts or removes a volume, or events may have been lost, until `signal` aborts. */
   watch(changed: () => void, signal: AbortSignal): Promise<void>;
 }
@@ -188,4 +188,10 @@ export interface PairHost {
   kept(signal: AbortSignal): Promise<readonly KeptCopy[]>;
   /** @throws ShoalError `failedPrecondition` if it must be stale and was written to. It then gets another id. */
   removeKept(copy: Named, onlyStale: boolean, signal: AbortSignal): Promise<void>;
+}
+
+export interface VolumeStorage {
+  readonly directory: string;
+  readonly freeBytes: number;
+  readonly idMapping: string;
 }

@@ -7,8 +7,10 @@ import type {
   ServerCall,
 } from '../../common/ports/rpc.ts';
 import {
+  type CheckpointIds,
   type ChecksumCopyRequest,
   type ChecksumCopyResponse,
+  decodeCheckpointIds,
   decodeChecksumCopyRequest,
   decodeChecksumCopyResponse,
   decodeInspectVolumesRequest,
@@ -27,6 +29,8 @@ import {
   decodeRemoveVolumeResponse,
   decodeReportRemovalRequest,
   decodeReportRemovalResponse,
+  decodeSpareCheckpointsRequest,
+  encodeCheckpointIds,
   encodeChecksumCopyRequest,
   encodeChecksumCopyResponse,
   encodeInspectVolumesRequest,
@@ -45,6 +49,7 @@ import {
   encodeRemoveVolumeResponse,
   encodeReportRemovalRequest,
   encodeReportRemovalResponse,
+  encodeSpareCheckpointsRequest,
   type InspectVolumesRequest,
   type InspectVolumesResponse,
   type LeavePairRequest,
@@ -61,6 +66,7 @@ import {
   type RemoveVolumeResponse,
   type ReportRemovalRequest,
   type ReportRemovalResponse,
+  type SpareCheckpointsRequest,
 } from '../gen/volumes.ts';
 
 /** The methods of NodeVolumes: names, roles and codecs. */
@@ -291,6 +297,7 @@ export function nodeVolumesHandlers(
 /** The methods of VolumeHomes: names, roles and codecs. */
 export const volumeHomesMethods: {
   readonly reportRemoval: RpcMethod<ReportRemovalRequest, ReportRemovalResponse>;
+  readonly spareCheckpoints: RpcMethod<SpareCheckpointsRequest, CheckpointIds>;
 } = {
   reportRemoval: {
     name: 'VolumeHomes/reportRemoval',
@@ -301,12 +308,23 @@ export const volumeHomesMethods: {
     encodeResponse: encodeReportRemovalResponse,
     decodeResponse: decodeReportRemovalResponse,
   },
+  spareCheckpoints: {
+    name: 'VolumeHomes/spareCheckpoints',
+    kind: 'unary',
+    roles: ['worker', 'manager'],
+    encodeRequest: encodeSpareCheckpointsRequest,
+    decodeRequest: decodeSpareCheckpointsRequest,
+    encodeResponse: encodeCheckpointIds,
+    decodeResponse: decodeCheckpointIds,
+  },
 };
 
 /** Served by every manager. */
 export interface VolumeHomesServer {
   /** A user has removed the calling node's copy by name. If that was the home, the next task may start empty. */
   reportRemoval(request: ReportRemovalRequest, call: ServerCall): Promise<ReportRemovalResponse>;
+  /** Lists the checkpoints that the calling node may delete for disk space, oldest first. Since 0.6.0. */
+  spareCheckpoints(request: SpareCheckpointsRequest, call: ServerCall): Promise<CheckpointIds>;
 }
 
 /** Served by every manager. */
@@ -316,6 +334,11 @@ export interface VolumeHomesClient {
     request: ReportRemovalRequest,
     options: CallOptions,
   ): Promise<ReportRemovalResponse>;
+  /** Lists the checkpoints that the calling node may delete for disk space, oldest first. Since 0.6.0. */
+  spareCheckpoints(
+    request: SpareCheckpointsRequest,
+    options: CallOptions,
+  ): Promise<CheckpointIds>;
 }
 
 /** Calls VolumeHomes over `channel`. */
@@ -323,6 +346,8 @@ export function volumeHomesClient(channel: RpcChannel): VolumeHomesClient {
   return {
     reportRemoval: (request, options) =>
       channel.unary(volumeHomesMethods.reportRemoval, request, options),
+    spareCheckpoints: (request, options) =>
+      channel.unary(volumeHomesMethods.spareCheckpoints, request, options),
   };
 }
 
@@ -336,6 +361,12 @@ export function volumeHomesHandlers(
       method: volumeHomesMethods.reportRemoval,
       handle: (request, call) =>
         server.reportRemoval(request as ReportRemovalRequest, call),
+    },
+    {
+      kind: 'unary',
+      method: volumeHomesMethods.spareCheckpoints,
+      handle: (request, call) =>
+        server.spareCheckpoints(request as SpareCheckpointsRequest, call),
     },
   ];
 }

@@ -1,3 +1,5 @@
+import { execFileSync } from 'node:child_process';
+import { dirname } from 'node:path';
 import { NodeClock } from '../../common/platform/clock.ts';
 import { readDisk } from '../../common/platform/read-disk.ts';
 import { DiskOwner } from '../../worker/disk/disk-owner.ts';
@@ -11,4 +13,19 @@ export function diskOwner(parts = {}) {
 /** The reading of a disk without a limit of inodes. */
 export function diskWith(freeBytes, bytes, device = 1) {
   return { device, size: { bytes, inodes: 0 }, free: { bytes: freeBytes, inodes: 0 } };
+}
+
+/** An owner of the disk that a volume host describes. */
+export function ownerOf(host, parts = {}) {
+  const { signal } = new AbortController();
+  return diskOwner({
+    read: async () => diskWith((await host.storage(signal)).freeBytes, 0),
+    ...parts,
+  });
+}
+
+/** Adds the file `path`, so that its disk has `mebibytes` free. */
+export async function fillDisk(path, mebibytes) {
+  const { free } = await readDisk(dirname(path));
+  execFileSync('fallocate', ['-l', String(free.bytes - mebibytes * 2 ** 20), path]);
 }

@@ -19,7 +19,7 @@ import { diskThresholdOf } from '../../common/pure/disk-threshold.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { Semaphore } from '../../common/run/semaphore.ts';
 import { deadlines } from '../deadlines.ts';
-import { roomRules, spareOf } from './room-rules.ts';
+import { missingFor, roomRules, spareOf } from './room-rules.ts';
 
 const otherWorkPollMs = 500;
 const unlimited: Amount = { bytes: Infinity, inodes: Infinity };
@@ -75,7 +75,7 @@ export class DiskOwner implements DiskRoom {
 
   async refusal(request: RoomRequest, signal: AbortSignal): Promise<string | undefined> {
     for (const claim of await this.#byDisk(request.wants)) {
-      const missing = excessOf(claim, await this.spare(request.work, claim.path));
+      const missing = await this.#missing(request.work, claim);
       const reclaimers = this.#reclaimers(roomRules[request.work].freesUpTo);
       const rest = await this.#beyond(missing, reclaimers, claim, signal);
       if (rest) return refusalText(request, rest);
@@ -129,8 +129,9 @@ export class DiskOwner implements DiskRoom {
       const missing = await this.#makeRoom(work, claim, signal);
       if (work === 'image') break;
       if (missing) throw new ShoalError('diskFull', refusalText(request, missing));
-      const spare = await this.spare(work, claim.path);
-      const shared = excessOf(sumOf([claim, this.claimedOn(claim.device)]), spare);
+      const disk = await this.read(claim.path);
+      const all = sumOf([claim, this.claimedOn(claim.device)]);
+      const shared = disk && missingFor(work, all, disk, this.threshold);
       if (!shared) break;
       if (this.#clock.nowMs() >= endMs)
         throw new ShoalError('diskFull', `${refusalText(request, shared)} beside other work`);
@@ -141,19 +142,23 @@ export class DiskOwner implements DiskRoom {
 
   /** Returns what stays missing. Before each kind it asks again whether the rest can suffice, because the sizes are estimates. */
   async #makeRoom(work: Work, claim: Claim, signal: AbortSignal): Promise<Amount | undefined> {
-    const missing = async (limit: Work = work): Promise<Amount | undefined> =>
-      excessOf(claim, await this.spare(limit, claim.path));
+    const missing = (): Promise<Amount | undefined> => this.#missing(work, claim);
     const reclaimers = this.#reclaimers(roomRules[work].freesUpTo);
     const sizes = new Map<Reclaimer, Amount>();
     for (const [index, reclaimer] of reclaimers.entries()) {
       if (!(await missing())) return undefined;
       // An image may use the reserve.
-      const least = await missing(work === 'image' ? 'data' : work);
+      const least = await this.#missing(work === 'image' ? 'data' : work, claim);
       const rest = await this.#beyond(least, reclaimers.slice(index), { ...claim, sizes }, signal);
       if (rest) return (await missing()) && rest;
       await this.#free(reclaimer, { ...this.#target(claim), missing }, signal);
     }
     return await missing();
+  }
+
+  async #missing(work: Work, claim: Claim): Promise<Amount | undefined> {
+    const disk = await this.read(claim.path);
+    return disk && missingFor(work, claim, disk, this.threshold);
   }
 
   /** The part of `missing` that the reclaimers cannot free. It measures no more than it must. */

@@ -1,6 +1,6 @@
 // How full each kind of work may make a disk, and what may be deleted for it.
 import type { DiskReading, GarbageKind, Work } from '../../common/ports/disk-room.ts';
-import type { Amount } from '../../common/pure/amount.ts';
+import { excessOf, type Amount } from '../../common/pure/amount.ts';
 import { defaultDiskThreshold, diskMarginPercent } from '../../common/pure/disk-threshold.ts';
 
 /** What the services keep at any threshold: this share of the bytes and the inodes, but no more bytes than this. */
@@ -17,7 +17,7 @@ export const roomRules: Readonly<
   archive: { limit: 'threshold', freesUpTo: 'spares' },
   /** A local copy that only shortens a pause. */
   copy: { limit: 'copies', freesUpTo: 'spares' },
-  /** An automatic checkpoint. */
+  /** An automatic checkpoint. See also `missingFor`. */
   checkpoint: { limit: 'copies', freesUpTo: 'checkpoints' },
   /** Temporary files, and a backup's clone. */
   scratch: { limit: 'reserve', freesUpTo: 'spares' },
@@ -51,4 +51,18 @@ export function spareOf(disk: DiskReading, limit: Limit, threshold: number): Amo
   const { bytes, inodes } = freeBelow(disk, percent[limit], 100 * (1 - reserve.share));
   const reserved = Math.min(reserve.bytesMax, Math.floor(disk.size.bytes * reserve.share));
   return { bytes: Math.min(bytes, disk.free.bytes - reserved), inodes };
+}
+
+/** What must be freed before the work may write `wanted`. */
+export function missingFor(
+  work: Work,
+  wanted: Amount,
+  disk: DiskReading,
+  threshold: number,
+): Amount | undefined {
+  const spare = spareOf(disk, roomRules[work].limit, threshold);
+  if (work !== 'checkpoint') return excessOf(wanted, spare);
+  // On a fuller disk, a checkpoint must leave as much as it takes, for the migration that follows.
+  const beside = spareOf(disk, 'reserve', threshold).bytes - wanted.bytes;
+  return excessOf(wanted, { ...spare, bytes: Math.max(spare.bytes, beside) });
 }

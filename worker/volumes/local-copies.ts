@@ -1,4 +1,10 @@
-import type { HostVolume, StoredRecord, VolumeHost } from '../../proto/ports/volume-host.ts';
+import type { DiskRoom } from '../../common/ports/disk-room.ts';
+import type {
+  HostVolume,
+  StoredRecord,
+  VolumeHost,
+  VolumeStorage,
+} from '../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
@@ -10,6 +16,7 @@ import { lacksData } from '../../common/pure/vanished-data.ts';
 export interface LocalCopiesParts {
   readonly nodeId: string;
   readonly host: VolumeHost;
+  readonly room: DiskRoom;
   /** Called when a job has ended, because it may have changed a copy or its record. */
   readonly changed: () => void;
 }
@@ -56,6 +63,7 @@ interface Holder {
 /** The node's copies of volumes. It lets one job at a time work on a copy. */
 export class LocalCopies {
   readonly host: VolumeHost;
+  readonly room: DiskRoom;
   readonly #parts: LocalCopiesParts;
   readonly #holders = new Map<string, Holder>();
   readonly #released = new Wakeup();
@@ -64,7 +72,23 @@ export class LocalCopies {
 
   constructor(parts: LocalCopiesParts) {
     this.host = parts.host;
+    this.room = parts.room;
     this.#parts = parts;
+  }
+
+  /** Claims room for new content on the disk of the volumes. @throws ShoalError `diskFull` */
+  async claim(what: string, bytes: number, signal: AbortSignal): Promise<Disposable> {
+    const { directory: path } = await this.host.storage(signal);
+    return await this.room.claim({ work: 'data', what, wants: [{ path, bytes }] }, signal);
+  }
+
+  /** Like `host.storage`, but `bytes` count as free if `claim` could free them. */
+  async storageFor(bytes: number, signal: AbortSignal): Promise<VolumeStorage> {
+    const storage = await this.host.storage(signal);
+    if (bytes <= storage.freeBytes) return storage;
+    const wants = [{ path: storage.directory, bytes }];
+    const refusal = await this.room.refusal({ work: 'data', what: 'it', wants }, signal);
+    return refusal === undefined ? { ...storage, freeBytes: bytes } : storage;
   }
 
   /** Runs `job` once no other job holds the copy. The copy need not exist. `job` must end when its signal aborts. */

@@ -1,5 +1,6 @@
+import { CheckpointReclaimer } from './backup/checkpoint-reclaimer.ts';
 import type { Clock } from '../../common/ports/clock.ts';
-import type { Reclaimer } from '../../common/ports/disk-room.ts';
+import type { DiskRoom, Reclaimer } from '../../common/ports/disk-room.ts';
 import type { EngineApi } from '../../common/ports/engine-api.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { RpcHandler } from '../../common/ports/rpc.ts';
@@ -48,6 +49,7 @@ export interface VolumePorts {
 export interface NodeVolumesParts extends VolumePorts {
   readonly nodeId: string;
   readonly engine: EngineApi;
+  readonly room: DiskRoom;
   /** Reaches the session's manager, and opens streams to other nodes. */
   readonly cluster: TreeManager;
   readonly pushedArchive: BackupServerParts['pushedArchive'];
@@ -89,9 +91,17 @@ export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
   const refresh = (): void => inventory.refresh();
   const databases =
     host.databases && new TaskDatabases({ host: host.databases, clock, log, changed: refresh });
-  const shadows = backupPorts?.shadows;
-  const inventory = new Inventory({ databases, shadows, nodeId, host, clock, log, changed });
-  const copies = new LocalCopies({ nodeId, host: retryingHost(host, clock), changed: refresh });
+  const shadows = backupPorts && new CheckpointReclaimer({ ...parts, ...backupPorts, refresh });
+  const inventory: Inventory = new Inventory({
+    databases,
+    shadows,
+    nodeId,
+    host,
+    clock,
+    log,
+    changed,
+  });
+  const copies = new LocalCopies({ ...parts, host: retryingHost(host, clock), changed: refresh });
   const pairs =
     standbyHost && host.pairs && new NodePairs({ ...parts, host: host.pairs, standbyHost, copies });
   const repair = backupPorts && swapRepair(backupPorts.files);
@@ -118,24 +128,30 @@ export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
   }
   const trees = parts.treeHost && new NodeTrees({ ...parts, host: parts.treeHost, volumes: host });
   for (const part of [pairs, trees, databases]) if (part) jobs.push((signal) => part.run(signal));
-  const reportRemoval = async (name: string, signal: AbortSignal): Promise<void> => {
-    const client = volumeHomesClient(parts.cluster.manager());
-    await client.reportRemoval({ name }, { signal, deadlineMs: reportMs });
-  };
-  const hasStandby = async (name: string, signal: AbortSignal): Promise<boolean> =>
-    (await host.pairs?.isExposed(name, signal)) === true;
+  const cachedTrees = parts.treeHost?.reclaimer?.(async (signal) =>
+    (await host.users(signal)).flatMap(({ mounts }) => mounts),
+  );
   return {
-    reportRemoval,
-    hasStandby,
+    ...volumeRemovals(parts, host),
     inventory,
     guard,
     frozen,
     databases,
     trees,
     pairs,
-    reclaimers: [],
+    reclaimers: [cachedTrees, backupPorts?.caches, shadows].flatMap((one) => one ?? []),
     calls,
     streams,
     jobs,
   };
+}
+
+function volumeRemovals(parts: NodeVolumesParts, host: VolumeHost): VolumeRemovals {
+  const reportRemoval = async (name: string, signal: AbortSignal): Promise<void> => {
+    const client = volumeHomesClient(parts.cluster.manager());
+    await client.reportRemoval({ name }, { signal, deadlineMs: reportMs });
+  };
+  const hasStandby = async (name: string, signal: AbortSignal): Promise<boolean> =>
+    (await host.pairs?.isExposed(name, signal)) === true;
+  return { reportRemoval, hasStandby };
 }

@@ -78,7 +78,7 @@ export class VolumeServer implements NodeVolumesServer {
   }
 
   async inspectVolumes(
-    { names, measure, digest }: InspectVolumesRequest,
+    { names, measure, digest, wantedBytes }: InspectVolumesRequest,
     { signal }: ServerCall,
   ): Promise<InspectVolumesResponse> {
     const { copies, nodeId, clock } = this.#parts;
@@ -93,7 +93,7 @@ export class VolumeServer implements NodeVolumesServer {
     );
     const digests = await digestsOf({ host, clock }, digest ? volumes : [], signal);
     return newInspectVolumesResponse({
-      ...(await host.storage(signal)),
+      ...(await copies.storageFor(wantedBytes, signal)),
       copies: kept.map((copy) =>
         newCopyDetails({
           copy,

@@ -135,7 +135,7 @@ export class RestoreStarter {
     let freeBytes;
     try {
       const client = nodeVolumesClient(this.#parts.channelTo(node.id));
-      const request = newInspectVolumesRequest({ names: [name] });
+      const request = newInspectVolumesRequest({ names: [name], wantedBytes: sizeBytes });
       ({ freeBytes } = await client.inspectVolumes(request, {
         signal,
         deadlineMs: deadlines.volumeInspectMs,

@@ -3,6 +3,7 @@ import { asId } from '../../../common/pure/ids.ts';
 import {
   CheckpointState,
   ReleaseState,
+  Table,
   type Checkpoint,
   type CheckpointCopy,
   type Release,
@@ -105,7 +106,7 @@ function whyExpired(
   release: Checkpointed,
   nowMs: number,
 ): string | undefined {
-  const { id, sourceStack, createdAtMs, isDemanded } = release.checkpoint;
+  const { sourceStack, createdAtMs } = release.checkpoint;
   if (sourceStack !== '') return 'its release has ended';
   if (nowMs >= createdAtMs + checkpointKeptMs) return 'it was a week old';
   const kept = keptCheckpoints(stack.releases);
@@ -123,13 +124,39 @@ function whyExpired(
   const advised = last.map((one) => defaultCheckpoint(stack.releases, one));
   if (![firstAttempt, checkpointOfFailure(stack.releases), ...advised, ...last].includes(release))
     return 'newer ones replaced it';
-  // The failed release itself may have filled the disk.
-  if (release.state !== ReleaseState.releaseSucceeded) return undefined;
-  // The rollback's own copies may have filled the disk, and the user will repeat it.
+  const full = isExpendable(stack, release) ? fullNodeOf(view, release.checkpoint) : undefined;
+  return full && fullDiskText(full);
+}
+
+function fullDiskText(node: NodeRow): string {
+  return `the disk of ${nodeName(node)} was nearly full`;
+}
+
+function isExpendable(stack: StackRow, { state, checkpoint }: Checkpointed): boolean {
+  // A failed release may have filled the disk itself.
+  if (state !== ReleaseState.releaseSucceeded || checkpoint.isDemanded || stopsStack(stack))
+    return false;
+  // So may the copies of a rollback, which the user will repeat.
   const latest = latestRelease(stack);
-  if (latest?.failure && latest.data?.checkpointId === id) return undefined;
-  const full = fullNodeOf(view, release.checkpoint);
-  return full && !isDemanded ? `the disk of ${nodeName(full)} was nearly full` : undefined;
+  return (
+    latest?.data?.checkpointId !== checkpoint.id || latest.state === ReleaseState.releaseSucceeded
+  );
+}
+
+/** The checkpoints that a node may delete for disk space, oldest first, each with the end of its record. */
+export function expendableOn(view: StoreView, nodeId: string): ReadonlyMap<string, () => Draft> {
+  const node = view.node(asId(nodeId));
+  const all = [...view.rows(Table.stacks)]
+    .flatMap((stack) =>
+      keptCheckpoints(stack.releases).map((of) => ({ ...of.checkpoint, stack, of })),
+    )
+    .filter(({ volumes }) => volumes.some((one) => one.nodeId === nodeId))
+    .filter(({ stack, of }) => isExpendable(stack, of))
+    .toSorted((left, right) => left.createdAtMs - right.createdAtMs);
+  return new Map(
+    node &&
+      all.map(({ id, stack, of }) => [id, () => deletionDraft(stack, of, fullDiskText(node))]),
+  );
 }
 
 /** Why the stack cannot return to a kept checkpoint; undefined if it can. */

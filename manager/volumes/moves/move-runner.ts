@@ -74,6 +74,15 @@ export function currentVolume(parts: MoveRunnerParts, run: OperationRun, name: s
   throw new ShoalError('failedPrecondition', 'the move was cancelled');
 }
 
+function roomFor(source: MoveStream): number {
+  return Math.ceil(source.ready.sizeBytes * (1 + spaceReserve));
+}
+
+function neededBytes(pairs: readonly MovePair[]): number {
+  const missing = pairs.map((one) => roomFor(one.source) - one.destination.ready.sizeBytes);
+  return missing.reduce((sum, bytes) => sum + Math.max(0, bytes), 0);
+}
+
 /** One attempt at a move. Its streams last as long as `group`. */
 class MoveAttempt {
   readonly #parts: MoveRunnerParts;
@@ -90,7 +99,7 @@ class MoveAttempt {
     const pairs: MovePair[] = [];
     const uncreated: string[] = [];
     for (const { id } of this.#run.volumes) {
-      const pair = await this.#openPair(id);
+      const pair = await this.#openPair(id, neededBytes(pairs));
       if (pair.source.ready.exists) pairs.push(pair);
       else uncreated.push(id);
     }
@@ -109,7 +118,7 @@ class MoveAttempt {
     await runPass(pairs, { number: passes + 1, last: true }, this.#group);
   }
 
-  async #openPair(name: string): Promise<MovePair> {
+  async #openPair(name: string, earlierBytes: number): Promise<MovePair> {
     if (isHostPath(name))
       throw new ShoalError('failedPrecondition', `Shoal does not move ${describeVolume(name)}`);
     const source = await this.#open(name, 'source');
@@ -117,13 +126,13 @@ class MoveAttempt {
     const missing = `volume ${name} is missing on its home, node ${this.#nodeName(home.nodeId)}`;
     if (!source.ready.exists && (home.established || home.hadData))
       throw new ShoalError('notFound', missing);
-    const destination = await this.#open(name, 'destination');
+    const destination = await this.#open(name, 'destination', earlierBytes + roomFor(source));
     if (!source.ready.exists && !destination.ready.empty)
       throw new ShoalError('notFound', `${missing}; shoal volume adopt picks another node's copy`);
     return { source, destination };
   }
 
-  async #open(name: string, end: keyof MovePair): Promise<MoveStream> {
+  async #open(name: string, end: keyof MovePair, wantedBytes = 0): Promise<MoveStream> {
     const volume = this.#volume(name);
     const { toNodeId, overwrite } = this.#run.operation;
     if (toNodeId === volume.home.nodeId)
@@ -133,6 +142,7 @@ class MoveAttempt {
       ...volume.home,
       name,
       overwrite,
+      wantedBytes,
       urgent: stopsTasks(volume),
       hadData: end === 'source' && volume.home.hadData,
     });
@@ -149,10 +159,7 @@ class MoveAttempt {
         `${node} ${reason}, so the files' owners would be wrong`,
       );
     }
-    const missing = ({ source, destination }: MovePair): number =>
-      Math.max(0, source.ready.sizeBytes * (1 + spaceReserve) - destination.ready.sizeBytes);
-    const needed = Math.ceil(pairs.reduce((sum, pair) => sum + missing(pair), 0));
-    const free = Math.min(...pairs.map(({ destination }) => destination.ready.freeBytes));
+    const [needed, free] = [neededBytes(pairs), pairs.at(-1)?.destination.ready.freeBytes ?? 0];
     if (needed <= free) return;
     const sizes = `${humanBytes(free)} of free disk space, and the move needs ${humanBytes(needed)}`;
     throw new ShoalError('diskFull', `${node} has ${sizes}`);

@@ -56,8 +56,11 @@ export async function runPass(
     const isFirst = number === 1;
     const comparesAll = isFirst && !destination.ready.empty;
     const totalBytes = isFirst && !comparesAll ? source.ready.sizeBytes : 0;
-    const { labels } = source.ready;
-    const pass = encodeMovePass(newMovePass({ number, last, comparesAll, totalBytes, labels }));
+    const { labels, sizeBytes } = source.ready;
+    const roomBytes = isFirst ? Math.max(0, sizeBytes - destination.ready.sizeBytes) : 0;
+    const pass = encodeMovePass(
+      newMovePass({ number, last, comparesAll, totalBytes, labels, roomBytes }),
+    );
     await Promise.all([source, destination].map(({ channel }) => channel.sendMessage(pass)));
     const [from, to] = [source.channel.beginPass(), destination.channel.beginPass()];
     group.spawn('relay data', () => relay(from, to));

@@ -1,3 +1,4 @@
+import { ownerOf } from '../disk-owner.ts';
 import { systemCalendar } from '../../../common/platform/calendar.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
@@ -47,7 +48,12 @@ export class MoveNode<Host extends VolumeHost> {
   constructor(nodeId: string, host: Host, copier: VolumeCopier, clock: Clock) {
     this.host = host;
     this.copier = copier;
-    this.copies = new LocalCopies({ nodeId, host, changed: () => undefined });
+    this.copies = new LocalCopies({
+      room: ownerOf(host, { clock }),
+      nodeId,
+      host,
+      changed: () => undefined,
+    });
     const parts = { copies: this.copies, copier, repair: this.repair, clock };
     this.handlers = [moveSource(parts), moveDestination(parts)];
   }

@@ -1,6 +1,5 @@
 import type { ImageStore } from '../../../common/ports/image-store.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import type { SpaceReader } from '../../../worker/volumes/platform/backup/shadow-space.ts';
 import { engineFailure } from '../../lib/fakes/engine/failure.ts';
 import type { FakeEngine } from '../../lib/fakes/engine/fake-engine.ts';
 import type { Incarnation } from './incarnation.ts';
@@ -15,13 +14,6 @@ const directory = '/var/lib/docker';
 export class NodeSpace {
   /** Set during that fault. Called with each thing for which the disk was too full. */
   refused: ((what: string) => void) | undefined;
-  readonly reader: SpaceReader = {
-    stat: async () => ({ dev: 1 }),
-    statfs: async () => {
-      const free = this.freeBytes;
-      return { bsize: 1, blocks: diskBytes, bfree: free, bavail: free, files: 0, ffree: 0 };
-    },
-  };
   readonly read = async () => ({
     device: 1,
     size: { bytes: diskBytes, inodes: 0 },

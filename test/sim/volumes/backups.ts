@@ -8,12 +8,11 @@ import type {
   StoredSnapshot,
 } from '../../../worker/volumes/backup/port.ts';
 import type { KeptName, ShadowCopies } from '../../../worker/volumes/backup/shadow-port.ts';
-import { ShadowSpace, spareAt } from '../../../worker/volumes/platform/backup/shadow-space.ts';
+
 import type { FakeEngine } from '../../lib/fakes/engine/fake-engine.ts';
 import type { Incarnation } from '../machines/incarnation.ts';
 import type { NodeCopies, Staged } from './node-copies.ts';
 import type { RepositoryChecker } from '../../../worker/volumes/backup/check-port.ts';
-import { newCheckpointCopy } from '../../../proto/gen/objects.ts';
 
 /** The snapshots of each repository, by its location. All nodes reach it at all times. */
 export type BackupStorage = Map<string, Snapshot[]>;
@@ -118,19 +117,9 @@ function simSurveys(copies: NodeCopies): Pick<ShadowCopies, 'survey' | 'estimate
       sizeBytes: copies.writesOf(name).length,
       changedBytes: 0,
     }),
-    estimate: async ({ name }, { freeShare }) => {
+    estimate: async ({ name }) => {
       const missing = { entries: 1, sizeBytes: copies.writesOf(name).length };
-      const spare = await spareAt(
-        { work: '/shadows', isClone: false, freeShare },
-        copies.space.reader,
-      );
-      return {
-        ...missing,
-        changedBytes: 0,
-        missing,
-        isClone: false,
-        spare: { ...spare, device: 0 },
-      };
+      return { ...missing, changedBytes: 0, missing, isClone: false, work: '/shadows' };
     },
   };
 }
@@ -141,30 +130,23 @@ export function simShadows(
   delay: () => Promise<void>,
 ): ShadowCopies {
   const { space } = copies;
-  const claims = new ShadowSpace(space.reader);
   const keyOf = ({ id, name }: KeptName): string => `${id}.${name}`;
   return {
     ...simSurveys(copies),
     open: async ({ name }) => {
       const path = `/shadows/${name}`;
-      const place = { work: path, isClone: false };
-      const lost = new AbortController();
-      const giveUp = (error: unknown): never => {
-        lost.abort(error);
-        space.refused?.('a local copy');
-        throw error;
-      };
       space.require('a local copy');
       return {
         path,
         isClone: false,
-        lost: lost.signal,
-        reserve: (survey, freeShare) => claims.claim({ ...place, freeShare }, survey).catch(giveUp),
+        lost: new AbortController().signal,
+        work: path,
+        watchDisk: () => undefined,
         update: delay,
         finish: async () => {
           await delay();
           files.filled.set(path, copies.writesOf(name));
-          await claims.check(place).catch(giveUp);
+          space.require('a local copy');
         },
         keep: async (id) => {
           await delay();
@@ -173,18 +155,19 @@ export function simShadows(
         continues: async () => false,
         remember: async () => undefined,
         [Symbol.asyncDispose]: async () => {
-          claims.release(place);
           files.filled.delete(path);
         },
       };
     },
     removeLeftovers: async () => undefined,
-    kept: async () => {
-      const { bytes } = await spareAt({ work: '/shadows', isClone: false }, space.reader);
-      return [...copies.checkpoints.values()].map(({ id, name, writes }) =>
-        newCheckpointCopy({ id, name, isLost: !writes, isDiskLow: bytes < 0 }),
-      );
-    },
+    kept: async () =>
+      [...copies.checkpoints].map(([path, { id, name, writes }]) => ({
+        id,
+        name,
+        path,
+        isLost: !writes,
+      })),
+    freedBy: async () => ({ bytes: 0, inodes: 0 }),
     copyKept: async (copy, target) => {
       await delay();
       const writes = copies.checkpoints.get(keyOf(copy))?.writes;

@@ -1,5 +1,4 @@
-// Whether a node's part of a checkpoint fits its time limits and its disks.
-import { humanBytes } from '../../../common/pure/byte-size.ts';
+// Whether a node's part of a checkpoint fits its time limits.
 import type { CopyEstimate } from './shadow-port.ts';
 
 export type Phase = 'copy' | 'pause';
@@ -24,18 +23,6 @@ export function entriesMaxFor({ pause }: PhaseMs): number {
 
 export function tooSlowText(phase: Phase, ms: number, limits: PhaseMs): string {
   return `the ${phase} would take ${Math.ceil(ms / 1000)} s or more, and may take ${limits[phase] / 1000} s: ${limitAdvice[phase]}`;
-}
-
-export function whyNoRoom(all: readonly CopyEstimate[]): string | undefined {
-  for (const { spare } of all) {
-    const same = all.filter((one) => one.spare.device === spare.device);
-    const bytes = same.reduce((sum, one) => sum + (one.isClone ? 0 : one.missing.sizeBytes), 0);
-    if (bytes > spare.bytes)
-      return `a local copy needs ${humanBytes(bytes - spare.bytes)} more free disk space`;
-    if (same.reduce((sum, one) => sum + one.missing.entries, 0) > spare.inodes)
-      return 'the disk has too few free inodes for a local copy';
-  }
-  return undefined;
 }
 
 function usualMs(all: readonly CopyEstimate[]): PhaseMs {

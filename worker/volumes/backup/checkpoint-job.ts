@@ -1,4 +1,5 @@
 // A node's part of a checkpoint. `CheckpointJob` describes the exchange with the leader.
+import type { Work } from '../../../common/ports/disk-room.ts';
 import type { ByteStream } from '../../../common/ports/streams.ts';
 import { checkpointLimits } from '../../../common/pure/checkpoint-limits.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
@@ -18,11 +19,10 @@ import {
   hopelessFactor,
   limitAdvice,
   tooSlowText,
-  whyNoRoom,
   type Attempt,
   type PhaseMs,
 } from './checkpoint-forecast.ts';
-import { fillShadows, type Fill, type FillParts } from './shadow-fill.ts';
+import { fillShadows, roomFor, type Fill, type FillParts } from './shadow-fill.ts';
 import type { CopyEstimate } from './shadow-port.ts';
 import type { TreeBackupParts } from './tree-backup.ts';
 import { settledHome } from './volume-backup.ts';
@@ -49,7 +49,9 @@ export class Checkpoints {
       estimates.push(await this.#estimate(job, volume, signal));
     }
     const obstacle =
-      this.#forecast.whyTooSlow(this.#attempt(job, estimates)) ?? whyNoRoom(estimates) ?? '';
+      this.#forecast.whyTooSlow(this.#attempt(job, estimates)) ??
+      (await this.#parts.copies.room.refusal(roomFor(estimates, workOf(job)), signal)) ??
+      '';
     const asked = job.volumes.map(async (one) => ({
       ...one,
       unsaved: await saveMemory(this.#parts, one.name, signal, { isDryRun: true }),
@@ -122,7 +124,7 @@ export class Checkpoints {
       ...(job.isDemanded
         ? { advice: 'deploy when the services write less' }
         : { advice: limitAdvice.pause, limitMs: limits.pause }),
-      freeShare: freeShareOf(job),
+      kind: workOf(job),
       save: async () => {
         unsaved = await Promise.all(
           job.volumes.map(({ name }) => saveMemory(parts, name, signal, { durationMs })),
@@ -158,7 +160,7 @@ export class Checkpoints {
   #estimate(job: CheckpointJob, volume: HostVolume, signal: AbortSignal): Promise<CopyEstimate> {
     const { shadows, clock } = this.#parts;
     const [sinceMs, entriesMax] = [clock.wallMs() - recentMs, entriesMaxFor(limitsOf(job))];
-    return shadows.estimate(volume, { sinceMs, entriesMax, freeShare: freeShareOf(job) }, signal);
+    return shadows.estimate(volume, { sinceMs, entriesMax }, signal);
   }
 
   #attempt(job: CheckpointJob, estimates: readonly CopyEstimate[]): Attempt {
@@ -170,9 +172,8 @@ export class Checkpoints {
   }
 }
 
-/** With less free space, an automatic checkpoint would be deleted again, even if it is a clone. */
-function freeShareOf({ isDemanded }: CheckpointJob): number | undefined {
-  return isDemanded ? undefined : 0.15;
+function workOf({ isDemanded }: CheckpointJob): Work {
+  return isDemanded ? 'demanded' : 'checkpoint';
 }
 
 function limitsOf(job: CheckpointJob): PhaseMs {

@@ -1,4 +1,5 @@
 // What backups need from the host. Every method throws `ShoalError`s with a message for users that holds no secret.
+import type { Reclaimer } from '../../../common/ports/disk-room.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import type {
   ResticRepository,
@@ -16,8 +17,13 @@ export interface BackupPorts {
   /** See `BackupResult.storageHost`. It never throws. */
   readonly storageHostOf: (location: string) => Promise<string>;
   readonly checker: (access: ResticRepository) => RepositoryChecker;
+  /** Free what restic and unfinished checkpoints keep. */
+  readonly caches?: readonly Reclaimer[];
   /** Creates a temporary directory. @throws ShoalError `diskFull` unless `sizeBytes` fit */
-  readonly scratch: (sizeBytes: number) => Promise<AsyncDisposable & { readonly path: string }>;
+  readonly scratch: (
+    sizeBytes: number,
+    signal: AbortSignal,
+  ) => Promise<AsyncDisposable & { readonly path: string }>;
   /** Removes the scratch space of an earlier daemon's checks. */
   readonly clearScratch: () => Promise<void>;
   readonly containers: BackupContainers;

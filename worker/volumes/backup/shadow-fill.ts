@@ -1,9 +1,10 @@
+import type { RoomRequest, Work } from '../../../common/ports/disk-room.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import type { LocalCopies } from '../local-copies.ts';
 import { pauseLimitMs } from './pause-plan.ts';
-import type { ShadowCopy, TreeSize, TreeSurvey } from './shadow-port.ts';
+import type { CopyEstimate, ShadowCopy, TreeSize, TreeSurvey } from './shadow-port.ts';
 import type { Pause, VolumeWriters } from './volume-writers.ts';
 
 /** A file's timestamps come from a coarser clock than the daemon's. */
@@ -12,6 +13,8 @@ export const timestampSlackMs = 2000;
 const catchUp = { quickMs: 250, rounds: 3 };
 /** A dump that took this long to write would also take long to copy in the pause. */
 const largeSaveMs = 2000;
+/** An inode, a directory entry and the lines in the listings. */
+const bytesPerEntry = 2048;
 
 export interface FillParts {
   readonly copies: LocalCopies;
@@ -29,7 +32,8 @@ interface FillOptions extends Pick<Pause<void>, 'ended' | 'advice'> {
   readonly limitMs?: number;
   /** Has databases write what they hold in memory, shortly before the pause. */
   readonly save?: () => Promise<void>;
-  readonly freeShare?: number | undefined;
+  /** By default that of a backup. */
+  readonly kind?: Work;
   /** Gets the duration of the quickest pass before the pause, which the pause will hardly beat. It may throw. */
   readonly rehearsed?: (ms: number) => void;
   /** Waits for other nodes at each of these points. */
@@ -40,7 +44,7 @@ interface FillOptions extends Pick<Pause<void>, 'ended' | 'advice'> {
 export async function fillShadows(
   { copies, writers, clock }: FillParts,
   fills: readonly Fill[],
-  { meet, save, freeShare, rehearsed, ...pause }: FillOptions,
+  { meet, save, kind, rehearsed, ...pause }: FillOptions,
   signal: AbortSignal,
 ): Promise<void> {
   const volumes = fills.map(({ volume }) => volume);
@@ -76,14 +80,32 @@ export async function fillShadows(
     await group.settle();
     timed.throwIfAborted();
   };
-  for (const { shadow, survey } of fills) await shadow.reserve(survey.missing ?? survey, freeShare);
-  await update();
+  const sizes = fills.map(({ shadow: { work, isClone }, survey }) => ({
+    work,
+    isClone,
+    missing: survey.missing ?? survey,
+  }));
+  const claim = await copies.room.claim(roomFor(sizes, kind), signal);
+  for (const { shadow } of fills) shadow.watchDisk();
+  await update().finally(() => claim[Symbol.dispose]());
   await meet?.('copied', signal);
   // Any file may have changed by the time of the pause.
   const limits = fills.map(({ survey }) =>
     pauseLimitMs({ ...survey, changedBytes: survey.sizeBytes }),
   );
   await writers.paused(volumes, { limitMs: Math.max(...limits), ...pause, prepare, read }, signal);
+}
+
+export function roomFor(
+  all: readonly Pick<CopyEstimate, 'work' | 'isClone' | 'missing'>[],
+  kind: Work = all.every(({ isClone }) => isClone) ? 'scratch' : 'copy',
+): RoomRequest {
+  const wants = all.map(({ work, isClone, missing: { entries, sizeBytes } }) => ({
+    path: work,
+    bytes: entries * bytesPerEntry + (isClone ? 0 : sizeBytes),
+    inodes: entries,
+  }));
+  return { work: kind, what: 'a local copy', wants };
 }
 
 async function repeatUntilQuick(clock: Clock, step: () => Promise<void>): Promise<void> {

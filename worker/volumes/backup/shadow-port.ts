@@ -1,4 +1,5 @@
 // A shadow copy is a local copy of a volume at one point in time. restic reads it while the service runs again.
+import type { Amount } from '../../../common/pure/amount.ts';
 import type { CheckpointCopy } from '../../../proto/gen/objects.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 
@@ -17,7 +18,6 @@ export interface EstimateOptions {
   readonly sinceMs: number;
   /** The counts of a tree with more entries are incomplete. */
   readonly entriesMax: number;
-  readonly freeShare: number | undefined;
 }
 
 /** What the next checkpoint of a volume has to do. */
@@ -25,8 +25,8 @@ export interface CopyEstimate extends TreeSurvey {
   /** What neither the last checkpoint nor an unfinished copy holds. */
   readonly missing: TreeSize;
   readonly isClone: boolean;
-  /** What is free beyond the reserve of the copy's disk. */
-  readonly spare: Readonly<Record<'device' | 'bytes' | 'inodes', number>>;
+  /** A directory on the copy's disk. */
+  readonly work: string;
 }
 
 /** A backup's copy begins empty. A checkpoint's continues an unfinished one, or shares the unchanged files of the last checkpoint. */
@@ -45,7 +45,9 @@ export interface ShadowCopies {
   /** Removes the copies that an earlier daemon has left. */
   removeLeftovers(): Promise<void>;
   /** The copies that `ShadowCopy.keep` has left. */
-  kept(): Promise<readonly CheckpointCopy[]>;
+  kept(): Promise<readonly KeptCopy[]>;
+  /** What the removal of these copies, which are on one disk, frees. */
+  freedBy(copies: readonly KeptCopy[], signal: AbortSignal): Promise<Amount>;
   /** Copies one into `target`, as its only entry. @throws ShoalError `notFound` */
   copyKept(copy: KeptName, target: string, signal: AbortSignal): Promise<void>;
   /** A copy that is already gone is no error. */
@@ -53,6 +55,7 @@ export interface ShadowCopies {
 }
 
 export type KeptName = Pick<CheckpointCopy, 'id' | 'name'>;
+export type KeptCopy = KeptName & { readonly isLost: boolean; readonly path: string };
 
 /** Disposing of the copy removes it, unless a later checkpoint can continue it. */
 export interface ShadowCopy extends AsyncDisposable {
@@ -62,8 +65,10 @@ export interface ShadowCopy extends AsyncDisposable {
   readonly isClone: boolean;
   /** Aborts with the cause when a step has failed, or when the disk runs low. */
   readonly lost: AbortSignal;
-  /** Claims the disk space. @throws if that would leave too little, or less than `freeShare` of the disk */
-  reserve(size: TreeSize, freeShare?: number): Promise<void>;
+  /** A directory on the copy's disk. */
+  readonly work: string;
+  /** From now on, the copy is lost if the disk's reserve is in use. A clone grows too, as the service overwrites its files. */
+  watchDisk(): void;
   /** Copies while containers write. The volume must have been flushed since `flushedMs`. */
   update(flushedMs: number, signal: AbortSignal): Promise<void>;
   /** Makes the copy equal to the volume, to which nothing may write meanwhile. */

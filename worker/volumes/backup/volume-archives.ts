@@ -1,6 +1,5 @@
 import type { ByteStream } from '../../../common/ports/streams.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
-import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { lastingRefusal, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
@@ -43,7 +42,7 @@ export class VolumeArchives {
     const { name, operationId, keepsPrivileges, sizeBytes } = job;
     const options = { activity: 'importing', preempt: false };
     return copies.hold(name, options, stream.signal, async ({ signal }) => {
-      await this.#prepare(job, signal);
+      using _room = await this.#prepare(job, signal);
       const labels = { ...Object.fromEntries(job.labels), [createdLabel]: 'true' };
       const volume = await copies.host.create(name, labels, signal);
       try {
@@ -93,7 +92,7 @@ export class VolumeArchives {
     let Size = 0;
     const all = { ...job, isRecursive: true };
     const top = await walkSnapshot(from, all, (entry) => (Size += entry.sizeBytes), signal);
-    await using scratch = await this.#parts.scratch(Size);
+    await using scratch = await this.#parts.scratch(Size, signal);
     await sendArchive(stream, { Size, Snapshot: job.snapshot }, signal, async (write) => {
       await from.restore(job.snapshot, scratch.path, signal, job.path && `${top.path}/${job.path}`);
       const directory = scratch.path + (top.type === 'dir' ? top.path : '');
@@ -135,7 +134,7 @@ export class VolumeArchives {
   async #prepare(
     { name, onlyEmpty, sizeBytes, pairId }: ImportVolumeJob,
     signal: AbortSignal,
-  ): Promise<void> {
+  ): Promise<Disposable | undefined> {
     const { copies, files } = this.#parts;
     if (isHostPath(name)) throw lastingRefusal('Shoal never overwrites a host path');
     const existing = await copies.host.find(name, signal);
@@ -144,12 +143,8 @@ export class VolumeArchives {
     if (onlyEmpty) await requireEmpty(copies, name, signal);
     const foreign = await copies.foreignUser(name, signal);
     if (foreign !== undefined) throw usedBy(name, foreign);
-    const { freeBytes } = await copies.host.storage(signal);
-    if (sizeBytes > freeBytes && existing?.pairId === undefined)
-      throw new ShoalError(
-        'diskFull',
-        `the import needs ${humanBytes(sizeBytes)} beside the volume's current content, and the node has ${humanBytes(freeBytes)} free`,
-      );
+    if (existing?.pairId !== undefined) return undefined;
+    return await copies.claim('the import', sizeBytes, signal);
   }
 
   async #wholeCopy(name: string, signal: AbortSignal): Promise<HostVolume> {

@@ -7,7 +7,6 @@ import { isLiveAt, usedBy, type CopyRepair, type LocalCopies } from '../local-co
 import { isHostPath } from '../users.ts';
 import type { BackupFiles, PathFiles, Repository, StoredSnapshot } from './port.ts';
 import { asTagValue, describeSnapshot, factOf, findSnapshot, validTag } from './snapshots.ts';
-import { RestoreSpace } from './restore-space.ts';
 import { fillWithin, requirePair } from './pair-filling.ts';
 import { deadlines } from '../../deadlines.ts';
 import type { ShadowCopies } from './shadow-port.ts';
@@ -33,13 +32,11 @@ export function swapRepair(files: BackupFiles): CopyRepair {
 /** The steps of a restore. Each can be repeated, and takes over from the job of an earlier leader. */
 export class VolumeRestore {
   readonly #parts: VolumeRestoreParts;
-  readonly #space: RestoreSpace;
   /** When `removeLeftovers` first saw each staged tree, by operation. */
   #stagedSince: ReadonlyMap<string, number> = new Map();
 
   constructor(parts: VolumeRestoreParts) {
     this.#parts = parts;
-    this.#space = new RestoreSpace(parts.copies.host);
   }
 
   async stage(
@@ -65,7 +62,9 @@ export class VolumeRestore {
       if (!job.asEmpty) await this.#checkFits(snapshot, signal);
       const { sizeBytes } = describeSnapshot(snapshot);
       using _ =
-        existing?.pairId === undefined ? await this.#space.reserve(sizeBytes, signal) : undefined;
+        existing?.pairId === undefined
+          ? await copies.claim('the snapshot', sizeBytes, signal)
+          : undefined;
       const volume = existing ?? (await this.#create(job, signal));
       // A swap marks a stale copy as incoming, so the mark says nothing after an earlier attempt.
       const replacesPartial =
@@ -168,7 +167,7 @@ export class VolumeRestore {
     job: RestoreVolumeJob,
     signal: AbortSignal,
   ): Promise<void> {
-    const { files, shadows } = this.#parts;
+    const { copies, files, shadows } = this.#parts;
     const [{ sizeBytes }, source] = [
       job,
       { id: job.checkpointId, name: job.sourceName || job.name },
@@ -177,7 +176,9 @@ export class VolumeRestore {
     await this.#checkReplaceable(volume, job, signal);
     await files.discard(volume);
     using _ =
-      volume.pairId === undefined ? await this.#space.reserve(sizeBytes, signal) : undefined;
+      volume.pairId === undefined
+        ? await copies.claim('the restored copy', sizeBytes, signal)
+        : undefined;
     await files.stage(volume, { ...job, snapshotId: noSnapshot }, (target) =>
       fillWithin(this.#parts, { volume, sizeBytes }, signal, (inner) =>
         shadows.copyKept(source, target, inner),

@@ -44,7 +44,7 @@ async function convert(parts: ConversionParts, end: MoveEnd): Promise<void> {
   const source = await homeCopy(end);
   if (!request.urgent) isLiveAt(source, request);
   const { sizeBytes } = await copies.host.measure(source, hold.signal);
-  await checkRoom(parts, end, target, sizeBytes);
+  using _room = await claimRoom(parts, end, target, sizeBytes);
   await end.sendReady(source, sizeBytes);
   await sendPasses(parts, end, localSender(parts, end, source, target.volume));
 }
@@ -65,19 +65,18 @@ async function waitForContainers(
   }
 }
 
-async function checkRoom(
+async function claimRoom(
   { copies }: ConversionParts,
   { request, hold }: MoveEnd,
   { volume, freeBytes }: ConversionTarget,
   sizeBytes: number,
-): Promise<void> {
-  const room = freeBytes + (await copies.host.measure(volume, hold.signal)).sizeBytes;
+): Promise<Disposable | undefined> {
+  const copied = (await copies.host.measure(volume, hold.signal)).sizeBytes;
   const needed = Math.ceil(sizeBytes * (1 + spaceReserve));
-  if (needed <= room) return;
-  const lack = request.toPlain
-    ? `the disk has ${humanBytes(room)} free`
-    : `the standby's size leaves room for ${humanBytes(room)}: choose a larger size`;
-  const text = `the data of volume ${request.name} needs ${humanBytes(needed)}, and ${lack}`;
+  const [what, room] = [`the data of volume ${request.name}`, freeBytes + copied];
+  if (request.toPlain) return await copies.claim(what, Math.max(0, needed - copied), hold.signal);
+  if (needed <= room) return undefined;
+  const text = `${what} needs ${humanBytes(needed)}, and the standby's size leaves room for ${humanBytes(room)}: choose a larger size`;
   throw new ShoalError('diskFull', text);
 }
 

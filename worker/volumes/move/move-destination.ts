@@ -21,6 +21,8 @@ async function receive(parts: MoveParts, end: MoveEnd): Promise<void> {
   const base = await replaceableCopy(parts, end);
   await end.sendReady(base.volume, base.sizeBytes);
   await end.runPasses(async (pass, link) => {
+    const bytes = pass.roomBytes;
+    using _room = bytes > 0 ? await copies.claim('the move', bytes, signal) : undefined;
     await end.hold.excludeContainers();
     const volume = await (pass.number === 1 ? claim(parts, end, pass) : claimedCopy(end));
     try {

@@ -101,8 +101,9 @@ export class MoveEnd {
   }
 
   async sendReady(volume: HostVolume | undefined, sizeBytes: number): Promise<void> {
+    const wantedBytes = this.request.wantedBytes - sizeBytes;
     const ready = newMoveReady({
-      ...(await this.#parts.copies.host.storage(this.hold.signal)),
+      ...(await this.#parts.copies.storageFor(wantedBytes, this.hold.signal)),
       exists: volume !== undefined,
       empty: volume?.isEmpty ?? true,
       sizeBytes,

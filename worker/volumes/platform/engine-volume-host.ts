@@ -17,6 +17,7 @@ import type {
   TreeUsage,
   VolumeContents,
   VolumeHost,
+  VolumeStorage,
 } from '../../../proto/ports/volume-host.ts';
 import { backoffMs } from '../../../common/pure/backoff.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
@@ -227,16 +228,16 @@ export class EngineVolumeHost implements VolumeHost {
     }
   }
 
-  async storage(signal: AbortSignal): Promise<{ freeBytes: number; idMapping: string }> {
+  async storage(signal: AbortSignal): Promise<VolumeStorage> {
     const { root, securityOptions } = await this.#engineStorage(signal);
     const directory = join(root, 'volumes');
     const space = await explained(`read ${directory}`, unless(outOfReach, statfs(directory)));
-    const freeBytes = space === undefined ? 0 : space.bavail * space.bsize;
+    const disk = { directory, freeBytes: space === undefined ? 0 : space.bavail * space.bsize };
     // With `userns-remap`, the engine names its root after the first mapped user and group.
-    if (securityOptions.includes('name=userns')) return { freeBytes, idMapping: basename(root) };
-    if (!securityOptions.includes('name=rootless')) return { freeBytes, idMapping: '' };
+    if (securityOptions.includes('name=userns')) return { ...disk, idMapping: basename(root) };
+    if (!securityOptions.includes('name=rootless')) return { ...disk, idMapping: '' };
     const owner = await explained(`read ${root}`, unless(outOfReach, stat(root)));
-    return { freeBytes, idMapping: `rootless ${owner?.uid ?? ''}` };
+    return { ...disk, idMapping: `rootless ${owner?.uid ?? ''}` };
   }
 
   async watch(changed: () => void, signal: AbortSignal): Promise<void> {

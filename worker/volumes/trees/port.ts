@@ -1,3 +1,4 @@
+import type { Reclaimer } from '../../../common/ports/disk-room.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import type { TreeEntry } from '../../../common/pure/file-tree.ts';
 import type { Ownership } from '../../../common/pure/mount-owners.ts';
@@ -32,6 +33,8 @@ export interface TreeHost {
     idleMs: number,
     signal: AbortSignal,
   ): Promise<void>;
+  /** Removes them sooner when the disk is short. */
+  reclaimer?(mounted: (signal: AbortSignal) => Promise<readonly string[]>): Reclaimer;
   /** Unlike `HostVolume.isEmpty`, it throws if the volume cannot be read. */
   isEmpty(volume: HostVolume): Promise<boolean>;
   /** Fills an empty volume atomically and durably. No container may run on it. */

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
+import { ownerOf } from '../../../lib/disk-owner.ts';
 import { archiveHost } from '../../../../cli/commands/volume/platform/archive-host.ts';
 import { runVolumeExport } from '../../../../cli/commands/volume/archives/export.ts';
 import { FramedStream } from '../../../../proto/streams/framed-stream.ts';
@@ -47,7 +48,7 @@ const host = {
   flush: async () => duringExport?.(),
 };
 const server = new BackupServer({
-  copies: new LocalCopies({ nodeId: 'node', host, changed: () => undefined }),
+  copies: new LocalCopies({ room: ownerOf(host), nodeId: 'node', host, changed: () => undefined }),
   repository: () => undefined,
   files: new HostBackupFiles(),
   archives: new TarArchives(),

@@ -69,6 +69,7 @@ test('keeps a record beside the data, which goes with the volume, and reports bo
   expect(await host.find('db', signal)).toBeUndefined();
   expect((await host.create('db', {}, signal)).record).toBeUndefined();
   expect(await host.storage(signal)).toEqual({
+    directory: expect.stringMatching(/\/volumes$/),
     freeBytes: expect.toSatisfy((bytes: number) => bytes > 0),
     idMapping: '',
   });

@@ -2,6 +2,7 @@ import { execSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect, onTestFinished, test } from 'vitest';
+import { diskOwner } from '../../../lib/disk-owner.ts';
 import { HostBackupFiles } from '../../../../worker/volumes/platform/backup/backup-files.ts';
 import { HostShadowCopies } from '../../../../worker/volumes/platform/backup/shadow-copies.ts';
 import { hostPathsWith } from './fake-mounts.ts';
@@ -70,7 +71,7 @@ test.for(['sub', 'sub/file'])('a backup of %s stays on it when a link appears', 
   const name = `${root}/a/${path}`;
   await using pinned = await paths.pin(name, signal);
   const volume = { name, directory: pinned.path };
-  await using shadow = await new HostShadowCopies(`${root}/node`).open(volume, signal);
+  await using shadow = await new HostShadowCopies(`${root}/node`, diskOwner()).open(volume, signal);
   run('mv a/sub a/old; ln -s ../b a/sub');
   await expect(shadow.finish(signal)).rejects.toThrow('removed or replaced');
   run('touch -d @1 a/old/file');

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { expendableOn } from '../../../../manager/releases/checkpoints/retention.ts';
 import { latestRelease } from '../../../../manager/releases/stack.ts';
 import { releaseFindings } from '../../../../manager/reports/problems/releases.ts';
 import { putHome } from '../../../../manager/volumes/rules/changes.ts';
@@ -99,6 +100,16 @@ test('a full disk stops nothing, the other staged copy goes, and the checkpoint 
   rig.nodeDescription('n1', { volumes: newVolumeInventory({ checkpoints }) });
   rig.run();
   expect((await rig.planned()).Data.Before).toBe(2);
+});
+
+test('a node may give up the checkpoints that it holds, except that of a rollback', async () => {
+  const rig = await Rig.after(2, 3);
+  const of = (nodeId) => expendableOn(rig.fixture.view, nodeId);
+  expect([[...of('n1').keys()], of('n3').size]).toEqual([['c2', 'c3'], 0]);
+  await rig.back();
+  expect([...of('n1').keys()]).toEqual(['c2']);
+  rig.fixture.change(of('n1').get('c2')());
+  expect([(await rig.work()).State, of('n1').has('c2')]).toEqual(['succeeded', false]);
 });
 
 test('a swap waits for its node, and can be neither stopped nor removed', async () => {

@@ -267,6 +267,19 @@ describe('the destination', () => {
     expect((await drive(world.clock, find('data', signal)))?.labels).toEqual({ old: 'label' });
   });
 
+  test.each([
+    [100, false],
+    [200, true],
+  ])('with %i bytes of garbage frees them for the data: %s', async (bytes, fits) => {
+    const world = new World();
+    world.a.write('data', 'file', 'x'.repeat(1000));
+    world.b.freeBytes = 900;
+    const free = async () => void (world.b.freeBytes += bytes);
+    const reclaimers = [{ kind: 'images', measure: async () => ({ bytes, inodes: 0 }), free }];
+    world.rig.b.copies.room.serve({ labels: () => new Map(), reclaimers });
+    expect([(await world.move()).home, world.b.freeBytes]).toEqual(fits ? ['b', 1100] : ['a', 900]);
+  });
+
   test('needs room for the data, less its stale copy', async () => {
     const world = new World();
     world.a.write('data', 'file', 'x'.repeat(1000));

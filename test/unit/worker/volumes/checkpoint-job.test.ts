@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 
+import { diskOwner, diskWith } from '../../../lib/disk-owner.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { newCheckpointJob } from '../../../../proto/gen/backups.ts';
 import { newCheckpointVolume } from '../../../../proto/gen/objects.ts';
@@ -10,20 +11,22 @@ const risky = { copyLimitMs: 180_000, pauseLimitMs: 10_000 };
 const nothing = async () => undefined;
 
 /** A node whose volumes have these figures, and on which a pass and a pause take the given times. */
-function nodeWith({ newBytes = 0, passMs = 0, pauseMs = 0, ...figures }, names = ['data']) {
+function nodeWith(
+  { newBytes = 0, passMs = 0, pauseMs = 0, freeBytes = 1e12, ...figures },
+  names = ['data'],
+) {
   const seen = { nowMs: 0, copies: 0, pauses: 0 };
   const estimate = {
     entries: 1000,
     sizeBytes: 1e9,
     changedBytes: 0,
     missing: { entries: 10, sizeBytes: newBytes },
-    spare: { device: 1, bytes: 1e12, inodes: 1e6 },
     ...figures,
   };
   const update = async () => void (seen.nowMs += passMs);
   const shadow = {
     lost: signal,
-    reserve: nothing,
+    watchDisk: nothing,
     update,
     keep: nothing,
     [Symbol.asyncDispose]: nothing,
@@ -32,6 +35,7 @@ function nodeWith({ newBytes = 0, passMs = 0, pauseMs = 0, ...figures }, names =
     clock: { nowMs: () => seen.nowMs, wallMs: () => seen.nowMs },
     files: { settle: nothing },
     copies: {
+      room: diskOwner({ read: async () => diskWith(freeBytes, 0) }),
       host: { find: async (name) => ({ name }), flush: nothing, users: async () => [] },
       hold: (_name, _options, _signal, job) => job({ signal }),
     },
@@ -80,7 +84,7 @@ test('bytes cost nothing if they are shared or cloned', async () => {
 });
 
 test('the volumes of one disk share its room', async () => {
-  const figures = { newBytes: 2 ** 30, spare: { device: 1, bytes: 1.5 * 2 ** 30, inodes: 99 } };
+  const figures = { newBytes: 2 ** 30, freeBytes: 1.5 * 2 ** 30 };
   expect(await nodeWith(figures).obstacle()).toBe('');
   expect(await nodeWith(figures, ['a', 'b']).obstacle()).toContain('512MiB more');
 });

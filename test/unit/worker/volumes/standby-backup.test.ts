@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 
+import { diskOwner } from '../../../lib/disk-owner.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { newBackUpVolumeJob } from '../../../../proto/gen/backups.ts';
 import { fillWithin } from '../../../../worker/volumes/backup/pair-filling.ts';
@@ -34,7 +35,7 @@ function setUp(verify = async () => undefined) {
     repository,
     copySnapshots: { take },
     checker: () => ({ identify: async () => 'repo' }),
-    copies: new LocalCopies({ host, changed: () => undefined }),
+    copies: new LocalCopies({ room: diskOwner(), host, changed: () => undefined }),
   });
   const run = (name, fields = {}) => {
     const standby = { copyId: name, repositoryId: 'repo', batchId: 'x', batchSize: 1, ...fields };

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 
+import { diskOwner } from '../../../lib/disk-owner.ts';
 import { BackupPass, newBackUpVolumeJob } from '../../../../proto/gen/backups.ts';
 import { TreeBackup } from '../../../../worker/volumes/backup/tree-backup.ts';
 
@@ -11,7 +12,7 @@ async function firstUpload(job, running) {
   const shadow = {
     path: '/copy',
     lost: signal,
-    reserve: nothing,
+    watchDisk: nothing,
     update: nothing,
     finish: nothing,
     continues: async () => true,
@@ -19,7 +20,10 @@ async function firstUpload(job, running) {
   };
   const parts = {
     clock: { nowMs: () => 0, wallMs: () => 0 },
-    copies: { host: { flush: nothing, storage: async () => ({ idMapping: '' }) } },
+    copies: {
+      room: diskOwner({ read: nothing }),
+      host: { flush: nothing, storage: async () => ({ idMapping: '' }) },
+    },
     shadows: {
       open: async () => shadow,
       survey: async () => ({ entries: 1, sizeBytes: 1, changedBytes: 0 }),

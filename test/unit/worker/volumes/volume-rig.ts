@@ -1,3 +1,4 @@
+import { diskOwner } from '../../../lib/disk-owner.ts';
 import type { StoredRecord } from '../../../../proto/ports/volume-host.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
 import { newAssignedVolume, type Assignment } from '../../../../proto/gen/dispatcher.ts';
@@ -31,6 +32,7 @@ export class VolumeRig implements AsyncDisposable {
   readonly group = new TaskGroup();
   readonly nodeId = 'node1';
   readonly copies = new LocalCopies({
+    room: diskOwner(),
     nodeId: this.nodeId,
     host: this.host,
     changed: () => this.changed(),

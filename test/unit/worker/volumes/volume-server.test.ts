@@ -29,7 +29,9 @@ class Rig extends VolumeRig {
   }
 
   inspect(...names: readonly string[]) {
-    return this.world.run(this.server.inspectVolumes({ names, measure: true }, call));
+    return this.world.run(
+      this.server.inspectVolumes({ names, measure: true, wantedBytes: 0 }, call),
+    );
   }
 
   mark(generation: number, name = 'db') {

@@ -1,4 +1,7 @@
 import { join } from 'node:path';
+import type { DiskRoom } from '../../../../common/ports/disk-room.ts';
+import { cacheReclaimer } from '../cache-reclaimer.ts';
+import { ResticCache } from './restic-cache.ts';
 import type { EngineConnection } from '../../../../common/platform/engine/transport.ts';
 import type { BackupPorts } from '../../backup/port.ts';
 import type { HostPaths } from '../host-paths.ts';
@@ -18,21 +21,25 @@ import { TarArchives } from './tar-archives.ts';
 export function hostBackupPorts(
   engine: EngineConnection,
   directory: string,
+  room: DiskRoom,
   paths: HostPaths,
 ): BackupPorts {
   const markerDirectory = join(directory, 'paused');
-  const options = { cacheDirectory: join(directory, 'cache'), seenLocks: new Map() };
-  const scratch = new ScratchSpace(join(directory, 'scratch'));
+  const cacheDirectory = join(directory, 'cache');
+  const [cache, shadows] = [new ResticCache(cacheDirectory), new HostShadowCopies(directory, room)];
+  const options = { cacheDirectory, cache, seenLocks: new Map() };
+  const scratch = new ScratchSpace(join(directory, 'scratch'), room);
   const checks = { scratch, corruptDirectory: join(directory, 'corrupt') };
   return {
     storageHostOf,
     repository: (access) => new Restic(access, options),
     checker: (access) => new ResticChecker(new ResticRunner(access, options), checks),
-    scratch: (sizeBytes) => scratch.take(sizeBytes),
+    scratch: (sizeBytes, signal) => scratch.take(signal, sizeBytes),
     clearScratch: () => scratch.removeLeftovers(),
     containers: new EngineBackupContainers({ ...engine, markerDirectory }),
     files: new HostBackupFiles(),
-    shadows: new HostShadowCopies(directory),
+    shadows,
+    caches: [cache, shadows.unfinished].map((one) => cacheReclaimer(() => one.unused())),
     archives: new TarArchives(),
     paths: new HostPathFiles(join(directory, 'paths'), paths, scratch),
     feed: (feeding, signal) => feedCommand(engine, feeding, signal),

@@ -1,15 +1,15 @@
 import { mkdir, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
+import type { DiskRoom, Want } from '../../../../common/ports/disk-room.ts';
 import { startProgram } from '../../../../common/platform/programs.ts';
 import { humanBytes } from '../../../../common/pure/byte-size.ts';
-import { ShoalError } from '../../../../common/pure/errors.ts';
+import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
 import { copyDeviceName, standbyRunDirectory } from '../../../../common/pure/standby-paths.ts';
 import type { CopySnapshot, CopySnapshots } from '../../../../proto/ports/copy-snapshots.ts';
 import type { StandbyHost } from '../../../../proto/ports/standby-host.ts';
 import { explained, unless } from '../file-errors.ts';
 import { exists } from './backup-files.ts';
-import { spareAt } from './shadow-space.ts';
 import { dropScript, statusScript, takeScript } from './snapshot-scripts.ts';
 
 const mountPoints = `${standbyRunDirectory}/snapshots`;
@@ -35,14 +35,24 @@ export class DmSnapshots implements CopySnapshots {
   /** The snapshots in use, by device. */
   readonly #open = new Map<string, AbortController>();
   readonly #excluded = new Set<{ readonly device: string }>();
+  readonly #room: DiskRoom;
   #queue: Promise<unknown> = Promise.resolve();
 
-  constructor(host: Copies) {
+  constructor(host: Copies, room: DiskRoom) {
+    this.#room = room;
     this.#host = host;
   }
 
-  take(copyIds: readonly string[], signal: AbortSignal): Promise<readonly CopySnapshot[]> {
-    return this.#inTurn('take a snapshot', async () => {
+  async take(copyIds: readonly string[], signal: AbortSignal): Promise<readonly CopySnapshot[]> {
+    // A step of the standby must not wait for a clean-up, and a smaller snapshot may do.
+    const wants = await this.#wanted(copyIds, signal);
+    using _room = await this.#room
+      .claim({ work: 'copy', what: 'a snapshot', wants }, signal)
+      .catch((error: unknown) => {
+        if (!isShoalError(error, 'diskFull')) throw error;
+        return undefined;
+      });
+    return await this.#inTurn('take a snapshot', async () => {
       const sources = await this.#sources(copyIds, signal);
       const devices = sources.map(({ device }) => device);
       if ([...this.#excluded].some(({ device }) => devices.includes(device))) throw changed();
@@ -83,20 +93,27 @@ export class DmSnapshots implements CopySnapshots {
     }
   }
 
-  async #sources(copyIds: readonly string[], signal: AbortSignal): Promise<readonly Source[]> {
+  async #wanted(copyIds: readonly string[], signal: AbortSignal): Promise<(Source & Want)[]> {
     const copies = await this.#host.copies(signal);
-    const sources: Source[] = [];
-    for (const copyId of copyIds) {
+    const all = copyIds.map(async (copyId) => {
       const copy = copies.find((one) => one.copyId === copyId);
       if (copy === undefined) throw new ShoalError('notFound', 'the copy is not on the node');
-      const work = dirname((await this.#host.paths(copyId, signal)).image);
+      const path = dirname((await this.#host.paths(copyId, signal)).image);
       const { sizeBytes, minor } = copy;
-      const wanted = Math.max(sizeBytes * space.share, Math.min(sizeBytes, space.smallBytes));
-      const spare = (await spareAt({ work, isClone: false })).bytes / copyIds.length;
+      const bytes = Math.max(sizeBytes * space.share, Math.min(sizeBytes, space.smallBytes));
+      return { device: copyDeviceName(copyId), minor, file: join(path, 'snapshot'), bytes, path };
+    });
+    return await Promise.all(all);
+  }
+
+  async #sources(copyIds: readonly string[], signal: AbortSignal): Promise<readonly Source[]> {
+    const sources: Source[] = [];
+    for (const wanted of await this.#wanted(copyIds, signal)) {
+      const spare = (await this.#room.spare('copy', wanted.path)).bytes / copyIds.length;
       if (spare < space.minBytes)
         throw new ShoalError('diskFull', 'the disk has too little free space for a snapshot');
-      const bytes = Math.floor(Math.min(wanted, spare) / mebibyte) * mebibyte;
-      sources.push({ device: copyDeviceName(copyId), minor, file: join(work, 'snapshot'), bytes });
+      const bytes = Math.floor(Math.min(wanted.bytes, spare) / mebibyte) * mebibyte;
+      sources.push({ ...wanted, bytes });
     }
     return sources;
   }

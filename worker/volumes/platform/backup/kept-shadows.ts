@@ -1,13 +1,13 @@
 import { mkdir, readdir, readlink, rm, stat, symlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import type { Amount } from '../../../../common/pure/amount.ts';
+import { freedBy } from '../cache-reclaimer.ts';
 import { syncDirectory } from '../../../../common/platform/host-files.ts';
 import { runProgram } from '../../../../common/platform/programs.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { newCheckpointCopy, type CheckpointCopy } from '../../../../proto/gen/objects.ts';
-import type { KeptName } from '../../backup/shadow-port.ts';
+import type { KeptCopy, KeptName } from '../../backup/shadow-port.ts';
 import { explained, unless } from '../file-errors.ts';
 import { exists, failedProgram, removeTree, renameDurably } from './backup-files.ts';
-import { spareAt } from './shadow-space.ts';
 
 /** A removal deletes this file of a shadow copy first, so a copy that has it is whole. */
 const marker = 'listing';
@@ -20,16 +20,21 @@ export class KeptShadows {
     this.#entries = join(directory, 'checkpoints');
   }
 
-  async kept(): Promise<readonly CheckpointCopy[]> {
+  async kept(): Promise<readonly KeptCopy[]> {
     const entries = await explained('list checkpoints', unless(['ENOENT'], readdir(this.#entries)));
     const copies = (entries ?? []).toSorted().map(async (entry) => {
       const [work, [id = '', ...name]] = [join(this.#entries, entry), entry.split('.')];
       const isLost = !(await exists(join(work, marker)).catch(() => false));
-      const spare = await spareAt({ work, isClone: false }).catch(() => undefined);
-      const isDiskLow = spare !== undefined && Math.min(spare.bytes, spare.inodes) < 0;
-      return newCheckpointCopy({ id, name: name.join('.'), isLost, isDiskLow });
+      return { id, name: name.join('.'), isLost, path: work };
     });
     return await Promise.all(copies);
+  }
+
+  freedBy(copies: readonly KeptCopy[], signal: AbortSignal): Promise<Amount> {
+    return freedBy(
+      copies.map(({ path }) => path),
+      signal,
+    );
   }
 
   async copyKept(copy: KeptName, target: string, signal: AbortSignal): Promise<void> {

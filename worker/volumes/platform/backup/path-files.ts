@@ -9,14 +9,12 @@ import {
   readFile,
   rm,
   rmdir,
-  statfs,
   writeFile,
   type FileHandle,
 } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { syncDirectory } from '../../../../common/platform/host-files.ts';
 import { runProgram } from '../../../../common/platform/programs.ts';
-import { humanBytes } from '../../../../common/pure/byte-size.ts';
 import { isShoalError, lastingRefusal, ShoalError } from '../../../../common/pure/errors.ts';
 import type { PathFiles, PathTarget } from '../../backup/port.ts';
 import { ConfinedProcess, systemEnv as env } from '../confined-process.ts';
@@ -74,7 +72,11 @@ export class HostPathFiles implements PathFiles {
       await requireNoFiles(layout);
       try {
         await using scratch = await this.#scratchFor(layout, sizeBytes, signal);
-        await fillDurably(layout, sizeBytes, async (target) => {
+        const path = dirname(layout.work);
+        const isClaimed = scratch && (await this.#scratch.isOnDiskOf(path));
+        const [what, wants] = ['the snapshot', isClaimed ? [] : [{ path, bytes: sizeBytes }]];
+        using _room = await this.#scratch.room.claim({ work: 'data', what, wants }, signal);
+        await fillDurably(layout, async (target) => {
           await fill(scratch?.path ?? (await directPath(pathIn(target))));
           if (scratch) await copyConfined(scratch.path, pathIn(target), signal);
         });
@@ -123,7 +125,7 @@ export class HostPathFiles implements PathFiles {
     if (writers.length === 0) return undefined;
     try {
       const copies = (await this.#scratch.isOnDiskOf(directory)) ? 2 : 1;
-      return await this.#scratch.take(copies * sizeBytes);
+      return await this.#scratch.take(signal, copies * sizeBytes);
     } catch (error) {
       if (!isShoalError(error, 'diskFull')) throw error;
       const running = writers.find(({ isRunning }) => isRunning);
@@ -180,8 +182,7 @@ async function writeNote({ note }: Layout, text: string): Promise<void> {
 }
 
 async function fillDurably(
-  { path, work }: Layout,
-  sizeBytes: number,
+  { work }: Layout,
   fill: (target: FileHandle) => Promise<void>,
 ): Promise<void> {
   // Not recursive, so that it fails if another user has put something there.
@@ -190,12 +191,6 @@ async function fillDurably(
   await mkdir(pathIn(outer, 'filling'));
   await using filling =
     (await openDirectory(pathIn(outer, 'filling'))) ?? failReplaced(basename(work));
-  const { bavail, bsize } = await statfs(pathIn(filling));
-  if (sizeBytes > bavail * bsize)
-    throw new ShoalError(
-      'diskFull',
-      `the snapshot needs ${humanBytes(sizeBytes)}, and the disk of ${path} has ${humanBytes(bavail * bsize)} free`,
-    );
   await fill(filling);
   const [top, other] = await readdir(pathIn(filling));
   if (top === undefined || other !== undefined)

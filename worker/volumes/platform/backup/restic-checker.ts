@@ -49,7 +49,7 @@ export class ResticChecker implements RepositoryChecker {
   }
 
   async scan(data: ReadDataJob | undefined, signal: AbortSignal): Promise<Scan> {
-    await using cache = await this.#parts.scratch.take();
+    await using cache = await this.#parts.scratch.take(signal);
     const read = data === undefined ? [] : [`--read-data-subset=${data.part}/${data.parts}`];
     const args = ['check', '--no-lock', '--cache-dir', cache.path, ...read];
     await using restic = this.#runner.start(args, signal);
@@ -131,7 +131,7 @@ export class ResticChecker implements RepositoryChecker {
   ): Promise<ReadonlySet<string> | undefined> {
     const found = new Set<string>();
     for (let from = 0; from < ids.length; from += idsPerCommand) {
-      await using cache = await this.#parts.scratch.take();
+      await using cache = await this.#parts.scratch.take(signal);
       const args = ['find', '--json', '--no-lock', '--cache-dir', cache.path, `--${kind}`];
       await using restic = this.#runner.start(
         [...args, ...ids.slice(from, from + idsPerCommand)],
@@ -170,7 +170,7 @@ export class ResticChecker implements RepositoryChecker {
       volume && !isHostPath(volume.name) && volume.pairId === undefined
         ? dirname(volume.directory)
         : undefined;
-    await using scratch = await this.#parts.scratch.take(sizeBytes, parent);
+    await using scratch = await this.#parts.scratch.take(signal, sizeBytes, parent);
     const [target, cache] = [join(scratch.path, 'files'), join(scratch.path, 'cache')];
     await restoreSnapshot(
       this.#runner,

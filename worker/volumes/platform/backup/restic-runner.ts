@@ -2,6 +2,7 @@ import { globSync, rmSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
+import type { ResticCache } from './restic-cache.ts';
 import { NodeClock } from '../../../../common/platform/clock.ts';
 import type { Clock } from '../../../../common/ports/clock.ts';
 import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
@@ -28,6 +29,7 @@ const reserved = /^(?:RESTIC_(?:PASSWORD|REPOSITORY)|LD_|PATH$)/;
 export interface ResticOptions {
   /** Where restic keeps encrypted copies of the repositories' metadata. */
   readonly cacheDirectory: string;
+  readonly cache?: ResticCache;
   readonly seenLocks?: SeenLocks;
   /** Measures the age of locks. */
   readonly clock?: Clock;
@@ -148,6 +150,7 @@ export class ResticRunner {
       { program, args: all, environment, directory, stallMs, givesUp },
       signal,
     );
+    void this.#options.cache?.useUntil(restic.exit());
     restic.onErrorLine((line) => evictInvalid(this.#options.cacheDirectory, line));
     if (restic.pid !== undefined && !args.includes('--no-lock'))
       void this.#runs.record(

@@ -1,14 +1,10 @@
 import { randomUUID } from 'node:crypto';
-import { mkdir, readdir, readlink, stat, statfs, symlink } from 'node:fs/promises';
+import { mkdir, readdir, readlink, stat, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { DiskRoom } from '../../../../common/ports/disk-room.ts';
 import { syncDirectory } from '../../../../common/platform/host-files.ts';
 import { runProgram } from '../../../../common/platform/programs.ts';
-import { humanBytes } from '../../../../common/pure/byte-size.ts';
-import { ShoalError } from '../../../../common/pure/errors.ts';
 import { explained } from '../file-errors.ts';
-
-/** The services on the same disk keep this much free space, or a twentieth of a smaller disk. */
-const reserveBytes = 1_073_741_824;
 
 export interface Scratch extends AsyncDisposable {
   readonly path: string;
@@ -16,32 +12,36 @@ export interface Scratch extends AsyncDisposable {
 
 /** Temporary directories. Each has an entry in `root`, by which the next daemon finds it after a crash. */
 export class ScratchSpace {
+  readonly room: DiskRoom;
   readonly #root: string;
-  /** The bytes promised to each directory in use, by its name. */
-  readonly #inUse = new Map<string, number>();
+  readonly #inUse = new Set<string>();
 
-  constructor(root: string) {
+  constructor(root: string, room: DiskRoom) {
     this.#root = root;
+    this.room = room;
   }
 
-  /** Creates a directory in `parent`. @throws ShoalError `diskFull` unless `sizeBytes` fit */
-  async take(sizeBytes = 0, parent: string = this.#root): Promise<Scratch> {
+  /** Creates a directory in `parent`. @throws ShoalError `diskFull` unless `bytes` fit */
+  async take(signal: AbortSignal, bytes = 0, parent: string = this.#root): Promise<Scratch> {
+    const [what, wants] = [`the scratch space in ${parent}`, [{ path: parent, bytes }]];
+    let claim: Disposable | undefined;
     const name = `shoal-scratch-${randomUUID()}`;
     const path = join(parent, name);
     const release = async (): Promise<void> => {
       await this.#remove(name);
       this.#inUse.delete(name);
+      claim?.[Symbol.dispose]();
     };
     const create = async (): Promise<void> => {
       await mkdir(this.#root, { recursive: true, mode: 0o700 });
-      if (sizeBytes > 0) await this.#requireSpace(parent, sizeBytes);
+      if (bytes > 0) claim = await this.room.claim({ work: 'scratch', what, wants }, signal);
       if (parent !== this.#root) {
         await symlink(path, join(this.#root, name));
         await syncDirectory(this.#root);
       }
       await mkdir(path, { mode: 0o700 });
     };
-    this.#inUse.set(name, sizeBytes);
+    this.#inUse.add(name);
     try {
       await explained('create scratch space', create());
     } catch (error) {
@@ -59,17 +59,6 @@ export class ScratchSpace {
   async removeLeftovers(): Promise<void> {
     for (const name of await readdir(this.#root).catch(() => []))
       if (!this.#inUse.has(name)) await this.#remove(name);
-  }
-
-  async #requireSpace(parent: string, sizeBytes: number): Promise<void> {
-    const { bavail, blocks, bsize } = await statfs(parent);
-    const others = [...this.#inUse.values()].reduce((sum, bytes) => sum + bytes, -sizeBytes);
-    const spare = bavail * bsize - others - Math.min(reserveBytes, (blocks * bsize) / 20);
-    if (sizeBytes > spare)
-      throw new ShoalError(
-        'diskFull',
-        `the snapshot needs ${humanBytes(sizeBytes)} of scratch space in ${parent}, and the disk can spare ${humanBytes(Math.max(0, spare))}`,
-      );
   }
 
   /** After a failure the entry stays, and the next daemon tries again. */

@@ -10,6 +10,7 @@ import {
   symlink,
 } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import type { DiskRoom } from '../../../../common/ports/disk-room.ts';
 import { syncDirectory } from '../../../../common/platform/host-files.ts';
 import type { HostVolume } from '../../../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
@@ -26,7 +27,6 @@ import { explained, unless } from '../file-errors.ts';
 import { directPath } from '../trees/beneath.ts';
 import { removeTree } from './backup-files.ts';
 import { HostShadowCopy } from './shadow-copy.ts';
-import { ShadowSpace, spareAt } from './shadow-space.ts';
 import { surveyTree } from './survey-tree.ts';
 import { KeptShadows } from './kept-shadows.ts';
 import { UnfinishedShadows } from './unfinished-shadows.ts';
@@ -49,12 +49,13 @@ const listingAgeMaxMs = 40 * 86_400_000;
 export class HostShadowCopies extends KeptShadows implements ShadowCopies {
   readonly #entries: string;
   readonly #listings: string;
-  readonly #space = new ShadowSpace();
-  readonly #unfinished = new UnfinishedShadows();
+  readonly #room: DiskRoom;
+  readonly unfinished: UnfinishedShadows = new UnfinishedShadows();
   #cleaned: Promise<void> | undefined;
 
-  constructor(directory: string) {
+  constructor(directory: string, room: DiskRoom) {
     super(directory);
+    this.#room = room;
     this.#entries = join(directory, 'shadows');
     this.#listings = join(directory, 'listings');
   }
@@ -120,8 +121,7 @@ export class HostShadowCopies extends KeptShadows implements ShadowCopies {
     await surveyTree(join(work, 'tree'), { ...options, visit: copied }, signal);
     const disk = dirname(work);
     const isClone = work !== entry && cloningTypes.includes((await statfs(disk)).type);
-    const spare = await spareAt({ ...options, work: disk, isClone });
-    return { ...survey, missing, isClone, spare: { ...spare, device: (await stat(disk)).dev } };
+    return { ...survey, missing, isClone, work: disk };
   }
 
   async #open(volume: HostVolume, use: ShadowUse, signal: AbortSignal): Promise<ShadowCopy> {
@@ -136,11 +136,11 @@ export class HostShadowCopies extends KeptShadows implements ShadowCopies {
     const copy = new HostShadowCopy({
       ...place,
       listings: join(this.#listings, basename(entry)),
-      space: this.#space,
+      room: this.#room,
       keep: (id) => this.keep({ id, name }, work, work !== entry),
-      leave: use === 'backup' ? undefined : () => this.#unfinished.add(place),
+      leave: use === 'backup' ? undefined : () => this.unfinished.add(place),
     });
-    const isBegun = await this.#unfinished.take(work);
+    const isBegun = await this.unfinished.take(work);
     try {
       if (!isBegun) {
         await remove();
@@ -153,7 +153,7 @@ export class HostShadowCopies extends KeptShadows implements ShadowCopies {
       if (isBegun || base) await copy.adopt(base?.path, signal);
       return copy;
     } catch (error) {
-      if (isBegun && signal.aborted) this.#unfinished.add(place);
+      if (isBegun && signal.aborted) this.unfinished.add(place);
       else await remove();
       throw error;
     }

@@ -1,11 +1,13 @@
 import { copyFile, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
+import type { DiskRoom } from '../../../../common/ports/disk-room.ts';
+import { excessOf, nothing } from '../../../../common/pure/amount.ts';
 import { hostFiles } from '../../../../common/platform/host-files.ts';
 import { runProgram } from '../../../../common/platform/programs.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { replaceFile } from '../../../../common/run/replace-file.ts';
-import type { ShadowCopy, TreeSize } from '../../backup/shadow-port.ts';
+import type { ShadowCopy } from '../../backup/shadow-port.ts';
 import { ConfinedProcess, systemEnv as env } from '../confined-process.ts';
 import { explained, unless } from '../file-errors.ts';
 import { pathIn, reopen } from '../trees/beneath.ts';
@@ -17,7 +19,6 @@ import {
   probeScript,
   updateScript,
 } from './shadow-scripts.ts';
-import type { ShadowSpace } from './shadow-space.ts';
 
 const spaceCheckMs = 200;
 
@@ -28,7 +29,7 @@ export interface ShadowCopyParts {
   readonly work: string;
   /** Holds the listing of the volume's latest copy, named by the id of its snapshot. */
   readonly listings: string;
-  readonly space: ShadowSpace;
+  readonly room: DiskRoom;
   /** Removes `work`. */
   readonly remove: () => Promise<void>;
   readonly keep: ShadowCopy['keep'];
@@ -74,12 +75,14 @@ export class HostShadowCopy implements ShadowCopy {
     await this.#run(adoptScript, [], signal);
   }
 
-  async reserve(survey: TreeSize, freeShare?: number): Promise<void> {
-    const { space } = this.#parts;
-    await this.#step(space.claim({ work: this.work, isClone: this.isClone, freeShare }, survey));
-    this.#watch = setInterval(() => {
-      void this.#step(space.check(this)).catch(() => undefined);
-    }, spaceCheckMs);
+  watchDisk(): void {
+    const check = async (): Promise<void> => {
+      if (excessOf(nothing, await this.#parts.room.spare('scratch', this.work)))
+        this.#lost.abort(
+          new ShoalError('diskFull', 'the disk became too full to keep the local copy'),
+        );
+    };
+    this.#watch = setInterval(() => void check(), spaceCheckMs);
   }
 
   async update(flushedMs: number, signal: AbortSignal): Promise<void> {
@@ -88,7 +91,6 @@ export class HostShadowCopy implements ShadowCopy {
 
   async finish(signal: AbortSignal): Promise<void> {
     await this.#run(finishScript, [], signal);
-    this.#parts.space.release(this);
   }
 
   async keep(checkpointId: string): Promise<void> {
@@ -128,7 +130,6 @@ export class HostShadowCopy implements ShadowCopy {
 
   async [Symbol.asyncDispose](): Promise<void> {
     clearInterval(this.#watch);
-    this.#parts.space.release(this);
     const { leave, remove } = this.#parts;
     if (leave && !this.#isKept && !this.lost.aborted) leave();
     else await remove();

@@ -1,12 +1,13 @@
+import type { Cached } from '../cache-reclaimer.ts';
 import { exists } from './backup-files.ts';
 import type { ShadowCopyParts } from './shadow-copy.ts';
-import { spareAt } from './shadow-space.ts';
 
 const checkMs = 5000;
 const keptMs = 7 * 86_400_000;
 
 interface Unfinished {
   readonly timer: NodeJS.Timeout;
+  readonly remove: () => Promise<void>;
   checked: Promise<void>;
 }
 
@@ -19,18 +20,22 @@ export class UnfinishedShadows {
 
   add({ work, source, remove }: Pick<ShadowCopyParts, 'work' | 'source' | 'remove'>): void {
     const untilMs = performance.now() + keptMs;
-    const check = async (): Promise<void> => {
-      const spare = await spareAt({ work, isClone: false }).catch(() => undefined);
-      const hasRoom = spare !== undefined && Math.min(spare.bytes, spare.inodes) >= 0;
-      if (hasRoom && performance.now() < untilMs && (await exists(source)))
-        return void timer.refresh();
-      await remove().finally(() => this.#all.delete(work));
+    const check = (isDue: boolean): Promise<void> => {
+      const run = async (): Promise<void> => {
+        const stays = !isDue && (await exists(source));
+        if (this.#all.get(work) !== one) return;
+        if (stays) timer.refresh();
+        else await remove().finally(() => this.#all.delete(work));
+      };
+      return (one.checked = one.checked.then(run).catch(() => undefined));
     };
-    const timer = setTimeout(() => {
-      one.checked = check().catch(() => undefined);
-    }, checkMs).unref();
-    const one: Unfinished = { timer, checked: Promise.resolve() };
+    const timer = setTimeout(() => void check(performance.now() >= untilMs), checkMs).unref();
+    const one: Unfinished = { timer, remove: () => check(true), checked: Promise.resolve() };
     this.#all.set(work, one);
+  }
+
+  unused(): Promise<readonly Cached[]> {
+    return Promise.resolve([...this.#all].map(([path, { remove }]) => ({ path, remove })));
   }
 
   /** True if there is such a copy. It then belongs to the caller. */

@@ -14,6 +14,8 @@ import {
   utimes,
 } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import type { Reclaimer } from '../../../../common/ports/disk-room.ts';
+import { cacheReclaimer, type Cached } from '../cache-reclaimer.ts';
 import type { EngineVolumeClient } from '../../../../common/platform/engine/volume-client.ts';
 import { syncDirectory } from '../../../../common/platform/host-files.ts';
 import type { Clock } from '../../../../common/ports/clock.ts';
@@ -38,6 +40,9 @@ export interface EngineTreeHostParts {
   readonly clock: Pick<Clock, 'wallMs'>;
 }
 
+/** A container mounts a tree within this time of asking for it. */
+const mountedWithinMs = 120_000;
+
 interface Place {
   readonly cache: string;
   readonly remapped: RemappedRoot | undefined;
@@ -53,6 +58,8 @@ export class EngineTreeHost implements TreeHost {
   readonly sha256: TreeHost['sha256'] = sha256;
   readonly #parts: EngineTreeHostParts;
   readonly #writing = new SingleFlight<void>();
+  /** The directories that are being written, whose times say nothing. */
+  readonly #staged = new Set<string>();
   #known: Place | undefined;
 
   constructor(parts: EngineTreeHostParts) {
@@ -93,22 +100,41 @@ export class EngineTreeHost implements TreeHost {
     idleMs: number,
     signal: AbortSignal,
   ): Promise<void> {
+    for (const one of await explained('list project files', this.#unused(mounted, idleMs, signal)))
+      await explained(`remove ${one.path}`, one.remove());
+  }
+
+  reclaimer(mounted: (signal: AbortSignal) => Promise<readonly string[]>): Reclaimer {
+    return cacheReclaimer((signal) => this.#unused(() => mounted(signal), mountedWithinMs, signal));
+  }
+
+  async #unused(
+    mounted: () => Promise<readonly string[]>,
+    idleMs: number,
+    signal: AbortSignal,
+  ): Promise<readonly Cached[]> {
     const { cache } = await this.#place(signal);
-    const sweep = async (): Promise<void> => {
-      const names = (await unless(['ENOENT'], readdir(cache))) ?? [];
-      const used = new Set(names.length === 0 ? [] : await mounted());
-      for (const directory of names.map((name) => join(cache, name))) {
-        const status = await unless(['ENOENT'], lstat(directory));
-        if (status === undefined || used.has(join(directory, 'root'))) continue;
-        if (idleMs > 0 && this.#parts.clock.wallMs() - status.mtimeMs < idleMs) continue;
+    const sinceMs = idleMs > 0 ? this.#parts.clock.wallMs() - idleMs : Infinity;
+    const isIdle = async (path: string): Promise<boolean> =>
+      !this.#staged.has(path) &&
+      ((await unless(['ENOENT'], lstat(path)))?.mtimeMs ?? NaN) <= sinceMs;
+    const names = (await unless(['ENOENT'], readdir(cache))) ?? [];
+    const [used, unused] = [
+      new Set(names.length === 0 ? [] : await mounted()),
+      new Array<Cached>(),
+    ];
+    for (const path of names.map((name) => join(cache, name))) {
+      const remove = async (): Promise<void> => {
+        if (!(await isIdle(path))) return;
         // A crash must not leave half a tree under its name.
         const doomed = join(cache, randomUUID());
-        await rename(directory, doomed);
+        await rename(path, doomed);
         await syncDirectory(cache);
         await rm(doomed, { recursive: true, force: true });
-      }
-    };
-    await explained(`clean ${cache}`, sweep());
+      };
+      if (!used.has(join(path, 'root')) && (await isIdle(path))) unused.push({ path, remove });
+    }
+    return unused;
   }
 
   async isEmpty(volume: HostVolume): Promise<boolean> {
@@ -198,15 +224,19 @@ export class EngineTreeHost implements TreeHost {
     // The runtime resolves a mount's source as the container's root.
     if (remapped !== undefined) await chown(cache, 0, remapped.gid).then(() => chmod(cache, 0o710));
     const staged = join(cache, randomUUID());
+    this.#staged.add(staged);
     try {
       await mkdir(staged);
       await chmod(staged, 0o711);
       await unpack(join(staged, 'root'), entries, signal);
       await syncDirectory(staged);
+      const now = new Date(this.#parts.clock.wallMs());
+      await utimes(staged, now, now);
       await unless(['ENOTEMPTY'], rename(staged, directory));
       await syncDirectory(cache);
       await syncDirectory(dirname(cache));
     } finally {
+      this.#staged.delete(staged);
       await rm(staged, { recursive: true, force: true });
     }
   }

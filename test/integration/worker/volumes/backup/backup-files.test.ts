@@ -4,6 +4,7 @@ import { mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { diskOwner } from '../../../../lib/disk-owner.ts';
 import type { HostVolume } from '../../../../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { HostBackupFiles } from '../../../../../worker/volumes/platform/backup/backup-files.ts';
@@ -161,7 +162,12 @@ describe('replaced content', () => {
 it('the node removes a staged tree that no swap has claimed for 30 minutes', async () => {
   let nowMs = 0;
   const host = { list: async () => [volume] };
-  const copies = new LocalCopies({ nodeId: 'node', host, changed: () => undefined });
+  const copies = new LocalCopies({
+    room: diskOwner(),
+    nodeId: 'node',
+    host,
+    changed: () => undefined,
+  });
   const restores = new VolumeRestore({ copies, files, clock: { nowMs: () => nowMs } });
   await files.stage(volume, restore, fill);
   const entries = [];

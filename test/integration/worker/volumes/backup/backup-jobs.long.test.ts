@@ -6,14 +6,12 @@ import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { fillDisk, diskOwner, ownerOf } from '../../../../lib/disk-owner.ts';
 import { NodeClock } from '../../../../../common/platform/clock.ts';
 import { EngineClient } from '../../../../../common/platform/engine/client.ts';
-import type { StreamOpener } from '../../../../../common/ports/streams.ts';
 import type { HostVolume } from '../../../../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { taskLabels } from '../../../../../common/pure/task-labels.ts';
-import { FramedStream } from '../../../../../proto/streams/framed-stream.ts';
-import { memoryConnection } from '../../../../../common/run/rpc/memory-connection.ts';
 import { NodeBackupClient } from '../../../../../manager/volumes/backup/node-client.ts';
 import {
   BackupPass,
@@ -36,6 +34,7 @@ import { KeptLog } from '../../../../lib/fakes/kept-log.ts';
 import { busyboxImage, loadBusyboxImage } from '../../../lib/busybox-image.ts';
 import { startDockerd, type Dockerd } from '../../../lib/dockerd.ts';
 import { killIfAlive, processesNaming } from '../../../lib/processes.ts';
+import { streamsTo } from './memory-streams.ts';
 import { mountDisk } from './loop-disk.ts';
 
 // Tests the node's backup jobs through the managers' client, with a real engine and the real restic.
@@ -59,7 +58,7 @@ beforeAll(async () => {
   await loadBusyboxImage(dockerd.socketPath);
   engine = new EngineClient(dockerd.socketPath);
   host = new EngineVolumeHost({ engine, volumes: engine.volumes, clock });
-  ports = hostBackupPorts(engine.connection, join(root, 'node'), host.paths);
+  ports = portsAt('node');
   // Creating a repository takes seconds, so the tests copy this one.
   await client('empty').check({ create: true }, signal);
 }, 120_000);
@@ -70,10 +69,15 @@ afterAll(async () => {
   await rm(root, { recursive: true });
 }, 60_000);
 
+const copiesOf = (of, room = diskOwner()) =>
+  new LocalCopies({ room, nodeId: 'node', host: of, changed: () => undefined });
+const portsAt = (name) =>
+  hostBackupPorts(engine.connection, join(root, name), diskOwner(), host.paths);
+
 function newServer(parts: Partial<BackupServerParts> = {}): BackupServer {
   return new BackupServer({
     ...ports,
-    copies: new LocalCopies({ nodeId: 'node', host, changed: () => undefined }),
+    copies: copiesOf(host),
     pushedArchive: async function* (imageId, inner) {
       yield* await engine.images.save(imageId, inner);
     },
@@ -85,17 +89,7 @@ function newServer(parts: Partial<BackupServerParts> = {}): BackupServer {
 }
 
 function client(name: string, server = newServer(), secret = password): NodeBackupClient {
-  const streams: StreamOpener = {
-    openStream: async ({ request }, inner) => {
-      const [near, far] = memoryConnection(signal);
-      const served = new FramedStream(far, clock, signal);
-      void server.serve(served, request).then(
-        () => (served.end(), served.close()),
-        (error: unknown) => served.close(error),
-      );
-      return new FramedStream(near, clock, inner);
-    },
-  };
+  const streams = streamsTo(server);
   const location = join(root, name);
   const access = newResticRepository({ location, password: secret });
   return new NodeBackupClient(streams, 'node', access);
@@ -183,6 +177,7 @@ async function forget(name: string, keep: object, series = ''): Promise<unknown>
 describe('a backup', { timeout: 120_000 }, () => {
   it('without space for a copy pauses for the second pass only, which alone counts and which restic alone restores', async () => {
     const volume = await newVolumeOn('paused', 'ext4', '1G');
+    await fillDisk(join(dirname(volume.directory), 'other'), 100);
     const id = await startContainer('paused');
     const seen: string[] = [];
     const server = aroundPasses({
@@ -392,7 +387,7 @@ describe('a backup from a shadow copy', { timeout: 120_000 }, () => {
     const seen: string[][] = [];
     const before = async (pass: number, inner: AbortSignal): Promise<unknown> => {
       if (pass > 1) return seen.push(await beside(volume));
-      await run('fallocate', ['-l', '1G', join(dirname(volume.directory), 'grown')]);
+      await fillDisk(join(dirname(volume.directory), 'grown'), 50);
       return await clock.sleep(60_000, inner);
     };
     const node = client('filled', aroundPasses({ before }));
@@ -425,7 +420,7 @@ describe('a backup from a shadow copy', { timeout: 120_000 }, () => {
   ])('of a large volume is made only if much changes: %s', async (name, later, expected) => {
     await newVolumeOn(name, 'ext4', '8G');
     await startContainer(name);
-    const { shadows } = hostBackupPorts(engine.connection, join(root, `node-${name}`));
+    const { shadows } = portsAt(`node-${name}`);
     const changes = [0, later];
     shadows.survey = async () => ({
       entries: 2,
@@ -477,7 +472,7 @@ describe('a killed daemon', { timeout: 120_000 }, () => {
     for (const pid of [pids.watchdog, pids.restic, pids.daemon]) killIfAlive(pid);
     expect(await storedIn('wiped', 'locks')).toHaveLength(1);
     expect(await statusOf(id)).toBe('paused');
-    const server = newServer(hostBackupPorts(engine.connection, join(root, 'daemon-wiped')));
+    const server = newServer(portsAt('daemon-wiped'));
     await server.cleanUp(signal);
     expect(await statusOf(id)).toBe('running');
     const { snapshots } = await client('wiped', server).backUp({ name: 'wiped', ...home }, signal);
@@ -540,9 +535,9 @@ describe('a restore', { timeout: 120_000 }, () => {
     await expect(stage({ snapshot: '--help' })).rejects.toThrow('has no snapshot --help');
     const small = new EngineVolumeHost({ engine, volumes: engine.volumes, clock });
     small.storage = async () => ({ freeBytes: 1, idMapping: '' });
-    const copies = new LocalCopies({ nodeId: 'node', host: small, changed: () => undefined });
+    const copies = copiesOf(small, ownerOf(small));
     await expect(stage({}, client('original', newServer({ copies })))).rejects.toThrow(
-      'has 1B free',
+      /^the snapshot needs \d+B more free disk space$/,
     );
     await startContainer('refused', false);
     await expect(stage({})).rejects.toThrow('uses volume refused');
@@ -563,7 +558,7 @@ describe('a restore', { timeout: 120_000 }, () => {
       await rename(volume.directory, join(work(volume), 'old'));
     }
     const guard = new StartGuard({
-      copies: new LocalCopies({ nodeId: 'node', host, changed: () => undefined }),
+      copies: copiesOf(host),
       repair: swapRepair(ports.files),
       node: () => ({ nodeId: 'node', hostname: 'node', platform: undefined }),
       log: new KeptLog(),

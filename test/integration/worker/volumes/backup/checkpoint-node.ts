@@ -1,3 +1,4 @@
+import { diskOwner } from '../../../../lib/disk-owner.ts';
 import { NodeClock } from '../../../../../common/platform/clock.ts';
 import { memoryConnection } from '../../../../../common/run/rpc/memory-connection.ts';
 import { FramedStream } from '../../../../../proto/streams/framed-stream.ts';
@@ -13,8 +14,13 @@ import { newCheckpointVolume } from '../../../../../proto/gen/objects.ts';
 export function checkpointNode(engine, directory) {
   const [clock, { signal }] = [new NodeClock(), new AbortController()];
   const host = new EngineVolumeHost({ engine, volumes: engine.volumes, clock });
-  const ports = hostBackupPorts(engine.connection, directory);
-  const copies = new LocalCopies({ nodeId: 'node', host, changed: () => undefined });
+  const ports = hostBackupPorts(engine.connection, directory, diskOwner());
+  const copies = new LocalCopies({
+    room: diskOwner(),
+    nodeId: 'node',
+    host,
+    changed: () => undefined,
+  });
   const server = new BackupServer({ ...ports, copies, engine, clock });
   const openStream = async ({ request }, inner) => {
     const [near, far] = memoryConnection(signal);

@@ -6,6 +6,7 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 
+import { fillDisk } from '../../../../lib/disk-owner.ts';
 import { NodeClock } from '../../../../../common/platform/clock.ts';
 import { EngineClient } from '../../../../../common/platform/engine/client.ts';
 import { takeCheckpoint } from '../../../../../manager/volumes/backup/take-checkpoint.ts';
@@ -153,12 +154,12 @@ test('an automatic one needs no reflinks, and leaves 15 % of the disk free', asy
   await take('large', ['b4'], false);
   await nodes.b.shadows.removeKept({ id: 'large', name: 'b4' });
   await take('cheap', ['b5'], false);
-  expect(await nodes.b.shadows.kept()).toMatchObject([{ id: 'cheap', isDiskLow: false }]);
-  await allocate(cloned, '../other', '8550M');
-  expect(await nodes.b.shadows.kept()).toMatchObject([{ isDiskLow: true }]);
-  await expect(take('full', ['b5'], false)).rejects.toThrow('more free disk space');
+  await fillDisk(join(cloned.directory, '../other'), 700);
+  await take('small', ['b5'], false);
+  await fillDisk(join(plain.directory, '../other'), 400);
+  await expect(take('full', ['b4'], false)).rejects.toThrow('more free disk space');
   await take('demanded', ['b4', 'b5']);
-  await allocate(plain, '../other', '800M');
+  await allocate(plain, 'more', '80M');
   await expect(take('full', ['b4'])).rejects.toThrow('more free disk space');
 });
 

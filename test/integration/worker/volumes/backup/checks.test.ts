@@ -16,6 +16,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { diskOwner } from '../../../../lib/disk-owner.ts';
 import { newInspectRepositoryJob, newResticRepository } from '../../../../../proto/gen/backups.ts';
 import { newRepositoryDamage } from '../../../../../proto/gen/objects.ts';
 import { runCheckJob } from '../../../../../worker/volumes/backup/check-jobs.ts';
@@ -30,7 +31,7 @@ const root = mkdtempSync(join(tmpdir(), 'shoal-checks-'));
 const [location, original, directory] = ['repository', 'original', 'volume/_data'].map((name) =>
   join(root, name),
 );
-const ports = hostBackupPorts({}, join(root, 'node'));
+const ports = hostBackupPorts({}, join(root, 'node'), diskOwner());
 const copies = { host: { find: async (name) => ({ name, directory }) } };
 const local = newResticRepository({ location, password: 'password' });
 const repository = ports.repository(local);
@@ -185,9 +186,9 @@ describe('the checks of a repository', { timeout: 180_000 }, () => {
   });
 
   it("refuse scratch space that does not fit, and remove a dead daemon's", async () => {
-    const dead = new ScratchSpace(join(root, 'node/scratch'));
-    await expect(dead.take(2 ** 52, root)).rejects.toMatchObject({ code: 'diskFull' });
-    const { path } = await dead.take(1, root);
+    const dead = new ScratchSpace(join(root, 'node/scratch'), diskOwner());
+    await expect(dead.take(signal, 2 ** 52, root)).rejects.toMatchObject({ code: 'diskFull' });
+    const { path } = await dead.take(signal, 1, root);
     await dead.removeLeftovers();
     expect(existsSync(path)).toBe(true);
     await ports.clearScratch();

@@ -2,6 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
+import { diskOwner } from '../../../../lib/disk-owner.ts';
 import { ResticWatch } from '../../../../../node/daemon/restic-watch.ts';
 import { newResticRepository } from '../../../../../proto/gen/backups.ts';
 import { ResticChecker } from '../../../../../worker/volumes/platform/backup/restic-checker.ts';
@@ -21,7 +22,7 @@ const access = newResticRepository({
 const [program, cacheDirectory] = [join(root, 'restic'), join(root, 'cache')];
 const repository = new Restic(access, { program, cacheDirectory });
 const checker = new ResticChecker(new ResticRunner(access, { program, cacheDirectory }), {
-  scratch: new ScratchSpace(join(root, 'scratch')),
+  scratch: new ScratchSpace(join(root, 'scratch'), diskOwner()),
 });
 const install = (script) => writeFileSync(program, `#!/bin/sh\n${script}`, { mode: 0o755 });
 const fail = (...lines) => `echo '${lines.join('\n')}' >&2; exit 1`;

@@ -13,6 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { diskOwner } from '../../../../lib/disk-owner.ts';
 import { HostPathFiles } from '../../../../../worker/volumes/platform/backup/path-files.ts';
 import { ScratchSpace } from '../../../../../worker/volumes/platform/backup/scratch-space.ts';
 import { hostPathsWith } from '../fake-mounts.ts';
@@ -35,7 +36,7 @@ function setUp() {
     paths: new HostPathFiles(
       join(root, 'notes'),
       hostPathsWith(root, mounts),
-      new ScratchSpace(join(root, 'scratch')),
+      new ScratchSpace(join(root, 'scratch'), diskOwner()),
     ),
   };
 }

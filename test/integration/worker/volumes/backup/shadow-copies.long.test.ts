@@ -6,11 +6,12 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { fillDisk, diskOwner } from '../../../../lib/disk-owner.ts';
 import { HostShadowCopies } from '../../../../../worker/volumes/platform/backup/shadow-copies.ts';
 import { mountDisk } from './loop-disk.ts';
 
 const { signal } = new AbortController();
-const megabytes = (count) => ({ entries: 1, sizeBytes: count * 2 ** 20, changedBytes: 0 });
+
 const sh = async (cwd, script) =>
   (await promisify(execFile)('sh', ['-ec', script], { cwd, encoding: 'latin1' })).stdout;
 
@@ -29,7 +30,7 @@ async function setUp(type, script) {
   const [home, node] = [join(root, 'disk/data'), join(root, 'disk/node')];
   const directory = join(home, '_data');
   await sh(root, `mkdir -p ${directory}; cd ${directory}; ${script}`);
-  const shadows = new HostShadowCopies(node);
+  const shadows = new HostShadowCopies(node, diskOwner());
   const open = (path?) =>
     shadows.open({ name: path ?? 'data', directory: path ?? directory }, signal);
   return { root, home, node, directory, shadows, open };
@@ -220,23 +221,18 @@ describe('a shadow copy', { timeout: 60_000 }, () => {
     await expect(open(root)).rejects.toThrow('would lie within');
   });
 
-  it('leaves a reserve beside other copies, and is lost when the disk fills', async () => {
+  it('is lost when the disk fills', async () => {
     const { directory, open } = await setUp('ext4', '');
     await using first = await open();
-    await using second = await open(directory);
-    await first.reserve(megabytes(500));
-    await expect(second.reserve(megabytes(500))).rejects.toThrow(
-      /needs .*MiB more free disk space/,
-    );
-    expect(first.lost.aborted).toBe(false);
-    await sh(directory, 'fallocate -l 1G grown');
+    first.watchDisk();
+    await fillDisk(join(directory, 'grown'), 50);
     await expect.poll(() => first.lost.reason?.code, { timeout: 10_000 }).toBe('diskFull');
   });
 
   it('is removed by the next daemon', async () => {
     const { home, node, directory, open } = await setUp('ext4', 'echo 1 > file');
     for (const path of [undefined, directory]) await (await open(path)).finish(signal);
-    await new HostShadowCopies(node).removeLeftovers();
+    await new HostShadowCopies(node, diskOwner()).removeLeftovers();
     expect(await sh(home, `find . ${node}/shadows -mindepth 1`)).toBe('./_data\n./_data/file\n');
   });
 });

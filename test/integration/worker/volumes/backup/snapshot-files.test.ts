@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { diskOwner } from '../../../../lib/disk-owner.ts';
 import { newResticRepository } from '../../../../../proto/gen/backups.ts';
 import { listFiles } from '../../../../../worker/volumes/backup/snapshot-files.ts';
 import { hostBackupPorts } from '../../../../../worker/volumes/platform/backup/backup-ports.ts';
@@ -15,7 +16,7 @@ afterAll(() => rmSync(root, { recursive: true }));
 test('restic lists and restores one path, whose name is no pattern', async () => {
   sh('mkdir -p _data/up/deep; cd _data/up; touch "[a]*" ab deep/c');
   const access = newResticRepository({ location: join(root, 'repository'), password: 'p' });
-  const repository = hostBackupPorts({}, join(root, 'node')).repository(access);
+  const repository = hostBackupPorts({}, join(root, 'node'), diskOwner()).repository(access);
   await repository.create(signal);
   const source = { directory: join(root, '_data'), tag: 'shoal', parentId: '', progress: () => 0 };
   const { id: snapshot } = await repository.saveTree(source, signal);

@@ -1,11 +1,12 @@
 // Stands for a daemon that is killed during a backup: it pauses a container, and runs a restic that holds a lock.
+import { diskOwner } from '../../../../../lib/disk-owner.ts';
 import { EngineClient } from '../../../../../../common/platform/engine/client.ts';
 import { newResticRepository } from '../../../../../../proto/gen/backups.ts';
 import { hostBackupPorts } from '../../../../../../worker/volumes/platform/backup/backup-ports.ts';
 
 const [socketPath = '', directory = '', containerId = '', location = ''] = process.argv.slice(2);
 const { signal } = new AbortController();
-const ports = hostBackupPorts(new EngineClient(socketPath).connection, directory);
+const ports = hostBackupPorts(new EngineClient(socketPath).connection, directory, diskOwner());
 await ports.containers.pause([containerId], 600_000, signal);
 
 async function* content(): AsyncGenerator<Uint8Array> {

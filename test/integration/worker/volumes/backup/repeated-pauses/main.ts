@@ -1,6 +1,7 @@
 // Stands for a daemon that pauses containers, in the engine's mount namespace. It prints the outcomes.
 import { statSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { diskOwner } from '../../../../../lib/disk-owner.ts';
 import { NodeClock } from '../../../../../../common/platform/clock.ts';
 import { EngineClient } from '../../../../../../common/platform/engine/client.ts';
 import { awaitResumed } from '../../../../../../worker/volumes/backup/leftover-pauses.ts';
@@ -13,7 +14,7 @@ const [socketPath, directory, mode, rounds, ...names] = process.argv.slice(2);
 const [clock, { signal }] = [new NodeClock(), new AbortController()];
 const engine = new EngineClient(socketPath);
 const host = new EngineVolumeHost({ engine, volumes: engine.volumes, clock });
-const { containers } = hostBackupPorts(engine.connection, directory);
+const { containers } = hostBackupPorts(engine.connection, directory, diskOwner());
 const outcomes = [];
 
 /** The container and its volume have the same name. */
