@@ -474,7 +474,9 @@ function newLogServer(
 
 function reclaimersOf({ volumes, pushed }: Servers, care: ImageCare): readonly Reclaimer[] {
   const all = [care.buildCache, care.collectors, pushed?.keeper, volumes?.reclaimers];
-  return all.flatMap((one) => one ?? []).map((one) => care.buildCache?.after(one) ?? one);
+  return all
+    .flatMap<Reclaimer>((one) => one ?? [])
+    .map((one) => care.buildCache?.after(one) ?? one);
 }
 
 interface ImageCare extends Pick<AgentParts, 'buildRoom'> {

@@ -39,7 +39,10 @@ export function hostBackupPorts(
     containers: new EngineBackupContainers({ ...engine, markerDirectory }),
     files: new HostBackupFiles(),
     shadows,
-    caches: [cache, shadows.unfinished].map((one) => cacheReclaimer(() => one.unused())),
+    caches: [
+      cacheReclaimer(() => cache.unused()),
+      { ...cacheReclaimer(() => shadows.unfinished.unused()), kind: 'checkpoints' },
+    ],
     archives: new TarArchives(),
     paths: new HostPathFiles(join(directory, 'paths'), paths, scratch),
     feed: (feeding, signal) => feedCommand(engine, feeding, signal),

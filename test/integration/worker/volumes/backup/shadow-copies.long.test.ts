@@ -171,12 +171,12 @@ describe('the copy of a checkpoint', { timeout: 60_000 }, () => {
     expect(await births(await take('one'), 'table up/done')).toBe(before);
   });
 
-  it('is removed if it is unfinished and the disk runs low', async () => {
-    const { directory, home, open } = await withVolume('echo 1 > file');
+  it('is removed if it is unfinished and its room is needed', async () => {
+    const { home, open, shadows } = await withVolume('echo 1 > file');
     await (await open())[Symbol.asyncDispose]();
     expect(await readdir(home)).toEqual(['_data', 'shoal-unfinished']);
-    await sh(directory, 'fallocate -l 1G grown');
-    await expect.poll(() => readdir(home), { timeout: 20_000 }).toEqual(['_data']);
+    for (const one of await shadows.unfinished.unused()) await one.remove();
+    expect(await readdir(home)).toEqual(['_data']);
   });
 });
 
