@@ -68,7 +68,8 @@ export async function writeHeapSnapshots(host: Host, prefix: string): Promise<vo
   await inspect(host, await host.node.proxyPid(), `${prefix}-proxy.heapsnapshot`);
 }
 
-async function inspect(
+/** The MiB that the threads of a process hold after a garbage collection, without compiled code. */
+export async function inspect(
   { engine }: Host,
   pid: number,
   snapshotPath = '',
