@@ -152,7 +152,7 @@ async function serve(
 ): Promise<void> {
   const [entropy, clock] = [new NodeEntropy(), new NodeClock()];
   const random = seededRandom(Buffer.from(entropy.bytes(6)).readUIntBE(0, 6));
-  const [net, disk] = [new NodeNet(), new NodeDisk()];
+  const [net, disk, resumed] = [new NodeNet(), new NodeDisk(), Promise.withResolvers<void>()];
   await using root = await DataRoot.open(config.dataRoot);
   const [counted, guard] = [new PrometheusMetrics(), new ActivationGuard(config.engineSocket)];
   const proxy = newProxyClient(root.paths.proxy, { net, clock, random, log }, counted);
@@ -177,7 +177,6 @@ async function serve(
     metrics: counted,
     failed: stop.fail.bind(stop),
   });
-  const resumed = Promise.withResolvers<void>();
   const served = {
     handler: createApi({
       control: node,
@@ -185,6 +184,7 @@ async function serve(
       doctor: doctor.doctor,
       engine: engineSocket,
       worker: () => node.agent,
+      pollDisk: () => room.poll(),
       attachments: () => node.attachments(),
       clock,
       log,

@@ -42,6 +42,8 @@ export interface ApiParts {
   readonly worker?: () =>
     | { readonly volumes: VolumeRemovals | undefined; readonly buildRoom: BuildRoom | undefined }
     | undefined;
+  /** Checks at once whether the data root has the free space for changes. */
+  readonly pollDisk?: () => Promise<void>;
   readonly clock: Clock;
   readonly log: Log;
   /** Generates names for services that are created without one. */

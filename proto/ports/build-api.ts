@@ -17,4 +17,8 @@ export interface BuildApi {
 }
 
 /** Yields a line feed once this node has freed disk space, and keeps the builds' images until `signal` aborts. */
-export type BuildRoom = (asked: BuildRoomRequest, signal: AbortSignal) => AsyncIterable<Uint8Array>;
+export type BuildRoom = (
+  asked: BuildRoomRequest,
+  signal: AbortSignal,
+  freed?: () => Promise<void>,
+) => AsyncIterable<Uint8Array>;

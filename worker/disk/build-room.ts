@@ -2,13 +2,12 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { DiskReading, GarbageKind } from '../../common/ports/disk-room.ts';
 import type { ImageStore } from '../../common/ports/image-store.ts';
 import { excessOf, type Amount } from '../../common/pure/amount.ts';
-import { limits } from '../../common/pure/limits.ts';
 import type { BuildRoom } from '../../proto/ports/build-api.ts';
 import type { BuildCache } from './build-cache.ts';
 import type { DiskOwner } from './disk-owner.ts';
 import { freeBelow } from './room-rules.ts';
 
-/** BuildKit releases the records of a failed build, and a manager notices free space, within this time. */
+/** BuildKit releases the records of a failed build within this time. */
 const settleMs = 2500;
 /** Ends the hold of a client that has vanished. */
 const holdMs = 3_600_000;
@@ -18,7 +17,7 @@ export function buildRoom(
   { room, store, clock }: { room: DiskOwner; store: ImageStore; clock: Clock },
   cache: BuildCache,
 ): BuildRoom {
-  return async function* ({ ID, Phase }, signal) {
+  return async function* ({ ID, Phase }, signal, freed) {
     using held = new DisposableStack();
     // No build of this deploy runs during the clean-up, so its stages may go.
     const deploy = { isBuilding: false };
@@ -38,7 +37,7 @@ export function buildRoom(
     await room.cleanUp({ path, device: disk.device }, missing, signal);
     const wants = [{ path, bytes }];
     held.use(await room.claim({ work: 'image', what: 'a build', wants }, signal));
-    if (disk.free.bytes < limits.diskFreeBytesAmple) await clock.sleep(settleMs, signal);
+    await freed?.();
     deploy.isBuilding = Phase !== 'built';
     yield Uint8Array.of(10);
     await clock.sleep(holdMs, signal);

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { ImageDisk, ImageStore, StoredImage } from '../../ports/image-store.ts';
 import { limits } from '../../pure/limits.ts';
 import { Lanes } from '../../run/lanes.ts';
@@ -89,7 +90,14 @@ export class ImageStoreClient implements ImageStore {
   }
 
   async #get(path: string, signal: AbortSignal): Promise<unknown> {
-    const { text } = await this.#transport.request({ ...ordinary, method: 'GET', path }, signal);
-    return parseEngineJson(text);
+    for (const endMs = performance.now() + ordinary.limitMs; ; await sleep(250)) {
+      try {
+        const call = { ...ordinary, method: 'GET', path } as const;
+        return parseEngineJson((await this.#transport.request(call, signal)).text);
+      } catch (error) {
+        // Engine 20.10 refuses a second `/system/df`, and says so only in its text.
+        if (!String(error).includes('already running') || performance.now() > endMs) throw error;
+      }
+    }
   }
 }
