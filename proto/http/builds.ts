@@ -46,5 +46,8 @@ export interface BuildRoomRequest {
   /** Chosen by the client. A request replaces the earlier one with its id. */
   readonly ID: string;
   /** Before the builds, before their repetition after a lack of space, or between them and the push. */
-  readonly Phase: 'first' | 'repeat' | 'built';
+  readonly Phase: 'first' | 'repeat' | 'built' | 'load';
+  /** With `load`, the node only frees this much for an image that the client is loading, and sends nothing. */
+  readonly Bytes?: number;
+  readonly Inodes?: number;
 }

@@ -1,6 +1,6 @@
 /** Shows that logs and unused images do not fill the engine's disk, which is a small file system here. */
 import { randomBytes } from 'node:crypto';
-import { mkdtemp, readFile, rm, truncate, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
@@ -9,7 +9,7 @@ import { Registry } from '../integration/lib/registry.ts';
 import { loadTestImage, testImage } from '../integration/lib/test-image.ts';
 import { diskUseSteps } from './disk-use-steps.ts';
 import { outputOf, runCommand } from './lib/clients.ts';
-import { eventually, ShoalNode } from './lib/shoal-node.ts';
+import { eventually, ShoalNode, shoalProgram } from './lib/shoal-node.ts';
 
 const app = '127.0.0.1:5000/app';
 const engineArgs: string[] = [];
@@ -29,7 +29,7 @@ beforeAll(async () => {
   await engine.halt('SIGTERM');
   await writeFile(`${folder}/ext4`, '');
   await truncate(`${folder}/ext4`, 400 * 1024 * 1024);
-  await engine.exec('mkfs.ext4', ['-q', '-F', '-m', '0', `${folder}/ext4`]);
+  await engine.exec('mkfs.ext4', ['-q', '-F', '-m', '0', '-N', '12000', `${folder}/ext4`]);
   await engine.exec('mount', ['-o', 'loop', `${folder}/ext4`, `${folder}/engine/data`]);
   await engine.start();
   await loadTestImage(engine.socketPath);
@@ -65,10 +65,11 @@ async function until(what: string, holds: () => Promise<boolean>): Promise<void>
 }
 
 /** Pushes an image with a layer of its own, removes the local copy, and returns its digest reference. */
-async function push(tag: string, data = randomBytes(1_000_000)): Promise<string> {
+async function push(tag: string, data = randomBytes(1_000_000), files = 0): Promise<string> {
   const container = await onEngine(`create ${testImage}`);
-  await writeFile(`${folder}/data`, data);
-  await onEngine(`cp ${folder}/data ${container}:/data`);
+  await mkdir(`${folder}/${tag}`);
+  for (let at = 0; at <= files; at++) await writeFile(`${folder}/${tag}/${at}`, at ? '' : data);
+  await onEngine(`cp ${folder}/${tag} ${container}:/data`);
   await onEngine(`commit ${container} ${app}:${tag}`);
   await onEngine(`rm ${container}`);
   const digest = /(?<=digest: )sha256:\w+/.exec(await onEngine(`push ${app}:${tag}`))?.[0];
@@ -169,7 +170,7 @@ test(
 
 diskUseSteps(() => ({ engine, node }));
 
-/** Leaves 180 MB of unused images on a disk that is 84 % full. */
+/** Leaves 180 MB and 7,500 inodes of unused images on a disk that is 84 % full. */
 async function age(): Promise<void> {
   const data = `${folder}/engine/data`;
   await engine.exec('rm', ['-f', `${data}/filler`]);
@@ -181,29 +182,43 @@ async function age(): Promise<void> {
 }
 
 test(
-  'an image that is larger than the rest of the disk is pulled, or loaded from its archive',
-  { timeout: 300_000 },
+  'an image that is larger than the rest of the disk is pulled, pushed, and loaded from its archive',
+  { timeout: 600_000 },
   async () => {
     await engine.exec('rm', ['-f', `${folder}/engine/data/filler`]);
     // The threshold must not do the work.
     await shoal(`node update --label-add shoal.disk.threshold=99 ${engine.hostname}`);
-    for (const tag of ['a', 'b', 'c']) await push(tag, Buffer.alloc(60e6, tag));
+    for (const tag of ['a', 'b', 'c']) await push(tag, Buffer.alloc(60e6, tag), 2500);
     // Its download is tiny, so only a failure shows its size.
     const large = await push('large', Buffer.alloc(75e6, 'large'));
+    for (const image of [large, await push('many', randomBytes(1), 5500)]) {
+      await age();
+      await shoal(`service create --restart-condition none --name large ${image}`);
+      expect(await shoal('service ps large')).not.toMatch(/Rejected|Failed/i);
+      await shoal('service rm large');
+      await until('no container is left', async () => (await onEngine('ps -aq')) === '');
+      await onEngine(`rmi ${image}`);
+    }
+
+    await using laptop = await startDockerd({ prefersContainerd: true });
+    await loadTestImage(laptop.socketPath);
+    await writeFile(`${folder}/large/0`, randomBytes(70e6));
+    await docker(laptop, `create --name large ${testImage}`);
+    await docker(laptop, `cp ${folder}/large large:/data`);
+    await docker(laptop, 'commit large large:1');
     await age();
-    await shoal(`service create --restart-condition none --name large ${large}`);
-    expect(await shoal('service ps large')).not.toMatch(/Rejected|Failed/i);
+    const env = {
+      SHOAL_HOST: `unix://${node.socketPath}`,
+      DOCKER_HOST: `unix://${laptop.socketPath}`,
+    };
+    outputOf(await runCommand([shoalProgram, 'push', 'large:1'], env));
 
     await engine.exec('rm', [`${folder}/engine/data/filler`]);
-    await onEngine(`tag ${large} large:1`);
-    await shoal('push large:1');
     await shoal('service create --restart-condition none --replicas 0 --name loaded large:1');
-    await shoal('service rm large');
-    await until('no container is left', async () => (await onEngine('ps -aq')) === '');
     await until('it is archived', async () =>
       (await readFile(node.logPath, 'utf8')).includes('archived a pushed image'),
     );
-    await onEngine(`rmi -f ${await onEngine('images -q large:1')}`);
+    await onEngine(`rmi -f ${await onEngine('images -q shoal-pushed')}`);
     await age();
     await shoal('service scale loaded=1');
     expect(await shoal('service ps loaded')).not.toMatch(/Rejected|Failed/i);

@@ -17,7 +17,12 @@ export function buildRoom(
   { room, store, clock }: { room: DiskOwner; store: ImageStore; clock: Clock },
   cache: BuildCache,
 ): BuildRoom {
-  return async function* ({ ID, Phase }, signal, freed) {
+  return async function* ({ ID, Phase, Bytes = 0, Inodes: inodes = 0 }, signal, freed) {
+    if (Phase === 'load') {
+      const wants = [{ path: await store.directory(signal), bytes: Bytes, inodes }];
+      using _ = await room.claim({ work: 'image', what: 'the image', wants }, signal);
+      return;
+    }
     using held = new DisposableStack();
     // No build of this deploy runs during the clean-up, so its stages may go.
     const deploy = { isBuilding: false };

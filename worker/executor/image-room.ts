@@ -1,14 +1,11 @@
 // Claims disk space for a pull or a load, whose size shows only while it runs.
 import type { DiskRoom } from '../../common/ports/disk-room.ts';
 import type { ImageStore } from '../../common/ports/image-store.ts';
-import { excessOf, nothing, type Amount } from '../../common/pure/amount.ts';
+import type { Amount } from '../../common/pure/amount.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
-import { blockBytes } from '../../common/run/image-archive/tar.ts';
 
 /** The engine does not say whether it lacked bytes or inodes. This rate compares the two. */
 const bytesPerInode = 8192;
-/** What a file takes on disk beyond its size in an archive. */
-const fileBytes = 3072;
 
 export interface ImageRoomParts {
   readonly room?: DiskRoom | undefined;
@@ -60,25 +57,5 @@ export async function withRoom<Result>(
           await claimOnly({ bytes: Math.max(bytes, largest / 3), inodes: bytes / bytesPerInode });
       if (attempt >= attempts || (await free()) <= 1.01 * least) throw error;
     }
-  }
-}
-
-/** Passes on an archive, and claims room a little ahead of it. The engine stores all of it before it unpacks the layers. */
-export async function* metered(
-  archive: AsyncIterable<Uint8Array>,
-  expect: Expect,
-): AsyncGenerator<Uint8Array> {
-  let [offset, inodes, covered] = [0, 0, nothing];
-  for await (const chunk of archive) {
-    // Each file of an uncompressed layer has a header with "ustar" at byte 257.
-    for (let at = 257 - (offset % blockBytes); at < chunk.length; at += blockBytes)
-      if (chunk[at] === 0x75 && chunk[at + 1] === 0x73 && chunk[at + 2] === 0x74) inodes += 1;
-    offset += chunk.length;
-    const bytes = offset + inodes * fileBytes;
-    if (excessOf({ bytes, inodes }, covered)) {
-      covered = { bytes: 1.1 * bytes + 2 ** 20, inodes: 1.1 * inodes + 100 };
-      await expect({ ...covered, bytes: 2 * covered.bytes - bytes });
-    }
-    yield chunk;
   }
 }

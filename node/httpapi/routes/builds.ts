@@ -3,18 +3,15 @@ import type { ApiParts } from '../parts.ts';
 import { emptyReply, streamReply } from '../reply.ts';
 import { rawShoalRoute, shoalRoute } from '../shoal-route.ts';
 
-const phases = { first: 'first', repeat: 'repeat', built: 'built' } as const;
+const phases = { first: 'first', repeat: 'repeat', built: 'built', load: 'load' } as const;
 
 /** `/shoal/stacks/:name/builds`: the platform to build for, and the images of earlier builds. */
 export function buildRoutes({ control, worker, pollDisk }: ApiParts): readonly Route[] {
   const room = rawShoalRoute('POST /shoal/builds/room', async (call) => {
     const body = await call.body();
     const Phase = body.choice('Phase', 'phase', phases, undefined);
-    const held = worker?.()?.buildRoom?.(
-      { ID: body.text('ID'), Phase },
-      call.context.signal,
-      pollDisk,
-    );
+    const asked = { ID: body.text('ID'), Bytes: body.count('Bytes'), Inodes: body.count('Inodes') };
+    const held = worker?.()?.buildRoom?.({ ...asked, Phase }, call.context.signal, pollDisk);
     return held ? streamReply(held, 'application/octet-stream') : emptyReply(200);
   });
   return [

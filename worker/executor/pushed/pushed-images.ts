@@ -24,13 +24,14 @@ import {
 import type { FindImageResponse, ImageHolder } from '../../../proto/gen/images.ts';
 import { imageDirectoryClient } from '../../../proto/rpc/images.ts';
 import { ImageIdentity } from '../../../common/run/image-archive/image-identity.ts';
+import { metered } from '../../../common/run/image-archive/metered.ts';
 import { damaged, padded, readerOf, TarReader } from '../../../common/run/image-archive/tar.ts';
 import {
   configDigest,
   untaggedArchive,
 } from '../../../common/run/image-archive/untagged-archive.ts';
 import { deadlines } from '../../deadlines.ts';
-import { isDiskFull, metered, withRoom, type Expect, type ImageRoomParts } from '../image-room.ts';
+import { isDiskFull, withRoom, type Expect, type ImageRoomParts } from '../image-room.ts';
 
 /** Holders that a node tries for one image. */
 const maxImageSources = 8;

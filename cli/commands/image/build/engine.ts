@@ -7,12 +7,14 @@ import {
 } from '../../../../common/run/image-archive/layers.ts';
 import { loadImage } from '../../../../common/run/image-archive/load.ts';
 import { readerOf } from '../../../../common/run/image-archive/tar.ts';
+import { metered } from '../../../../common/run/image-archive/metered.ts';
 import { configDigest } from '../../../../common/run/image-archive/untagged-archive.ts';
 import type { Image, Version } from '../../../../proto/http/docker-responses.ts';
 import type { Sparse } from '../../../../proto/http/sparse.ts';
 import { printable } from '../../../render/text.ts';
 import { CliError, type DaemonApi, DaemonError } from '../../context.ts';
 import { isNotFound } from '../../resources.ts';
+import { routeRequest } from '../../shoal-api.ts';
 
 interface InspectedImage extends Image {
   readonly Os: string;
@@ -199,9 +201,15 @@ async function saveFor(
 
 async function load(
   api: DaemonApi,
-  upload: AsyncIterable<Uint8Array>,
+  archive: AsyncIterable<Uint8Array>,
   signal: AbortSignal,
 ): Promise<string> {
+  const upload = metered(archive, async ({ bytes: Bytes, inodes: Inodes }) => {
+    const body = { ID: '', Phase: 'load', Bytes, Inodes } as const;
+    const request = routeRequest('POST /shoal/builds/room', { body });
+    // An older daemon frees nothing.
+    await Promise.allSettled([api.call({ ...request, isSlow: true }, signal)]);
+  });
   const request = { path: '/images/load', query: { quiet: '1' }, upload, isSlow: true };
   return await loadImage({
     get: (path) => getJson(api, path, signal),

@@ -1,9 +1,10 @@
 // Shows what pulls and loads free on a disk of 100 GB and 6 million inodes.
+import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { tarFile } from '../../../../common/run/image-archive/tar.ts';
 import { Images } from '../../../../worker/executor/docker/images.ts';
-import { metered } from '../../../../worker/executor/image-room.ts';
+import { metered } from '../../../../common/run/image-archive/metered.ts';
 import { diskOwner } from '../../../lib/disk-owner.ts';
 import { KeptLog } from '../../../lib/fakes/kept-log.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
@@ -70,5 +71,12 @@ test('a load claims the bytes and the files that it has sent, in few steps', asy
   expect(Buffer.concat(sent).equals(archive)).toBe(true);
   expect(claims.length).toBeLessThan(30);
   for (const share of [claims.at(-1).inodes / 5000, claims.at(-1).bytes / (5000 * 4096)])
-    expect(share).toSatisfy((one) => one >= 1 && one < 1.35);
+    expect(share).toSatisfy((one) => one >= 1 && one < 1.6);
+});
+
+test('a compressed layer is expected to grow', async () => {
+  const claims = [];
+  const archive = tarFile('blob', gzipSync(Buffer.alloc(4e6), { level: 0 }));
+  await Array.fromAsync(metered([archive], async ({ bytes }) => claims.push(bytes)));
+  expect(claims[0]).toBeGreaterThan(12e6);
 });
