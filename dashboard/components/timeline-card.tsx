@@ -11,6 +11,7 @@ interface TimelineProps {
   readonly title: string;
   readonly limit: number;
   readonly serviceId?: string;
+  readonly omitsRoutine?: boolean;
   readonly search?: string;
   readonly aside?: ComponentChildren;
 }
@@ -20,10 +21,11 @@ export function TimelineCard({
   title,
   limit,
   serviceId,
+  omitsRoutine = false,
   search = '',
   aside,
 }: TimelineProps): VNode {
-  const query = { limit, service: serviceId ?? '' };
+  const query = { limit, service: serviceId ?? '', ...(omitsRoutine && { 'no-routine': true }) };
   const { data, error } = useRoute('GET /shoal/timeline', { query }, serviceId);
   const entries = (data?.Entries ?? []).filter(({ Message, Actor }) =>
     matches(search, Message, Actor),

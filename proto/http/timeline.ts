@@ -30,4 +30,6 @@ export interface TimelineQuery {
   readonly since?: string;
   /** The number of entries, counted from the newest. */
   readonly limit?: number;
+  /** Leaves out restarts, autoscaling, and successful jobs and backups. */
+  readonly 'no-routine'?: boolean;
 }

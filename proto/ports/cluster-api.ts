@@ -167,6 +167,7 @@ export interface TimelineQuery {
   readonly sinceMs?: number | undefined;
   /** Keeps only this many of the newest entries. */
   readonly limit?: number | undefined;
+  readonly omitsRoutine?: boolean;
 }
 
 /** Selects the logs to read: those of all tasks of one or several services, or of one task. */

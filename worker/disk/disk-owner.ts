@@ -107,7 +107,7 @@ export class DiskOwner implements DiskRoom {
         const disk = await this.read(place.path);
         return disk && missingAt(disk, reclaimer.kind);
       };
-      await this.#free(reclaimer, { ...this.#target(place), missing }, signal);
+      if (await missing()) await this.#free(reclaimer, { ...this.#target(place), missing }, signal);
     }
   }
 

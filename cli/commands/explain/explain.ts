@@ -8,6 +8,7 @@ import { sinceText } from '../since.ts';
 
 export interface TimelineFlags {
   readonly since?: string;
+  readonly routine?: boolean;
   readonly json?: boolean;
 }
 
@@ -27,11 +28,16 @@ export async function runExplain(
 /** `timeline` */
 export async function runTimeline(
   context: CommandContext,
-  { service = '', since, json = false }: TimelineFlags & { readonly service: string | undefined },
+  {
+    service = '',
+    since,
+    routine = true,
+    json = false,
+  }: TimelineFlags & { readonly service: string | undefined },
   signal: AbortSignal,
 ): Promise<void> {
   const seconds = since === undefined ? '' : sinceText(since, context.clock.wallMs());
-  const query = { service, since: seconds };
+  const query = { service, since: seconds, ...(!routine && { 'no-routine': true }) };
   const call = callRoute(context, 'GET /shoal/timeline', { query }, signal);
   const report = await call.catch(explainMissing);
   if (json) {

@@ -16,7 +16,7 @@ import type { StackScope } from '../../../common/pure/stack-scope.ts';
 export function timelineReport(
   view: StoreView,
   lines: readonly TimelineLine[],
-  { service, sinceMs = 0, limit = Infinity }: TimelineQuery,
+  { service, sinceMs = 0, limit = Infinity, omitsRoutine = false }: TimelineQuery,
   scope?: StackScope,
 ): TimelineReport {
   const select = (removedServices: (ref: string) => readonly string[]): readonly string[] => {
@@ -32,6 +32,7 @@ export function timelineReport(
     services: service === '' ? undefined : select,
     sinceMs,
     limit,
+    omitsRoutine,
     scope,
   });
 }

@@ -2,6 +2,7 @@ import { asId } from '../../../common/pure/ids.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { TimelineLine } from '../../../proto/gen/changeset.ts';
 import type { TimelineEntry, TimelineReport } from '../../../proto/http/timeline.ts';
+import { categoryOf } from '../../store/timeline-archive.ts';
 import type { StoreView } from '../../store/view.ts';
 import { factsOf, type Fact } from './facts.ts';
 import { History } from './history.ts';
@@ -20,6 +21,7 @@ export interface TimelineSelection {
   readonly sinceMs: number;
   /** Keeps only this many of the newest entries. */
   readonly limit: number;
+  readonly omitsRoutine?: boolean;
   /** Keeps only the releases of these stacks, and the entries of the services that the view has. */
   readonly scope?: StackScope | undefined;
 }
@@ -40,7 +42,7 @@ const foldMs = 10_000;
 export function readTimeline(
   view: StoreView,
   lines: readonly TimelineLine[],
-  { services, sinceMs, limit, scope }: TimelineSelection,
+  { services, sinceMs, limit, omitsRoutine, scope }: TimelineSelection,
 ): TimelineReport {
   const records = parseLines(lines, sinceMs);
   const history = new History(view, records);
@@ -50,7 +52,7 @@ export function readTimeline(
   const newest = new Map<string, Folded>();
   for (const record of records) {
     const { line } = record;
-    if (line.wallMs < sinceMs) continue;
+    if (line.wallMs < sinceMs || (omitsRoutine && !categoryOf(line))) continue;
     for (const fact of factsIn(scope, history, record)) {
       if (!isSelected(fact, line) || foldInto(newest.get(fact.serviceId), fact, line)) continue;
       const { named = [], unnamed = 0 } = fact.tasks ?? {};

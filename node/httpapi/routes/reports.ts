@@ -3,7 +3,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { type HistoryRange, historyRanges } from '../../../common/pure/history-ranges.ts';
 import type { Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
-import { filtersParameter, type Query, timeParameter } from '../query.ts';
+import { filtersParameter, flagParameter, type Query, timeParameter } from '../query.ts';
 import { shoalRoute } from '../shoal-route.ts';
 import { deadlines } from '../../deadlines.ts';
 
@@ -25,6 +25,7 @@ export function reportRoutes({ control, doctor }: ApiParts): readonly Route[] {
         service: query.get('service') ?? '',
         sinceMs: timeParameter(query, 'since'),
         limit: limitParameter(query),
+        omitsRoutine: flagParameter(query, 'no-routine'),
       };
       return control.cluster().timeline(context, selection);
     }),

@@ -89,6 +89,9 @@ test('a job, a crash loop and autoscaling push out no release and no failure of 
     ]
   `);
 
+  const last = await api.timeline(context, { service: '', limit: 1, omitsRoutine: true });
+  expect(last.Entries).toMatchObject([{ Message: 'node n2 is ready' }]);
+
   const notesOf = async (since) => {
     const notes = [];
     const cli = {
