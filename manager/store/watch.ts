@@ -1,9 +1,12 @@
 import { ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
+import { Table } from '../../proto/gen/objects.ts';
 import type { StoreEvent } from './events.ts';
 
 /** Watchers of one store. */
 export const maxWatchers = 4096;
+/** Events keep the data of deleted secrets and configs in memory. After this much, those that all watchers have taken go. */
+const deletedBytesMax = 8 * 2 ** 20;
 
 /**
  * The result of `Watcher.take`. `events` holds the changes since the last take, in order and in
@@ -36,6 +39,7 @@ export class WatchHub {
   /** Retained events; the first has sequence number `#start`. */
   #history: StoreEvent[] = [];
   #start = 0;
+  #deletedBytes = 0;
   /** Everything after this revision is in the history. */
   #floor: number;
   #revision: number;
@@ -64,7 +68,10 @@ export class WatchHub {
   /** Appends the events of one change set. Watchers are woken at the next `flush`. */
   publish(revision: number, events: readonly StoreEvent[]): void {
     this.#revision = revision;
-    for (const event of events) this.#history.push(event);
+    for (const event of events) {
+      this.#history.push(event);
+      if (event.kind === 'delete') this.#deletedBytes += dataOf(event)?.length ?? 0;
+    }
   }
 
   /** Trims the history and wakes the watchers that have unseen events. */
@@ -116,8 +123,14 @@ export class WatchHub {
 
   /** Drops the events that no watcher can take any more, in batches of whole revisions. */
   #trim(): void {
-    if (this.#history.length <= limits.watchHistoryEvents) return;
-    let drop = this.#history.length - limits.watchQueueEvents;
+    const { length } = this.#history;
+    let drop = length > limits.watchHistoryEvents ? length - limits.watchQueueEvents : 0;
+    if (this.#deletedBytes > deletedBytesMax) {
+      const places = [...this.#watchers].map(({ place }) => place - this.#start);
+      drop = Math.max(drop, Math.min(length, ...places.filter((place) => place >= 0)));
+      this.#deletedBytes = 0;
+    }
+    if (drop === 0) return;
     const last = this.#history[drop - 1]?.revision ?? this.#floor;
     while (this.#history[drop]?.revision === last) drop += 1;
     this.#history = this.#history.slice(drop);
@@ -126,27 +139,32 @@ export class WatchHub {
   }
 }
 
+function dataOf({ table, before }: StoreEvent): Uint8Array | undefined {
+  if (table === Table.keptObjects) return before?.spec.data;
+  return table === Table.secrets || table === Table.configs ? before?.content.data : undefined;
+}
+
 class HubWatcher implements Watcher {
   readonly #hub: WatchHub;
   readonly #wake: () => void;
-  #place: number;
+  place: number;
   #wasWoken = false;
 
   constructor(hub: WatchHub, place: number, wake: () => void) {
     this.#hub = hub;
-    this.#place = place;
+    this.place = place;
     this.#wake = wake;
   }
 
   take(): WatchTake {
     this.#wasWoken = false;
-    const { take, place } = this.#hub.takeFrom(this.#place);
-    this.#place = place;
+    const { take, place } = this.#hub.takeFrom(this.place);
+    this.place = place;
     return take;
   }
 
   wakeIfBehind(end: number): void {
-    if (this.#wasWoken || this.#place === end) return;
+    if (this.#wasWoken || this.place === end) return;
     this.#wasWoken = true;
     this.#wake();
   }

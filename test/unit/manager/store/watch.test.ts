@@ -101,6 +101,21 @@ describe('a watcher', () => {
     expect(hub.watch(last - missed, noWake).take().events).toHaveLength(missed * count);
   });
 
+  it('keeps deleted configs in memory only until it has taken their events', () => {
+    const hub = new WatchHub(0);
+    const watcher = hub.watch(undefined, noWake);
+    const before = { content: { data: new Uint8Array(2 ** 20) } };
+    for (let revision = 1; revision <= 40; revision += 1) {
+      hub.publish(revision, [{ revision, table: Table.configs, kind: 'delete', before }]);
+      hub.flush();
+      if (revision % 20 === 0) expect(watcher.take().events).toHaveLength(20);
+    }
+    expect([19, 20].map((from) => hub.watch(from, noWake).take().kind)).toEqual([
+      'resync',
+      'events',
+    ]);
+  });
+
   it('is woken once until it takes', () => {
     const hub = new WatchHub(0);
     let wakes = 0;
