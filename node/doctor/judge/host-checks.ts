@@ -216,7 +216,7 @@ function diskVerdicts({ path, freeBytes, error, dataRoot, lacksInodes }: DiskFac
   if (error !== '') return [skip(error)];
   const fix = dataRoot
     ? 'free space there'
-    : 'free space there, for example "docker image prune -a"';
+    : 'free space there: "shoal node df" shows what uses it';
   const below = (bytes: number): string => `less than ${bytes / mebibyte} MiB is free at ${path}`;
   if (freeBytes < limits.diskFreeBytesAmple) return [fail(below(limits.diskFreeBytesAmple), fix)];
   if (lacksInodes) return [warn(`less than 5 % of the inodes are free at ${path}`, fix)];
