@@ -32,7 +32,7 @@ export interface ImageStore {
   idsOfContainers(signal: AbortSignal): Promise<readonly string[]>;
   /** Removes a name or an id without force. An image goes with its last name. Succeeds if there is no such image. */
   remove(reference: string, signal: AbortSignal, how?: { withParents: true }): Promise<void>;
-  /** Removes BuildKit's records that no image shares, and that no build has used for this long. */
+  /** Removes BuildKit's records that no build has used for this long, except those known to share an image's layers. Call `directory` first. */
   pruneBuildCache(unusedSeconds: number, signal: AbortSignal): Promise<void>;
   /** What `pruneBuildCache` can free. An engine before version 23 walks all volumes for it. */
   unusedBuildCacheBytes(signal: AbortSignal): Promise<number>;

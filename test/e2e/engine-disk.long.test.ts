@@ -1,4 +1,4 @@
-/** Shows that logs and unused images do not fill the engine's disk, which is a small file system here. */
+/** Shows that builds, logs and unused images do not fill the engine's disk, which is a small file system here. */
 import { randomBytes } from 'node:crypto';
 import { mkdir, mkdtemp, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -8,6 +8,7 @@ import { startDockerd, type Dockerd } from '../integration/lib/dockerd.ts';
 import { Registry } from '../integration/lib/registry.ts';
 import { loadTestImage, testImage } from '../integration/lib/test-image.ts';
 import { diskUseSteps } from './disk-use-steps.ts';
+import { buildCacheSteps } from './build-cache-steps.ts';
 import { outputOf, runCommand } from './lib/clients.ts';
 import { eventually, ShoalNode, shoalProgram } from './lib/shoal-node.ts';
 
@@ -81,6 +82,8 @@ async function startedContainer(name: string): Promise<string> {
   await shoal(`service create --name ${name} ${testImage}`);
   return await onEngine(`ps -q --filter name=^${name}.1`);
 }
+
+buildCacheSteps(() => ({ engine, node, disk: `${folder}/engine/data`, image: testImage }));
 
 test('a log rotates, and `service logs` shows its end', { timeout: 120_000 }, async () => {
   const container = await startedContainer('noisy');

@@ -17,14 +17,19 @@ export class ImageStoreClient implements ImageStore {
   readonly #usages = new Lanes(1);
   #directory = '';
   #readings = 0;
+  /** The containerd image store calls every stage shared whose base image it has, so there the flag protects no record. */
+  #prunesShared = false;
 
   constructor(transport: EngineTransport) {
     this.#transport = transport;
   }
 
   async directory(signal: AbortSignal): Promise<string> {
-    if (this.#readings === 0)
-      this.#directory = await imageDirectoryOf(await this.#get('/info', signal));
+    if (this.#readings === 0) {
+      const info = await this.#get('/info', signal);
+      this.#directory = await imageDirectoryOf(info);
+      this.#prunesShared = this.#directory !== textOf(info, 'DockerRootDir');
+    }
     this.#readings = (this.#readings + 1) % readingsPerInfo;
     return this.#directory;
   }
@@ -69,13 +74,13 @@ export class ImageStoreClient implements ImageStore {
   }
 
   async pruneBuildCache(unusedSeconds: number, signal: AbortSignal): Promise<void> {
-    const path = `/build/prune?filters=${encodeURIComponent(`{"until":["${unusedSeconds}s"]}`)}`;
+    const path = `/build/prune?all=${this.#prunesShared}&filters=${encodeURIComponent(`{"until":["${unusedSeconds}s"]}`)}`;
     await this.#transport.request({ ...ordinary, pool: 'wait', method: 'POST', path }, signal);
   }
 
   async unusedBuildCacheBytes(signal: AbortSignal): Promise<number> {
     return listOf(await this.#usage('type=build-cache', signal), 'BuildCache')
-      .filter((one) => member(one, 'Shared') !== true && member(one, 'InUse') !== true)
+      .filter((one) => !member(one, 'InUse') && (this.#prunesShared || !member(one, 'Shared')))
       .reduce((sum: number, one) => sum + numberOf(one, 'Size'), 0);
   }
 
