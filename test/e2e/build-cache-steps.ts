@@ -56,7 +56,7 @@ export function buildCacheSteps(host) {
     async () => {
       const { shell, df, deploy } = projectOn(host());
       const build = { kit: '1', version: 3, megabytes: Math.floor((await df('size')) * 0.4) };
-      await shell(`docker -H unix://${host().engine.socketPath} builder prune -f`);
+      await shell(`docker -H unix://${host().engine.socketPath} builder prune -af`);
       await deploy(build);
       await host().node.end('SIGKILL');
       await shell(`fallocate -l ${(await df('avail')) - 10}M "$1/filler"`);
