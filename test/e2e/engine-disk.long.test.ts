@@ -219,9 +219,9 @@ test(
     await engine.exec('rm', [`${folder}/engine/data/filler`]);
     await shoal('service create --restart-condition none --replicas 0 --name loaded large:1');
     await until('it is archived', async () =>
-      (await readFile(node.logPath, 'utf8')).includes('archived a pushed image'),
+      /large:1.*archived a pushed image/.test(await readFile(node.logPath, 'utf8')),
     );
-    await onEngine(`rmi -f ${await onEngine('images -q shoal-pushed')}`);
+    await onEngine(`rmi -f ${(await onEngine('images -q shoal-pushed')).replaceAll('\n', ' ')}`);
     await age();
     await shoal('service scale loaded=1');
     expect(await shoal('service ps loaded')).not.toMatch(/Rejected|Failed/i);
