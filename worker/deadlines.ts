@@ -8,6 +8,8 @@ export const deadlines = {
 
   /** Other work ends that has claimed the room which optional work needs. That work is then refused. */
   otherDiskWorkMs: 30_000,
+  /** One kind of garbage is measured for work that waits. It is then deleted without knowing whether that suffices. */
+  garbageMeasureMs: 3000,
   /** One kind of garbage is deleted. The next clean-up then begins beside it. */
   cleanUpMs: 300_000,
 

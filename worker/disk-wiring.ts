@@ -38,8 +38,8 @@ export function newDiskWatch(
     const { agent, executor } = later();
     if (agent.labels === undefined || !agent.isEngineAvailable) return undefined;
     const root = executor.rootDirectory;
-    const low = reclaimers.flatMap(({ lowPaths = [] }) => lowPaths);
-    return [await imageStore.directory(signal), root, `${root}/volumes`, directory, ...low];
+    const more = reclaimers.flatMap((one) => one.paths?.() ?? []);
+    return [await imageStore.directory(signal), root, `${root}/volumes`, directory, ...more];
   };
   const changed = (): void => later().agent.describeAgain();
   const diskWatch = new ThresholdWatch({ owner, directories, changed, clock, log });

@@ -73,8 +73,8 @@ export interface CleanUp extends TargetDisk {
 /** Deletes one kind of garbage. The owner logs a `ShoalError`, and goes on. */
 export interface Reclaimer {
   readonly kind: GarbageKind;
-  /** Its directories on disks that run low, which the node may not watch otherwise. */
-  readonly lowPaths?: readonly string[];
+  /** Directories whose disks the node must watch too. */
+  paths?(): readonly string[];
   /** Estimates what `free` could free. It may walk directories. `inodes` is `Infinity` if there are some, but their number is unknown. */
   measure(disk: TargetDisk, signal: AbortSignal): Promise<Amount>;
   /** Deletes, oldest first, until nothing is missing. It runs every minute on a full disk, so it must be cheap if there is no garbage. */

@@ -381,7 +381,7 @@ const groups = {
     },
   },
   disk: {
-    page: 'operations.md#unused-images',
+    page: 'operations.md#disk-space',
     feature: 'diskCare',
     on: 'node',
     labels: {

@@ -10,6 +10,7 @@ import { buildRepository, resultTagOf } from '../../common/pure/image-reference.
 const unusedSeconds = Array.from({ length: 29 }, (_, step) => Math.floor(1.75 ** (27 - step)));
 /** Time for an older client, which reports no phase, to push the result of its build. */
 const pushMs = 600_000;
+const emptyMs = 90_000;
 
 interface BuildCacheParts {
   readonly store: ImageStore;
@@ -23,6 +24,8 @@ export class BuildCache implements Reclaimer {
   readonly kind = 'buildCache';
   /** The deploys that use this node's builder, by their ids. */
   readonly deploys: Map<string, { readonly isBuilding: boolean }> = new Map();
+  /** When a clean-up last left no unused record, unless Shoal has built since. */
+  emptiedAtMs: number = -Infinity;
   readonly #parts: BuildCacheParts;
   #hasBuilt = false;
 
@@ -49,7 +52,7 @@ export class BuildCache implements Reclaimer {
 
   async measure(disk: TargetDisk, signal: AbortSignal): Promise<Amount> {
     if (!(await this.#isOn(disk, signal))) return nothing;
-    const cache = await this.#parts.store.unusedBuildCacheBytes(signal);
+    const cache = this.#isEmpty ? 0 : await this.#parts.store.unusedBuildCacheBytes(signal);
     const bytes = cache + sumOf(await this.#leftovers(signal)).bytes;
     return { bytes, inodes: bytes > 0 ? Infinity : 0 };
   }
@@ -61,7 +64,16 @@ export class BuildCache implements Reclaimer {
       for (const tag of names.filter(resultTagOf))
         if ((await cleanUp.missing()) && !this.#isHeld(tag))
           await store.remove(tag, signal, { withParents: true }).catch(ignoreFailure);
-    for (const age of ages) if (await cleanUp.missing()) await store.pruneBuildCache(age, signal);
+    for (const age of this.#isEmpty ? [0] : ages) {
+      if (!(await cleanUp.missing())) return;
+      await store.pruneBuildCache(age, signal);
+    }
+    this.emptiedAtMs = this.#parts.clock.nowMs();
+  }
+
+  /** Spares a node that stays full the same work every minute. */
+  get #isEmpty(): boolean {
+    return this.deploys.size === 0 && this.#parts.clock.nowMs() - this.emptiedAtMs < emptyMs;
   }
 
   /** The cache keeps the layers of a removed image, so a reclaimer of images is followed by another prune. */

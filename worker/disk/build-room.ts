@@ -1,5 +1,5 @@
 import type { Clock } from '../../common/ports/clock.ts';
-import type { DiskReading, GarbageKind } from '../../common/ports/disk-room.ts';
+import type { DiskReading } from '../../common/ports/disk-room.ts';
 import type { ImageStore } from '../../common/ports/image-store.ts';
 import { excessOf, type Amount } from '../../common/pure/amount.ts';
 import type { BuildRoom } from '../../proto/ports/build-api.ts';
@@ -35,14 +35,13 @@ export function buildRoom(
     if (disk === undefined) return;
     const bytes = Phase === 'built' ? 0 : Math.min(2 ** 31, disk.size.bytes / 10);
     const wanted = Phase === 'repeat' ? disk.size : { bytes, inodes: 0 };
-    const missing = (now: DiskReading, kind: GarbageKind): Amount | undefined =>
-      kind === 'spares' || kind === 'checkpoints'
-        ? undefined
-        : excessOf(wanted, freeBelow(now, room.threshold));
-    await room.cleanUp({ path, device: disk.device }, missing, signal);
+    const missing = (now: DiskReading): Amount | undefined =>
+      excessOf(wanted, freeBelow(now, room.threshold));
+    await room.cleanUp({ path, device: disk.device }, missing, signal, 'caches');
     const wants = [{ path, bytes }];
     held.use(await room.claim({ work: 'image', what: 'a build', wants }, signal));
     await freed?.();
+    held.defer(() => void (cache.emptiedAtMs = -Infinity));
     deploy.isBuilding = Phase !== 'built';
     yield Uint8Array.of(10);
     await clock.sleep(holdMs, signal);

@@ -17,6 +17,7 @@ import { excessOf, nothing, sumOf, type Amount } from '../../common/pure/amount.
 import { humanBytes } from '../../common/pure/byte-size.ts';
 import { diskThresholdOf } from '../../common/pure/disk-threshold.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { withDeadline } from '../../common/run/deadline.ts';
 import { Semaphore } from '../../common/run/semaphore.ts';
 import { deadlines } from '../deadlines.ts';
 import { missingFor, roomRules, spareOf } from './room-rules.ts';
@@ -101,13 +102,14 @@ export class DiskOwner implements DiskRoom {
     place: Place,
     missingAt: (disk: DiskReading, kind: GarbageKind) => Amount | undefined,
     signal: AbortSignal,
+    last: GarbageKind = 'checkpoints',
   ): Promise<void> {
-    for (const reclaimer of this.#reclaimers('checkpoints')) {
+    for (const reclaimer of this.#reclaimers(last)) {
       const missing = async (): Promise<Amount | undefined> => {
         const disk = await this.read(place.path);
         return disk && missingAt(disk, reclaimer.kind);
       };
-      if (await missing()) await this.#free(reclaimer, { ...this.#target(place), missing }, signal);
+      if (await missing()) await this.#free(reclaimer, place, missing, signal);
     }
   }
 
@@ -125,14 +127,16 @@ export class DiskOwner implements DiskRoom {
   async #admit(request: RoomRequest, claim: Claim, signal: AbortSignal): Promise<void> {
     const { work } = request;
     const endMs = this.#clock.nowMs() + (work === 'data' ? Infinity : deadlines.otherDiskWorkMs);
-    for (;;) {
+    const withOthers = (disk: DiskReading): Amount | undefined =>
+      missingFor(work, sumOf([claim, this.claimedOn(claim.device)]), disk, this.threshold);
+    for (let isFirst = true; ; isFirst = false) {
       const missing = await this.#makeRoom(work, claim, signal);
-      if (work === 'image') break;
+      if (missing && work === 'image') break;
       if (missing) throw new ShoalError('diskFull', refusalText(request, missing));
+      if (isFirst && this.#claims.size > 0) await this.cleanUp(claim, withOthers, signal, 'caches');
       const disk = await this.read(claim.path);
-      const all = sumOf([claim, this.claimedOn(claim.device)]);
-      const shared = disk && missingFor(work, all, disk, this.threshold);
-      if (!shared) break;
+      const shared = disk && withOthers(disk);
+      if (!shared || work === 'image') break;
       if (this.#clock.nowMs() >= endMs)
         throw new ShoalError('diskFull', `${refusalText(request, shared)} beside other work`);
       await this.#clock.sleep(otherWorkPollMs, signal);
@@ -151,7 +155,7 @@ export class DiskOwner implements DiskRoom {
       const least = await this.#missing(work === 'image' ? 'data' : work, claim);
       const rest = await this.#beyond(least, reclaimers.slice(index), { ...claim, sizes }, signal);
       if (rest) return (await missing()) && rest;
-      await this.#free(reclaimer, { ...this.#target(claim), missing }, signal);
+      await this.#free(reclaimer, claim, missing, signal);
     }
     return await missing();
   }
@@ -171,7 +175,7 @@ export class DiskOwner implements DiskRoom {
     let rest = missing;
     for (const one of reclaimers) {
       if (!rest) break;
-      const size = sizes?.get(one) ?? (await this.#measure(one, place, signal));
+      const size = sizes?.get(one) ?? (await this.#estimate(one, place, signal));
       sizes?.set(one, size);
       rest = excessOf(rest, size);
     }
@@ -187,16 +191,38 @@ export class DiskOwner implements DiskRoom {
       .flatMap((kind) => this.#users.reclaimers.filter((one) => one.kind === kind));
   }
 
+  /** Garbage that takes long to measure counts as enough, unless it is checkpoints. */
+  async #estimate(reclaimer: Reclaimer, place: Place, signal: AbortSignal): Promise<Amount> {
+    if (reclaimer.kind === 'checkpoints') return await this.#measure(reclaimer, place, signal);
+    const limit = { clock: this.#clock, durationMs: deadlines.garbageMeasureMs, signal };
+    try {
+      return await withDeadline(limit, (timed) => this.#measure(reclaimer, place, timed));
+    } catch (error) {
+      if (signal.aborted || !isShoalError(error, 'timeout')) throw error;
+      return unlimited;
+    }
+  }
+
   async #measure(reclaimer: Reclaimer, place: Place, signal: AbortSignal): Promise<Amount> {
     const measured = reclaimer.measure(this.#target(place), signal);
     return (await this.#logged(reclaimer, measured, signal)) ?? nothing;
   }
 
-  async #free(reclaimer: Reclaimer, cleanUp: CleanUp, signal: AbortSignal): Promise<void> {
+  async #free(
+    reclaimer: Reclaimer,
+    place: Place,
+    missing: CleanUp['missing'],
+    signal: AbortSignal,
+  ): Promise<void> {
     const permit = await this.#freeing.take(signal);
+    const free = async (): Promise<number> => (await this.spare('data', place.path)).bytes;
     try {
-      if (await cleanUp.missing())
-        await this.#logged(reclaimer, reclaimer.free(cleanUp, signal), signal);
+      if (!(await missing())) return;
+      const [before, cleanUp] = [await free(), { ...this.#target(place), missing }];
+      await this.#logged(reclaimer, reclaimer.free(cleanUp, signal), signal);
+      const bytes = (await free()) - before;
+      if (bytes > 2 ** 20)
+        this.#log.at('info', 'freed disk space', { kind: reclaimer.kind, bytes });
     } finally {
       permit.end();
     }

@@ -105,7 +105,7 @@ export class ThresholdWatch {
     return after;
   }
 
-  /** A checkpoint goes only where a new one would be refused, and not for what others may yet write. */
+  /** Checkpoints go only down to the threshold, and not for what others may yet write. */
   #missing(disk: DiskReading, kind: GarbageKind): Amount | undefined {
     const { owner } = this.#parts;
     if (kind === 'checkpoints')

@@ -19,7 +19,7 @@ export type Expect = (amount: Partial<Amount>) => Promise<void>;
 export function isDiskFull(error: unknown): boolean {
   if (isShoalError(error, 'notFound')) return isDiskFull(error.cause);
   return (
-    isShoalError(error, 'engineRefused') && /no space left|quota exceeded/i.test(error.message)
+    isShoalError(error, 'engineRefused') && /no space left|disk quota exceeded/i.test(error.message)
   );
 }
 

@@ -38,7 +38,7 @@ export class ImageStoreClient implements ImageStore {
     const usage = await this.#usage('type=container&type=build-cache', signal);
     const sum = (list: string, size: string): number =>
       listOf(usage, list)
-        .filter((one) => member(one, 'Shared') !== true)
+        .filter((one) => !this.#isOfImage(one))
         .reduce((bytes: number, one) => bytes + Math.max(0, numberOf(one, size)), 0);
     return { containers: sum('Containers', 'SizeRw'), 'build-cache': sum('BuildCache', 'Size') };
   }
@@ -80,8 +80,13 @@ export class ImageStoreClient implements ImageStore {
 
   async unusedBuildCacheBytes(signal: AbortSignal): Promise<number> {
     return listOf(await this.#usage('type=build-cache', signal), 'BuildCache')
-      .filter((one) => !member(one, 'InUse') && (this.#prunesShared || !member(one, 'Shared')))
+      .filter((one) => !member(one, 'InUse') && !this.#isOfImage(one))
       .reduce((sum: number, one) => sum + numberOf(one, 'Size'), 0);
+  }
+
+  #isOfImage(record: unknown): boolean {
+    const isStage = this.#prunesShared && !textOf(record, 'Description').startsWith('pulled from');
+    return member(record, 'Shared') === true && !isStage;
   }
 
   /** Engine 20.10 refuses a second such request while one runs. */

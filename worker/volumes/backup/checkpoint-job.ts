@@ -118,6 +118,9 @@ export class Checkpoints {
   ): Promise<{ pausedMs: number; unsaved: readonly (string | undefined)[] }> {
     const [parts, { limits }] = [this.#parts, attempt];
     let [pausedMs, rehearsedMs, hasCopied] = [0, 0, false];
+    // The wait for room says nothing about the speed of copying.
+    const askedMs = parts.clock.nowMs();
+    let waitedMs = Infinity;
     let unsaved: readonly (string | undefined)[] = [];
     const durationMs = Math.min(deadlines.memorySaveMs, limits.copy / 3);
     const options = {
@@ -125,6 +128,7 @@ export class Checkpoints {
         ? { advice: 'deploy when the services write less' }
         : { advice: limitAdvice.pause, limitMs: limits.pause }),
       kind: workOf(job),
+      claimed: () => void (waitedMs = parts.clock.nowMs() - askedMs),
       save: async () => {
         unsaved = await Promise.all(
           job.volumes.map(({ name }) => saveMemory(parts, name, signal, { durationMs })),
@@ -145,7 +149,7 @@ export class Checkpoints {
       await fillShadows(parts, fills, options, signal);
       return { pausedMs, unsaved };
     } catch (error) {
-      const copiedMs = parts.clock.nowMs() - attempt.nowMs;
+      const copiedMs = parts.clock.nowMs() - attempt.nowMs - waitedMs;
       if (!hasCopied && copiedMs > ownShareOfLimit * limits.copy)
         this.#forecast.missed(attempt, 'copy');
       const isLate = !job.isDemanded && pausedMs > 0 && isShoalError(error, 'timeout');

@@ -20,12 +20,16 @@ interface CheckpointReclaimerParts {
 /** Deletes the automatic checkpoints of releases that succeeded. The managers end each one's record first. */
 export class CheckpointReclaimer implements Reclaimer {
   readonly kind = 'checkpoints';
-  lowPaths: readonly string[] = [];
+  #low: readonly string[] = [];
   readonly #parts: CheckpointReclaimerParts;
   #isExhausted = false;
 
   constructor(parts: CheckpointReclaimerParts) {
     this.#parts = parts;
+  }
+
+  paths(): readonly string[] {
+    return this.#low;
   }
 
   /** For the inventory. The leader acts on `isDiskLow`, so it is set only once a clean-up has not been enough. */
@@ -34,7 +38,7 @@ export class CheckpointReclaimer implements Reclaimer {
     const [copies, low] = [await shadows.kept(), new Array<string>()];
     for (const { path } of copies)
       if (excessOf(nothing, await room.spare('copy', path))) low.push(path);
-    this.lowPaths = low;
+    this.#low = low;
     this.#isExhausted &&= low.length > 0;
     return copies.map((copy) =>
       newCheckpointCopy({ ...copy, isDiskLow: this.#isExhausted && low.includes(copy.path) }),

@@ -34,6 +34,8 @@ interface FillOptions extends Pick<Pause<void>, 'ended' | 'advice'> {
   readonly save?: () => Promise<void>;
   /** By default that of a backup. */
   readonly kind?: Work;
+  /** Called once the disks have room. */
+  readonly claimed?: () => void;
   /** Gets the duration of the quickest pass before the pause, which the pause will hardly beat. It may throw. */
   readonly rehearsed?: (ms: number) => void;
   /** Waits for other nodes at each of these points. */
@@ -44,7 +46,7 @@ interface FillOptions extends Pick<Pause<void>, 'ended' | 'advice'> {
 export async function fillShadows(
   { copies, writers, clock }: FillParts,
   fills: readonly Fill[],
-  { meet, save, kind, rehearsed, ...pause }: FillOptions,
+  { meet, save, kind, claimed, rehearsed, ...pause }: FillOptions,
   signal: AbortSignal,
 ): Promise<void> {
   const volumes = fills.map(({ volume }) => volume);
@@ -86,6 +88,7 @@ export async function fillShadows(
     missing: survey.missing ?? survey,
   }));
   const claim = await copies.room.claim(roomFor(sizes, kind), signal);
+  claimed?.();
   for (const { shadow } of fills) shadow.watchDisk();
   await update().finally(() => claim[Symbol.dispose]());
   await meet?.('copied', signal);

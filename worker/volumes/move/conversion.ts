@@ -44,9 +44,9 @@ async function convert(parts: ConversionParts, end: MoveEnd): Promise<void> {
   const source = await homeCopy(end);
   if (!request.urgent) isLiveAt(source, request);
   const { sizeBytes } = await copies.host.measure(source, hold.signal);
-  using _room = await claimRoom(parts, end, target, sizeBytes);
+  const bytes = await checkRoom(parts, end, target, sizeBytes);
   await end.sendReady(source, sizeBytes);
-  await sendPasses(parts, end, localSender(parts, end, source, target.volume));
+  await sendPasses(parts, end, localSender(parts, end, source, { ...target, bytes }));
 }
 
 /** The engine cannot replace a volume that a container names, even a stopped one. Stopped tasks are not kept waiting for that. */
@@ -65,18 +65,23 @@ async function waitForContainers(
   }
 }
 
-async function claimRoom(
+/** Returns the bytes to claim. The leader starts no pass until all volumes are ready, so a claim here could wait for ever. */
+async function checkRoom(
   { copies }: ConversionParts,
   { request, hold }: MoveEnd,
   { volume, freeBytes }: ConversionTarget,
   sizeBytes: number,
-): Promise<Disposable | undefined> {
+): Promise<number> {
   const copied = (await copies.host.measure(volume, hold.signal)).sizeBytes;
   const needed = Math.ceil(sizeBytes * (1 + spaceReserve));
-  const [what, room] = [`the data of volume ${request.name}`, freeBytes + copied];
-  if (request.toPlain) return await copies.claim(what, Math.max(0, needed - copied), hold.signal);
-  if (needed <= room) return undefined;
-  const text = `${what} needs ${humanBytes(needed)}, and the standby's size leaves room for ${humanBytes(room)}: choose a larger size`;
+  const bytes = request.toPlain ? needed - copied : 0;
+  const free = bytes > freeBytes ? await copies.storageFor(bytes, hold.signal) : { freeBytes };
+  const room = free.freeBytes + copied;
+  if (needed <= room) return bytes;
+  const lack = request.toPlain
+    ? `the disk has ${humanBytes(room)} free`
+    : `the standby's size leaves room for ${humanBytes(room)}: choose a larger size`;
+  const text = `the data of volume ${request.name} needs ${humanBytes(needed)}, and ${lack}`;
   throw new ShoalError('diskFull', text);
 }
 
@@ -84,16 +89,19 @@ function localSender(
   parts: ConversionParts,
   end: MoveEnd,
   source: HostVolume,
-  target: HostVolume,
+  { volume: target, bytes }: { readonly volume: HostVolume; readonly bytes: number },
 ): VolumeSender {
   const { copier, copies } = parts;
   const sender = copier.sender(source);
+  let due = bytes;
   return {
     send: async (asked, _link, signal) => {
+      using _room = due > 0 ? await copies.claim(`volume ${source.name}`, due, signal) : undefined;
+      due = 0;
       const pass = { ...asked, comparesAll: asked.changedSinceMs === undefined && !target.isEmpty };
       let doneBytes = 0;
-      const count = (bytes: number): void => {
-        doneBytes += bytes;
+      const count = (more: number): void => {
+        doneBytes += more;
         const totalBytes = copies.activityOf(source.name)?.totalBytes ?? 0;
         end.hold.report({ doneBytes: Math.min(doneBytes, totalBytes || Infinity) });
       };

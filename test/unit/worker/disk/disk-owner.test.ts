@@ -117,6 +117,20 @@ test('the checkpoints stay if other garbage frees less than it promised', async 
   expect(node.freed).toEqual(['buildCache', 'images', 'caches']);
 });
 
+test('garbage that takes long to measure does not hold up the work', async () => {
+  const node = nodeWith(80);
+  node.reclaimers.at(-1).measure = (_, inner) => node.clock.sleep(180_000, inner);
+  void node.claim('data', 22);
+  await node.clock.advance(4000);
+  expect(node.freed).toEqual(['buildCache']);
+});
+
+test('two images at once free what both need, but no spares or checkpoints', async () => {
+  const node = nodeWith(80);
+  for (const _ of [1, 2]) await node.claim('image', 15);
+  expect(node.freed).toEqual(['buildCache', 'images', 'caches']);
+});
+
 test('two at once do not count the same room', async () => {
   const node = nodeWith(0);
   node.reclaimers.length = 0;

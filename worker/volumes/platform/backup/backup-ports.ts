@@ -39,10 +39,7 @@ export function hostBackupPorts(
     containers: new EngineBackupContainers({ ...engine, markerDirectory }),
     files: new HostBackupFiles(),
     shadows,
-    caches: [
-      cacheReclaimer(() => cache.unused()),
-      { ...cacheReclaimer(() => shadows.unfinished.unused()), kind: 'checkpoints' },
-    ],
+    caches: [cacheReclaimer(() => cache.unused()), shadows.unfinished.reclaimer],
     archives: new TarArchives(),
     paths: new HostPathFiles(join(directory, 'paths'), paths, scratch),
     feed: (feeding, signal) => feedCommand(engine, feeding, signal),

@@ -1,4 +1,5 @@
-import type { Cached } from '../cache-reclaimer.ts';
+import type { Reclaimer } from '../../../../common/ports/disk-room.ts';
+import { cacheReclaimer, type Cached } from '../cache-reclaimer.ts';
 import { exists } from './backup-files.ts';
 import type { ShadowCopyParts } from './shadow-copy.ts';
 
@@ -17,6 +18,11 @@ interface Unfinished {
  */
 export class UnfinishedShadows {
   readonly #all = new Map<string, Unfinished>();
+  readonly reclaimer: Reclaimer = {
+    ...cacheReclaimer(() => this.unused()),
+    kind: 'checkpoints',
+    paths: () => [...this.#all.keys()],
+  };
 
   add({ work, source, remove }: Pick<ShadowCopyParts, 'work' | 'source' | 'remove'>): void {
     const untilMs = performance.now() + keptMs;

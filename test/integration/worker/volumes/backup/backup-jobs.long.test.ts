@@ -147,14 +147,10 @@ async function mark(volume: HostVolume, state: CopyState, generation = 2): Promi
 }
 
 /** Like `newVolume`, on a disk of its own. One of 1 GiB has no space for a shadow copy. */
-async function newVolumeOn(
-  name: string,
-  type: 'ext4' | 'xfs',
-  isFull = false,
-): Promise<HostVolume> {
+async function newVolumeOn(name: string, type: 'ext4' | 'xfs', size?: string): Promise<HostVolume> {
   const { directory } = await host.create(name, {}, signal);
-  await mountDisk(dirname(directory), type, isFull ? '1G' : undefined);
-  if (isFull) await fillDisk(join(dirname(directory), 'other'), 100);
+  await mountDisk(dirname(directory), type, size === 'full' ? '1G' : size);
+  if (size === 'full') await fillDisk(join(dirname(directory), 'other'), 100);
   await mkdir(directory);
   return await newVolume(name);
 }
@@ -181,7 +177,7 @@ async function forget(name: string, keep: object, series = ''): Promise<unknown>
 
 describe('a backup', { timeout: 120_000 }, () => {
   it('without space for a copy pauses for the second pass only, which alone counts and which restic alone restores', async () => {
-    const volume = await newVolumeOn('paused', 'ext4', true);
+    const volume = await newVolumeOn('paused', 'ext4', 'full');
     const id = await startContainer('paused');
     const seen: string[] = [];
     const server = aroundPasses({
@@ -227,7 +223,7 @@ for line in sys.stdin: page[:] = line.strip().encode(); print(flush=True)`;
   });
 
   it('does not count if its pause was ended early', async () => {
-    await newVolumeOn('resumed', 'ext4', true);
+    await newVolumeOn('resumed', 'ext4', 'full');
     const id = await startContainer('resumed');
     const server = aroundPasses({
       after: async (pass) => pass === 2 && (await docker('unpause', id)),
@@ -252,7 +248,7 @@ for line in sys.stdin: page[:] = line.strip().encode(); print(flush=True)`;
   });
 
   it('ends its pause at the time limit', async () => {
-    await newVolumeOn('slow', 'ext4', true);
+    await newVolumeOn('slow', 'ext4', 'full');
     const id = await startContainer('slow');
     const before = async (pass: number, inner: AbortSignal): Promise<unknown> =>
       pass === 2 && (await clock.sleep(60_000, inner));

@@ -6,6 +6,9 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { NodeClock } from '../../../../../common/platform/clock.ts';
+import { ThresholdWatch } from '../../../../../worker/disk/threshold-watch.ts';
+import { KeptLog } from '../../../../lib/fakes/kept-log.ts';
 import { fillDisk, diskOwner } from '../../../../lib/disk-owner.ts';
 import { HostShadowCopies } from '../../../../../worker/volumes/platform/backup/shadow-copies.ts';
 import { mountDisk } from './loop-disk.ts';
@@ -171,12 +174,17 @@ describe('the copy of a checkpoint', { timeout: 60_000 }, () => {
     expect(await births(await take('one'), 'table up/done')).toBe(before);
   });
 
-  it('is removed if it is unfinished and its room is needed', async () => {
-    const { home, open, shadows } = await withVolume('echo 1 > file');
+  it('is removed if it is unfinished and the disk runs low', async () => {
+    const { directory, home, open, shadows } = await withVolume('echo 1 > file');
     await (await open())[Symbol.asyncDispose]();
     expect(await readdir(home)).toEqual(['_data', 'shoal-unfinished']);
-    for (const one of await shadows.unfinished.unused()) await one.remove();
-    expect(await readdir(home)).toEqual(['_data']);
+    const [owner, { reclaimer }] = [diskOwner(), shadows.unfinished];
+    owner.serve({ labels: () => new Map(), reclaimers: [reclaimer] });
+    const parts = { owner, clock: new NodeClock(), log: new KeptLog(), changed: () => undefined };
+    const watch = new ThresholdWatch({ ...parts, directories: async () => reclaimer.paths() });
+    void watch.run(AbortSignal.timeout(20_000)).catch(() => undefined);
+    await fillDisk(join(directory, 'grown'), 200);
+    await expect.poll(() => readdir(home), { timeout: 20_000 }).toEqual(['_data']);
   });
 });
 
