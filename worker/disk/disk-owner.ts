@@ -109,7 +109,9 @@ export class DiskOwner implements DiskRoom {
         const disk = await this.read(place.path);
         return disk && missingAt(disk, reclaimer.kind);
       };
-      if (await missing()) await this.#free(reclaimer, place, missing, signal);
+      if (!(await missing())) continue;
+      using _turn = await this.#turn(signal);
+      await this.#free(reclaimer, place, missing, signal);
     }
   }
 
@@ -147,6 +149,8 @@ export class DiskOwner implements DiskRoom {
   /** Returns what stays missing. Before each kind it asks again whether the rest can suffice, because the sizes are estimates. */
   async #makeRoom(work: Work, claim: Claim, signal: AbortSignal): Promise<Amount | undefined> {
     const missing = (): Promise<Amount | undefined> => this.#missing(work, claim);
+    if (!(await missing())) return undefined;
+    using _turn = await this.#turn(signal);
     const reclaimers = this.#reclaimers(roomRules[work].freesUpTo);
     const sizes = new Map<Reclaimer, Amount>();
     for (const [index, reclaimer] of reclaimers.entries()) {
@@ -208,24 +212,24 @@ export class DiskOwner implements DiskRoom {
     return (await this.#logged(reclaimer, measured, signal)) ?? nothing;
   }
 
+  /** What another clean-up is deleting counts neither as free nor as garbage. */
+  async #turn(signal: AbortSignal): Promise<Disposable> {
+    const permit = await this.#freeing.take(signal);
+    return { [Symbol.dispose]: () => permit.end() };
+  }
+
   async #free(
     reclaimer: Reclaimer,
     place: Place,
     missing: CleanUp['missing'],
     signal: AbortSignal,
   ): Promise<void> {
-    const permit = await this.#freeing.take(signal);
     const free = async (): Promise<number> => (await this.spare('data', place.path)).bytes;
-    try {
-      if (!(await missing())) return;
-      const [before, cleanUp] = [await free(), { ...this.#target(place), missing }];
-      await this.#logged(reclaimer, reclaimer.free(cleanUp, signal), signal);
-      const bytes = (await free()) - before;
-      if (bytes > 2 ** 20)
-        this.#log.at('info', 'freed disk space', { kind: reclaimer.kind, bytes });
-    } finally {
-      permit.end();
-    }
+    if (!(await missing())) return;
+    const [before, cleanUp] = [await free(), { ...this.#target(place), missing }];
+    await this.#logged(reclaimer, reclaimer.free(cleanUp, signal), signal);
+    const bytes = (await free()) - before;
+    if (bytes > 2 ** 20) this.#log.at('info', 'freed disk space', { kind: reclaimer.kind, bytes });
   }
 
   #logged<T>({ kind }: Reclaimer, work: Promise<T>, signal: AbortSignal): Promise<T | undefined> {

@@ -1,15 +1,15 @@
+import type { DiskRoom } from '../../../common/ports/disk-room.ts';
 import type { RpcHandler } from '../../../common/ports/rpc.ts';
 import { diskMarginPercent } from '../../../common/pure/disk-threshold.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { newSparePull, type FetchImageRequest, type SparePull } from '../../../proto/gen/images.ts';
 import { spareImagesHandlers } from '../../../proto/rpc/images.ts';
-import type { DiskOwner } from '../../disk/disk-owner.ts';
 import { Images, type ImagesParts } from '../docker/images.ts';
 
 const pollMs = 1000;
 
 interface SparePullParts extends ImagesParts {
-  readonly room: DiskOwner;
+  readonly room: DiskRoom & { readonly threshold: number };
   readonly executor: { readonly isPulling: boolean };
   /** The node's labels. Undefined until a manager has sent them. */
   readonly labels: ReadonlyMap<string, string> | undefined;

@@ -125,6 +125,20 @@ test('garbage that takes long to measure does not hold up the work', async () =>
   expect(node.freed).toEqual(['buildCache']);
 });
 
+test('a request waits for the garbage that is being deleted', async () => {
+  const node = nodeWith(90);
+  const free = () => node.clock.sleep(10_000, signal).then(() => (node.used = 70));
+  node.reclaimers.splice(0, 5, {
+    kind: 'images',
+    free,
+    measure: async () => ({ bytes: 0, inodes: 0 }),
+  });
+  node.watch();
+  await node.clock.advance(6000);
+  await Promise.all([node.claim('data', 20), node.clock.advance(10_000)]);
+  expect(node.owner.claimedOn(1).bytes).toBe(20);
+});
+
 test('two images at once free what both need, but no spares or checkpoints', async () => {
   const node = nodeWith(80);
   for (const _ of [1, 2]) await node.claim('image', 15);

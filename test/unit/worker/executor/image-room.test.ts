@@ -12,7 +12,15 @@ import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 const { signal } = new AbortController();
 
 /** Each piece of garbage has 1 GB and 100,000 inodes. */
-async function pull({ gb, downloadGb = 0, files = 0, inodes = 5e6, garbage = 40, isHeld = false }) {
+async function pull({
+  gb,
+  downloadGb = 0,
+  files = 0,
+  inodes = 5e6,
+  garbage = 40,
+  isHeld = false,
+  text = 'write /a: no space left on device',
+}) {
   const result = { pulls: 0, freed: 0, isPulled: false, error: '' };
   const free = () => ({ bytes: (16 + result.freed) * 1e9, inodes: inodes + result.freed * 1e5 });
   const size = { bytes: 100e9, inodes: 6e6 };
@@ -34,7 +42,7 @@ async function pull({ gb, downloadGb = 0, files = 0, inodes = 5e6, garbage = 40,
       result.pulls += 1;
       yield { id: 'a', status: 'Downloading', current: 1, total: downloadGb * 1e9 };
       if (gb * 1e9 > free().bytes || files > free().inodes)
-        throw new ShoalError('engineRefused', 'write /a: no space left on device');
+        throw new ShoalError('engineRefused', text);
       result.isPulled = true;
     },
   };
@@ -56,6 +64,11 @@ test.each([
   ['uses the last garbage', { gb: 18, garbage: 2 }, [2, 2, true, '']],
   ['that lacks inodes is repeated', { gb: 1, files: 7e5, inodes: 5e5 }, [2, 8, true, '']],
   ['that cannot fit frees nothing', { gb: 150, downloadGb: 60 }, [1, 0, false, full]],
+  [
+    "beyond a registry's quota frees nothing",
+    { gb: 20, isHeld: true, text: 'toomanyrequests: Quota exceeded' },
+    [1, 0, false, ''],
+  ],
   ['without room keeps the old tag', { gb: 20, garbage: 0, isHeld: true }, [1, 0, false, '']],
 ])('a pull %s', async (_, image, expected) => {
   expect(await pull(image)).toEqual(expected);

@@ -17,6 +17,7 @@ import {
   finishScript,
   hiddenChangesScript,
   probeScript,
+  unshareScript,
   updateScript,
 } from './shadow-scripts.ts';
 
@@ -71,6 +72,7 @@ export class HostShadowCopy implements ShadowCopy {
       await copyFile(join(base, 'listing'), join(this.work, 'listing'))
         .then(() => runProgram('cp', args, { signal }))
         .catch(() => undefined);
+      await this.#run(unshareScript, [], signal);
     }
     await this.#run(adoptScript, [], signal);
   }

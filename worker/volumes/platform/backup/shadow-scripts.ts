@@ -56,6 +56,12 @@ sorted -o /scratch/next /scratch/next
 mv /scratch/next /scratch/listing
 rm -f /scratch/dirty`;
 
+/** Unlinks the files of another copy that have changed since, so that deleting that copy frees them. `adoptScript` must follow. */
+export const unshareScript: string = `${functions}
+list || true
+compare
+paths outdated f | (cd "$target" && xargs -0r rm -f --)`;
+
 /** Prints `clone` if a file of the tree can be cloned. A small file has few dirty pages to flush. */
 export const probeScript: string = String.raw`
 command -v rsync > /dev/null || { echo 'rsync is not installed' >&2; exit 1; }

@@ -174,6 +174,17 @@ describe('the copy of a checkpoint', { timeout: 60_000 }, () => {
     expect(await births(await take('one'), 'table up/done')).toBe(before);
   });
 
+  it('holds on to no outdated file of the last one', async () => {
+    const { directory, open, shadows, take } = await withVolume(
+      'for f in same table; do head -c 3M /dev/urandom > $f; done',
+    );
+    await take('one');
+    await sh(directory, 'echo row >> table');
+    await using _next = await open();
+    const { bytes } = await shadows.freedBy(await shadows.kept(), signal);
+    expect(Math.round(bytes / 2 ** 20)).toBe(3);
+  });
+
   it('is removed if it is unfinished and the disk runs low', async () => {
     const { directory, home, open, shadows } = await withVolume('echo 1 > file');
     await (await open())[Symbol.asyncDispose]();
