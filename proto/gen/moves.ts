@@ -135,6 +135,8 @@ export interface MoveReady {
   readonly idMapping: string;
   /** The engine's labels of the volume. */
   readonly labels: ReadonlyMap<string, string>;
+  /** Of the node's copy. */
+  readonly inodes: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -148,6 +150,7 @@ export function newMoveReady(fields: Partial<MoveReady> = {}): MoveReady {
     freeBytes: fields.freeBytes ?? 0,
     idMapping: fields.idMapping ?? '',
     labels: fields.labels ?? noEntries,
+    inodes: fields.inodes ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -171,10 +174,11 @@ export function writeMoveReady(writer: Writer, value: MoveReady): void {
   if (value.freeBytes !== 0) writer.uint64(32, value.freeBytes, 'MoveReady.freeBytes');
   if (value.idMapping !== '') writer.string(42, value.idMapping);
   writer.stringMap(50, value.labels);
+  if (value.inodes !== 0) writer.uint64(56, value.inodes, 'MoveReady.inodes');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const moveReadyFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const moveReadyFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
 
 export function readMoveReady(reader: Reader): MoveReady {
   const value: Draft<MoveReady> = {
@@ -184,6 +188,7 @@ export function readMoveReady(reader: Reader): MoveReady {
     freeBytes: 0,
     idMapping: '',
     labels: noEntries,
+    inodes: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -207,6 +212,9 @@ export function readMoveReady(reader: Reader): MoveReady {
       case 50:
         value.labels = reader.stringEntry('labels', value.labels);
         break;
+      case 56:
+        value.inodes = reader.uint64('inodes');
+        break;
       default:
         unknown = reader.skip(tag, moveReadyFields, unknown);
     }
@@ -227,8 +235,9 @@ export interface MovePass {
   readonly totalBytes: number;
   /** The labels with which the destination creates the volume. */
   readonly labels: ReadonlyMap<string, string>;
-  /** The bytes by which the destination's copy is expected to grow. */
+  /** How much the destination's copy is expected to grow. */
   readonly roomBytes: number;
+  readonly roomInodes: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -242,6 +251,7 @@ export function newMovePass(fields: Partial<MovePass> = {}): MovePass {
     totalBytes: fields.totalBytes ?? 0,
     labels: fields.labels ?? noEntries,
     roomBytes: fields.roomBytes ?? 0,
+    roomInodes: fields.roomInodes ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -265,10 +275,11 @@ export function writeMovePass(writer: Writer, value: MovePass): void {
   if (value.totalBytes !== 0) writer.uint64(32, value.totalBytes, 'MovePass.totalBytes');
   writer.stringMap(42, value.labels);
   if (value.roomBytes !== 0) writer.uint64(48, value.roomBytes, 'MovePass.roomBytes');
+  if (value.roomInodes !== 0) writer.uint64(56, value.roomInodes, 'MovePass.roomInodes');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const movePassFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const movePassFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
 
 export function readMovePass(reader: Reader): MovePass {
   const value: Draft<MovePass> = {
@@ -278,6 +289,7 @@ export function readMovePass(reader: Reader): MovePass {
     totalBytes: 0,
     labels: noEntries,
     roomBytes: 0,
+    roomInodes: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -300,6 +312,9 @@ export function readMovePass(reader: Reader): MovePass {
         break;
       case 48:
         value.roomBytes = reader.uint64('roomBytes');
+        break;
+      case 56:
+        value.roomInodes = reader.uint64('roomInodes');
         break;
       default:
         unknown = reader.skip(tag, movePassFields, unknown);

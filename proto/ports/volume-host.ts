@@ -30,6 +30,7 @@ export interface HostVolume {
 }
 
 export interface TreeUsage {
+  readonly inodes?: number;
   /** Allocated bytes. A file with several links counts once. */
   readonly sizeBytes: number;
   readonly files: number;

@@ -77,9 +77,9 @@ export class LocalCopies {
   }
 
   /** Claims room for new content on the disk of the volumes. @throws ShoalError `diskFull` */
-  async claim(what: string, bytes: number, signal: AbortSignal): Promise<Disposable> {
+  async claim(what: string, bytes: number, signal: AbortSignal, inodes = 0): Promise<Disposable> {
     const { directory: path } = await this.host.storage(signal);
-    return await this.room.claim({ work: 'data', what, wants: [{ path, bytes }] }, signal);
+    return await this.room.claim({ work: 'data', what, wants: [{ path, bytes, inodes }] }, signal);
   }
 
   /** Like `host.storage`, but `bytes` count as free if `claim` could free them. */

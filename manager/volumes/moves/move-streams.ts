@@ -56,10 +56,11 @@ export async function runPass(
     const isFirst = number === 1;
     const comparesAll = isFirst && !destination.ready.empty;
     const totalBytes = isFirst && !comparesAll ? source.ready.sizeBytes : 0;
-    const { labels, sizeBytes } = source.ready;
+    const { labels, sizeBytes, inodes } = source.ready;
+    const roomInodes = isFirst ? Math.max(0, inodes - destination.ready.inodes) : 0;
     const roomBytes = isFirst ? Math.max(0, sizeBytes - destination.ready.sizeBytes) : 0;
     const pass = encodeMovePass(
-      newMovePass({ number, last, comparesAll, totalBytes, labels, roomBytes }),
+      newMovePass({ number, last, comparesAll, totalBytes, labels, roomBytes, roomInodes }),
     );
     await Promise.all([source, destination].map(({ channel }) => channel.sendMessage(pass)));
     const [from, to] = [source.channel.beginPass(), destination.channel.beginPass()];

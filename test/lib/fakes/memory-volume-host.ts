@@ -147,7 +147,13 @@ export class MemoryVolumeHost implements VolumeHost {
     await this.#clock.sleep(1, signal);
     const { files, version, changedAtMs } = this.#existing(volume.name);
     const sizeBytes = [...files.values()].reduce((sum, text) => sum + text.length, 0);
-    return { sizeBytes, files: files.size, changedAtMs, fingerprint: `v${version}` };
+    return {
+      sizeBytes,
+      files: files.size,
+      inodes: files.size,
+      changedAtMs,
+      fingerprint: `v${version}`,
+    };
   }
 
   async flush(_volume: HostVolume, signal: AbortSignal): Promise<void> {

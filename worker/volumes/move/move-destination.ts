@@ -1,5 +1,5 @@
 import type { StreamHandler } from '../../../common/ports/streams.ts';
-import type { HostVolume } from '../../../proto/ports/volume-host.ts';
+import type { HostVolume, TreeUsage } from '../../../proto/ports/volume-host.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { MoveHandler } from '../../../proto/streams/move-channel.ts';
 import type { MovePass } from '../../../proto/gen/moves.ts';
@@ -19,10 +19,11 @@ async function receive(parts: MoveParts, end: MoveEnd): Promise<void> {
   await copier.check(signal);
   await end.waitForForeignUsers();
   const base = await replaceableCopy(parts, end);
-  await end.sendReady(base.volume, base.sizeBytes);
+  await end.sendReady(base.volume, base.sizeBytes, base.inodes);
   await end.runPasses(async (pass, link) => {
-    const bytes = pass.roomBytes;
-    using _room = bytes > 0 ? await copies.claim('the move', bytes, signal) : undefined;
+    const { roomBytes: bytes, roomInodes: inodes } = pass;
+    using _room =
+      bytes + inodes > 0 ? await copies.claim('the move', bytes, signal, inodes) : undefined;
     await end.hold.excludeContainers();
     const volume = await (pass.number === 1 ? claim(parts, end, pass) : claimedCopy(end));
     try {
@@ -43,18 +44,18 @@ async function receive(parts: MoveParts, end: MoveEnd): Promise<void> {
 async function replaceableCopy(
   { copies }: MoveParts,
   end: MoveEnd,
-): Promise<{ readonly volume: HostVolume | undefined; readonly sizeBytes: number }> {
+): Promise<{ readonly volume: HostVolume | undefined } & Pick<TreeUsage, 'sizeBytes' | 'inodes'>> {
   const { name, lineage, overwrite } = end.request;
   const volume = await end.find();
   if (volume === undefined) return { volume, sizeBytes: 0 };
-  const { fingerprint, sizeBytes } = await copies.host.measure(volume, end.hold.signal);
+  const { fingerprint, ...size } = await copies.host.measure(volume, end.hold.signal);
   const { record, isEmpty } = volume;
   const isOurs = record?.lineage === lineage;
   const isStale =
     record?.state === CopyState.copySealed && record.sealedFingerprint === fingerprint;
   const isSpare = isOurs && (isStale || record.state === CopyState.copyIncoming);
-  if (overwrite || isSpare || (record === undefined && isEmpty)) return { volume, sizeBytes };
-  if (isOurs && (await copies.isReplaceable(volume, end.hold.signal))) return { volume, sizeBytes };
+  if (overwrite || isSpare || (record === undefined && isEmpty)) return { volume, ...size };
+  if (isOurs && (await copies.isReplaceable(volume, end.hold.signal))) return { volume, ...size };
   const what = isOurs
     ? `its copy of volume ${name} has diverged and may hold writes that the home lacks`
     : `it has another volume named ${name}`;

@@ -100,13 +100,14 @@ export class MoveEnd {
     this.hold.report({ text, doneBytes: 0, totalBytes: 0 });
   }
 
-  async sendReady(volume: HostVolume | undefined, sizeBytes: number): Promise<void> {
+  async sendReady(volume: HostVolume | undefined, sizeBytes: number, inodes = 0): Promise<void> {
     const wantedBytes = this.request.wantedBytes - sizeBytes;
     const ready = newMoveReady({
       ...(await this.#parts.copies.storageFor(wantedBytes, this.hold.signal)),
       exists: volume !== undefined,
       empty: volume?.isEmpty ?? true,
       sizeBytes,
+      inodes,
       labels: new Map(Object.entries(volume?.labels ?? {})),
     });
     await this.#channel.sendMessage(encodeMoveReady(ready));

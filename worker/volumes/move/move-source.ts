@@ -21,7 +21,8 @@ async function send(parts: MoveParts, end: MoveEnd): Promise<void> {
   const volume = await homeCopy(end);
   // This move seals the copy only after the tasks have stopped. An earlier seal shows that the stored home is outdated.
   if (!end.request.urgent) isLiveAt(volume, end.request);
-  await end.sendReady(volume, (await copies.host.measure(volume, signal)).sizeBytes);
+  const { sizeBytes, inodes } = await copies.host.measure(volume, signal);
+  await end.sendReady(volume, sizeBytes, inodes);
   await sendPasses(parts, end, copier.sender(volume));
 }
 

@@ -32,6 +32,7 @@ class Walk {
   readonly #signal: AbortSignal;
   #sizeBytes = 0;
   #files = 0;
+  #inodes = 0;
   #changedAtMs = 0;
   /** The sum of the entries' hashes, which does not depend on their order. */
   #sum = 0n;
@@ -44,6 +45,7 @@ class Walk {
     return {
       sizeBytes: Math.round(this.#sizeBytes),
       files: this.#files,
+      inodes: Math.round(this.#inodes),
       changedAtMs: this.#changedAtMs,
       fingerprint: this.#sum.toString(16),
     };
@@ -53,6 +55,7 @@ class Walk {
     // Each of a file's links adds its share, so the walk need not remember inodes.
     const links = stats.isDirectory() ? 1 : Math.max(1, Number(stats.nlink));
     this.#sizeBytes += (Number(stats.blocks) * 512) / links;
+    this.#inodes += 1 / links;
     if (!stats.isDirectory()) this.#files += 1;
     this.#changedAtMs = Math.max(this.#changedAtMs, Number(stats.ctimeMs));
     const facts = `${path}\0${stats.ctimeNs} ${stats.mtimeNs} ${stats.size} ${stats.mode}`;

@@ -280,6 +280,14 @@ describe('the destination', () => {
     expect([(await world.move()).home, world.b.freeBytes]).toEqual(fits ? ['b', 1100] : ['a', 900]);
   });
 
+  test('needs an inode for each file', async () => {
+    const world = new World();
+    for (const file of ['a', 'b', 'c']) world.a.write('data', file, '');
+    const free = { bytes: 1e9, inodes: 2 };
+    world.rig.b.copies.room.read = async () => ({ device: 1, size: free, free });
+    expect((await world.move()).error).toContain('too few free inodes for the move');
+  });
+
   test('needs room for the data, less its stale copy', async () => {
     const world = new World();
     world.a.write('data', 'file', 'x'.repeat(1000));
