@@ -43,6 +43,8 @@ export interface RoomRequest {
   /** The subject of the refusal, such as `a local copy`. */
   readonly what: string;
   readonly wants: readonly Want[];
+  /** An attempt has failed for lack of room, so the need is no guess, and every kind of garbage may go. */
+  readonly hasFailed?: boolean;
 }
 
 export interface DiskRoom {

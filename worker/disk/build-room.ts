@@ -12,11 +12,12 @@ const settleMs = 2500;
 /** Ends the hold of a client that has vanished. */
 const holdMs = 3_600_000;
 
-/** A build is guessed to write a tenth of the disk, up to 2 GiB. Spare images and checkpoints go only if that would use up the reserve. */
+/** A build is guessed to write a tenth of the disk, up to 2 GiB. Once one has run out of space, the next ones get more than it had. */
 export function buildRoom(
   { room, store, clock }: { room: DiskOwner; store: ImageStore; clock: Clock },
   cache: BuildCache,
 ): BuildRoom {
+  let [hadBytes, tooFewBytes] = [0, 0];
   return async function* ({ ID, Phase, Bytes = 0, Inodes: inodes = 0 }, signal, freed) {
     if (Phase === 'load') {
       const wants = [{ path: await store.directory(signal), bytes: Bytes, inodes }];
@@ -37,9 +38,18 @@ export function buildRoom(
     const wanted = Phase === 'repeat' ? disk.size : { bytes, inodes: 0 };
     const missing = (now: DiskReading): Amount | undefined =>
       excessOf(wanted, freeBelow(now, room.threshold));
-    await room.cleanUp({ path, device: disk.device }, missing, signal, 'caches');
-    const wants = [{ path, bytes }];
-    held.use(await room.claim({ work: 'image', what: 'a build', wants }, signal));
+    const place = { path, device: disk.device };
+    await room.cleanUp(place, missing, signal, Phase === 'repeat' ? 'spares' : 'caches');
+    const request = { work: 'image', what: 'a build', hasFailed: Phase === 'repeat' } as const;
+    if (request.hasFailed) tooFewBytes = hadBytes;
+    if (Phase !== 'built') {
+      using _ = await room.claim(
+        { ...request, wants: [{ path, bytes: 1.1 * tooFewBytes }] },
+        signal,
+      );
+      hadBytes = (await room.spare('data', path)).bytes;
+    }
+    held.use(await room.claim({ ...request, wants: [{ path, bytes }] }, signal));
     await freed?.();
     held.defer(() => void (cache.emptiedAtMs = -Infinity));
     deploy.isBuilding = Phase !== 'built';

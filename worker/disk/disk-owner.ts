@@ -132,7 +132,7 @@ export class DiskOwner implements DiskRoom {
     const withOthers = (disk: DiskReading): Amount | undefined =>
       missingFor(work, sumOf([claim, this.claimedOn(claim.device)]), disk, this.threshold);
     for (let isFirst = true; ; isFirst = false) {
-      const missing = await this.#makeRoom(work, claim, signal);
+      const missing = await this.#makeRoom(request, claim, signal);
       if (missing && work === 'image') break;
       if (missing) throw new ShoalError('diskFull', refusalText(request, missing));
       if (isFirst && this.#claims.size > 0) await this.cleanUp(claim, withOthers, signal, 'caches');
@@ -147,11 +147,15 @@ export class DiskOwner implements DiskRoom {
   }
 
   /** Returns what stays missing. Before each kind it asks again whether the rest can suffice, because the sizes are estimates. */
-  async #makeRoom(work: Work, claim: Claim, signal: AbortSignal): Promise<Amount | undefined> {
+  async #makeRoom(
+    { work, hasFailed }: RoomRequest,
+    claim: Claim,
+    signal: AbortSignal,
+  ): Promise<Amount | undefined> {
     const missing = (): Promise<Amount | undefined> => this.#missing(work, claim);
     if (!(await missing())) return undefined;
     using _turn = await this.#turn(signal);
-    const reclaimers = this.#reclaimers(roomRules[work].freesUpTo);
+    const reclaimers = this.#reclaimers(hasFailed ? 'checkpoints' : roomRules[work].freesUpTo);
     const sizes = new Map<Reclaimer, Amount>();
     for (const [index, reclaimer] of reclaimers.entries()) {
       if (!(await missing())) return undefined;

@@ -33,11 +33,12 @@ export async function withRoom<Result>(
   if (!room || !imageStore) return await write(() => Promise.resolve());
   const [path, work] = [await imageStore.directory(signal), isSpare ? 'spare' : 'image'] as const;
   let claim: Disposable | undefined;
-  let largest = 0;
+  let [largest, hasFailed] = [0, false];
   using _ = { [Symbol.dispose]: () => claim?.[Symbol.dispose]() };
   const claimOnly: Expect = async (amount) => {
     claim?.[Symbol.dispose]();
-    claim = await room.claim({ work, what: 'the image', wants: [{ path, ...amount }] }, signal);
+    const wants = [{ path, ...amount }];
+    claim = await room.claim({ work, what: 'the image', wants, hasFailed }, signal);
   };
   const free = (): Promise<number> =>
     room.spare('data', path).then(({ bytes, inodes }) => Math.min(bytes, inodes * bytesPerInode));
@@ -50,6 +51,7 @@ export async function withRoom<Result>(
       });
     } catch (error) {
       if (isSpare || !isDiskFull(error)) throw error;
+      hasFailed = true;
       const least = Math.min(before, await free());
       // The estimates are at most three times too high, so an image that cannot fit deletes nothing.
       for (const bytes of [2 * before, 1.3 * least, least])

@@ -32,7 +32,7 @@ export function diskViews(
     checkpoints:
       oldest &&
       `"shoal stack rm-checkpoint ${oldest.id} ${oldest.number}" deletes the oldest; you can then not return to its data`,
-    images: `"docker image rm IMAGE" on ${Hostname} deletes an image that you put there yourself`,
+    images: `these include the images and archives of kept releases; "docker image rm IMAGE" on ${Hostname} deletes one of your own`,
     containers: `"docker ps --all --size" on ${Hostname} shows which have written outside of volumes`,
     logs: 'the log option "max-size" of a service limits those of its new containers',
     'build-cache': `"docker builder prune --all" on ${Hostname} deletes it; the next build is slower`,

@@ -29,6 +29,7 @@ import { volumesOfStack } from '../stack-volumes.ts';
 import { earlier } from '../../orchestrator/slot/decision-time.ts';
 
 export const checkpointKeptMs = 604_800_000;
+export const largeCheckpointBytes: number = 64 * 2 ** 20;
 const checkpointsKept = 2;
 
 export function copiesOn(node: NodeRow | undefined): readonly CheckpointCopy[] {
@@ -96,8 +97,16 @@ export function nextExpiry(
   return earlier(held?.heldUntilMs, all[0] && all[0].checkpoint.createdAtMs + checkpointKeptMs);
 }
 
-export function fullNodeOf(view: StoreView, { id }: Checkpoint): NodeRow | undefined {
-  return view.nodes().find((node) => copiesOn(node).some((one) => one.id === id && one.isDiskLow));
+export function fullNodeOf(view: StoreView, checkpoint: Checkpoint): NodeRow | undefined {
+  const isLow = ({ id, isDiskLow }: CheckpointCopy): boolean => id === checkpoint.id && isDiskLow;
+  return view.nodes().find((node) => copiesOn(node).some(isLow) && weighsOn(node.id, checkpoint));
+}
+
+/** A node's few small files are not worth the loss of the database's copy on another node. */
+function weighsOn(nodeId: string, { volumes }: Checkpoint): boolean {
+  const own = volumes.filter((one) => one.nodeId === nodeId);
+  const sum = (some: typeof volumes): number => some.reduce((all, one) => all + one.sizeBytes, 0);
+  return own.length > 0 && sum(own) >= Math.min(largeCheckpointBytes, sum(volumes) / 10);
 }
 
 function whyExpired(
@@ -150,7 +159,7 @@ export function expendableOn(view: StoreView, nodeId: string): ReadonlyMap<strin
     .flatMap((stack) =>
       keptCheckpoints(stack.releases).map((of) => ({ ...of.checkpoint, stack, of })),
     )
-    .filter(({ volumes }) => volumes.some((one) => one.nodeId === nodeId))
+    .filter((checkpoint) => weighsOn(nodeId, checkpoint))
     .filter(({ stack, of }) => isExpendable(stack, of))
     .toSorted((left, right) => left.createdAtMs - right.createdAtMs);
   return new Map(

@@ -21,7 +21,7 @@ import {
 import { countsFromMs } from '../../releases/extensions.ts';
 import { stopsStack } from '../../specs/data-hold.ts';
 import { failureAdvice } from '../../releases/checkpoints/advice.ts';
-import { fullNodeOf } from '../../releases/checkpoints/retention.ts';
+import { fullNodeOf, largeCheckpointBytes } from '../../releases/checkpoints/retention.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { humanBytes } from '../../../common/pure/byte-size.ts';
 
@@ -31,8 +31,6 @@ const stuckAfterMs = 300_000;
 const slowRestartMs = 45_000;
 /** How long a release that was rolled back is reported, unless another follows. */
 const rolledBackMs = 86_400_000;
-/** Deleting a smaller checkpoint would not help a full disk. */
-const largeBytes = 64 * 2 ** 20;
 
 /** Stacks whose latest release, or one of whose commands, has failed or is stuck, and checkpoints that fill a disk. */
 export function releaseFindings(sources: ProblemSources): readonly Finding[] {
@@ -122,7 +120,7 @@ function checkpointFindings({ view }: ProblemSources, { id, releases }: StackRow
     const node = fullNodeOf(view, checkpoint);
     const there = checkpoint.volumes.filter(({ nodeId }) => nodeId === node?.id);
     const bytes = there.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-    if (!node || bytes < largeBytes || endedAtMs === 0) return [];
+    if (!node || bytes < largeCheckpointBytes || endedAtMs === 0) return [];
     const cause = `the disk of ${nodeName(node)} is nearly full, and the checkpoint from before release ${number} of ${id} takes up to ${humanBytes(bytes)} of it`;
     const remedy = `free other space or, if you will not return to that data, run "shoal stack rm-checkpoint ${id} ${number}"`;
     return {

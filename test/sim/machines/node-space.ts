@@ -85,6 +85,9 @@ export class NodeSpace {
             .localImages()
             .map((one) => ({ id: one.id, names: namesOf(one), bytes: imageBytes })),
         ),
+      // The simulated builder keeps no cache.
+      pruneBuildCache: (_, signal) => call(signal, () => undefined),
+      unusedBuildCacheBytes: (signal) => call(signal, () => 0),
       idsOfContainers: (signal) => call(signal, used),
       remove: (reference, signal) =>
         call(signal, () => {

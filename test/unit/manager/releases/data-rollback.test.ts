@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { checkpointDraft } from '../../../../manager/releases/checkpoints/steps.ts';
 import { expendableOn } from '../../../../manager/releases/checkpoints/retention.ts';
 import { latestRelease } from '../../../../manager/releases/stack.ts';
 import { releaseFindings } from '../../../../manager/reports/problems/releases.ts';
@@ -110,6 +111,21 @@ test('a node may give up the checkpoints that it holds, except that of a rollbac
   expect([...of('n1').keys()]).toEqual(['c2']);
   rig.fixture.change(of('n1').get('c2')());
   expect([(await rig.work()).State, of('n1').has('c2')]).toEqual(['succeeded', false]);
+});
+
+test.each([
+  [20e3, 0],
+  [70e6, 1],
+])('a node with %i bytes of a large checkpoint may give up %i', async (bytes, count) => {
+  const { fixture } = await Rig.after(2);
+  const stack = fixture.view.row(Table.stacks, 'shop');
+  const release = latestRelease(stack);
+  const volumes = release.checkpoint.volumes.map((one) => ({
+    ...one,
+    sizeBytes: one.nodeId === 'n1' ? bytes : 1e9,
+  }));
+  fixture.change(checkpointDraft(stack, release, { volumes }));
+  expect(['n1', 'n2'].map((id) => expendableOn(fixture.view, id).size)).toEqual([count, 1]);
 });
 
 test('a swap waits for its node, and can be neither stopped nor removed', async () => {

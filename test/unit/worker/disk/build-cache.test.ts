@@ -33,8 +33,9 @@ function node(records, names = []) {
     read: async () => diskWith(5e9 - engine.records.length * 1e9, 10e9),
   });
   room.serve({ labels: () => new Map(), reclaimers: [cache] });
+  const ask = buildRoom({ room, store, clock }, cache);
   const hold = async (Phase) => {
-    const held = buildRoom({ room, store, clock }, cache)({ ID: 'one', Phase }, signal);
+    const held = ask({ ID: 'one', Phase }, signal);
     await Promise.all([held.next(), clock.advance(6000)]);
     return held;
   };
@@ -64,8 +65,11 @@ test('a build takes the room of the oldest records, and its repetition that of a
   expect([engine.records, room.claimedOn(1).bytes]).toEqual([[0.5, 60], 1e9]);
   await first.return();
   expect(room.claimedOn(1).bytes).toBe(0);
-  await hold('repeat');
+  await (await hold('repeat')).return();
   expect(engine.records).toEqual([]);
+  engine.records = [0.5, 60];
+  await hold('first');
+  expect(engine.records).toEqual([0.5]);
 });
 
 test("stages stay during a build, results until their push, and the user's images always", async () => {

@@ -96,7 +96,9 @@ test('an image is never refused, and nothing goes for one that cannot fit', asyn
   const node = nodeWith(80);
   await node.claim('image', 36);
   expect(node.freed).toEqual([]);
-  await node.claim('image', 35);
+  await node.claim('image', 32);
+  expect(node.freed).toEqual(garbageKinds.slice(0, 4));
+  await node.owner.claim({ ...node.request('image', 35), hasFailed: true }, signal);
   expect(node.freed).toEqual(garbageKinds);
 });
 
