@@ -40,8 +40,9 @@ export function buildRoom(
       excessOf(wanted, freeBelow(now, room.threshold));
     const place = { path, device: disk.device };
     await room.cleanUp(place, missing, signal, Phase === 'repeat' ? 'spares' : 'caches');
-    const request = { work: 'image', what: 'a build', hasFailed: Phase === 'repeat' } as const;
-    if (request.hasFailed) tooFewBytes = hadBytes;
+    // A step may print ENOSPC for another reason, so a repetition takes no checkpoints.
+    const request = { work: 'image', what: 'a build' } as const;
+    if (Phase === 'repeat') tooFewBytes = hadBytes;
     if (Phase !== 'built') {
       using _ = await room.claim(
         { ...request, wants: [{ path, bytes: 1.1 * tooFewBytes }] },

@@ -135,11 +135,13 @@ export function simShadows(
     ...simSurveys(copies),
     open: async ({ name }) => {
       const path = `/shadows/${name}`;
+      const lost = new AbortController();
       space.require('a local copy');
       return {
         path,
         isClone: false,
-        lost: new AbortController().signal,
+        lost: lost.signal,
+        giveUp: (cause) => lost.abort(cause),
         work: path,
         watchDisk: () => undefined,
         update: delay,

@@ -87,7 +87,11 @@ export async function fillShadows(
     isClone,
     missing: survey.missing ?? survey,
   }));
-  const claim = await copies.room.claim(roomFor(sizes, kind), signal);
+  const claim = await copies.room.claim(roomFor(sizes, kind), signal).catch((error: unknown) => {
+    // The links of a refused copy would keep the last checkpoint's room in use.
+    if (!signal.aborted) for (const { shadow } of fills) shadow.giveUp(error);
+    throw error;
+  });
   claimed?.();
   for (const { shadow } of fills) shadow.watchDisk();
   await update().finally(() => claim[Symbol.dispose]());

@@ -69,6 +69,8 @@ export interface ShadowCopy extends AsyncDisposable {
   readonly work: string;
   /** From now on, the copy is lost if the disk's reserve is in use. A clone grows too, as the service overwrites its files. */
   watchDisk(): void;
+  /** Aborts `lost`, so that disposing of the copy removes it. */
+  giveUp(cause: unknown): void;
   /** Copies while containers write. The volume must have been flushed since `flushedMs`. */
   update(flushedMs: number, signal: AbortSignal): Promise<void>;
   /** Makes the copy equal to the volume, to which nothing may write meanwhile. */

@@ -91,3 +91,17 @@ test('an older client has time to push its result', async () => {
   await cache.free(full, signal);
   expect(engine.names).toEqual([[result]]);
 });
+
+test('a repeated build takes no checkpoint', async () => {
+  const { room, hold } = node([]);
+  const freed = [];
+  const measure = async () => ({ bytes: 3e9, inodes: 0 });
+  const reclaimers = ['spares', 'checkpoints'].map((kind) => ({
+    kind,
+    measure,
+    free: async () => freed.push(kind),
+  }));
+  room.serve({ labels: () => new Map(), reclaimers });
+  for (const phase of ['first', 'repeat']) await (await hold(phase)).return();
+  expect(new Set(freed)).toEqual(new Set(['spares']));
+});

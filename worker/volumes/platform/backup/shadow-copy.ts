@@ -77,6 +77,10 @@ export class HostShadowCopy implements ShadowCopy {
     await this.#run(adoptScript, [], signal);
   }
 
+  giveUp(cause: unknown): void {
+    this.#lost.abort(cause);
+  }
+
   watchDisk(): void {
     const check = async (): Promise<void> => {
       if (excessOf(nothing, await this.#parts.room.spare('scratch', this.work)))

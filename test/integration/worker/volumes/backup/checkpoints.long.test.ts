@@ -158,6 +158,7 @@ test('an automatic one needs no reflinks, and leaves 15 % of the disk free', asy
   await take('small', ['b5'], false);
   await fillDisk(join(plain.directory, '../other'), 400);
   await expect(take('full', ['b4'], false)).rejects.toThrow('more free disk space');
+  expect((await run('ls', [join(plain.directory, '..')])).stdout).not.toContain('unfinished');
   await take('demanded', ['b4', 'b5']);
   await allocate(plain, 'more', '80M');
   await expect(take('full', ['b4'])).rejects.toThrow('more free disk space');
