@@ -71,6 +71,7 @@ import { probeCalls } from './releases/driver/probe-calls.ts';
 import { CheckpointKeeper } from './releases/driver/checkpoint-keeper.ts';
 import { ImagePinner } from './controlapi/images/pin-job.ts';
 import { SpareKeeper } from './controlapi/images/spare-job.ts';
+import type { NodeChannels } from './controlapi/stacks/activities.ts';
 
 /** What the components need of the running manager. */
 interface Lifecycle {
@@ -140,7 +141,7 @@ export class Components {
     this.membership = this.#newMembership();
     const calls = this.#newCallBroker();
     this.#calls = calls;
-    this.#images = this.#newImageFetcher(calls);
+    this.#images = new ImageFetcher({ ...this.#jobParts(), view: () => this.view });
     this.cpu = new CpuWatch({ ...this.#pollParts(calls), traffic: this.#traffic.figures });
     this.callers = new CallerWatch(this.#pollParts(calls));
     this.trees = this.#newTreeKeeper();
@@ -343,14 +344,6 @@ export class Components {
     };
   }
 
-  #newImageFetcher(calls: CallBroker): ImageFetcher {
-    return new ImageFetcher({
-      ...this.#jobParts(),
-      view: () => this.view,
-      channelTo: (nodeId) => calls.channelTo(nodeId),
-    });
-  }
-
   get lego(): RouteCertificates['lego'] | undefined {
     return this.#certificates?.lego;
   }
@@ -482,21 +475,10 @@ export class Components {
       checkpoints: (signal) => new CheckpointKeeper(parts, term).run(signal),
       restore: (signal) => restore.run(signal),
       volumes: (signal) => this.#volumes.lead(term, signal),
-      images: (signal) =>
-        keepImagesArchived({ ...parts, channelTo: (id) => this.#calls.channelTo(id) }, signal),
-      'image pins': (signal) =>
-        new ImagePinner({ ...parts, channelTo: (id) => this.#calls.channelTo(id) }, term).run(
-          signal,
-        ),
-      'spare images': (signal) =>
-        new SpareKeeper({ ...parts, channelTo: (id) => this.#calls.channelTo(id) }, term).run(
-          signal,
-        ),
-      previews: (signal) =>
-        new PreviewExpiry(
-          { ...parts, channelTo: (id) => this.#calls.channelTo(asId(id)) },
-          term,
-        ).run(signal),
+      images: (signal) => keepImagesArchived(parts, signal),
+      'image pins': (signal) => new ImagePinner(parts, term).run(signal),
+      'spare images': (signal) => new SpareKeeper(parts, term).run(signal),
+      previews: (signal) => new PreviewExpiry(parts, term).run(signal),
       location: (signal) => this.#locationGuard.claimAfterRestore(signal),
       'location owner': (signal) => this.#locationGuard.checkOwner(signal),
       notifications: (signal) =>
@@ -520,9 +502,10 @@ export class Components {
       .filter(({ wallMs }) => wallMs !== 0);
   }
 
-  #jobParts(): JobParts {
+  #jobParts(): JobParts & NodeChannels {
     return {
       ...this.#parts,
+      channelTo: (id) => this.#calls.channelTo(asId(id)),
       proposer: this.proposer,
       subscribe: this.subscribe.bind(this),
       sha256: (bytes) => this.#parts.signer.sha256(bytes),

@@ -13,6 +13,7 @@ interface RunOptions extends Options {
   readonly maxBuffer?: number;
   /** Lines of text. The program can open them as `/dev/stdin`, and they end with one newline. */
   readonly input?: string | undefined;
+  readonly started?: (pid: number | undefined) => unknown;
 }
 
 /** `code` is the exit code, or an errno such as `ENOENT` if the program did not start. */
@@ -32,7 +33,7 @@ END`;
 export function runProgram(
   program: string,
   args: readonly string[],
-  { input, ...options }: RunOptions = {},
+  { input, started, ...options }: RunOptions = {},
 ): Promise<CommandResult> {
   const file = input ? '/bin/sh' : program;
   const words = input ? ['-c', withInput, 'sh', program, ...args] : args;
@@ -43,6 +44,7 @@ export function runProgram(
       else reject(Object.assign(error, { stdout, stderr }));
     });
     child.stdin?.on('error', () => undefined).end(input);
+    started?.(child.pid);
   });
 }
 

@@ -328,7 +328,7 @@ function obstacleOf(view: StoreView, [task]: readonly TaskRow[]): Obstacle {
       ['its health check has not passed', task.error].filter(Boolean).join(': '),
     ];
   if (awaitsPredecessor(view, task)) return ['starting', 'waiting for its old task to stop'];
-  if (task.reportedState === TaskState.preparing) return ['preparing', 'preparing its image'];
+  if (task.reportedState === TaskState.preparing) return ['preparing', task.message || 'preparing'];
   const [code = 'starting', text] = [taskCode(task, view), taskError(task, view)];
   if (hold && code !== 'extra-replica') return ['volume', text || 'waiting for its volume'];
   const hasEnded =

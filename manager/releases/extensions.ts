@@ -1,4 +1,4 @@
-// The default timeout of a release starts again after a grace period, and after a pull that advances.
+// The default timeout of a release starts again after a grace period, a copy of data, and a pull or a copy of files that advances.
 import {
   newReleaseExtension,
   RestartPhase,
@@ -15,6 +15,7 @@ import type { PartRow, StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 import { putRelease, readReleases, serviceOfPart, tasksOfRemoved } from './stack.ts';
 import { isUp } from '../store/task-state.ts';
+import { copiedVolumes } from './checkpoints/scope.ts';
 
 /** A shorter wait moves no deadline. A longer one is stored this often, so that a new leader knows it. */
 export const extensionStepMs = 30_000;
@@ -48,7 +49,9 @@ export function extensionFor(
   const { name } = part.spec;
   const lastMs = Math.max(countsFromMs(release, part), part.updatedAtMs);
   if (!release.isExtensible || nowMs < lastMs + extensionStepMs) return undefined;
-  if (!isPulling(moment, part, image) && !awaitsStop(moment, part)) return undefined;
+  // A copy of data has limits of its own.
+  const isCopying = copiedVolumes(moment.view, stack, release).length > 0;
+  if (!isCopying && !isPulling(moment, part, image) && !awaitsStop(moment, part)) return undefined;
   const extensions = [
     ...release.extensions.filter(({ service }) => service !== name),
     newReleaseExtension({ service: name, atMs: nowMs }),
@@ -57,7 +60,7 @@ export function extensionFor(
   return { reason: 'release staging', reads: [readReleases(stack)], claims: [], ops };
 }
 
-/** A node reports a preparing task again only when its progress has changed. */
+/** A node reports a preparing task again only when it has advanced. */
 function isPulling({ view, nowMs }: Moment, part: PartRow, image?: MissingImage): boolean {
   const advances = ({ reportedState, appliedAtMs, placedAtMs }: TaskRow): boolean =>
     reportedState === TaskState.preparing &&

@@ -186,7 +186,10 @@ export const shoalRoutes = {
   /** Starts a release; 409 while another is in progress. The cluster completes it without the client. */
   'POST /shoal/stacks/:name/releases': operator as Post<stacks.DeployRequest, stacks.ReleaseStart>,
   /** The progress or verdict of the release with that number. It is cheap enough to poll. */
-  'GET /shoal/stacks/:name/releases/:number': reader as Route<stacks.ReleaseStatus>,
+  'GET /shoal/stacks/:name/releases/:number': reader as Route<
+    stacks.ReleaseStatus,
+    { query?: { activities?: boolean | undefined } }
+  >,
   /** The stack's logs, of only that release's tasks and time. */
   'GET /shoal/stacks/:name/releases/:number/logs': { role: 'read-only' } as Route<
     Uint8Array,

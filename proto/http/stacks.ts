@@ -13,7 +13,7 @@ export interface ReleaseOptions {
   readonly KnowsConsent?: boolean | undefined;
   /** The `Basis` of the plan that was accepted. The release is refused with 409 if the stack has changed since. */
   readonly Basis?: string | undefined;
-  /** The release fails if it has not succeeded after this time. The default is 600, without grace periods and pulls that advance. */
+  /** The release fails if it has not succeeded after this time. The default is 600, without grace periods and the pulls and copies that advance. */
   readonly TimeoutSeconds?: number | undefined;
   /** The `HostPaths` of the plan that was accepted. The release uses these nodes, or is refused with 409. */
   readonly HostPaths?: readonly PlannedPath[] | undefined;
@@ -265,6 +265,8 @@ export interface ReleaseFailure {
 export interface ReleaseStatus extends ReleaseSummary {
   /** What its checkpoint, or its copy of another stack, may lack because a Redis or Valkey did not save first. */
   readonly Unsaved?: readonly string[] | undefined;
+  /** With `activities=true`: how far the nodes are with the images and the copies of data that the release waits for. */
+  readonly Activities?: readonly string[] | undefined;
   /** Empty once a release has ended, unless it is `Kept`. */
   readonly Services: readonly ServiceProgress[];
 }

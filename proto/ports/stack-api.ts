@@ -121,6 +121,7 @@ export interface StackApi {
   list(context: RequestContext): Promise<readonly http.StackSummary[]>;
   get(context: RequestContext, stack: string): Promise<http.Stack>;
   status(context: RequestContext, stack: string, number: number): Promise<http.ReleaseStatus>;
+  activities(context: RequestContext, stack: string): Promise<readonly string[]>;
   /** Compares two specs of a service, which need not belong to a stack. */
   compare(context: RequestContext, service: string, range: SpecRange): Promise<SpecComparison>;
   plan(caller: ReleaseCaller, stack: string, project: Project): Promise<http.StackPlan>;

@@ -45,6 +45,7 @@ import {
 import { deadlines } from '../deadlines.ts';
 import { mayMountFile, type TaskDatabases } from '../volumes/task-databases.ts';
 import type { StartOrder } from './start-order.ts';
+import { progressFilter } from './progress-filter.ts';
 
 /**
  * Delay before the runner inspects a container again after an engine error or while its health is
@@ -132,8 +133,7 @@ export class TaskRunner {
   #trouble = '';
   /** What the executor has noticed while it prepared the task. It follows every message until the task ends. */
   #notice: string;
-  /** The executor's last word on why it cannot create the container yet. It stays shown during a retry. */
-  #delay: string | undefined;
+  readonly #isProgress = progressFilter();
 
   constructor(parts: TaskRunnerParts, assignment: Assignment, status: TaskStatus | undefined) {
     this.#parts = parts;
@@ -532,20 +532,16 @@ export class TaskRunner {
       this.#isPulling = false;
     }
     if (this.#assignment.identity !== undefined) await this.#awaitImageVolumes(signal);
-    if (this.#status.message !== this.#delay) this.#progress('preparing');
+    this.#progress('preparing');
     if (isOnOverlay(this.#assignment)) await this.#parts.routed(this.#assignment, signal);
     while (hasTargets(this.#assignment) && !(await this.#resolved(signal)));
     await this.#guarded('prepare', signal, async () => {
       this.#launch = await launches.take(signal);
       signal.throwIfAborted();
       await this.#parts.secrets.provide(this.#assignment, signal);
-      const onDelay = (message: string): void => {
-        onProgress(message);
-        this.#delay = this.#status.message;
-      };
       const resolved = await this.#resolved(signal);
       if (resolved === undefined) return;
-      await executor.prepare(resolved, onDelay, signal, (notice) => {
+      await executor.prepare(resolved, onProgress, signal, (notice) => {
         this.#notice = notice;
       });
     });
@@ -697,6 +693,7 @@ export class TaskRunner {
    */
   #progress(text: string): void {
     const message = text.slice(0, limits.taskTextLength);
+    if (!this.#isProgress(message, this.#parts.clock.nowMs())) return;
     if (this.#status.message === message || this.#status.state >= TaskState.ready) return;
     this.#setStatus({ ...this.#status, message });
   }

@@ -54,6 +54,9 @@ export type Generation = Pick<CopyRecord, 'lineage' | 'generation'> & {
   readonly hadData?: boolean;
 };
 
+/** Called with the bytes that a job has written since the last call. */
+export type Wrote = (bytes: number) => void;
+
 interface Holder {
   readonly group: TaskGroup;
   activity: CopyActivity;
@@ -128,6 +131,16 @@ export class LocalCopies {
   /** Has the inventory look again. No event of the engine tells that a host path has gone or is back. */
   refresh(): void {
     this.#parts.changed();
+  }
+
+  /** Starts the count of bytes in the activity of the job that holds the copy. */
+  count(name: string, totalBytes: number): Wrote {
+    const holder = this.#holders.get(name);
+    let doneBytes = 0;
+    return (bytes) => {
+      doneBytes += bytes;
+      if (holder) holder.activity = { ...holder.activity, doneBytes, totalBytes };
+    };
   }
 
   /** What the job that holds the copy is doing; undefined if no job holds it. */

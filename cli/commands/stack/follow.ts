@@ -11,6 +11,8 @@ import { type Observation, waitFor } from '../waiter.ts';
 import { checkpointText } from './render/checkpoints.ts';
 import { progressLine, releaseScreen } from './render/progress.ts';
 import { changedNothing } from '../../../common/pure/unchanged-cause.ts';
+import { workOf } from '../../../common/pure/progress-text.ts';
+import { printEveryMs } from '../live-lines.ts';
 
 const pollMs = 100;
 /** A release whose services have been up for this long waits for its routes. */
@@ -18,6 +20,8 @@ const silenceMs = 5000;
 const routesLine = "all services are up; waiting until the stack's routes serve requests";
 const unchangedLine =
   'the release waits for unchanged services too: fix what "shoal status" names, or it fails at its timeout, which can undo its changes';
+const [redrawMs, activitiesMax] = [1000, 8];
+const statusRoute = 'GET /shoal/stacks/:name/releases/:number';
 const logLines = 20;
 
 export interface FollowFlags {
@@ -116,18 +120,19 @@ export function awaitEnd(
     shown.add(line);
   };
   const explained = new Set<string>();
-  const input = { name, number: String(number) };
   const noteUnchanged = unchangedNotes(context, sayOnce);
   const noteProgress = progressNotes(context);
   const noteOutages = outageNotes(context);
   let upSinceMs: number | undefined;
+  let askAtMs = context.clock.nowMs() + printEveryMs;
+  let activities: readonly string[] = [];
   const observe = async (): Promise<Observation<ReleaseStatus>> => {
-    const status = await callRoute(
-      context,
-      'GET /shoal/stacks/:name/releases/:number',
-      input,
-      signal,
-    );
+    const isDue = context.clock.nowMs() >= askAtMs;
+    const input = { name, number: String(number), query: { activities: isDue || undefined } };
+    const status = await callRoute(context, statusRoute, input, signal);
+    if (isDue) askAtMs = context.clock.nowMs() + (screen ? redrawMs : printEveryMs);
+    if (isDue || status.EndedAt) activities = status.Activities?.slice(0, activitiesMax) ?? [];
+    if (screen === undefined) for (const line of activities) sayOnce(line);
     if (status.State === 'running' && status.Checkpoint?.State === 'skipped')
       sayOnce(checkpointText(status.Checkpoint));
     for (const text of status.Unsaved ?? []) sayOnce(`Warning: ${text}`);
@@ -149,7 +154,7 @@ export function awaitEnd(
       explained.add(taskId);
       await printTask(context, failure.Service, taskId, signal);
     }
-    screen?.draw(releaseScreen(changed, screen.columns(), screen.rows()));
+    screen?.draw(releaseScreen(changed, screen.columns(), screen.rows(), activities));
     const isRunning = status.State === 'running' || status.State === 'rolling-back';
     return { result: isRunning ? undefined : status };
   };
@@ -158,18 +163,21 @@ export function awaitEnd(
   return waitFor(context, { observe, advice, pollMs }, signal);
 }
 
-/** Returns a function that prints a service's new lines at once, and an earlier one again once it has lasted. */
+/** Returns a function that prints a service's new lines at once, and an earlier one or an amount once the last has stood for a while. */
 function progressNotes({ clock, err }: CommandContext): (name: string, line: string) => void {
   const shown = new Set<string>();
-  const last = new Map<string, { readonly line: string; readonly atMs: number }>();
+  const last = new Map<string, { line: string; atMs: number; printedAtMs: number }>();
   return (name, line) => {
     const [known, atMs] = [last.get(name), clock.nowMs()];
+    // A task's message follows the count of the tasks.
+    const message = line.replace(/\d+ of \d+ tasks?/, '');
     if (known?.line !== line) {
+      if (known && workOf(message) !== message && atMs - known.printedAtMs < printEveryMs) return;
       if (shown.has(line) && atMs - (known?.atMs ?? 0) < 2 * silenceMs) return;
       err(`${printable(line)}\n`);
     }
     shown.add(line);
-    last.set(name, { line, atMs });
+    last.set(name, { line, atMs, printedAtMs: known?.line === line ? known.printedAtMs : atMs });
   };
 }
 

@@ -11,9 +11,8 @@ import { getVolume } from './volumes.ts';
 import { checkWith, type Observation, waitFor } from '../waiter.ts';
 import { renderList } from '../../render/format.ts';
 import type { ExportQuery } from '../../../proto/http/volume-archives.ts';
-
-/** After this long, `volume backup` asks the nodes whether the backup is waiting. */
-const slowMs = 10_000;
+import { withBytes } from '../../../common/pure/progress-text.ts';
+import { printEveryMs } from '../live-lines.ts';
 
 interface SnapshotRef {
   readonly name: string;
@@ -29,12 +28,12 @@ export async function runVolumeBackup(
   const query = { name };
   const { Requested } = await callRoute(context, 'POST /shoal/volumes/backup', { query }, signal);
   if (flags.detach === true) return;
-  const startedMs = context.clock.nowMs();
+  let [askedMs, work] = [context.clock.nowMs(), 'backing up'];
   const observe = async (): Promise<Observation<BackupStatus>> => {
     const status = await callRoute(context, 'GET /shoal/volumes/backup', { query }, signal);
-    const isSlow = status.Served < Requested && context.clock.nowMs() - startedMs >= slowMs;
-    const wait = isSlow ? await waitOf(context, name, signal) : undefined;
-    const lines = new Map([[name, printable(`${name}: ${wait ?? 'backing up'}`)]]);
+    if (status.Served < Requested && context.clock.nowMs() - askedMs >= printEveryMs)
+      [work, askedMs] = [(await activityOf(context, name, signal)) ?? work, context.clock.nowMs()];
+    const lines = new Map([[name, printable(`${name}: ${work}`)]]);
     return { lines, result: status.Served >= Requested ? status : undefined };
   };
   const {
@@ -72,13 +71,14 @@ export async function runVolumeBackup(
   if (StateBehind === true) await catchUpState(context, signal);
 }
 
-async function waitOf(
+async function activityOf(
   context: CommandContext,
   name: string,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { Copies } = await getVolume(context, { name, measure: false }, signal);
-  return Copies.find(({ Activity }) => Activity?.Waiting === true)?.Activity?.Text;
+  const work = Copies.find(({ Activity }) => Activity)?.Activity;
+  return work && withBytes(work.Text, work.Waiting ? 0 : work.DoneBytes, work.TotalBytes);
 }
 
 /** `volume snapshots` */

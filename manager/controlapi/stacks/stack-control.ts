@@ -92,6 +92,8 @@ import { expectCheckpoint } from './expect-checkpoint.ts';
 import { whyUnstoppable, lastCommitted } from '../../releases/data-rollback.ts';
 import { PlanLookups } from './plan-lookups.ts';
 import { deletionDraft } from '../../releases/checkpoints/retention.ts';
+import { releaseActivities } from './activities.ts';
+import { foreignNameMask } from '../limits/masks.ts';
 
 const keyBytes = 32;
 const nothingPending: Pick<Project, 'pendingImages' | 'pendingTrees'> = {
@@ -155,6 +157,12 @@ export class StackControl implements StackApi {
       throw new ShoalError('notFound', `stack ${name} has no release ${number}`);
     const sources = { view, nowMs: this.#nowMs(), failingRoutes: this.#parts.failingRoutes?.() };
     return releaseStatusFor(view, context, releaseStatus(sources, stack, release));
+  }
+
+  async activities(context: RequestContext, name: string): Promise<readonly string[]> {
+    const [{ view }, { scope, signal }] = [this.#parts.proposer, context];
+    const lines = await releaseActivities(this.#cluster, view, name, signal);
+    return scope ? lines.map(foreignNameMask({ view, scope })) : lines;
   }
 
   async compare(context: RequestContext, ref: string, range: SpecRange): Promise<SpecComparison> {

@@ -25,6 +25,8 @@ export interface MissingImage {
   readonly hasFailed: boolean;
   /** A node is receiving the image. */
   readonly isAdvancing?: boolean;
+  /** The node's last progress message. */
+  readonly progress?: string | undefined;
   /** The image and the node; after a failure, a clause with the cause. */
   readonly text: string;
 }

@@ -4,7 +4,10 @@ import {
   newCheckpointVolume,
   newOmittedData,
   VolumeOperationKind,
+  CheckpointState,
+  DataPhase,
   type Checkpoint,
+  type Release,
 } from '../../../proto/gen/objects.ts';
 import { MountType, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { OmissionKind } from '../../../proto/http/checkpoints.ts';
@@ -19,7 +22,8 @@ import { slotsUsing, slotUsesOf, tasksMounting, volumeRow } from '../../volumes/
 import { hasVanished, holdsData, vanishedText } from '../../volumes/rules/vanished.ts';
 import { mountsOf, writtenBy } from '../data-record.ts';
 import { otherOwnerOf, volumesOfStack } from '../stack-volumes.ts';
-import { servicesOfStack, stackOf } from '../stack.ts';
+import { partsOf, servicesOfStack, stackOf } from '../stack.ts';
+import type { StackRow } from '../../store/tables/stacks.ts';
 
 const systemPath = /^\/(?:dev|proc|sys|run|var\/run|etc\/localtime|etc\/timezone)(?:\/|$)/;
 
@@ -103,4 +107,26 @@ function obstacleOf(view: StoreView, row: VolumeRow): string | undefined {
     return `${place}, which needs a newer version of Shoal`;
   if (activeOperation(row)) return `volume ${row.id} is being moved, backed up or restored`;
   return hasVanished(view, row) ? vanishedText(view, row) : undefined;
+}
+
+export function scopeOfRelease(view: StoreView, stack: string, release: Release): CheckpointScope {
+  const source = release.checkpoint?.sourceStack;
+  const next = source ? [] : partsOf(view, release).flatMap(({ spec }) => spec.service ?? []);
+  return checkpointScope(view, source || stack, next);
+}
+
+/** The volumes that nodes copy for a release now: for its checkpoint, `--data` or `--data-from`. */
+export function copiedVolumes(
+  view: StoreView,
+  stack: StackRow,
+  release: Release,
+): readonly { readonly name: string; readonly nodeId: string }[] {
+  if (release.failure) return [];
+  if (release.checkpoint?.state === CheckpointState.checkpointTaking)
+    return scopeOfRelease(view, stack.id, release).volumes;
+  if (release.data?.phase === DataPhase.dataStaging) return release.data.volumes;
+  return [...(stack.memory.copy?.unfilled.keys() ?? [])].flatMap((name) => {
+    const operation = activeOperation(volumeRow(view, name));
+    return operation ? { name, nodeId: operation.toNodeId } : [];
+  });
 }

@@ -19,19 +19,23 @@ import { jobNodeOf, NodeJobs, type NodeJobParts } from '../../volumes/backup/nod
 import { jobsByNode, takeCheckpoint } from '../../volumes/backup/take-checkpoint.ts';
 import { isReporting } from '../../volumes/rules/copies.ts';
 import { copiesOn } from '../checkpoints/retention.ts';
-import { checkpointScope, isInBackup, type CheckpointScope } from '../checkpoints/scope.ts';
+import { scopeOfRelease, isInBackup, type CheckpointScope } from '../checkpoints/scope.ts';
 import { checkpointDraft, takingRelease } from '../checkpoints/steps.ts';
-import { withCopies, lastGood, partsOf } from '../stack.ts';
+import { withCopies, lastGood } from '../stack.ts';
 import { repeatable, runStep } from '../../leader/node-step.ts';
 import { isStalled } from '../../lifecycle/node-health.ts';
 import { asId } from '../../../common/pure/ids.ts';
+import { ProgressMarks } from '../../../common/pure/progress-text.ts';
+import { releaseActivities, type NodeChannels } from '../../controlapi/stacks/activities.ts';
 
 const backupPollMs = 2000;
 /** A release that has no image to fetch begins its checkpoint sooner. */
 const prepareAfterMs = 2500;
+const progressPollMs = 10_000;
 const removalRetryMs = 10_000;
 
 type Parts = NodeJobParts &
+  NodeChannels &
   LeaderWriterParts & { readonly subscribe: Subscribe; readonly log: Log };
 type Work = (signal: AbortSignal) => Promise<void>;
 
@@ -95,7 +99,7 @@ export class CheckpointKeeper {
   /** Copies while the images are fetched. The checkpoint itself meets any error again. */
   async #prepare(stack: string, release: Release, signal: AbortSignal): Promise<void> {
     await this.#parts.clock.sleep(prepareAfterMs, signal);
-    const { volumes, obstacle } = this.#scope(stack, release);
+    const { volumes, obstacle } = scopeOfRelease(this.#parts.proposer.view, stack, release);
     const jobs =
       release.checkpoint && !obstacle
         ? jobsByNode(this.#parts.streams, { ...release.checkpoint, volumes })
@@ -104,30 +108,21 @@ export class CheckpointKeeper {
     await new Wakeup().wait(signal);
   }
 
-  #scope(stack: string, release: Release): CheckpointScope {
-    const [{ view }, source] = [this.#parts.proposer, release.checkpoint?.sourceStack];
-    const next = source ? [] : partsOf(view, release).flatMap(({ spec }) => spec.service ?? []);
-    return checkpointScope(view, source || stack, next);
-  }
-
   async #settle(name: string, release: Release, signal: AbortSignal): Promise<void> {
     const durationMs = release.checkpoint?.isDemanded
       ? release.timeoutMs
       : checkpointLimits(release.checkpoint).copyLimitMs;
     const key = release.checkpoint?.isDemanded ? '--timeout' : 'x-shoal.checkpoint-timeout';
-    const advice = release.isCheckpointOnly
-      ? 'repeat the command, which continues the copy'
-      : `${key} sets this limit`;
-    const text = `it took more than ${durationMs / 1000} s, or a backup held a volume that long: ${advice}`;
-    const limit = {
-      ...this.#parts,
-      durationMs,
-      signal,
-      error: () => new ShoalError('timeout', text),
-    };
+    const text = `it took more than ${durationMs / 1000} s, or a backup held a volume that long: ${key} sets this limit`;
+    const late = (): Error => new ShoalError('timeout', text);
+    const limit = { ...this.#parts, durationMs, signal, error: late };
     let outcome: Partial<Checkpoint>;
     try {
-      outcome = await withDeadline(limit, (timed) => this.#take(name, release, timed));
+      await using group = new TaskGroup(signal);
+      const take = this.#take.bind(this, name, release);
+      const isExtensible = release.isExtensible && release.checkpoint?.isDemanded;
+      if (isExtensible) group.spawn('stall', () => this.#abortAtStall(group, name, durationMs));
+      outcome = await (isExtensible ? take(group.signal) : withDeadline(limit, take));
     } catch (error) {
       if (signal.aborted || !isShoalError(error)) throw error;
       const reason = error.message.slice(0, limits.taskTextLength).toWellFormed();
@@ -143,10 +138,22 @@ export class CheckpointKeeper {
     }, signal);
   }
 
+  async #abortAtStall(group: TaskGroup, name: string, stallMs: number): Promise<void> {
+    const [{ clock, proposer }, marks] = [this.#parts, new ProgressMarks()];
+    let last = 'no node has begun';
+    for (let sinceMs = clock.nowMs(); clock.nowMs() < sinceMs + stallMs;) {
+      await clock.sleep(progressPollMs, group.signal);
+      for (const line of await releaseActivities(this.#parts, proposer.view, name, group.signal))
+        if (marks.advances(line)) [last, sinceMs] = [line, clock.nowMs()];
+    }
+    const text = `it has not advanced for ${stallMs / 1000} s (${last}): repeat the command, which continues the copy`;
+    group.abort(new ShoalError('timeout', text));
+  }
+
   async #take(stack: string, release: Release, signal: AbortSignal): Promise<Partial<Checkpoint>> {
     const { proposer, clock } = this.#parts;
     const { isDemanded = false } = release.checkpoint ?? {};
-    const scope = (): CheckpointScope => this.#scope(stack, release);
+    const scope = (): CheckpointScope => scopeOfRelease(proposer.view, stack, release);
     const nodes = scope().volumes;
     const step = { ...repeatable, nodes, conflictRetries: isDemanded ? 10 : 1, signal };
     let attempts = 0;

@@ -27,8 +27,9 @@ import { newFetchImageRequest, type FetchImageResponse } from '../../../proto/ge
 import { containerPathOf } from '../../../common/pure/image-volumes.ts';
 import { pinnedImage } from '../../specs/image-pin.ts';
 import { runStep } from '../../leader/node-step.ts';
+import { ProgressMarks } from '../../../common/pure/progress-text.ts';
 
-/** Longer than the pause between two progress messages of a pull. */
+/** Longer than the pause between two progress messages of a pull on a node of 0.5.0. */
 const progressPollMs = 45_000;
 /** Leaves room for the node's other calls. */
 const fetchesPerNode = 4;
@@ -50,6 +51,7 @@ interface Fetch {
   error?: string;
   polledAtMs: number;
   progress?: string;
+  readonly marks: ProgressMarks;
   isAdvancing?: boolean;
   readonly paths: Map<string, ImagePaths>;
 }
@@ -81,7 +83,8 @@ export class ImageFetcher implements ImageFetches {
     const isAdvancing = needs.some(
       (one) => errorOf(one) === undefined && this.#fetches.get(one.key)?.isAdvancing === true,
     );
-    return { hasFailed: failed !== undefined, isAdvancing, text };
+    const progress = this.#fetches.get(need.key)?.progress;
+    return { hasFailed: failed !== undefined, isAdvancing, text, progress };
   }
 
   declaredPaths(needs: readonly ImageNeed[]): ReadonlyMap<string, ImagePaths> {
@@ -128,6 +131,7 @@ export class ImageFetcher implements ImageFetches {
         cancel: new AbortController(),
         polledAtMs: nowMs,
         paths: new Map(),
+        marks: new ProgressMarks(),
       };
       fetches.set(key, fetch);
       group.spawn(key, async (outer) => {
@@ -153,7 +157,7 @@ export class ImageFetcher implements ImageFetches {
     try {
       const client = imageFetchesClient(this.#parts.channelTo(nodeId));
       const { text } = await client.readProgress(request, { signal, deadlineMs: progressPollMs });
-      fetch.isAdvancing = text !== (fetch.progress ?? text);
+      fetch.isAdvancing = fetch.marks.advances(text) && fetch.progress !== undefined;
       fetch.progress = text;
     } catch (error) {
       if (!signal.aborted && !isShoalError(error)) throw error;

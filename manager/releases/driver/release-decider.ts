@@ -205,7 +205,7 @@ function awaitImages({ view, stack, release, nowMs }: Scope, images?: ImageFetch
       return [
         { kind: 'fatal', fault: faultWith(name, `${name} cannot be released: ${image.text}`) },
       ];
-    const cause = `${name} is not ready after ${release.timeoutMs / 1000} s: waiting for ${image.text}`;
+    const cause = `${name} is not ready after ${release.timeoutMs / 1000} s: waiting for ${image.text}${image.progress ? ` (${image.progress})` : ''}`;
     return [{ kind: 'unready', deadlineMs, fault: { ...faultWith(name, cause), timedOut: true } }];
   });
   const verdict = verdictOf(evidence, nowMs);

@@ -25,6 +25,7 @@ import { specDifference } from '../shapes/spec-difference.ts';
 import { rawShoalRoute, shoalRoute } from '../shoal-route.ts';
 import { oneOffRoutes } from './one-offs.ts';
 import { deadlines } from '../../deadlines.ts';
+import { flagOf } from './volumes.ts';
 
 /** A plan waits for registries, and a removal for tasks to stop. The CLI waits a little longer. */
 const slow = { deadlineMs: deadlines.longRequestMs };
@@ -59,9 +60,11 @@ export function stackRoutes(parts: ApiParts, registries: RegistryLookups): reado
     logsRoute(parts, 'GET /shoal/stacks/:name/releases/:number/logs'),
     searchRoute(parts),
     changesRoute(parts),
-    shoalRoute('GET /shoal/stacks/:name/releases/:number', ({ context, params }) =>
-      stacks().status(context, params.name, releaseNumber(params.number)),
-    ),
+    shoalRoute('GET /shoal/stacks/:name/releases/:number', async ({ context, params, query }) => {
+      const status = await stacks().status(context, params.name, releaseNumber(params.number));
+      if (!flagOf(query, 'activities') || status.EndedAt) return status;
+      return { ...status, Activities: await stacks().activities(context, params.name) };
+    }),
     shoalRoute(
       'POST /shoal/stacks/:name/plan',
       async (call) => {

@@ -1,15 +1,9 @@
 import type { PullProgress } from '../../../common/ports/engine-api.ts';
-import { backoffMs } from '../../../common/pure/backoff.ts';
 
-/**
- * Initial and maximum interval of pull progress reports. Each report is a write per waiting task.
- */
+/** Shortest time between two progress messages. */
 const pullProgressMs = 1000;
-const pullProgressMsMax = 30_000;
 /** Image layers whose bytes are counted in a pull's progress. */
 export const maxPullProgressLayers = 256;
-
-const reportBackoff = { firstMs: pullProgressMs, maxMs: pullProgressMsMax };
 
 interface Layer {
   readonly current: number;
@@ -17,23 +11,16 @@ interface Layer {
   readonly pending: number;
 }
 
-/**
- * Condenses the engine's pull output into a few progress messages.
- *
- * Each message causes a status write for every waiting task, so the interval between messages
- * doubles from `pullProgressMs` up to `pullProgressMsMax`. A pull of `s` seconds
- * produces at most `6 + s / 30` messages.
- */
+/** Condenses the engine's pull output into progress messages. */
 export class PullProgressText {
   readonly #image: string;
   readonly #layers = new Map<string, Layer>();
-  #reports = 0;
   #nextMs: number;
   #text: string;
 
   constructor(image: string, nowMs: number) {
     this.#image = image;
-    this.#nextMs = nowMs + backoffMs(reportBackoff, this.#reports);
+    this.#nextMs = nowMs + pullProgressMs;
     this.#text = `pulling image ${image}`;
   }
 
@@ -53,11 +40,10 @@ export class PullProgressText {
   take(line: PullProgress, nowMs: number): boolean {
     this.#note(line);
     if (nowMs < this.#nextMs) return false;
-    const text = `pulling image ${this.#image}: ${this.#amount() ?? line.status}`;
+    const text = `pulling image ${this.#image}: ${this.#amount(line) ?? line.status}`;
     if (text === this.#text) return false;
     this.#text = text;
-    this.#reports += 1;
-    this.#nextMs = nowMs + backoffMs(reportBackoff, this.#reports);
+    this.#nextMs = nowMs + pullProgressMs;
     return true;
   }
 
@@ -80,7 +66,7 @@ export class PullProgressText {
    * Formats the downloaded and total bytes. Only started layers count, because the engine reports a
    * layer's size only then.
    */
-  #amount(): string | undefined {
+  #amount(line: PullProgress): string | undefined {
     if (this.#layers.size === 0) return undefined;
     let current = 0;
     let total = 0;
@@ -88,8 +74,9 @@ export class PullProgressText {
       current += layer.current;
       total += layer.total;
     }
-    if (current >= total) return `${megabytes(total)} MB downloaded, unpacking`;
-    return `${megabytes(current)} MB of ${megabytes(total)} MB downloaded`;
+    if (current < total) return `${megabytes(current)} MB of ${megabytes(total)} MB downloaded`;
+    const layer = ` ${megabytes(line.current)} MB of ${megabytes(line.total)} MB`;
+    return `${megabytes(total)} MB downloaded, unpacking${line.total > 0 ? layer : ''}`;
   }
 }
 

@@ -10,6 +10,7 @@ import type { RepositoryChecker } from './check-port.ts';
 import type { ShadowCopies } from './shadow-port.ts';
 import type { CopySnapshots } from '../../../proto/ports/copy-snapshots.ts';
 import type { PairSpace } from '../../../common/pure/pair-space.ts';
+import type { Wrote } from '../local-copies.ts';
 
 export interface BackupPorts {
   /** Nothing is contacted until a method of the result is called. */
@@ -147,11 +148,13 @@ export interface Repository {
   /** Removes the data that no snapshot needs. */
   prune(signal: AbortSignal): Promise<void>;
   /** Writes the directory that `saveTree` stored into `target`, as its only entry, or `only` one path of `entries`. @throws ShoalError `corrupt` if the snapshot is damaged */
-  restore(id: string, target: string, signal: AbortSignal, only?: string): Promise<void>;
+  restore(id: string, target: string, signal: AbortSignal, more?: RestoreOptions): Promise<void>;
   /** Lists a path and what it holds. Paths start with a slash and the name of the directory that `saveTree` stored. */
   entries(job: SnapshotPathJob, signal: AbortSignal): AsyncIterable<SnapshotEntry>;
   dump(id: string, fileName: string, signal: AbortSignal): AsyncIterable<Uint8Array>;
 }
+
+export type RestoreOptions = Readonly<{ only?: string; wrote?: Wrote }>;
 
 /** A container that the engine has not resumed after its pause. The kernel may have thawed it. */
 export interface LeftoverPause {

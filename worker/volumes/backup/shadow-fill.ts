@@ -93,7 +93,10 @@ export async function fillShadows(
     throw error;
   });
   claimed?.();
-  for (const { shadow } of fills) shadow.watchDisk();
+  for (const { shadow, volume, survey } of fills) {
+    shadow.watchDisk();
+    shadow.wrote = copies.count(volume.name, (survey.missing ?? survey).sizeBytes);
+  }
   await update().finally(() => claim[Symbol.dispose]());
   await meet?.('copied', signal);
   // Any file may have changed by the time of the pause.

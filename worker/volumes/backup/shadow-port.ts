@@ -2,6 +2,7 @@
 import type { Amount } from '../../../common/pure/amount.ts';
 import type { CheckpointCopy } from '../../../proto/gen/objects.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
+import type { Wrote } from '../local-copies.ts';
 
 export interface TreeSize {
   readonly entries: number;
@@ -49,7 +50,7 @@ export interface ShadowCopies {
   /** What the removal of these copies, which are on one disk, frees. */
   freedBy(copies: readonly KeptCopy[], signal: AbortSignal): Promise<Amount>;
   /** Copies one into `target`, as its only entry. @throws ShoalError `notFound` */
-  copyKept(copy: KeptName, target: string, signal: AbortSignal): Promise<void>;
+  copyKept(copy: KeptName, target: string, signal: AbortSignal, wrote?: Wrote): Promise<void>;
   /** A copy that is already gone is no error. */
   removeKept(copy: KeptName): Promise<void>;
 }
@@ -67,6 +68,8 @@ export interface ShadowCopy extends AsyncDisposable {
   readonly lost: AbortSignal;
   /** A directory on the copy's disk. */
   readonly work: string;
+  /** Gets the progress of `update` and `finish`. */
+  wrote?: Wrote;
   /** From now on, the copy is lost if the disk's reserve is in use. A clone grows too, as the service overwrites its files. */
   watchDisk(): void;
   /** Aborts `lost`, so that disposing of the copy removes it. */

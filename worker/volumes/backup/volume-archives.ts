@@ -94,7 +94,8 @@ export class VolumeArchives {
     const top = await walkSnapshot(from, all, (entry) => (Size += entry.sizeBytes), signal);
     await using scratch = await this.#parts.scratch(Size, signal);
     await sendArchive(stream, { Size, Snapshot: job.snapshot }, signal, async (write) => {
-      await from.restore(job.snapshot, scratch.path, signal, job.path && `${top.path}/${job.path}`);
+      const only = job.path && `${top.path}/${job.path}`;
+      await from.restore(job.snapshot, scratch.path, signal, { only });
       const directory = scratch.path + (top.type === 'dir' ? top.path : '');
       return { Changed: !(await this.#parts.archives.pack({ directory }, write, signal)) };
     });

@@ -7,7 +7,7 @@ import {
   type BackUpVolumeJob,
   type ResticRepository,
 } from '../../../proto/gen/backups.ts';
-import { isLiveAt, type Generation } from '../local-copies.ts';
+import { isLiveAt, type Generation, type Hold } from '../local-copies.ts';
 import { isHostPath } from '../users.ts';
 import type { BackupPorts } from './port.ts';
 import { manualTags } from './snapshot-tags.ts';
@@ -81,7 +81,7 @@ export class VolumeBackup {
       throw new ShoalError('failedPrecondition', 'the task for the backup command does not run');
     const content = (inner: AbortSignal): AsyncIterable<Uint8Array> => {
       hold.report({ text: 'backing up' });
-      return refuseEmpty(containers.output(task.containerId, command, inner));
+      return refuseEmpty(containers.output(task.containerId, command, inner), hold);
     };
     const tags = [...factTags('series', series), ...manualTags({ isManual })];
     const waiting = (text: string): void => hold.report({ text, isWaiting: true });
@@ -109,10 +109,10 @@ export async function settledHome(
 }
 
 /** A command that prints nothing has most likely written its dump to a file. */
-async function* refuseEmpty(output: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* refuseEmpty(dump: AsyncIterable<Uint8Array>, to: Hold): AsyncGenerator<Uint8Array> {
   let length = 0;
-  for await (const bytes of output) {
-    length += bytes.length;
+  for await (const bytes of dump) {
+    to.report({ doneBytes: (length += bytes.length) });
     yield bytes;
   }
   if (length === 0)

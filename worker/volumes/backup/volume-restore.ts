@@ -70,11 +70,12 @@ export class VolumeRestore {
       const replacesPartial =
         job.recover && staged === undefined && volume.record?.state === CopyState.copyIncoming;
       const restore = { operationId: job.operationId, snapshotId: snapshot.id, replacesPartial };
+      const wrote = copies.count(job.name, sizeBytes);
       await files.stage(volume, restore, (target) =>
         job.asEmpty
           ? files.fillEmpty(target)
           : fillWithin(this.#parts, { volume, sizeBytes }, signal, (inner) =>
-              repository.restore(snapshot.id, target, inner),
+              repository.restore(snapshot.id, target, inner, { wrote }),
             ),
       );
       return describeSnapshot(snapshot);
@@ -181,7 +182,7 @@ export class VolumeRestore {
         : undefined;
     await files.stage(volume, { ...job, snapshotId: noSnapshot }, (target) =>
       fillWithin(this.#parts, { volume, sizeBytes }, signal, (inner) =>
-        shadows.copyKept(source, target, inner),
+        shadows.copyKept(source, target, inner, copies.count(job.name, sizeBytes)),
       ),
     );
   }
@@ -200,13 +201,12 @@ export class VolumeRestore {
         const stored = await readSnapshot(repository, job.snapshot, signal);
         if (!job.asEmpty) await this.#checkFits(stored, signal);
         const snapshot = describeSnapshot(stored);
-        await paths.stage(
-          job,
-          snapshot.sizeBytes,
-          (target) =>
-            job.asEmpty ? files.fillEmpty(target) : repository.restore(snapshot.id, target, signal),
-          signal,
-        );
+        const wrote = copies.count(job.name, snapshot.sizeBytes);
+        const fill = (target: string): Promise<void> =>
+          job.asEmpty
+            ? files.fillEmpty(target)
+            : repository.restore(snapshot.id, target, signal, { wrote });
+        await paths.stage(job, snapshot.sizeBytes, fill, signal);
         return snapshot;
       },
     );

@@ -56,6 +56,7 @@ export interface ProcessEnd {
  * leads out of it. The kernel kills all its processes when the daemon dies. Disposing it kills them too.
  */
 export class ConfinedProcess implements AsyncDisposable {
+  readonly pid: number | undefined;
   readonly #child: RunningProgram;
   readonly #ended: Promise<number | Error | undefined>;
   readonly #signal: AbortSignal;
@@ -72,6 +73,7 @@ export class ConfinedProcess implements AsyncDisposable {
     this.#signal = signal;
     const stdio = Array<'pipe'>(4).fill('pipe');
     this.#child = startProgram('setpriv', command, { cwd: directory, env, stdio });
+    this.pid = this.#child.pid;
     const kill = (): void => {
       this.#kill();
     };

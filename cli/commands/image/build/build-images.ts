@@ -14,10 +14,10 @@ import { type EngineImage, findImage } from './engine.ts';
 import type { DockerHost } from './host.ts';
 import { holdRoom, isSameEngine, NodeBuild } from './node-builds.ts';
 import { TriggerWatch } from './trigger-watch.ts';
+import { liveLines } from '../../live-lines.ts';
 
 const parallelBuilds = 4;
 const failureLines = 30;
-const progressMs = 200;
 /** Time to tag the stages of an interrupted build. */
 const tidyMs = 3000;
 const lacksSpace = /no space left|ENOSPC|enough free space|disk quota exceeded/i;
@@ -89,7 +89,12 @@ async function buildAll(
   const [builder] = builders.values();
   const where = builder === undefined ? '' : ` with the builder ${printable(builder)}`;
   context.err(`building ${printable(names)}${isLocal ? where : " on the manager's engine"}\n`);
-  using progress = new Progress(parts, recipes);
+  // An image records its arguments, so a build can show those of its base.
+  const hidden = recipes.flatMap((recipe) => hiddenValues(recipe, parts.disk));
+  const logs = new Map<string, BuildOutput>();
+  using _ = liveLines(context, () =>
+    [...logs].flatMap(([service, log]) => log.lastLines(1).map((line) => `  ${service}: ${line}`)),
+  );
   const build = async (recipe: Recipe): Promise<BuiltImage> => {
     const { service, tags } = recipe;
     const isBase = recipes.some((other) => basesOf(other, recipes).includes(recipe));
@@ -100,9 +105,10 @@ async function buildAll(
     const job = { ...parts, ...settingsOf(parts, recipe, builders), engine, isLocal, tags: given };
     try {
       const onNode = isOnNode ? await NodeBuild.begin(engine, scratch, inner) : undefined;
-      const watch = new TriggerWatch();
+      const [watch, log] = [new TriggerWatch(), new BuildOutput(hidden)];
+      logs.set(service, log);
       const output = (text: string): void => {
-        progress.add(recipe, text);
+        log.add(text);
         onNode?.read(text);
         watch.read(text);
       };
@@ -115,7 +121,8 @@ async function buildAll(
       const image = isBuilt ? await findImage(engine, given[0] ?? '', inner) : undefined;
       const hasUnknownSteps = watch.hasTriggers && outsideImages(recipe, recipes).length > 0;
       if (image !== undefined) return { recipe, image, engine, hasUnknownSteps };
-      throw new CliError(failureText(site, recipe, progress.lastLines(recipe)));
+      log.add('\n');
+      throw new CliError(failureText(site, recipe, log.lastLines(failureLines)));
     } catch (error) {
       if (!(error instanceof CliError)) throw error;
       const start = printable(`${parts.locate(service)}${service}.build`);
@@ -191,42 +198,4 @@ function failureText(site: BuildSite, recipe: Recipe, lines: readonly string[]):
   if (/cache export.* not supported/i.test(text))
     return `${text}\nFor cache_to, select another builder with "docker buildx create --use". An image that starts from a local image needs the containerd image store instead.`;
   return text;
-}
-
-/** Keeps the output of the builds, and shows the last line of each on a terminal. */
-class Progress implements Disposable {
-  readonly #context: CommandContext;
-  readonly #screen: ReturnType<CommandContext['openScreen']>;
-  readonly #outputs: ReadonlyMap<Recipe, BuildOutput>;
-  #drawnAtMs: number;
-
-  constructor({ context, disk }: BuildParts, recipes: readonly Recipe[]) {
-    this.#context = context;
-    this.#screen = context.openScreen();
-    this.#drawnAtMs = context.clock.nowMs();
-    // An image records its arguments, so a build can show those of its base.
-    const values = recipes.flatMap((recipe) => hiddenValues(recipe, disk));
-    this.#outputs = new Map(recipes.map((recipe) => [recipe, new BuildOutput(values)]));
-  }
-
-  add(recipe: Recipe, text: string): void {
-    this.#outputs.get(recipe)?.add(text);
-    const nowMs = this.#context.clock.nowMs();
-    if (this.#screen === undefined || nowMs - this.#drawnAtMs < progressMs) return;
-    this.#drawnAtMs = nowMs;
-    const lines = [...this.#outputs].flatMap(([{ service }, output]) =>
-      output.lastLines(1).map((line) => `  ${printable(service)}: ${line}`),
-    );
-    this.#screen.draw(lines);
-  }
-
-  lastLines(recipe: Recipe): readonly string[] {
-    this.add(recipe, '\n');
-    return this.#outputs.get(recipe)?.lastLines(failureLines) ?? [];
-  }
-
-  [Symbol.dispose](): void {
-    this.#screen?.draw([]);
-    this.#screen?.done();
-  }
 }

@@ -13,11 +13,12 @@ export function releaseScreen(
   services: readonly ServiceProgress[],
   columns: number,
   rows: number,
+  activities: readonly string[] = [],
 ): readonly string[] {
   const fitting = services
     .toSorted((left, right) => urgency.indexOf(right.State) - urgency.indexOf(left.State))
     .slice(0, services.length < rows ? rows : Math.max(1, rows - 2));
   const lines = services.filter((one) => fitting.includes(one)).map(progressLine);
   if (lines.length < services.length) lines.push(`and ${services.length - lines.length} more`);
-  return lines.map((line) => clip(printable(line), columns - 1));
+  return [...lines, ...activities].map((line) => clip(printable(line), columns - 1));
 }

@@ -1,15 +1,12 @@
-import { humanBytes } from '../../../../common/pure/byte-size.ts';
-import { printable } from '../../../render/text.ts';
-import type { CommandContext, ProgressScreen } from '../../context.ts';
-
-const drawEveryMs = 200;
-const printEveryMs = 5000;
+import type { CommandContext } from '../../context.ts';
+import { withBytes } from '../../../../common/pure/progress-text.ts';
+import { liveLines } from '../../live-lines.ts';
 
 /** Shows on standard error how many bytes have passed. */
 export class TransferProgress implements Disposable {
   bytes = 0;
   readonly #context: CommandContext;
-  #screen: ProgressScreen | undefined;
+  #lines: Disposable | undefined;
 
   constructor(context: CommandContext) {
     this.#context = context;
@@ -21,26 +18,16 @@ export class TransferProgress implements Disposable {
     total: number,
     chunks: AsyncIterable<Uint8Array>,
   ): AsyncGenerator<Uint8Array> {
-    const { clock, err, openScreen } = this.#context;
-    this.#screen = openScreen();
-    let shownMs = clock.nowMs();
+    this.#lines = liveLines(this.#context, () => [withBytes(label, this.bytes, total)]);
     for await (const chunk of chunks) {
       this.bytes += chunk.length;
-      if (clock.nowMs() - shownMs >= (this.#screen ? drawEveryMs : printEveryMs)) {
-        shownMs = clock.nowMs();
-        const of = total >= this.bytes ? ` of ${humanBytes(total)}` : '';
-        const line = printable(`${label}, ${humanBytes(this.bytes)}${of}`);
-        if (this.#screen) this.#screen.draw([line]);
-        else err(`${line}\n`);
-      }
       yield chunk;
     }
     this[Symbol.dispose]();
   }
 
   [Symbol.dispose](): void {
-    this.#screen?.draw([]);
-    this.#screen?.done();
-    this.#screen = undefined;
+    this.#lines?.[Symbol.dispose]();
+    this.#lines = undefined;
   }
 }

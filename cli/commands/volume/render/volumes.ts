@@ -15,6 +15,7 @@ import { isPlainTable, renderList } from '../../../render/format.ts';
 import { renderTable } from '../../../render/table.ts';
 import { printable } from '../../../render/text.ts';
 import { verifiedText } from './volume-backups.ts';
+import { withBytes } from '../../../../common/pure/progress-text.ts';
 
 /** Copies that `volume ls` names; it counts the others. */
 const namedCopies = 4;
@@ -110,9 +111,7 @@ export function operationProgress(volume: ClusterVolume): { step: string; bytes:
   const activity = activities.find(({ DoneBytes }) => DoneBytes > 0) ?? activities[0];
   const tasks = volume.Operation?.State === 'stopping' ? ', tasks stop' : '';
   const step = operationText(volume) + tasks + (activity?.Text ? `: ${activity.Text}` : '');
-  if (activity === undefined || activity.DoneBytes === 0) return { step, bytes: '' };
-  const total = activity.TotalBytes === 0 ? '' : ` of ${humanBytes(activity.TotalBytes)}`;
-  return { step, bytes: `, ${humanBytes(activity.DoneBytes)}${total}` };
+  return { step, bytes: withBytes('', activity?.DoneBytes ?? 0, activity?.TotalBytes ?? 0) };
 }
 
 function operationText({ Operation }: ClusterVolume): string {

@@ -8,6 +8,7 @@ test("a release's warnings are printed, also for an unchanged service", async ()
   const errors = [];
   const context = {
     api: { call: async () => ({ State: 'succeeded', StartedAt: '', Services }) },
+    clock: { nowMs: () => 0 },
     openScreen: () => undefined,
     out: () => undefined,
     err: (text) => errors.push(text),
@@ -105,4 +106,39 @@ test.for([
     new AbortController().signal,
   );
   expect(errors).toMatch(text);
+});
+
+test('without a terminal, amounts are printed every 5 s', async () => {
+  const errors = [];
+  let s = 0;
+  const call = async (request) => {
+    const Message = s < 12 ? '' : `0 of 1 task running; copying ./src: ${s} of 30 files`;
+    const isAsked = JSON.stringify(request).includes('activities');
+    return {
+      State: s < 20 ? 'running' : 'succeeded',
+      StartedAt: '',
+      Services: [{ Name: 'web', Changed: true, State: 'starting', Message }],
+      Activities: isAsked && s < 12 ? [`data: taking a checkpoint, ${s}MiB`] : undefined,
+    };
+  };
+  const context = {
+    api: { call },
+    clock: { nowMs: () => s * 1000, sleep: async () => void (s += 1) },
+    openScreen: () => undefined,
+    out: () => undefined,
+    err: (text) => errors.push(text),
+  };
+  await followRelease(
+    context,
+    { plan: { Stack: 'shop' }, number: 2 },
+    {},
+    new AbortController().signal,
+  );
+  expect(errors).toEqual([
+    'web: starting\n',
+    'data: taking a checkpoint, 5MiB\n',
+    'data: taking a checkpoint, 10MiB\n',
+    'web: starting (0 of 1 task running; copying ./src: 12 of 30 files)\n',
+    'web: starting (0 of 1 task running; copying ./src: 17 of 30 files)\n',
+  ]);
 });

@@ -49,6 +49,7 @@ class Rig extends ReleasesRig {
   answer = async (_signal) => undefined;
   /** The leader's waits up to this long end at once. */
   skippedMs = 2000;
+  activity = () => undefined;
   #term = new AbortController();
   #terms = 0;
 
@@ -99,7 +100,9 @@ class Rig extends ReleasesRig {
       wallMs: () => this.fixture.wallMs,
       sleep: (ms, signal) => sleep(ms > this.skippedMs ? ms : 1, undefined, { signal }),
     };
-    const parts = { proposer, subscribe, newSetId, clock, streams: { openStream } };
+    const unary = async () => ({ text: '', copies: [{ activity: this.activity() }] });
+    const channelTo = () => ({ unary });
+    const parts = { channelTo, proposer, subscribe, newSetId, clock, streams: { openStream } };
     void new CheckpointKeeper(parts, (this.#terms += 1)).run(this.#term.signal);
   }
 
@@ -301,6 +304,19 @@ test('the nodes copy once while the release waits for something else', async () 
   await sleep(20);
   expect((await rig.verdict(started)).Checkpoint.State).toBe('kept');
   expect(rig.jobs.map(({ kind }) => kind)).toEqual(['prepareCheckpoint', 'checkpoint']);
+});
+
+test('a demanded checkpoint goes on while it advances, and a retry of the same bytes does not', async () => {
+  const rig = await deployed();
+  let minutes = 0;
+  rig.activity = () => {
+    rig.advance(60_000);
+    return { text: 'copying', doneBytes: ((minutes++ % 20) + 1) * 2 ** 30, totalBytes: 2 ** 40 };
+  };
+  Object.assign(rig, { skippedMs: 10_000, answer: hang }).lead();
+  const { Failure } = await rig.verdict(await rig.start(app(2), mode('required')));
+  expect(Failure.Cause).toContain('not advanced for 600 s (shop_data: copying, 20GiB of 1TiB)');
+  expect(minutes).toBe(30);
 });
 
 test('a suspect node delays the checkpoint', async () => {

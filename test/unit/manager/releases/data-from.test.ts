@@ -95,6 +95,16 @@ it('starts nothing until all volumes come from one checkpoint, also after a fail
   expect(textOf((await rig.plan(services, staging(copying))).Errors)).toContain('already has data');
 });
 
+it('does not count a long copy against the default timeout', async () => {
+  const rig = await production();
+  const started = await rig.start({ app }, staging(copying));
+  for (let minute = 0; minute < 12; minute += 1) {
+    rig.advance(60_000);
+    ReleasesRig.prototype.run.call(rig, 1000);
+  }
+  expect((await rig.finish(started)).State).toBe('succeeded');
+});
+
 it('stays isolated over updates, rollbacks and a removal, until each limit is lifted', async () => {
   const rig = await production();
   const networks = {

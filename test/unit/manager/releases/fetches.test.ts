@@ -68,10 +68,11 @@ test('the default deadline counts a pull only once it stands still', async () =>
     }
     return (await rig.status(started.Release)).State;
   };
-  rig.progress = () => `${rig.nowMs} bytes`;
+  rig.progress = () => `fetching web: ${rig.nowMs}B of 1GiB`;
   expect(await after(20)).toBe('running');
-  rig.progress = () => 'stuck';
+  rig.progress = () => `fetching web: ${rig.nowMs % 7}B of 1GiB`;
   expect([await after(9), await after(4)]).toEqual(['running', 'rolled-back']);
+  expect((await rig.status(2)).Failure.Cause).toMatch(/\(fetching web: \dB of 1GiB\)$/);
 });
 
 test('nodes of an older release are not asked', async () => {

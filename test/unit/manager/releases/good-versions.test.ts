@@ -144,6 +144,16 @@ test("a task's own pull does not count while it advances", async () => {
   expect((await rig.finish(started)).State).toBe('succeeded');
 });
 
+test('a copy of files that stands still fails the release, which names it', async () => {
+  const { rig } = await silent({ web: {} }, { web: {}, added: {} });
+  const message = 'copying ./src: 120 of 20000 files';
+  report(rig, newest(rig), { state: TaskState.preparing, message });
+  rig.run(601_000);
+  expect((await rig.status(2)).Failure.Cause).toBe(
+    `added is not ready after 600 s: 0 of 1 task running; ${message}`,
+  );
+});
+
 test('only a task with a volume may listen elsewhere until the deadline', async () => {
   const rig = Object.assign(new ReleasesRig(), { imageVolumes: { 'git:1': ['/data'] } });
   await rig.deploy({ git: {}, web: {} });

@@ -8,6 +8,8 @@ import { ShoalError } from '../../../../common/pure/errors.ts';
 import type { KeptCopy, KeptName } from '../../backup/shadow-port.ts';
 import { explained, unless } from '../file-errors.ts';
 import { exists, failedProgram, removeTree, renameDurably } from './backup-files.ts';
+import type { Wrote } from '../../local-copies.ts';
+import { watchWrites } from '../watch-writes.ts';
 
 /** A removal deletes this file of a shadow copy first, so a copy that has it is whole. */
 const marker = 'listing';
@@ -37,12 +39,19 @@ export class KeptShadows {
     );
   }
 
-  async copyKept(copy: KeptName, target: string, signal: AbortSignal): Promise<void> {
+  async copyKept(
+    copy: KeptName,
+    target: string,
+    signal: AbortSignal,
+    wrote?: Wrote,
+  ): Promise<void> {
     const [entry, what] = [this.#entryOf(copy), `the checkpoint of volume ${copy.name}`];
     const args = ['-a', '--reflink=auto', `${entry}/tree/.`, target];
     const isWhole = (): Promise<boolean> => exists(join(entry, marker));
+    using watches = new DisposableStack();
+    const started = (pid?: number): unknown => watches.use(watchWrites(pid, wrote));
     if (await isWhole())
-      await runProgram('cp', args, { signal }).catch(failedProgram(`copy ${what}`));
+      await runProgram('cp', args, { signal, started }).catch(failedProgram(`copy ${what}`));
     if (!(await isWhole())) throw new ShoalError('notFound', `${what} is gone`);
   }
 

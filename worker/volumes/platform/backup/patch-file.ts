@@ -14,6 +14,7 @@ export async function patchFile(
   roots: Readonly<Record<'source' | 'copy', string>>,
   path: string,
   signal: AbortSignal,
+  compared?: (bytes: number) => void,
 ): Promise<boolean> {
   await using heldSource = await holdDirect(path, roots.source);
   await using heldCopy = await holdDirect(path, roots.copy);
@@ -31,6 +32,7 @@ export async function patchFile(
     const length = Math.min(readBytes, wanted.size - position);
     const reads = [source.read(next, 0, length, position), copy.read(old, 0, length, position)];
     if ((await Promise.all(reads)).some(({ bytesRead }) => bytesRead < length)) return false;
+    compared?.(length);
     for (let start = 0; start < length; start += writeBytes) {
       const end = Math.min(length, start + writeBytes);
       if (next.compare(old, start, end, start, end) === 0) continue;

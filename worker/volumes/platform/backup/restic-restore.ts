@@ -2,6 +2,7 @@ import { ShoalError } from '../../../../common/pure/errors.ts';
 import { detailOf, resticError } from './restic-errors.ts';
 import type { ResticProcess } from './restic-process.ts';
 import type { ResticRunner } from './restic-runner.ts';
+import { watchWrites } from '../watch-writes.ts';
 
 const watchMs = 200;
 /** A file of the repository is gone or cut short. */
@@ -19,16 +20,14 @@ const shortReadsMax = 5;
  */
 export async function restoreSnapshot(
   runner: ResticRunner,
-  {
-    id,
-    target,
-    flags = [],
-  }: { readonly id: string; readonly target: string; readonly flags?: readonly string[] },
+  { id, target, flags }: Readonly<{ id: string; target: string; flags: readonly string[] }>,
   signal: AbortSignal,
+  wrote?: (bytes: number) => void,
 ): Promise<void> {
   const sparse = await runner.flagIfKnown('restore', '--sparse', signal);
   const args = ['restore', id, '--no-lock', '--quiet', '--target', target, ...sparse, ...flags];
   await using restic = runner.start(args, signal);
+  using _ = watchWrites(restic.pid, wrote);
   restic.stdin.end();
   restic.stdout.resume();
   const failure = (): ShoalError | undefined => {

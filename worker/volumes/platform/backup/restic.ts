@@ -12,6 +12,7 @@ import type {
 import type {
   FileSource,
   Repository,
+  RestoreOptions,
   SavedSnapshot,
   StoredSnapshot,
   TreeSource,
@@ -140,9 +141,10 @@ export class Restic implements Repository {
     return list?.map(readSnapshot).find((one) => one.id === id);
   }
 
-  async restore(id: string, target: string, signal: AbortSignal, only?: string): Promise<void> {
+  restore(id: string, target: string, signal: AbortSignal, more?: RestoreOptions): Promise<void> {
+    const { only, wrote } = more ?? {};
     const flags = only ? ['--include', only.replaceAll(/[\\*?[\]]/g, String.raw`\$&`)] : [];
-    await restoreSnapshot(this.#runner, { id, target, flags }, signal);
+    return restoreSnapshot(this.#runner, { id, target, flags }, signal, wrote);
   }
 
   async *entries(job: SnapshotPathJob, signal: AbortSignal): AsyncGenerator<SnapshotEntry> {

@@ -20,6 +20,8 @@ import {
   unshareScript,
   updateScript,
 } from './shadow-scripts.ts';
+import type { Wrote } from '../../local-copies.ts';
+import { watchWrites } from '../watch-writes.ts';
 
 const spaceCheckMs = 200;
 
@@ -42,6 +44,7 @@ export class HostShadowCopy implements ShadowCopy {
   readonly path: string;
   readonly work: string;
   isClone = false;
+  wrote?: Wrote;
   readonly #parts: ShadowCopyParts;
   readonly #lost = new AbortController();
   readonly lost: AbortSignal = this.#lost.signal;
@@ -150,6 +153,7 @@ export class HostShadowCopy implements ShadowCopy {
     const [directory, args] = [pathIn(opened), [tree, target, ...more]];
     const command = { directory, access: 'ro', scratch, script, args, env } as const;
     await using child = new ConfinedProcess(command, signal);
+    using _ = watchWrites(child.pid, this.wrote);
     const printed = readText(child.pipe(1)).catch(() => undefined);
     const isAsked = await new Promise((resolve) => {
       child
@@ -178,7 +182,8 @@ export class HostShadowCopy implements ShadowCopy {
     const large = this.isClone ? '' : await readFile(join(this.work, 'large'), 'utf8');
     let patched = '';
     for (const path of large.split('\0').filter((one) => one && !one.includes('\uFFFD')))
-      if (await patchFile(roots, path, signal).catch(() => false)) patched += `${path}\0`;
+      if (await patchFile(roots, path, signal, this.wrote).catch(() => false))
+        patched += `${path}\0`;
     await writeFile(join(this.work, 'patched'), patched);
   }
 

@@ -23,6 +23,6 @@ test('restic lists and restores one path, whose name is no pattern', async () =>
   const list = (path) => listFiles(repository, { snapshot, path, isRecursive: false }, signal);
   expect((await list('up')).map(({ path }) => path)).toEqual(['up/[a]*', 'up/ab', 'up/deep']);
   await expect(list('up/a')).rejects.toThrow('has no up/a');
-  await repository.restore(snapshot, join(root, 'out'), signal, '/_data/up/[a]*');
+  await repository.restore(snapshot, join(root, 'out'), signal, { only: '/_data/up/[a]*' });
   expect(sh('find out -type f')).toBe('out/_data/up/[a]*\n');
 });

@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { PullProgressText } from '../../../../../worker/executor/docker/pull-progress.ts';
 import { maxPullProgressLayers } from '../../../../../worker/executor/docker/pull-progress.ts';
+import { progressFilter } from '../../../../../worker/agent/progress-filter.ts';
 
 function line(status: string, id = '', current = 0, total = 0) {
   return { status, id, current, total };
@@ -15,8 +16,8 @@ it('counts the bytes of all layers that have begun', () => {
   expect(text.text).toBe('pulling image web:1: 1.5 MB of 6.0 MB downloaded');
   text.take(line('Download complete', 'a'), 1001);
   text.take(line('Pull complete', 'b'), 1002);
-  expect(text.take(line('Extracting', 'b', 1, 2), 60_000)).toBe(true);
-  expect(text.text).toBe('pulling image web:1: 6.0 MB downloaded, unpacking');
+  expect(text.take(line('Extracting', 'b', 1e6, 2e6), 60_000)).toBe(true);
+  expect(text.text).toBe('pulling image web:1: 6.0 MB downloaded, unpacking 1.0 MB of 2.0 MB');
 });
 
 it('says what the engine says where there are no bytes', () => {
@@ -29,8 +30,11 @@ it('says what the engine says where there are no bytes', () => {
 it('tells ever more rarely', () => {
   const text = new PullProgressText('web:1', 0);
   const told: number[] = [];
+  const isReported = progressFilter();
+  isReported(text.text, 0);
   for (let ms = 0; ms <= 200_000; ms += 100) {
-    if (text.take(line('Downloading', 'a', ms * 1000, 1e9), ms)) told.push(ms / 1000);
+    if (text.take(line('Downloading', 'a', ms * 1000, 1e9), ms) && isReported(text.text, ms))
+      told.push(ms / 1000);
   }
   expect(told).toEqual([1, 3, 7, 15, 31, 61, 91, 121, 151, 181]);
 });
