@@ -9,7 +9,6 @@ import { expect, test } from 'vitest';
 
 import { steadyMs } from '../../manager/specs/serving.ts';
 import { outputOf, runCommand } from '../e2e/lib/clients.ts';
-import { LifeSizeCluster } from '../integration/life-size/cluster.ts';
 import { shoalSwarm, Swarm } from '../integration/testbed/swarm.ts';
 import { Testbed } from '../integration/testbed/testbed.ts';
 import { installClient } from './cli/install.ts';
@@ -17,8 +16,6 @@ import { median } from './cost.ts';
 import { editProject, pushNodeImage, writeProject } from './edited-project.ts';
 
 const rounds = process.env['SHOAL_BENCH'] === 'full' ? 5 : 1;
-/** The variants of the life-size project, as in `containerd,classic,containerd:4`: an image store, and the base's size in layers of 500 MB. */
-const lifeSizes = process.env['SHOAL_BENCH_LIFE_SIZE']?.split(',') ?? [];
 
 /** The last services have no health check, so a release ends with the steadiness wait. */
 const composeFile = (image: string) => `
@@ -158,51 +155,3 @@ test.for([
       `load average ${loadavg()[0].toFixed(1)}\n`,
   );
 });
-
-test.for(lifeSizes)(
-  'an edit of the life-size project, %s',
-  { timeout: 3_600_000 },
-  async (variant) => {
-    expect(variant).toMatch(/^(?:containerd|classic)(?::\d+)?$/);
-    const [store, layers = 1] = variant.split(':');
-    await using cluster = await LifeSizeCluster.start({
-      store,
-      baseLayers: Number(layers),
-      withLaptop: true,
-    });
-    await cluster.fill();
-    const sides = {
-      compose: ['docker-compose', '-p', 'by-compose', 'up', '--detach', '--build'],
-      shoal: ['shoal', 'deploy', '--yes', '--no-checkpoint'],
-    };
-    const [ended, live] = [{ compose: [], shoal: [] }, []];
-    // Round 0 is the first deploy. Each side has its own versions, because they share a build cache.
-    for (let round = 0, version = 0; round <= rounds; round += 1) {
-      for (const [side, up] of Object.entries(sides)) {
-        await cluster.write({ change: { web: { version: (version += 1) } } });
-        const startMs = performance.now();
-        const noteIn = (times: number[]) => () =>
-          round > 0 && times.push(Math.round(performance.now() - startMs));
-        const answers = async () =>
-          await expect
-            .poll(() => cluster.page(), { timeout: 900_000, interval: 250 })
-            .toBe(`version ${version}`);
-        await Promise.all([
-          cluster
-            .run(...up)
-            .then(outputOf)
-            .then(noteIn(ended[side])),
-          side === 'shoal' && answers().then(noteIn(live)),
-        ]);
-      }
-    }
-    process.stdout.write(
-      line(
-        `life-size, ${variant}, until an edit answers`,
-        { ...ended, shoal: live },
-        1.5 * median(ended.compose),
-      ) +
-        `the deploy ends after ${median(ended.shoal)} ms; load average ${loadavg()[0].toFixed(1)}\n`,
-    );
-  },
-);

@@ -85,7 +85,7 @@ test.for(process.env['SHOAL_BENCH_LIFE_SIZE']?.split(',').slice(0, 1) ?? [])(
   'the default checkpoints of the life-size project, %s',
   { timeout: 3_600_000 },
   async (variant) => {
-    await using cluster = await LifeSizeCluster.start({ store: variant.split(':')[0] });
+    await using cluster = await LifeSizeCluster.start({ store: variant.split(/[:+]/)[0] });
     await cluster.fill();
     outputOf(await cluster.run('shoal', 'deploy', '--yes', '--no-checkpoint'));
     const { outside, hosts } = cluster.bed;

@@ -15,6 +15,8 @@ import { checksumScript, generatedVolumes } from './generated.ts';
 import { pushLifeSizeImages } from './images.ts';
 import { lifeSizeFile, lifeSizeProject, volumeServices } from './project.ts';
 
+/** The port of the manager's remote API. */
+export const apiPort = 2376;
 const frontPort = 5000;
 const commandLimitMs = 900_000;
 const { production } = stacks;
@@ -75,10 +77,11 @@ export class LifeSizeCluster implements AsyncDisposable {
     await writeFolder(this.path('project'), this.registry, { file, files: projectFiles(project) });
   }
 
-  /** Runs a program, such as `shoal`, in the project's folder. */
+  /** Runs a program, such as `shoal`, in the project's folder and in the network of the engine that builds. */
   run(...command: readonly string[]): Promise<CommandResult> {
     const inFolder = ['env', '-C', this.path('project'), ...command];
-    return runCommand(inFolder, this.environment, commandLimitMs);
+    const onHost = ['nsenter', `--net=${this.builder.engine.netns}`, ...inFolder];
+    return runCommand(onHost, this.environment, commandLimitMs);
   }
 
   /** Requests the site from outside. @returns its page, such as `version 0` */
@@ -136,7 +139,8 @@ export class LifeSizeCluster implements AsyncDisposable {
       if (options.withSlowSyncs) prepareSlowSyncs(host, this.program);
       if (options.logFolder)
         await symlink(join(options.logFolder, `${host.name}.log`), host.node.logPath);
-      await host.startDaemon({ '--log-level': 'info' });
+      const api = host === manager && { '--api-addr': `${host.address}:${apiPort}` };
+      await host.startDaemon({ '--log-level': 'info', ...api });
     }
     this.swarm = await Swarm.form(shoalSwarm, [manager], [worker]);
     await this.write();
