@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 
+import { sha256 } from '../../common/platform/engine/layer-digest.ts';
 import { startProgram } from '../../common/platform/programs.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { decodeText } from '../../common/pure/text.ts';
@@ -43,6 +44,16 @@ export function dockerHost(env: Environment = process.env): DockerHost {
         if (error instanceof CliError || deadline.aborted) return undefined;
         throw error;
       }
+    },
+    openLayerFiles: async () => (await import('./temporary-layers.ts')).openLayerFiles(),
+    digest: sha256,
+    exportByPush: async (engine, ...rest) => {
+      if (!engineAddress(env, directory).startsWith('unix://')) return undefined;
+      const { exportByPush } = await import('../../common/platform/engine/push-export.ts');
+      return await exportByPush(
+        (call, until) => engine.stream({ ...call, isSlow: true }, until),
+        ...rest,
+      );
     },
     run: program === undefined ? undefined : (run, signal) => runDocker(program, env, run, signal),
     logins: () => logins(directory),

@@ -43,9 +43,9 @@ export class NodeDisk implements Disk {
     const names = await mapped(path, async () => await readdir(path));
     names.sort();
     const entries: DiskEntry[] = [];
-    for (const name of names) {
-      const entry = await describe(path, name);
-      if (entry !== undefined) entries.push(entry);
+    while (names.length > 0) {
+      const batch = await Promise.all(names.splice(0, 32).map((name) => describe(path, name)));
+      entries.push(...batch.filter((entry) => entry !== undefined));
     }
     return entries;
   }

@@ -1,32 +1,38 @@
 import { createHash } from 'node:crypto';
+import { anyDecompressorFor } from './engine/layer-digest.ts';
 import type { Disk, DiskEntry } from '../ports/disk.ts';
-import type { ImageArchives } from '../ports/image-archives.ts';
+import { unfinished, type ImageArchives } from '../ports/image-archives.ts';
 import { sumOf, type Amount } from '../pure/amount.ts';
-import { isShoalError, ShoalError } from '../pure/errors.ts';
+import { ShoalError } from '../pure/errors.ts';
 import { encodeUtf8 } from '../pure/utf8.ts';
-import { blockBytes, damaged, padded, readerOf, tarHeader } from '../run/image-archive/tar.ts';
+import { blockBytes, padded, readerOf, tarHeader } from '../run/image-archive/tar.ts';
 import type { TarEntry, TarReader } from '../run/image-archive/tar.ts';
 import { replaceFile } from '../run/replace-file.ts';
+import type { LayerBlob } from '../ports/layer-files.ts';
+import { layerArchive } from '../run/image-archive/layer-archive.ts';
+import { blobOf, filesIn, LayerDirectory, nameOf, unlessMissing } from './layer-directory.ts';
 
-const readBytes = 262_144;
 const indexName = /^[0-9a-f]{64}$/;
-const indexText = /^(?:[0-9a-f]{64}-\d+\n)+$/;
+const indexText = /^(?:(?:[0-9a-f]{64}-){1,2}\d+\n)+$/;
 
 /**
- * Stores each entry of an archive, with its header, as `entries/SHA256-BYTES`. The file `index/ID` lists an image's entries, one
- * on each line, and is written last.
+ * The file `index/ID` lists an image's files in `entries`, one on each line, and is written last. They are the blobs of a
+ * `LayerDirectory`, or else the entries of a tar archive with their headers, named `SHA256-BYTES`.
  */
 export class ImageArchiveFiles implements ImageArchives {
+  readonly layers: LayerDirectory;
   readonly #disk: Disk;
   readonly #index: string;
   readonly #entries: string;
   /** The entries of the archive that is being written, which a sweep leaves. */
   #written: Set<string> | undefined;
+  #commits = 0;
 
   constructor(disk: Disk, directory: string) {
     this.#disk = disk;
     this.#index = `${directory}/index`;
     this.#entries = `${directory}/entries`;
+    this.layers = new LayerDirectory(disk, this.#entries, anyDecompressorFor);
   }
 
   async list(): Promise<readonly string[]> {
@@ -42,7 +48,9 @@ export class ImageArchiveFiles implements ImageArchives {
   async *read(imageId: string): AsyncGenerator<Uint8Array> {
     const names = await this.#entriesOf(hexOf(imageId));
     if (names.length === 0) throw new ShoalError('notFound', 'the node has no such archive');
-    for (const name of names) yield* this.#readEntry(name);
+    const [config, ...blobs] = names.flatMap((name) => blobOf(name) ?? []);
+    if (config) return void (yield* layerArchive(this.layers, { config, blobs, held: [] }));
+    for (const name of names) yield* this.layers.readFile(name);
     yield new Uint8Array(2 * blockBytes);
   }
 
@@ -51,59 +59,66 @@ export class ImageArchiveFiles implements ImageArchives {
     archive: AsyncIterable<Uint8Array>,
     admit: (bytes: number) => Promise<Disposable>,
   ): Promise<void> {
-    const path = `${this.#index}/${hexOf(imageId)}`;
-    for (const one of [this.#index, this.#entries]) await this.#disk.makeDirectory(one);
     await using source = readerOf(archive);
-    this.#written = new Set(['new']);
-    using _ = { [Symbol.dispose]: () => (this.#written = undefined) };
-    let text = '';
-    for (let entry = await source.reader.header(); entry; entry = await source.reader.header()) {
-      using _claim = await admit(entry.size);
-      text += `${await this.#writeEntry(entry, source.reader)}\n`;
-    }
-    await this.#disk.syncDirectory(this.#entries);
-    await replaceFile(this.#disk, { path }, (file) => file.write(0, encodeUtf8(text)));
+    await this.#commit(imageId, async () => {
+      const names: string[] = [];
+      for (let entry = await source.reader.header(); entry; entry = await source.reader.header()) {
+        using _claim = await admit(entry.size);
+        names.push(await this.#writeEntry(entry, source.reader));
+      }
+      return names;
+    });
+  }
+
+  async adopt(imageId: string, blobs: readonly LayerBlob[]): Promise<void> {
+    await this.#commit(imageId, () => Promise.resolve(blobs.map(nameOf)));
   }
 
   async remove(imageId: string): Promise<void> {
     await this.#disk.remove(`${this.#index}/${hexOf(imageId)}`);
   }
 
-  async sweep(): Promise<void> {
+  async sweep(isKept?: (layer: string) => boolean): Promise<void> {
     const [indexes, entries] = [await this.#files(this.#index), await this.#files(this.#entries)];
-    const written = this.#written;
+    const [written, commits] = [this.#written, this.#commits];
     const complete = await this.#complete();
     const used = new Set([...[...complete.values()].flat(), ...(written ?? [])]);
-    for (const { name } of written ? [] : indexes)
-      if (!complete.has(name)) await this.#disk.remove(`${this.#index}/${name}`);
+    for (const { name } of indexes)
+      if (!complete.has(name) && !written && !this.#written && commits === this.#commits)
+        await this.#disk.remove(`${this.#index}/${name}`);
     for (const { name } of entries)
-      if (!used.has(name) && !this.#written?.has(name)) await this.#disk.remove(this.#pathOf(name));
-  }
-
-  async sizeOf(imageIds: readonly string[]): Promise<Amount> {
-    const complete = await this.#complete();
-    const own = new Set([...complete.values()].flat());
-    for (const [hex, names] of complete)
-      if (!imageIds.includes(`sha256:${hex}`)) for (const name of names) own.delete(name);
-    return sumOf([...own].map((name) => ({ bytes: Number(name.split('-')[1]), inodes: 1 })));
-  }
-
-  async *#readEntry(name: string): AsyncGenerator<Uint8Array> {
-    await using file = await this.#disk.open(this.#pathOf(name), 'read');
-    const hash = createHash('sha256');
-    let offset = 0;
-    for (let bytes = await file.read(0, readBytes); bytes.length > 0;) {
-      hash.update(bytes);
-      offset += bytes.length;
-      const next = await file.read(offset, readBytes);
-      // A reader may stop at the last chunk, so the check comes before it.
-      if (next.length === 0 && `${hash.digest('hex')}-${offset}` !== name) {
+      // A new archive may have taken the file.
+      if (commits !== this.#commits) return await this.sweep(isKept);
+      else if (!used.has(name) && !this.#isBusy(name, isKept))
         await this.#disk.remove(this.#pathOf(name));
-        throw damaged('has a damaged file');
-      }
-      yield bytes;
-      bytes = next;
-    }
+  }
+
+  async sizeOf(imageIds: readonly string[], isKept?: (layer: string) => boolean): Promise<Amount> {
+    const others = [...(await this.#complete())].filter(
+      ([hex]) => !imageIds.includes(`sha256:${hex}`),
+    );
+    const used = new Set(others.flatMap(([, names]) => names));
+    const all = await this.#files(this.#entries);
+    const loose = all.filter(({ name }) => !used.has(name) && !this.#isBusy(name, isKept));
+    return sumOf(loose.map(({ bytes }) => ({ bytes, inodes: 1 })));
+  }
+
+  #isBusy(name: string, isKept?: (layer: string) => boolean): boolean {
+    const isWritten = this.#written?.has(name) === true || this.layers.writing.has(name);
+    const keys = [`sha256:${name.slice(0, 64)}`, ...(/-\w+\./.test(name) ? [unfinished] : [])];
+    return isWritten || keys.some((key) => isKept?.(key));
+  }
+
+  /** Writes an archive's index once `store` has returned the names of its entries. */
+  async #commit(imageId: string, store: () => Promise<readonly string[]>): Promise<void> {
+    const path = `${this.#index}/${hexOf(imageId)}`;
+    for (const one of [this.#index, this.#entries]) await this.#disk.makeDirectory(one);
+    this.#written = new Set(['new']);
+    using _ = { [Symbol.dispose]: () => (this.#written = undefined) };
+    const text = encodeUtf8(`${(await store()).join('\n')}\n`);
+    await this.#disk.syncDirectory(this.#entries);
+    await replaceFile(this.#disk, { path }, (file) => file.write(0, text));
+    this.#commits += 1;
   }
 
   /** Returns the file's name. It replaces an equal file, which may have been damaged. */
@@ -151,7 +166,7 @@ export class ImageArchiveFiles implements ImageArchives {
   }
 
   async #files(directory: string): Promise<readonly DiskEntry[]> {
-    return (await unlessMissing(this.#disk.list(directory))) ?? [];
+    return await filesIn(this.#disk, directory);
   }
 
   #pathOf(entry: string): string {
@@ -163,13 +178,4 @@ function hexOf(imageId: string): string {
   const hex = imageId.replace('sha256:', '');
   if (indexName.test(hex)) return hex;
   throw new ShoalError('invalidArgument', 'the request names no image id');
-}
-
-async function unlessMissing<Result>(call: Promise<Result>): Promise<Result | undefined> {
-  try {
-    return await call;
-  } catch (error) {
-    if (isShoalError(error, 'notFound')) return undefined;
-    throw error;
-  }
 }

@@ -1,3 +1,5 @@
+import type { LayerFiles } from './layer-files.ts';
+
 /** An image of the local engine. */
 export interface LocalImage {
   readonly id: string;
@@ -7,6 +9,32 @@ export interface LocalImage {
   readonly tags: readonly string[];
   /** The digests of its uncompressed layers, lowest first. */
   readonly layers: readonly string[];
+}
+
+export interface ExportedImage extends Pick<LocalImage, 'id' | 'architecture' | 'layers'> {
+  readonly isTagged: boolean;
+}
+
+/** A layer as a manifest lists it. */
+export interface HeldLayer {
+  readonly mediaType: string;
+  readonly digest: string;
+  readonly size: number;
+}
+
+/** What an image's id stands for. An engine tells the manifest and the config only in an export. */
+export interface ImageContent extends Pick<LocalImage, 'layers'> {
+  readonly listed?: readonly HeldLayer[];
+  /** The digest of the config. */
+  readonly portableId?: string;
+}
+
+/** Where an export stores the layers that are wanted and not there. */
+export interface LayerSink {
+  readonly files: LayerFiles;
+  readonly wanted: readonly string[];
+  /** Passes on each blob, or throws to end the export. */
+  readonly meter: (blob: AsyncIterable<Uint8Array>) => AsyncIterable<Uint8Array>;
 }
 
 /** The engine calls that move images between nodes. They fail as those of `EngineApi` do. */
@@ -33,12 +61,20 @@ export interface EngineImages {
     head: Uint8Array,
     rest: AsyncIterable<Uint8Array>,
   ): AsyncGenerator<Uint8Array, string>;
-  /** Counts the layers, from the lowest up, that an archive for this engine may leave out. */
-  countHeldLayers(layers: readonly string[], signal: AbortSignal): Promise<number>;
+  /** The layers, from the lowest up, that an archive for this engine may leave out. */
+  heldLayers(layers: readonly string[], signal: AbortSignal): Promise<readonly HeldLayer[]>;
+  /** Returns an image's config. @throws ShoalError `corrupt` if the engine lacks a wanted layer */
+  export(image: LocalImage, sink: LayerSink, signal: AbortSignal): Promise<Uint8Array>;
+  /** The digest of the config of an image in the containerd store. @throws ShoalError `corrupt` if the engine lacks one of its layers */
+  portableId(image: LocalImage, signal: AbortSignal): Promise<string>;
   /** Streams the archive that `docker save` writes. */
   save(reference: string, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
   /** Loads and unpacks an untagged archive, and returns the image's id in this engine. If `archive` throws, nothing is loaded and so does this. */
-  load(archive: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<string>;
+  load(
+    archive: AsyncIterable<Uint8Array>,
+    signal: AbortSignal,
+    content?: ImageContent,
+  ): Promise<string>;
   tag(imageId: string, reference: string, signal: AbortSignal): Promise<void>;
   /** Removes a tag, and the image unless another tag or a running container needs it. Succeeds if there is no such tag. */
   remove(reference: string, signal: AbortSignal): Promise<void>;
@@ -48,13 +84,12 @@ export interface EngineImages {
 export const imageStreams = {
   /** The request is an image id. The node sends the image's archive. */
   send: 'image-send',
-  /**
-   * Like `send`, but the archive's first entry lists the layers. The receiver then writes how many of them it has, and the
-   * archive continues without those. Nodes of 0.2.0 do not serve it.
-   */
-  sendMissing: 'image-send-missing',
+  /** Like `send`, but the node lists the layers, and sends those that the receiver then asks for. Since 0.6.0. */
+  sendLayers: 'image-send-layers',
   /** The request is `name:tag@id`. The node gets a copy and sends lines of progress meanwhile. */
   fetch: 'image-fetch',
   /** The request is the digest of an image's config. The manager sends a client's archive, and the node keeps the image. */
   receive: 'image-receive',
+  /** The manager sends a message. The node says what it lacks of its `Layers`, or keeps the image `ID`, whose layers follow. */
+  receiveLayers: 'image-receive-layers',
 } as const;

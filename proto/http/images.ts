@@ -43,6 +43,19 @@ export interface ImagePush {
   readonly Stack?: string | undefined;
 }
 
+export interface LayerQuery {
+  readonly Tag: string;
+  readonly Stack?: string | undefined;
+  /** The image's `RootFS.Layers`. */
+  readonly Layers: readonly string[];
+}
+
+export interface MissingLayers {
+  readonly Missing: readonly string[];
+  /** The bytes that have arrived in broken uploads, by the digest of their blob. */
+  readonly Received: Readonly<Record<string, number>>;
+}
+
 export interface PushProgress {
   readonly Node: string;
   readonly State: 'copying' | 'done' | 'skipped' | 'failed';

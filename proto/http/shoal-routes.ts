@@ -335,6 +335,13 @@ export const shoalRoutes = {
     AsyncIterable<images.PushLine>,
     { query: { tag: string; id: string }; body: Uint8Array }
   >,
+  /** Says which layers of an image an upload must have. It changes nothing. An operator's stack token may call it too. */
+  'POST /shoal/images/layers/find': admin as Post<images.LayerQuery, images.MissingLayers>,
+  /** Pushes an image as its missing layers. `id` is the digest of its config. An operator's stack token may call it too. */
+  'POST /shoal/images/layers': admin as Route<
+    AsyncIterable<images.PushLine>,
+    { query: { tag: string; id: string; stack?: string; copies?: string }; body: Uint8Array }
+  >,
   /** Copies an image from one node's engine to other nodes. The last line names the image. */
   'POST /shoal/images/push': admin as Post<images.ImagePush, AsyncIterable<images.PushLine>>,
   /** The platform to build an image for that these services will run. It changes nothing. */

@@ -1,5 +1,5 @@
 import type { ImageVersion } from '../gen/objects.ts';
-import type { ListedImage, PushProgress, StoredLogin } from '../http/images.ts';
+import type { ListedImage, MissingLayers, PushProgress, StoredLogin } from '../http/images.ts';
 import type { RequestContext } from '../../common/ports/api-call.ts';
 import type { BuildApi } from './build-api.ts';
 
@@ -37,6 +37,13 @@ export interface ImageUpload extends Pick<PushRequest, 'image' | 'from'> {
   /** The digest of the image's config. */
   readonly imageId: string;
   readonly archive: AsyncIterable<Uint8Array>;
+  /** The archive has only the layers that `findLayers` has named. */
+  readonly isLayered?: boolean;
+  readonly copies?: number;
+}
+
+export interface LayerSearch extends Pick<ImageUpload, 'image' | 'from' | 'stack'> {
+  readonly layers: readonly string[];
 }
 
 /** A push whose tag is recorded. Iterating `progress` makes the copies. */
@@ -51,6 +58,7 @@ export interface ImageApi {
   readonly builds: BuildApi;
   push(context: RequestContext, request: PushRequest): Promise<Push>;
   upload(context: RequestContext, request: ImageUpload): Promise<Push>;
+  findLayers(context: RequestContext, search: LayerSearch): Promise<MissingLayers>;
   list(context: RequestContext, stack?: string): Promise<readonly ListedImage[]>;
   /** Removes what stack tokens have pushed for a stack that is gone. */
   removeConfined(context: RequestContext, stack: string): Promise<void>;

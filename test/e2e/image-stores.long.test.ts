@@ -9,6 +9,7 @@ import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
+import { parseByteSize } from '../../common/pure/byte-size.ts';
 import { keeperTag } from '../../common/pure/image-reference.ts';
 import { tarFile } from '../../common/run/image-archive/tar.ts';
 import { hasContainerdStore } from '../integration/lib/dockerd.ts';
@@ -154,6 +155,58 @@ test.for([
     outputOf(await bed.host(1).shoal('stack', 'rm', name));
   },
 );
+
+test.for([
+  ['containerd', 'an admin', 3, 2],
+  ['classic', 'an admin', 4, 1],
+  ['containerd', 'a stack token', 3, 1],
+  ['classic', 'a stack token', 4, 1],
+] as const)('from a %s store, %s sends only what is missing', async ([, who, client, manager]) => {
+  const name = `edit${client}${who.length}`;
+  const write = (file, content) => fs.writeFile(join(directory, name, file), content);
+  await fs.mkdir(join(directory, name));
+  await write('compose.yaml', 'services: { app: { build: ., deploy: { mode: global } } }');
+  await write('Dockerfile', `FROM ${bed.image}\nCOPY large /\nCOPY text /`);
+  await write('large', randomBytes(40e6));
+  const create = ['token', 'create', '-q', '--role', 'operator', '--stack', name, name];
+  const token = { ...operator, SHOAL_TOKEN: outputOf(await bed.host(1).shoal(...create)) };
+  const deploy = async (text) => {
+    await write('text', text);
+    const args = ['deploy', name, '--project-directory', join(directory, name)];
+    return await shoal(client, manager, args, who === 'an admin' ? {} : token);
+  };
+  const sent = ({ stderr }) => parseByteSize(/sent (\S+) from/.exec(stderr)[1]);
+  if (who !== 'an admin') {
+    const nft = (rules) => bed.host(1).engine.exec('nft', [rules]);
+    await nft(`table inet cut { chain input { type filter hook input priority -300;
+        tcp dport 2376 quota over 35 mbytes reject with tcp reset; }; }`);
+    expect((await deploy('one')).code).toBe(1);
+    await nft('delete table inet cut');
+    expect(outputOf(await bed.host(1).shoal('image', 'ls'))).not.toContain(name);
+  }
+  const whole = await deploy('one');
+  outputOf(whole);
+  expect(sent(whole) < 25e6).toBe(who !== 'an admin');
+  const before = await traffic();
+  const edit = await deploy('two');
+  outputOf(edit);
+  expect(sent(edit)).toBeLessThan(20_000);
+  expect((await traffic()) - before).toBeLessThan(2e6);
+  for (const number of [1, 2]) {
+    await expect.poll(() => running(number, name), waiting).toHaveLength(1);
+    expect(
+      await onEngine(number, 'cp', `${(await running(number, name))[0]}:/text`, '-'),
+    ).toContain('two');
+  }
+  outputOf(await bed.host(1).shoal('stack', 'rm', name));
+});
+
+/** The bytes between the two managers. */
+async function traffic(): Promise<number> {
+  const { stdout } = await bed.host(2).engine.exec('ip', ['-j', '-s', 'link', 'show', 'eth0']);
+  const { rx, tx } = JSON.parse(stdout)[0].stats64;
+  return rx.bytes + tx.bytes;
+}
 
 test.for([1, 2])(
   "an index is pushed through manager %d as the nodes' platform, and removed",

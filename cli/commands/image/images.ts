@@ -1,10 +1,11 @@
 import { humanBytes } from '../../../common/pure/byte-size.ts';
-import type { ImagePush, ListedImage } from '../../../proto/http/images.ts';
+import type { ListedImage } from '../../../proto/http/images.ts';
 import { isPlainTable, renderList } from '../../render/format.ts';
 import { shortId } from '../../render/text.ts';
-import { findImage, findOwnImage, getJson } from './build/engine.ts';
+import { type EngineImage, findImage, findOwnImage, getJson } from './build/engine.ts';
 import type { DockerHost } from './build/host.ts';
-import { pushImage, uploadImage } from './build/push-image.ts';
+import { ImageSender } from './build/image-sender.ts';
+import { pushImage, readPush } from './build/push-image.ts';
 import {
   CliError,
   DaemonError,
@@ -43,12 +44,17 @@ export async function runPush(
     if (flags.quiet !== true) context.err(`${line}\n`);
   };
   using engine = flags.from === undefined ? await docker.openEngine(signal) : undefined;
+  const [sender, copies] = [new ImageSender({ context, docker }), Number(flags.copies ?? 0)];
+  const lines = flags.quiet === true ? {} : { report, reportNodes: report };
   const errors: string[] = [];
   for (const tag of new Set(images)) {
     try {
-      const source = engine && (await sendOwnImage(context, { engine, tag }, report, signal));
-      const body = { Image: tag, ...source, From: flags.from, Copies: Number(flags.copies ?? 0) };
-      const { pinned, failures } = await pushImage(context, body, report, signal);
+      const image = engine && (await ownImage(context, { engine, tag }, report, signal));
+      const body = { Image: tag, From: flags.from, Copies: copies };
+      const { pinned, failures } =
+        engine && image
+          ? await sender.push({ ...lines, engine, image, tag, copies, isAdmin: true }, signal)
+          : await readPush(await pushImage(context, body, signal), report);
       context.out(`${pinned}\n`);
       if (failures.length > 0)
         errors.push('the image is pushed, but these nodes have no copy:', ...failures);
@@ -60,13 +66,13 @@ export async function runPush(
   if (errors.length > 0) throw new CliError(errors.join('\n'));
 }
 
-/** Sends the manager the client's image of a tag. Undefined if the tag of the manager's engine is to be pushed. */
-async function sendOwnImage(
+/** The client's image of a tag. Undefined if the tag of the manager's engine is to be pushed. */
+async function ownImage(
   context: CommandContext,
   { engine, tag }: { readonly engine: DaemonApi; readonly tag: string },
   report: (line: string) => void,
   signal: AbortSignal,
-): Promise<ImagePush | undefined> {
+): Promise<EngineImage | undefined> {
   // The manager explains what is wrong with any other reference.
   if (!/^(?!sha256:)[a-z\d][\w./:-]*$/i.test(tag) || tag.includes('..')) return undefined;
   const image = await findOwnImage(engine, tag, signal);
@@ -84,7 +90,7 @@ async function sendOwnImage(
   }
   if (theirs !== undefined && theirs.content !== image.content)
     report(`the manager's engine has another ${tag}: to push that one, use --from`);
-  return { Image: await uploadImage(context, { engine, image }, report, signal), As: tag };
+  return image;
 }
 
 /** `image ls` */

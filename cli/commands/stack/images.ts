@@ -1,4 +1,4 @@
-import { canonicalTag } from '../../../common/pure/image-reference.ts';
+import { canonicalTag, digestOf } from '../../../common/pure/image-reference.ts';
 import type { ListedImage } from '../../../proto/http/images.ts';
 import type { DeployRequest } from '../../../proto/http/stacks.ts';
 import { basesOf, type Recipe, withBases } from '../../compose/build/recipes.ts';
@@ -9,7 +9,7 @@ import { BaseImages } from '../image/build/base-images.ts';
 import { buildImages, type BuildParts, type BuiltImage } from '../image/build/build-images.ts';
 import { buildKeys, cloneAdvice, readInputs } from '../image/build/build-inputs.ts';
 import { type BuildSite, chooseSite, withPlatforms } from '../image/build/build-site.ts';
-import { isSameImage, pushBuilt } from '../image/build/push-image.ts';
+import { ImageSender } from '../image/build/image-sender.ts';
 import { decideBuilds, type Decision, decisionLines } from '../image/build/reuse.ts';
 import { StackBuilds } from '../image/build/stack-builds.ts';
 import { CliError, type DaemonApi } from '../context.ts';
@@ -42,6 +42,7 @@ interface Setup {
 export class ProjectImages implements Disposable {
   readonly #parts: ImageParts;
   readonly #builds: StackBuilds;
+  readonly #sender: ImageSender;
   /** Aborts once the node that has built may remove the results. */
   readonly #pushed = new AbortController();
   #local: Promise<(DaemonApi & Disposable) | undefined> | undefined;
@@ -53,6 +54,7 @@ export class ProjectImages implements Disposable {
   constructor(parts: ImageParts) {
     this.#parts = parts;
     this.#builds = new StackBuilds(parts.context, parts.stack);
+    this.#sender = new ImageSender(parts);
   }
 
   /** Finds out what must be built, and says so. It changes nothing. @throws CliError if the caller cannot build that */
@@ -135,10 +137,18 @@ export class ProjectImages implements Disposable {
   /** Makes each tag mean its image, and records the keys of the builds. */
   async push(signal: AbortSignal): Promise<void> {
     const { context, stack } = this.#parts;
+    const report = (line: string): void => context.err(`  ${line}\n`);
     for (const target of this.#targets) {
       const { tag, built, decision } = target;
       const access = await this.#builds.access(signal);
-      if (built) target.id = await pushBuilt(context, { ...built, stack, tag, access }, signal);
+      if (built) {
+        context.err(`pushing ${printable(tag)}\n`);
+        const push = { ...built, stack, tag, isAdmin: access === 'admin', report };
+        const { pinned, failures } = await this.#sender.push(push, signal);
+        // Such a node fetches the image when a task needs it.
+        for (const line of failures) report(`warning: ${line}`);
+        target.id = digestOf(pinned);
+      }
       if (target.id === undefined || !decision.storesKeys) continue;
       const Key =
         decision.ids !== undefined || access === 'none' ? undefined : this.#keyOf(decision);
@@ -211,7 +221,7 @@ export class ProjectImages implements Disposable {
     // Only an admin's push lets a privileged service run the image.
     if (!held || (held.Confined === true && (await this.#builds.access(signal)) === 'admin'))
       return undefined;
-    return (await isSameImage(this.#parts.context, built, held.ID, signal)) ? held.ID : undefined;
+    return (await this.#sender.isSame(built, held.ID, signal)) ? held.ID : undefined;
   }
 
   #keyOf({ recipe, inputs }: Decision): string | undefined {

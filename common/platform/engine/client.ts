@@ -1,3 +1,4 @@
+import { exportByPush } from './push-export.ts';
 import type {
   ContainerCreateBody,
   ContainerCreated,
@@ -86,7 +87,7 @@ export class EngineClient implements EngineApi, AsyncDisposable {
   constructor(socketPath: string, guard?: ActivationGuard) {
     this.#transport = new EngineTransport(socketPath, guard);
     this.connection = { transport: this.#transport, socketPath };
-    this.images = new EngineImageClient(this.#transport);
+    this.images = new EngineImageClient(this.#transport, exportByPush);
     this.imageStore = new ImageStoreClient(this.#transport);
     this.volumes = new EngineVolumeClient(this.#transport);
   }

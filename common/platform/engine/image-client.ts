@@ -1,11 +1,20 @@
-import { createHash } from 'node:crypto';
-
-import type { EngineImages, LocalImage } from '../../ports/engine-images.ts';
+import { isShoalError } from '../../pure/errors.ts';
+import type {
+  EngineImages,
+  ExportedImage,
+  HeldLayer,
+  ImageContent,
+  LayerSink,
+  LocalImage,
+} from '../../ports/engine-images.ts';
 import { splitImageReference } from '../../pure/image-reference.ts';
 import { limits } from '../../pure/limits.ts';
-import { countHeldLayers, usesContainerdStore } from '../../run/image-archive/layers.ts';
+import { usesContainerdStore } from '../../run/image-archive/layers.ts';
 import { loadImage } from '../../run/image-archive/load.ts';
-import { digestLayer } from './layer-digest.ts';
+import { exportLayers, savePass } from '../../run/image-archive/layer-export.ts';
+import { HeldLayers, wholeImage } from './held-layers.ts';
+import type { EngineRequest, exportByPush } from './push-export.ts';
+import { anyDecompressorFor, digestLayer, sha256 } from './layer-digest.ts';
 import { listOf, member, numberOf, parseEngineJson, textOf, textsOf } from './parse.ts';
 import { engineError, type EngineCall, type EngineTransport } from './transport.ts';
 import { enginePullSilenceMs } from './limits.ts';
@@ -16,10 +25,15 @@ const imageTransferMs = 3_600_000;
 
 /** Saves, loads and tags images. The calls carry no API version, because they mean the same in all of them. */
 export class EngineImageClient implements EngineImages {
-  readonly digestLayer: EngineImages['digestLayer'] = digestLayer;
+  readonly digestLayer: EngineImages['digestLayer'] = (head, rest) =>
+    digestLayer(head, rest, anyDecompressorFor);
+  readonly digest: EngineImages['digest'] = sha256;
   readonly #transport: EngineTransport;
+  readonly #byPush: typeof exportByPush | undefined;
+  readonly #held = new HeldLayers();
 
-  constructor(transport: EngineTransport) {
+  constructor(transport: EngineTransport, byPush?: typeof exportByPush) {
+    this.#byPush = byPush;
     this.#transport = transport;
   }
 
@@ -65,12 +79,25 @@ export class EngineImageClient implements EngineImages {
     return await usesContainerdStore((path) => this.#get(path, signal));
   }
 
-  digest(content: Uint8Array): string {
-    return `sha256:${createHash('sha256').update(content).digest('hex')}`;
+  async heldLayers(layers: readonly string[], signal: AbortSignal): Promise<readonly HeldLayer[]> {
+    return await this.#held.find(
+      {
+        get: (path) => unlessRefused(this.#get(path, signal)),
+        isContainerd: await this.usesContainerdStore(signal),
+        readManifest: async (id) => (await unlessRefused(this.#wholeContent(id, signal)))?.listed,
+      },
+      layers,
+    );
   }
 
-  async countHeldLayers(layers: readonly string[], signal: AbortSignal): Promise<number> {
-    return await countHeldLayers((path) => this.#get(path, signal), layers);
+  async export(local: LocalImage, sink: LayerSink, signal: AbortSignal): Promise<Uint8Array> {
+    const image = { ...local, isTagged: local.tags.length > 0 };
+    return (await this.#pushOut(image, sink, signal)) ?? (await this.#saveOut(image, sink, signal));
+  }
+
+  async portableId(local: LocalImage, signal: AbortSignal): Promise<string> {
+    const known = (await this.#wholeContent(local.id, signal))?.portableId;
+    return known ?? sha256(await this.#saveOut({ ...local, isTagged: false }, undefined, signal));
   }
 
   async list(
@@ -91,13 +118,19 @@ export class EngineImageClient implements EngineImages {
     return await this.#transport.stream(call, enginePullSilenceMs, signal);
   }
 
-  async load(archive: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<string> {
-    return await loadImage({
+  async load(
+    archive: AsyncIterable<Uint8Array>,
+    signal: AbortSignal,
+    content?: ImageContent,
+  ): Promise<string> {
+    const loaded = await loadImage({
       get: (path) => this.#get(path, signal),
       load: () => this.#upload(archive, signal),
       remove: (id) => this.#transport.request(imageCall('DELETE', id, ''), signal),
       failure: (message) => engineError(500, message),
     });
+    if (content) this.#held.note(loaded, content);
+    return loaded;
   }
 
   async tag(imageId: string, reference: string, signal: AbortSignal): Promise<void> {
@@ -109,6 +142,38 @@ export class EngineImageClient implements EngineImages {
   async remove(reference: string, signal: AbortSignal): Promise<void> {
     const call = { ...imageCall('DELETE', reference, '?force=1'), accept: [404] };
     await this.#transport.request(call, signal);
+  }
+
+  /** Undefined unless the containerd store has all the image's blobs. A push would not notice that it lacks one. */
+  async #wholeContent(id: string, signal: AbortSignal): Promise<ImageContent | undefined> {
+    const image = await wholeImage((path) => this.#get(path, signal), id);
+    if (image && !this.#held.known.get(id)?.listed) await this.#pushOut(image, undefined, signal);
+    return image && this.#held.known.get(id);
+  }
+
+  async #pushOut(
+    image: ExportedImage,
+    sink: LayerSink | undefined,
+    signal: AbortSignal,
+  ): Promise<Uint8Array | undefined> {
+    const send: EngineRequest = (call, until) =>
+      this.#transport.stream(
+        { ...call, ...slow, relaysRegistry: true },
+        enginePullSilenceMs,
+        until,
+      );
+    const { config, layers: listed = [] } = (await this.#byPush?.(send, image, sink, signal)) ?? {};
+    if (config) this.#held.note(image.id, { ...image, listed, portableId: sha256(config) });
+    return config;
+  }
+
+  async #saveOut(
+    image: ExportedImage,
+    sink: LayerSink | undefined,
+    signal: AbortSignal,
+  ): Promise<Uint8Array> {
+    const pass = savePass(() => this.save(image.id, signal));
+    return (await exportLayers({ pass, digest: sha256 }, image, sink)).config;
   }
 
   async #get(path: string, signal: AbortSignal): Promise<unknown> {
@@ -146,4 +211,11 @@ const slow = { pool: 'wait', limitMs: imageTransferMs } as const;
 function imageCall(method: EngineCall['method'], reference: string, rest: string): EngineCall {
   const name = reference.split('/').map(encodeURIComponent).join('/');
   return { method, path: `/images/${name}${rest}`, pool: 'call', limitMs: limits.engineWorkMs };
+}
+
+/** An engine fails to inspect an image that is damaged, or that it is removing. */
+function unlessRefused<Result>(call: Promise<Result>): Promise<Result | undefined> {
+  return call.catch((error: unknown): undefined => {
+    if (!isShoalError(error, 'engineRefused')) throw error;
+  });
 }

@@ -1,20 +1,32 @@
 import { createHash } from 'node:crypto';
-import { PassThrough, type Transform } from 'node:stream';
+import type { Gunzip } from 'node:zlib';
+
+export function sha256(content: Uint8Array): string {
+  return `sha256:${createHash('sha256').update(content).digest('hex')}`;
+}
 
 /** Implements `EngineImages.digestLayer`. */
 export async function* digestLayer(
   head: Uint8Array,
   rest: AsyncIterable<Uint8Array>,
+  decompressorFor: typeof gunzipFor,
 ): AsyncGenerator<Uint8Array, string> {
   const hash = createHash('sha256');
-  const plain = decompressorFor(head).on('data', (bytes: Uint8Array) => hash.update(bytes));
+  const plain = decompressorFor(head)?.on('data', (bytes: Uint8Array) => hash.update(bytes));
   // After an error, zlib does not call back the pending write.
   let pending: PromiseWithResolvers<unknown> | undefined;
   const isIntact = new Promise<boolean>((resolve) => {
+    if (plain === undefined) return resolve(true);
     plain.on('end', () => resolve(true)).on('error', () => resolve(false));
     plain.on('close', () => pending?.resolve(undefined));
   });
+  let size = 0;
   const write = async (chunk: Uint8Array): Promise<Uint8Array> => {
+    size += chunk.length;
+    if (plain === undefined) {
+      hash.update(chunk);
+      return chunk;
+    }
     pending = Promise.withResolvers();
     plain.write(chunk, pending.resolve);
     await pending.promise;
@@ -23,18 +35,25 @@ export async function* digestLayer(
   try {
     if (head.length > 0) yield await write(head);
     for await (const chunk of rest) yield await write(chunk);
-    plain.end();
-    return (await isIntact) ? `sha256:${hash.digest('hex')}` : '';
+    plain?.end();
+    // zlib ignores some bytes after the end, which an engine refuses.
+    const isExact = (await isIntact) && (plain?.bytesWritten ?? size) === size;
+    return isExact ? `sha256:${hash.digest('hex')}` : '';
   } finally {
-    plain.destroy();
+    plain?.destroy();
   }
 }
 
-function decompressorFor(head: Uint8Array): Transform {
+export function anyDecompressorFor(head: Uint8Array): Gunzip | undefined {
   const zlib = process.getBuiltinModule('node:zlib');
-  const magic = Buffer.from(head.subarray(0, 4)).toString('hex');
-  if (magic.startsWith('1f8b08')) return zlib.createGunzip({ chunkSize: 1 << 18 });
   // Node.js has zstd from 22.15.
-  const { createZstdDecompress } = zlib as { readonly createZstdDecompress?: () => Transform };
-  return magic === '28b52ffd' && createZstdDecompress ? createZstdDecompress() : new PassThrough();
+  const { createZstdDecompress } = zlib as { readonly createZstdDecompress?: () => Gunzip };
+  const isZstd = Buffer.from(head.subarray(0, 4)).toString('hex') === '28b52ffd';
+  return isZstd ? createZstdDecompress?.() : gunzipFor(head);
+}
+
+/** For the client, whose Node.js may know only gzip. */
+export function gunzipFor(head: Uint8Array): Gunzip | undefined {
+  if (Buffer.from(head.subarray(0, 3)).toString('hex') !== '1f8b08') return undefined;
+  return process.getBuiltinModule('node:zlib').createGunzip({ chunkSize: 1 << 18 });
 }

@@ -17,19 +17,21 @@ export async function* withCheckedLayers(
 ): AsyncGenerator<Uint8Array> {
   await using source = readerOf(archive);
   const { reader } = source;
-  const digests = new Set<string>();
-  let named: readonly string[] = [];
+  /** By the entry's name. A link has the name of its target. */
+  const digests = new Map<string, string>();
+  let config: Uint8Array | undefined;
   for (let entry = await reader.header(); entry; entry = await reader.header()) {
     const { name, size } = entry;
     const head = await reader.whole(size > maxDocumentBytes ? blockBytes : size);
     if (name === 'manifest.json') {
-      checkLayers(head, named, digests);
+      checkLayers(head, config ? layersOf(config) : [], digests);
       yield tarFile(name, head);
       break;
     }
-    if (engine.digest(head) === imageId) named = layersOf(head);
+    if (engine.digest(head) === imageId) config = head;
     yield tarHeader(entry);
-    digests.add(yield* engine.digestLayer(head, reader.chunks(size - head.length)));
+    const digest = yield* engine.digestLayer(head, reader.chunks(size - head.length));
+    digests.set(name, entry.link.replace('../', '') || digest);
     yield* reader.chunks(padded(size) - size);
   }
   yield new Uint8Array(2 * blockBytes);
@@ -38,20 +40,26 @@ export async function* withCheckedLayers(
 function checkLayers(
   manifest: Uint8Array,
   named: readonly string[],
-  digests: ReadonlySet<string>,
+  digests: ReadonlyMap<string, string>,
 ): void {
   const listing = new JsonFields({ images: parseUntrustedJson(decodeUtf8(manifest)) });
-  const count = listing.children('images')[0]?.texts('Layers').length;
-  if (count !== named.length || !named.every((digest) => digests.has(digest)))
+  const found = (listing.children('images')[0]?.texts('Layers') ?? [])
+    .map((name) => digests.get(name) ?? '')
+    .map((digest) => digests.get(digest) ?? digest);
+  // The order counts, because other images reuse the blobs that this manifest names.
+  if (found.length !== named.length || named.some((digest, at) => digest !== found[at]))
     throw damaged('lacks a layer that its config names, or compresses it in an unknown way');
 }
 
-function layersOf(content: Uint8Array): readonly string[] {
+/** @throws ShoalError `corrupt` if an engine might read other layers from the config */
+export function layersOf(content: Uint8Array): readonly string[] {
   const config = new JsonFields(parseUntrustedJson(decodeUtf8(content)));
   const rootfs = config.child('rootfs');
   // An engine ignores the case of keys, so it could read another list.
   const keys = [config, rootfs].flatMap((one) => Object.keys(one?.object ?? {}));
   if (keys.some((key) => /^(?:rootfs|diff_ids)$/iu.test(key) && /[^a-z_]/.test(key)))
     throw damaged('has an ambiguous config');
-  return rootfs?.texts('diff_ids') ?? [];
+  // It also merges an earlier `rootfs` into the last one.
+  if (rootfs?.has('diff_ids') !== true) throw damaged('has a config without layers');
+  return rootfs.texts('diff_ids');
 }

@@ -53,6 +53,6 @@ export class ImageIdentity {
   }
 }
 
-function isDigest(text: string): boolean {
+export function isDigest(text: string): boolean {
   return /^sha256:[0-9a-f]{64}$/.test(text);
 }

@@ -109,3 +109,33 @@ export function tarFile(name: string, content: Uint8Array): Uint8Array {
   const header = tarHeader({ name, type: '0', size, link: '' });
   return concatBytes([header, content, new Uint8Array(padded(size) - size)]);
 }
+
+export function jsonFile(name: string, value: object): Uint8Array {
+  return tarFile(name, encodeUtf8(JSON.stringify(value)));
+}
+
+export async function* streamedFile(
+  name: string,
+  size: number,
+  content: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
+  yield tarHeader({ name, type: '0', size, link: '' });
+  yield* content;
+  if (padded(size) > size) yield new Uint8Array(padded(size) - size);
+}
+
+/** Joins chunks, so that all but the last have at least that many bytes. */
+export async function* inBlocks(
+  chunks: AsyncIterable<Uint8Array> | readonly Uint8Array[],
+  bytes: number,
+  firstBytes: number = bytes,
+): AsyncGenerator<Uint8Array> {
+  let [parts, left] = [new Array<Uint8Array>(), firstBytes];
+  for await (const chunk of chunks) {
+    parts.push(chunk);
+    if ((left -= chunk.length) > 0) continue;
+    yield parts.length === 1 ? chunk : concatBytes(parts);
+    [parts, left] = [[], bytes];
+  }
+  if (parts.length > 0) yield concatBytes(parts);
+}

@@ -1,9 +1,9 @@
 import { isShoalError, ShoalError } from '../../pure/errors.ts';
-import { decodeUtf8, encodeUtf8 } from '../../pure/utf8.ts';
+import { decodeUtf8 } from '../../pure/utf8.ts';
 import { JsonFields } from '../../pure/json-fields.ts';
 import { parseUntrustedJson } from '../../pure/json.ts';
 import { type ImageIdentity, maxDocumentBytes } from './image-identity.ts';
-import { blockBytes, damaged, padded, tarFile, tarHeader } from './tar.ts';
+import { blockBytes, damaged, jsonFile, padded, tarHeader } from './tar.ts';
 import type { TarEntry, TarReader } from './tar.ts';
 
 /** Size of the manifest or the index in an image archive. */
@@ -26,8 +26,6 @@ const listings: ReadonlySet<string> = new Set([
 interface Rewrite {
   /** The entries to leave out. */
   readonly omitted?: ReadonlySet<string>;
-  /** How many of the lowest layers the archive may lack. */
-  readonly held?: number;
   /** The image that the archive must hold. */
   readonly identity?: ImageIdentity;
   /** The id must be that of the config, because an index can name blobs that only the engine has. */
@@ -44,7 +42,7 @@ interface Rewrite {
  */
 export async function* untaggedArchive(
   reader: TarReader,
-  { omitted, held = 0, identity, refusesIndex = false }: Rewrite = {},
+  { omitted, identity, refusesIndex = false }: Rewrite = {},
 ): AsyncGenerator<Uint8Array> {
   const texts = new Map<string, string>();
   const names = new Set<string>();
@@ -56,7 +54,7 @@ export async function* untaggedArchive(
     else if (omitted?.has(entry.name) === true) await reader.skip(padded(entry.size));
     else yield* contentOf(reader, entry, identity);
   }
-  const { Config, Layers } = wholeImage(texts.get('manifest.json'), names, held);
+  const { Config, Layers } = wholeImage(texts.get('manifest.json'), names);
   // With an index, the containerd image store ignores the manifest, whose config was checked.
   if (identity?.isConfig(Config) !== true) {
     const root = refusesIndex ? undefined : indexRoot(texts.get('index.json'));
@@ -94,19 +92,16 @@ export async function lowerLayerFiles(reader: TarReader, count: number): Promise
   return new Set(layers.filter((name) => !needed.has(name)));
 }
 
-/** The id that the classic image store gives the image. @throws ShoalError `corrupt` if the archive lacks a part of it */
-export async function configDigest(reader: TarReader): Promise<string> {
-  return `sha256:${/[0-9a-f]{64}/.exec((await survey(reader)).Config)?.[0] ?? ''}`;
-}
-
 /** The entries of an image's config and layers. */
 interface ListedFiles {
   readonly Config: string;
   readonly Layers: readonly string[];
 }
 
-async function survey(
+/** Reads an archive's listing. `take` returns true if it has read an entry's content. */
+export async function survey(
   reader: TarReader,
+  take?: (entry: TarEntry) => Promise<boolean>,
 ): Promise<ListedFiles & { readonly links: ReadonlyMap<string, string> }> {
   const links = new Map<string, string>();
   const names = new Set<string>();
@@ -115,21 +110,17 @@ async function survey(
     names.add(entry.name);
     if (entry.type === '2') links.set(entry.name, entry.link.replace('../', ''));
     if (entry.name === 'manifest.json') manifest = await readText(reader, entry);
-    else await reader.skip(padded(entry.size));
+    else await reader.skip(padded(entry.size) - ((await take?.(entry)) ? entry.size : 0));
   }
-  return { ...wholeImage(manifest, names, 0), links };
+  return { ...wholeImage(manifest, names), links };
 }
 
 /** The containerd image store does not download a layer that it has unpacked for another image, and then saves the image without it. */
-function wholeImage(
-  manifest: string | undefined,
-  names: ReadonlySet<string>,
-  held: number,
-): ListedFiles {
+function wholeImage(manifest: string | undefined, names: ReadonlySet<string>): ListedFiles {
   if (manifest !== undefined || !names.has('index.json')) {
     const image = manifestImage(manifest);
     const [Config, Layers] = [image.text('Config'), image.texts('Layers')];
-    if ([Config, ...Layers.slice(held)].every((name) => names.has(name))) return { Config, Layers };
+    if ([Config, ...Layers].every((name) => names.has(name))) return { Config, Layers };
   }
   throw new ShoalError(
     'corrupt',
@@ -190,8 +181,4 @@ function onlyImage(
     if (!isShoalError(error)) throw error;
   }
   throw damaged('does not list exactly one image');
-}
-
-function jsonFile(name: string, value: object): Uint8Array {
-  return tarFile(name, encodeUtf8(JSON.stringify(value)));
 }

@@ -1,6 +1,12 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
-import type { ImageApi, ImageUpload, Push, PushRequest } from '../../../proto/ports/image-api.ts';
+import type {
+  ImageApi,
+  ImageUpload,
+  LayerSearch,
+  Push,
+  PushRequest,
+} from '../../../proto/ports/image-api.ts';
 import type { RpcChannel, ServerCall } from '../../../common/ports/rpc.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
@@ -21,12 +27,13 @@ import {
   type ReportImageResponse,
 } from '../../../proto/gen/images.ts';
 import { newImageVersion, Table, type ImageVersion } from '../../../proto/gen/objects.ts';
-import type { ListedImage } from '../../../proto/http/images.ts';
+import type { ListedImage, MissingLayers } from '../../../proto/http/images.ts';
 import { nodeImagesClient, type ImageDirectoryServer } from '../../../proto/rpc/images.ts';
 import { isReporting } from '../../volumes/rules/copies.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import {
+  askForNeed,
   copyImage,
   fetchOn,
   mayNeedEngineIds,
@@ -53,7 +60,7 @@ import { submitAnyway, submitChange, type SubmitParts } from '../../proposer/sub
 import { isImageReference } from '../validate/image-reference.ts';
 import { BuildControl } from './build-control.ts';
 import { listImages } from './image-list.ts';
-import { pushedFor } from './pushed-for.ts';
+import { layerRights, pushedFor } from './pushed-for.ts';
 import { deadlines } from '../../deadlines.ts';
 import { repeatable, runStep } from '../../leader/node-step.ts';
 import { nodeIs } from '../../store/node-status.ts';
@@ -110,15 +117,25 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
         "the parameter id must be the digest of the image's config",
       );
     const view = await this.#freshView(signal);
-    pushedFor(view, context, { stack, tag: checkedTag(request.image) });
-    await sendArchive(this.#nodes, { nodeId: request.from, imageId, archive }, signal);
+    const allowed = layerRights(view, context, { stack, tag: checkedTag(request.image) });
+    const rights = request.isLayered ? allowed : undefined;
+    await sendArchive(this.#nodes, { nodeId: request.from, imageId, archive, rights }, signal);
     try {
-      return await this.#push(context, { ...request, sourceId: keeperTag(imageId), copies: 0 });
+      return await this.#push(context, { copies: 0, ...request, sourceId: keeperTag(imageId) });
     } catch (error) {
       if (isShoalError(error, 'invalidArgument') || isShoalError(error, 'limitExceeded'))
         await this.#drop([imageId], signal);
       throw error;
     }
+  }
+
+  async findLayers(context: RequestContext, search: LayerSearch): Promise<MissingLayers> {
+    const { stack, image, from: nodeId, layers: Layers } = search;
+    const view = await this.#freshView(context.signal);
+    const rights = layerRights(view, context, { stack, tag: checkedTag(image) });
+    if (view.nodes().some(mayNeedEngineIds))
+      throw new ShoalError('notImplemented', 'a node of 0.2.0 takes only whole images');
+    return await askForNeed(this.#nodes, { ...rights, nodeId, Layers }, context.signal);
   }
 
   async #push(context: RequestContext, request: PushRequest): Promise<Push> {

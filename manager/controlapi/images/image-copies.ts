@@ -1,3 +1,5 @@
+import { TarReader } from '../../../common/run/image-archive/tar.ts';
+import * as transfer from '../../../common/run/image-archive/layer-transfer.ts';
 import { imageStreams } from '../../../common/ports/engine-images.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
@@ -10,6 +12,7 @@ import type { Platform } from '../../../proto/gen/specs.ts';
 import type { PushProgress } from '../../../proto/http/images.ts';
 import { normaliseArchitecture } from '../../specs/architecture.ts';
 import type { NodeRow } from '../../store/rows.ts';
+import type { LayerRights } from './pushed-for.ts';
 import { holderOf } from './pushed-image.ts';
 import { runStep, type StepParts } from '../../leader/node-step.ts';
 import { isStalled } from '../../lifecycle/node-health.ts';
@@ -139,22 +142,21 @@ interface Archive {
   readonly nodeId: string;
   readonly imageId: string;
   readonly archive: AsyncIterable<Uint8Array>;
+  /** Set if the archive has only the missing layers. */
+  readonly rights?: LayerRights | undefined;
 }
 
 /** Has one node check a client's archive and keep its image. @throws ShoalError `invalidArgument` for a bad archive */
 export async function sendArchive(
   streams: StreamOpener,
-  { nodeId, imageId, archive }: Archive,
+  { nodeId, imageId, archive, rights }: Archive,
   signal: AbortSignal,
 ): Promise<void> {
-  const target = {
-    nodeId,
-    handler: imageStreams.receive,
-    request: encodeUtf8(imageId),
-    isPatient: true,
-  };
+  const handler = rights ? imageStreams.receiveLayers : imageStreams.receive;
+  const target = { nodeId, handler, request: encodeUtf8(imageId), isPatient: true };
   using stream = await streams.openStream(target, signal);
   try {
+    if (rights) await stream.write(transfer.message({ ...rights, ID: imageId }));
     for await (const chunk of archive) await stream.write(chunk);
     stream.end();
     await stream.read();
@@ -162,4 +164,16 @@ export async function sendArchive(
     if (!isShoalError(cause, 'corrupt')) throw cause;
     throw new ShoalError('invalidArgument', cause.message, { cause });
   }
+}
+
+/** Asks one node which layers a client must send. */
+export async function askForNeed(
+  streams: StreamOpener,
+  { nodeId, ...query }: LayerRights & { nodeId: string; Layers: readonly string[] },
+  signal: AbortSignal,
+): Promise<transfer.LayerNeed> {
+  const target = { nodeId, handler: imageStreams.receiveLayers, request: new Uint8Array(0) };
+  using stream = await streams.openStream(target, signal);
+  await stream.write(transfer.message(query));
+  return transfer.needOf(await transfer.readMessage(new TarReader(() => stream.read())));
 }

@@ -2,7 +2,7 @@ import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag } from '../../../common/pure/image-reference.ts';
 import { isInScope } from '../../../common/pure/stack-scope.ts';
-import type { ImageVersion } from '../../../proto/gen/objects.ts';
+import { Table, type ImageVersion } from '../../../proto/gen/objects.ts';
 import { checkStackName, servicesOfStack } from '../../releases/stack.ts';
 import { isOpenToOperators } from '../../specs/privileged.ts';
 import { hasFeature } from '../../store/levels.ts';
@@ -33,4 +33,27 @@ export function pushedFor(
     'permissionDenied',
     `pushing ${tag} needs the admin role, because ${privileged.current.spec.name} runs it with rights that this token lacks`,
   );
+}
+
+/** The newest images of a token's stacks that are searched for layers. */
+const maxOwnImages = 32;
+
+/** Whose layers an upload may leave out: anyone's, or those of the images `Own`. */
+export type LayerRights =
+  | { readonly IsAdmin: true }
+  | { readonly Stack: string; readonly Own: readonly string[] };
+
+export function layerRights(
+  view: StoreView,
+  context: RequestContext,
+  pushed: { readonly stack: string; readonly tag: string },
+): LayerRights {
+  const [{ scope }, { stack }] = [context, pushedFor(view, context, pushed)];
+  if (scope === undefined) return { IsAdmin: true };
+  const own = view
+    .rows(Table.pushedImages)
+    .flatMap(({ spec }) => spec.versions.map((version, age) => ({ ...version, age })))
+    .filter((one) => one.stack !== '' && isInScope(scope, one.stack))
+    .toSorted((a, b) => Number(b.stack === stack) - Number(a.stack === stack) || a.age - b.age);
+  return { Stack: stack, Own: [...new Set(own.map((one) => one.imageId))].slice(0, maxOwnImages) };
 }

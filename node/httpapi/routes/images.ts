@@ -1,4 +1,5 @@
-import type { Push } from '../../../proto/ports/image-api.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import type { ImageUpload, Push } from '../../../proto/ports/image-api.ts';
 import type { PushLine } from '../../../proto/http/images.ts';
 import type { Route } from '../call.ts';
 import type { Response } from '../http.ts';
@@ -20,22 +21,54 @@ export function imageRoutes({ control }: ApiParts): readonly Route[] {
     });
     return streamReply(pushLines(begun));
   };
-  const upload = async (call: ShoalCall<'POST /shoal/stacks/:name/images'>): Promise<Response> => {
-    const begun = await control.cluster().images.upload(call.context, {
-      stack: call.params.name,
-      image: call.query.get('tag') ?? '',
-      imageId: call.query.get('id') ?? '',
+  const upload = async (
+    {
+      context,
+      query,
+      request,
+    }: Pick<ShoalCall<'POST /shoal/images/layers'>, 'context' | 'query' | 'request'>,
+    kind: Pick<ImageUpload, 'stack' | 'isLayered' | 'copies'>,
+  ): Promise<Response> => {
+    const begun = await control.cluster().images.upload(context, {
+      ...kind,
+      image: query.get('tag') ?? '',
+      imageId: query.get('id') ?? '',
       from: control.facts().nodeId,
-      archive: uploadOf(call.request),
+      archive: uploadOf(request),
     });
     return streamReply(pushLines(begun));
   };
+  const uploadLayers = (call: ShoalCall<'POST /shoal/images/layers'>): Promise<Response> => {
+    const [stack, copies] = [call.query.get('stack') ?? '', call.query.get('copies') ?? '0'];
+    if (!/^\d{1,9}$/.test(copies))
+      throw new ShoalError('invalidArgument', 'the parameter copies must be a whole number');
+    return upload(call, { stack, copies: Number(copies), isLayered: true });
+  };
+  const slow = { deadlineMs: undefined };
   return [
-    rawShoalRoute('POST /shoal/stacks/:name/images', upload, { deadlineMs: undefined }),
+    rawShoalRoute(
+      'POST /shoal/stacks/:name/images',
+      (call) => upload(call, { stack: call.params.name }),
+      slow,
+    ),
+    rawShoalRoute('POST /shoal/images/layers', uploadLayers, slow),
+    shoalRoute(
+      'POST /shoal/images/layers/find',
+      async (call) => {
+        const fields = await call.body();
+        return await control.cluster().images.findLayers(call.context, {
+          image: fields.text('Tag'),
+          stack: fields.text('Stack'),
+          layers: fields.texts('Layers'),
+          from: control.facts().nodeId,
+        });
+      },
+      slow,
+    ),
     shoalRoute('GET /shoal/images', ({ context, query }) =>
       control.cluster().images.list(context, query.get('stack') || undefined),
     ),
-    rawShoalRoute('POST /shoal/images/push', push, { deadlineMs: undefined }),
+    rawShoalRoute('POST /shoal/images/push', push, slow),
     shoalRoute('DELETE /shoal/images/**:name', ({ params, context }) =>
       control.cluster().images.remove(context, params.name),
     ),

@@ -108,7 +108,9 @@ test('a stack token uploads its build and records the key, by which the next bui
     const args = ['compose', '--project-directory', daemon.folder, 'build'];
     return (await runShoal(daemon.host, args, '', variables())).err;
   };
-  expect(await build({})).toBe('building web with the builder far\npushing shop-web\n');
+  expect(await build({})).toBe(
+    "building web with the builder far\npushing shop-web\n  sent 11B from this machine's engine\n",
+  );
   expect(recorded('args')).toMatch(/^far buildx build --load .*--platform=linux\/amd64/);
   expect(await build({ ID })).toMatch(/^skipping the build of web: .*\n$/);
   const sent = (route) => daemon.seen(`${stack}/${route}`).map(({ text }) => text);

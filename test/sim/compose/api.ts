@@ -66,6 +66,7 @@ export class SimApi implements DaemonApi {
     const sent = {
       ...requestOf(method, targetOf(request), request.body),
       ...(request.body instanceof Uint8Array && { body: async () => request.body }),
+      ...(request.upload && { pieces: () => request.upload }),
       version: undefined,
       signal: connection.signal,
     };

@@ -129,6 +129,7 @@ export class BuiltImages {
       ...copies.map(([, from, to]) => ({ [to]: context.get(from) })),
     ].map((files) => JSON.stringify(files));
     const config = {
+      architecture: 'amd64',
       created: this.#parts.clock.wallMs(),
       rootfs: { diff_ids: layers.map(digestOf) },
     };

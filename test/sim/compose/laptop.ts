@@ -2,6 +2,10 @@
 import { hash } from 'node:crypto';
 import { posix } from 'node:path';
 
+import { sha256 } from '../../../common/platform/engine/layer-digest.ts';
+import { seededRandom } from '../../../common/pure/random.ts';
+import { MemoryDisk } from '../../lib/fakes/memory-disk.ts';
+import { LayerDirectory } from '../../../common/platform/layer-directory.ts';
 import type { DockerHost } from '../../../cli/commands/image/build/host.ts';
 import type { ProjectDisk } from '../../../cli/compose/paths/disk.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
@@ -22,6 +26,11 @@ export function projectPorts(
   const disk = diskOf({ ...files, 'compose.yaml': file });
   const docker: DockerHost = {
     openEngine: async () => engine && engineApi(engine),
+    openLayerFiles: async () =>
+      Object.assign(new LayerDirectory(new MemoryDisk({ random: seededRandom(1) }), '/layers'), {
+        [Symbol.asyncDispose]: async () => undefined,
+      }),
+    digest: sha256,
     run: undefined,
     logins: () => '',
     login: async () => undefined,

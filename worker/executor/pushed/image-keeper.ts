@@ -1,6 +1,6 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { EngineImages } from '../../../common/ports/engine-images.ts';
-import type { ImageArchives } from '../../../common/ports/image-archives.ts';
+import { unfinished, type ImageArchives } from '../../../common/ports/image-archives.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import type { CleanUp, DiskRoom, Reclaimer, TargetDisk } from '../../../common/ports/disk-room.ts';
 import { nothing, type Amount } from '../../../common/pure/amount.ts';
@@ -17,6 +17,7 @@ import type {
 import { BuildLeftovers } from './build-leftovers.ts';
 import { GracePeriod } from './grace-period.ts';
 import { sendableCopies } from './held-images.ts';
+import type { LayerLeases } from './layer-leases.ts';
 import type { PushedImages } from './pushed-images.ts';
 import { deadlines } from '../../deadlines.ts';
 
@@ -29,7 +30,8 @@ const assignmentValidMs = 60_000;
 export interface ImageKeeperParts {
   readonly engine: EngineImages;
   readonly archives: ImageArchives;
-  readonly images: Pick<PushedImages, 'copyInto' | 'report'>;
+  readonly images: Pick<PushedImages, 'archiveLayers' | 'copyInto' | 'report'>;
+  readonly leases: LayerLeases;
   readonly room: DiskRoom;
   /** A directory on the disk of the archives. */
   readonly directory: string;
@@ -91,12 +93,14 @@ export class ImageKeeper implements Reclaimer {
 
   async drop(imageId: string): Promise<void> {
     await this.#parts.archives.remove(imageId);
-    await this.#parts.archives.sweep();
+    this.#parts.leases.end(imageId);
+    await this.#sweep();
   }
 
   async measure(disk: TargetDisk): Promise<Amount> {
-    const { archives, directory } = this.#parts;
-    return (await disk.holds(directory)) ? archives.sizeOf(await this.#surplus()) : nothing;
+    const { archives, directory, leases } = this.#parts;
+    if (!(await disk.holds(directory))) return nothing;
+    return await archives.sizeOf(await this.#surplus(), leases.isInUse);
   }
 
   /** The leader's next pass corrects the stored holders. */
@@ -104,17 +108,20 @@ export class ImageKeeper implements Reclaimer {
     if (!(await cleanUp.holds(this.#parts.directory))) return;
     for (const imageId of await this.#surplus())
       if (await cleanUp.missing()) await this.#remove(imageId);
+    if ((await cleanUp.missing()) && this.#parts.leases.end()) await this.#sweep();
   }
 
   /** @throws the signal's reason once `signal` aborts */
   async run(signal: AbortSignal): Promise<void> {
-    for (let isFirst = true; ; isFirst = false) {
+    // A transfer can continue after a restart. The end of this lease also removes what a crash has left.
+    this.#parts.leases.hold(unfinished, [])[Symbol.dispose]();
+    for (;;) {
       await this.#wakeup.wait(signal);
       signal.throwIfAborted();
       const request = this.#request;
       this.#request = undefined;
       try {
-        if (isFirst) await this.#parts.archives.sweep();
+        if (this.#parts.leases.expire()) await this.#sweep();
         if (request !== undefined) await this.#reconcile(request, signal);
       } catch (error) {
         signal.throwIfAborted();
@@ -147,12 +154,16 @@ export class ImageKeeper implements Reclaimer {
     const use = { work: 'archive', what: 'the archive' } as const;
     const admit = (bytes: number): Promise<Disposable> =>
       room.claim({ ...use, wants: [{ path, bytes }] }, signal);
-    try {
+    const checkWholeFits = async (): Promise<void> => {
       const refusal = await room.refusal({ ...use, wants: [{ path, bytes: sizeBytes }] }, signal);
       if (refusal) throw new ShoalError('diskFull', refusal);
-      await withDeadline({ clock, durationMs: deadlines.imageArchiveMs, signal }, (inner) =>
-        images.copyInto(image, (archive) => archives.write(imageId, archive, admit), inner),
-      );
+    };
+    try {
+      await withDeadline({ clock, durationMs: deadlines.imageArchiveMs, signal }, async (inner) => {
+        if (await images.archiveLayers(image, checkWholeFits, inner)) return;
+        await checkWholeFits();
+        await images.copyInto(image, (archive) => archives.write(imageId, archive, admit), inner);
+      });
       this.#failures.delete(imageId);
       log.at('info', 'archived a pushed image', { image });
       await images.report(imageId, signal);
@@ -161,8 +172,12 @@ export class ImageKeeper implements Reclaimer {
       if (!isShoalError(error)) throw error;
       this.#failures.set(imageId, { atMs: clock.nowMs(), reason: error.message });
       log.at('warn', 'cannot archive a pushed image', { image, error });
-      await archives.sweep();
+      await this.#sweep();
     }
+  }
+
+  #sweep(): Promise<void> {
+    return this.#parts.archives.sweep(this.#parts.leases.has);
   }
 
   async #surplus(): Promise<readonly string[]> {

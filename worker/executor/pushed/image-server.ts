@@ -1,4 +1,8 @@
-import { imageStreams, type EngineImages } from '../../../common/ports/engine-images.ts';
+import {
+  imageStreams,
+  type EngineImages,
+  type LocalImage,
+} from '../../../common/ports/engine-images.ts';
 import type { ImageArchives } from '../../../common/ports/image-archives.ts';
 import type { RpcHandler } from '../../../common/ports/rpc.ts';
 import type { ByteStream, StreamHandler } from '../../../common/ports/streams.ts';
@@ -6,9 +10,8 @@ import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { digestOf, keeperTag } from '../../../common/pure/image-reference.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { withCheckedLayers } from '../../../common/run/image-archive/checked-layers.ts';
-import { archiveAbove } from '../../../common/run/image-archive/layers.ts';
-import { ImageIdentity } from '../../../common/run/image-archive/image-identity.ts';
-import { readerOf, tarFile, TarReader } from '../../../common/run/image-archive/tar.ts';
+import { ImageIdentity, isDigest } from '../../../common/run/image-archive/image-identity.ts';
+import { readerOf, TarReader } from '../../../common/run/image-archive/tar.ts';
 import { untaggedArchive } from '../../../common/run/image-archive/untagged-archive.ts';
 import {
   newDescribeImageResponse,
@@ -18,6 +21,9 @@ import {
 import { newPlatform } from '../../../proto/gen/specs.ts';
 import { nodeImagesHandlers } from '../../../proto/rpc/images.ts';
 import { ImageKeeper, type ImageKeeperParts } from './image-keeper.ts';
+import { ImageLayers, needsWhole, onlyWhole } from './image-layers.ts';
+import { sendLayers } from './layer-streams.ts';
+import { LayerUploads, type LayerUploadsParts } from './layer-uploads.ts';
 import { PushedImages, type PushedImagesParts } from './pushed-images.ts';
 
 type Chunks = AsyncIterable<Uint8Array>;
@@ -26,12 +32,6 @@ interface Holder {
   readonly engine: EngineImages;
   readonly archives: ImageArchives | undefined;
   readonly images: PushedImages;
-}
-
-/** A copy that can be sent. One that lists no layers is sent whole. */
-interface Source {
-  readonly layers: readonly string[];
-  readonly save: () => Chunks;
 }
 
 /** A node's pushed images, with the calls and streams through which other nodes reach them. */
@@ -81,12 +81,13 @@ export function imageServer(
   parts: PushedImagesParts & Pick<ImageKeeperParts, 'room' | 'directory'>,
 ): ImageServer {
   const { engine, archives } = parts;
-  const images = new PushedImages(parts);
+  const store = archives && new ImageLayers({ ...parts, archives });
+  const images = new PushedImages({ ...parts, store });
   const holder = { engine, archives, images };
-  const keeper = archives && new ImageKeeper({ ...parts, archives, images });
+  const keeper =
+    archives && store && new ImageKeeper({ ...parts, archives, images, leases: store.leases });
   const calls = imageCalls(holder, keeper);
-  const archive: ImageServer['archive'] = (imageId, signal) =>
-    readKept(holder, imageId, ({ save }) => save(), signal);
+  const archive: ImageServer['archive'] = (imageId, signal) => readKept(holder, imageId, signal);
   const streams: readonly StreamHandler[] = [
     {
       name: imageStreams.send,
@@ -106,15 +107,7 @@ export function imageServer(
       roles: ['manager'],
       serve: (stream, request) => receive(holder, decodeUtf8(request), stream),
     },
-    {
-      name: imageStreams.sendMissing,
-      roles: ['manager', 'worker'],
-      serve: async (stream, request) => {
-        const read = (source: Source): Chunks => missingLayers(source, stream);
-        for await (const chunk of readKept(holder, decodeUtf8(request), read, stream.signal))
-          await stream.write(chunk);
-      },
-    },
+    ...(store ? layerStreams(holder, { ...parts, store }) : []),
   ];
   return { images, keeper, calls, streams, archive, load: (...job) => load(holder, ...job) };
 }
@@ -149,41 +142,55 @@ async function receive(holder: Holder, imageId: string, stream: ByteStream): Pro
   while ((await stream.read()) !== undefined);
 }
 
-async function* saved(engine: EngineImages, imageId: string, signal: AbortSignal): Chunks {
-  yield* await engine.save(imageId, signal);
-}
-
-/** See `imageStreams.sendMissing`. */
-async function* missingLayers({ layers, save }: Source, stream: ByteStream): Chunks {
-  yield tarFile('layers', encodeUtf8(layers.join(' ')));
-  // One byte is enough: an image has at most 127 layers.
-  const [held = 0] = (await stream.read()) ?? [];
-  yield* held === 0 ? save() : archiveAbove(save, held);
-}
-
-/** Reads only archives and images that have the keeper tag, so that no node can read the engine's other images. */
-async function* readKept(
-  { engine, archives, images }: Holder,
+/** The engine's copy, or undefined if only an archive has the image. A copy needs the keeper tag, so that no node can read the engine's other images. */
+async function keptCopy(
+  { archives, images }: Holder,
   imageId: string,
-  read: (source: Source) => Chunks,
   signal: AbortSignal,
-): AsyncGenerator<Uint8Array> {
-  if (!/^sha256:[0-9a-f]{64}$/.test(imageId))
-    throw new ShoalError('invalidArgument', 'the request names no image id');
+): Promise<LocalImage | undefined> {
+  const image = await images.sendable(imageId, signal);
+  if (image !== undefined || (await archives?.has(imageId)) === true) return image;
+  await images.report(imageId, signal);
+  throw new ShoalError('notFound', 'the image was removed from its engine');
+}
+
+async function* readKept(holder: Holder, imageId: string, signal: AbortSignal): Chunks {
+  checkId(imageId);
   try {
-    const image = await images.sendable(imageId, signal);
-    if (image !== undefined) {
-      yield* read({ layers: image.layers, save: () => saved(engine, image.id, signal) });
-    } else if (archives !== undefined && (await archives.has(imageId))) {
-      yield* read({ layers: [], save: () => archives.read(imageId) });
-    } else {
-      await images.report(imageId, signal);
-      throw new ShoalError('notFound', 'the image was removed from its engine');
-    }
+    const image = await keptCopy(holder, imageId, signal);
+    yield* image
+      ? await holder.engine.save(image.id, signal)
+      : (holder.archives?.read(imageId) ?? []);
   } catch (cause) {
-    // The receiver must not take this for an error of its own engine.
-    throw isShoalError(cause) ? new ShoalError('unavailable', cause.message, { cause }) : cause;
+    throw forReceiver(cause);
   }
+}
+
+function layerStreams(holder: Holder, parts: LayerUploadsParts): readonly StreamHandler[] {
+  const [{ store }, uploads] = [parts, new LayerUploads(parts)];
+  const send = async (stream: ByteStream, request: Uint8Array): Promise<void> => {
+    const imageId = decodeUtf8(request);
+    checkId(imageId);
+    try {
+      const image = await keptCopy(holder, imageId, stream.signal);
+      await store.ifRoom(() => sendLayers(store, { imageId, image }, stream));
+    } catch (cause) {
+      throw needsWhole(cause) ? onlyWhole() : forReceiver(cause);
+    }
+  };
+  return [
+    { name: imageStreams.sendLayers, roles: ['manager', 'worker'], serve: send },
+    { name: imageStreams.receiveLayers, roles: ['manager'], serve: (one) => uploads.serve(one) },
+  ];
+}
+
+function checkId(imageId: string): void {
+  if (!isDigest(imageId)) throw new ShoalError('invalidArgument', 'the request names no image id');
+}
+
+/** The receiver must not take an error for one of its own engine. */
+function forReceiver(cause: unknown): unknown {
+  return isShoalError(cause) ? new ShoalError('unavailable', cause.message, { cause }) : cause;
 }
 
 /** Progress is dropped while the manager does not read it. */

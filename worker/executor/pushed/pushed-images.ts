@@ -12,7 +12,7 @@ import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { ErrorCode, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag, digestOf, keeperTag } from '../../../common/pure/image-reference.ts';
 import type { Random } from '../../../common/pure/random.ts';
-import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
+import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { SingleFlight } from '../../../common/run/single-flight.ts';
@@ -25,13 +25,12 @@ import type { FindImageResponse, ImageHolder } from '../../../proto/gen/images.t
 import { imageDirectoryClient } from '../../../proto/rpc/images.ts';
 import { ImageIdentity } from '../../../common/run/image-archive/image-identity.ts';
 import { metered } from '../../../common/run/image-archive/metered.ts';
-import { damaged, padded, readerOf, TarReader } from '../../../common/run/image-archive/tar.ts';
-import {
-  configDigest,
-  untaggedArchive,
-} from '../../../common/run/image-archive/untagged-archive.ts';
+import { readerOf, TarReader } from '../../../common/run/image-archive/tar.ts';
+import { untaggedArchive } from '../../../common/run/image-archive/untagged-archive.ts';
 import { deadlines } from '../../deadlines.ts';
 import { isDiskFull, withRoom, type Expect, type ImageRoomParts } from '../image-room.ts';
+import { needsWhole, type ImageLayers, type LayerJob } from './image-layers.ts';
+import { fetchLayers, type LayerFetch } from './layer-streams.ts';
 
 /** Holders that a node tries for one image. */
 const maxImageSources = 8;
@@ -40,8 +39,6 @@ const imageProgressMs = 1000;
 
 /** How long the error of a failed pull waits for the search of its tag. */
 const tagSearchMs = 3000;
-/** Size of the list of an image's layers. */
-const maxLayerListBytes = 65_536;
 /** Pushes from this node that can be under way. */
 const maxOffers = 256;
 
@@ -50,6 +47,7 @@ type Progress = (message: string) => void;
 export interface PushedImagesParts extends ImageRoomParts {
   readonly engine: EngineImages;
   readonly archives?: ImageArchives | undefined;
+  readonly store?: ImageLayers | undefined;
   /** `manager` throws while the node has no session. */
   readonly cluster: () => StreamOpener & { manager(): RpcChannel };
   readonly clock: Clock;
@@ -94,11 +92,10 @@ export class PushedImages {
    * An image that was pushed under the engine's id keeps that id, so that its services do not restart.
    * @throws ShoalError `corrupt` if the engine cannot save all of it
    */
-  async offer({ id, tags }: LocalImage, signal: AbortSignal): Promise<string> {
-    const { engine } = this.#parts;
+  async offer(image: LocalImage, signal: AbortSignal): Promise<string> {
+    const [{ engine }, { id, tags }] = [this.#parts, image];
     if (!(await engine.usesContainerdStore(signal))) return id;
-    await using archive = readerOf(await engine.save(id, signal));
-    const imageId = await configDigest(archive.reader);
+    const imageId = await engine.portableId(image, signal);
     if (tags.includes(keeperTag(id))) return id;
     this.#offers.delete(imageId);
     this.#offers.set(imageId, id);
@@ -135,6 +132,41 @@ export class PushedImages {
     } finally {
       if (this.#reports.get(imageId) === report) this.#reports.delete(imageId);
     }
+  }
+
+  /**
+   * Archives `name:tag@id` from the stored layers, this engine's and another node's. Returns false if the image can be copied only whole.
+   * @param checkWholeFits throws if an export of all layers would be in vain
+   */
+  async archiveLayers(
+    image: string,
+    checkWholeFits: () => Promise<void>,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const [{ engine, store }, imageId] = [this.#parts, digestOf(image)];
+    if (store === undefined) return false;
+    const use = async (job: LayerJob, fill: (held: number) => Promise<unknown>): Promise<true> => {
+      if ((await store.need(job.layers.slice(0, 1))).Missing.length > 0) await checkWholeFits();
+      await fill(0);
+      await store.archive(job);
+      return true;
+    };
+    const orWhole = (error: unknown): undefined => {
+      if (isShoalError(error, 'diskFull')) throw error;
+      this.#orWhole(image, error);
+    };
+    const local = (await this.sendable(imageId, signal)) ?? (await engine.find(imageId, signal));
+    if (local?.layers.length === 0) return false;
+    const fromEngine = async ({ layers }: LocalImage): Promise<true> => {
+      using job = store.begin({ imageId, layers, work: 'archive', signal });
+      return await use(job, () => store.export(job, { image: local, wanted: layers }));
+    };
+    const fetch = (transfer: Transfer): Promise<true | undefined> =>
+      this.#fetchLayers(transfer, { work: 'archive', signal, use }).catch(orWhole);
+    const done = local
+      ? await store.ifRoom(() => fromEngine(local)).catch(orWhole)
+      : await this.#tryHolders(image, fetch, signal);
+    return done === true;
   }
 
   /** Passes the checked archive of `name:tag@id` to `write`, from this engine or else from another node. It loads nothing into the engine. */
@@ -196,8 +228,11 @@ export class PushedImages {
     for (const reference of [this.#offers.get(imageId), imageId, keeper])
       if (reference !== undefined) local ??= await engine.find(reference, signal);
     const isKept = local?.tags.includes(keeper) === true;
+    // A disk that is still full after a clean-up may have room for the image without the files of its layers.
+    let attempts = 0;
     const load = async (expect: Expect): Promise<string> =>
-      (await this.#unarchive(image, expect, signal)) ?? (await this.#fetch(image, expect, signal));
+      (await this.#unarchive(image, expect, signal)) ??
+      (await this.#fetch(image, { expect, isWhole: (attempts += 1) > 2 }, signal));
     const id = local?.id ?? (await withRoom(this.#parts, {}, load, signal));
     if (!isKept) await engine.tag(id, keeper, signal);
     // A push that is repeated after a broken call needs the offer until here.
@@ -223,12 +258,15 @@ export class PushedImages {
 
   /** Loads this node's archive, which needs no manager. Undefined if it has none that is whole. */
   async #unarchive(image: string, to: Expect, signal: AbortSignal): Promise<string | undefined> {
-    const { engine, archives, log } = this.#parts;
+    const { engine, archives, store, log } = this.#parts;
     const imageId = digestOf(image);
     try {
       if (archives === undefined || !(await archives.has(imageId))) return undefined;
-      await using source = readerOf(archives.read(imageId));
-      const id = await engine.load(metered(this.#checked(source.reader, imageId), to), signal);
+      let id = await store?.loadStored(imageId, to, signal);
+      if (id === undefined) {
+        await using source = readerOf(archives.read(imageId));
+        id = await engine.load(metered(this.#checked(source.reader, imageId), to), signal);
+      }
       log.at('info', 'loaded a pushed image from its archive', { image });
       return id;
     } catch (error) {
@@ -239,25 +277,29 @@ export class PushedImages {
     }
   }
 
-  #checked(reader: TarReader, imageId: string, held = 0): AsyncIterable<Uint8Array> {
+  #checked(reader: TarReader, imageId: string): AsyncIterable<Uint8Array> {
     const identity = new ImageIdentity(imageId, (content) => this.#parts.engine.digest(content));
-    return untaggedArchive(reader, { held, identity });
+    return untaggedArchive(reader, { identity });
   }
 
   /** Repeats a transfer that breaks, as when a holder's daemon or engine restarts. A transfer that gets further than all before it is progress. */
-  async #fetch(image: string, expect: Expect, signal: AbortSignal): Promise<string> {
+  async #fetch(
+    image: string,
+    how: Pick<Load, 'expect' | 'isWhole'>,
+    signal: AbortSignal,
+  ): Promise<string> {
     await this.report(digestOf(image), signal);
     const { clock } = this.#parts;
     let endMs: number | undefined;
-    let [pauseMs, furthest] = [1000, 0];
-    const arrived = (bytes: number): void => {
-      if (bytes > furthest) [furthest, endMs, pauseMs] = [bytes, undefined, 1000];
+    let [pauseMs, least] = [1000, Infinity];
+    const arrived = (left: number): void => {
+      if (left < least) [least, endMs, pauseMs] = [left, undefined, 1000];
     };
     for (; ; pauseMs *= 2) {
       try {
         return await this.#tryHolders(
           image,
-          (one) => this.#load({ ...one, arrived, expect }, signal),
+          (one) => this.#load({ ...one, ...how, arrived }, signal),
           signal,
         );
       } catch (error) {
@@ -314,50 +356,66 @@ export class PushedImages {
     }
   }
 
-  /** Asks for the missing layers, and then for the whole archive if the holder or the engine needs that. */
+  /** Asks for the missing layers, and then for the whole archive if the holder or this node needs that. */
   async #load(transfer: Load, signal: AbortSignal): Promise<string> {
-    try {
-      return await this.#receive(transfer, imageStreams.sendMissing, signal);
-    } catch (error) {
-      const isRefused = isShoalError(error, 'engineRefused') && !isDiskFull(error);
-      if (!isRefused && !isShoalError(error, 'notImplemented')) throw error;
-      return await this.#receive(transfer, imageStreams.send, signal);
-    }
-  }
-
-  async #receive(
-    { image, sizeBytes, holder, arrived, expect }: Load,
-    handler: string,
-    signal: AbortSignal,
-  ): Promise<string> {
-    const { engine, clock, cluster } = this.#parts;
+    const { engine, clock, cluster, store, log } = this.#parts;
+    const { image, sizeBytes, holder, arrived, expect } = transfer;
     const imageId = digestOf(image);
-    let [received, shownAtMs] = [0, 0];
-    const show = (): void => {
+    let [bytes, shownAtMs] = [0, -Infinity];
+    const progress = (done: number, total?: number): void => {
+      if (total !== undefined && done > 0) arrived(total - (bytes = done));
+      if (clock.nowMs() - shownAtMs < imageProgressMs) return;
       shownAtMs = clock.nowMs();
-      const amount = `${humanBytes(Math.min(received, sizeBytes))} of ${humanBytes(sizeBytes)}`;
+      const amount =
+        total === undefined
+          ? `exporting, ${humanBytes(done)}`
+          : `${humanBytes(Math.min(done, total))} of ${humanBytes(total)}`;
       const text = `fetching ${canonicalTag(image)} from ${holder.hostname}: ${amount}`;
       for (const listener of this.#listeners)
         if (listener.imageId === imageId) listener.progress(text);
     };
-    show();
-    const target = { nodeId: holder.nodeId, handler, request: encodeUtf8(imageId) };
-    using stream = await cluster().openStream(target, signal);
-    const reader = new TarReader(async () => {
-      const bytes = await stream.read();
-      received += bytes?.length ?? 0;
-      arrived(received);
-      if (clock.nowMs() - shownAtMs >= imageProgressMs) show();
-      return bytes;
-    });
-    let held = 0;
-    if (handler === imageStreams.sendMissing) {
-      held = await engine.countHeldLayers(await readLayers(reader), signal);
-      await stream.write(Uint8Array.of(Math.min(held, 255)));
+    progress(0, sizeBytes);
+    let id = await this.#fetchLayers(transfer, {
+      work: 'scratch',
+      signal,
+      progress,
+      use: async (job, fetch) => {
+        const held = await engine.heldLayers(job.layers, signal);
+        await fetch(held.length);
+        return await store?.load(job, held, expect);
+      },
+    }).catch((error: unknown) => this.#orWhole(image, error));
+    if (id === undefined) {
+      const request = encodeUtf8(imageId);
+      const target = { nodeId: holder.nodeId, handler: imageStreams.send, request };
+      using stream = await cluster().openStream(target, signal);
+      bytes = 0;
+      const reader = new TarReader(async () => {
+        const chunk = await stream.read();
+        progress(bytes + (chunk?.length ?? 0), sizeBytes);
+        return chunk;
+      });
+      id = await engine.load(metered(this.#checked(reader, imageId), expect), signal);
     }
-    const id = await engine.load(metered(this.#checked(reader, imageId, held), expect), signal);
-    this.#parts.log.at('info', 'fetched a pushed image', { image, bytes: received });
+    log.at('info', 'fetched a pushed image', { image, bytes });
     return id;
+  }
+
+  /** Undefined if the node has no place for layers. */
+  async #fetchLayers<Result>(
+    { image, holder: { nodeId }, isWhole }: Transfer,
+    fetch: Omit<LayerFetch<Result>, 'imageId'>,
+  ): Promise<Result | undefined> {
+    const [{ store, cluster }, imageId] = [this.#parts, digestOf(image)];
+    if (store === undefined || isWhole === true) return undefined;
+    const target = { nodeId, handler: imageStreams.sendLayers, request: encodeUtf8(imageId) };
+    using stream = await cluster().openStream(target, fetch.signal);
+    return await store.ifRoom(() => fetchLayers(store, stream, { ...fetch, imageId }));
+  }
+
+  #orWhole(image: string, error: unknown): undefined {
+    if (!needsWhole(error)) throw error;
+    this.#parts.log.at('info', 'copying a pushed image whole', { image, reason: String(error) });
   }
 }
 
@@ -377,15 +435,10 @@ interface Transfer {
   readonly image: string;
   readonly sizeBytes: number;
   readonly holder: ImageHolder;
+  readonly isWhole?: boolean;
 }
 
-type Load = Transfer & { readonly arrived: (totalBytes: number) => void; readonly expect: Expect };
-
-async function readLayers(reader: TarReader): Promise<readonly string[]> {
-  const { name, size = 0 } = (await reader.header()) ?? {};
-  if (name !== 'layers' || size > maxLayerListBytes) throw damaged('does not list its layers');
-  return decodeUtf8((await reader.whole(padded(size))).subarray(0, size)).split(' ');
-}
+type Load = Transfer & { readonly arrived: (bytesLeft: number) => void; readonly expect: Expect };
 
 function diskFull(image: string, cause: ShoalError): ShoalError {
   const { message } = unobtainable(image, `the disk of this node is full: ${cause.message}`);

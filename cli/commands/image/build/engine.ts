@@ -1,14 +1,9 @@
 import { isShoalError } from '../../../../common/pure/errors.ts';
 import { digestOf, keeperTag } from '../../../../common/pure/image-reference.ts';
-import {
-  archiveAbove,
-  countHeldLayers,
-  usesContainerdStore,
-} from '../../../../common/run/image-archive/layers.ts';
+import { archiveAbove, countHeldLayers } from '../../../../common/run/image-archive/layers.ts';
 import { loadImage } from '../../../../common/run/image-archive/load.ts';
-import { readerOf } from '../../../../common/run/image-archive/tar.ts';
 import { metered } from '../../../../common/run/image-archive/metered.ts';
-import { configDigest } from '../../../../common/run/image-archive/untagged-archive.ts';
+import { watched } from '../../../../common/run/image-archive/layer-transfer.ts';
 import type { Image, Version } from '../../../../proto/http/docker-responses.ts';
 import type { Sparse } from '../../../../proto/http/sparse.ts';
 import { printable } from '../../../render/text.ts';
@@ -113,21 +108,6 @@ export function saveImage(
   return api.stream({ method: 'GET', path: `${imagePath(id)}/get`, isSlow: true }, signal);
 }
 
-/** The id that a push gives an image. With the containerd image store, it reads the whole image. */
-export async function portableId(
-  api: DaemonApi,
-  { id }: EngineImage,
-  signal: AbortSignal,
-): Promise<string> {
-  if (!(await usesContainerdStore((path) => getJson(api, path, signal)))) return id;
-  await using archive = readerOf(await saveImage(api, { id }, signal));
-  try {
-    return await configDigest(archive.reader);
-  } catch (error) {
-    throw isShoalError(error) ? new CliError(printable(error.message)) : error;
-  }
-}
-
 /** The engine's platform, such as `linux/amd64`. */
 export async function platformOf(api: DaemonApi, signal: AbortSignal): Promise<string> {
   const version = await getJson<Version>(api, '/version', signal);
@@ -144,37 +124,28 @@ export async function* jsonLines(chunks: AsyncIterable<Uint8Array>): AsyncGenera
   }
 }
 
-/** Copies an image without its tags, and without the layers that `to` has. Returns its id there, and the bytes sent. */
+/** Copies an image without its tags, and without the layers that `to` has in a classic store. Returns its id there. */
 export async function copyImage(
-  { from, to }: { readonly from: DaemonApi; readonly to: DaemonApi },
+  { from, to, count }: { from: DaemonApi; to: DaemonApi; count: (bytes: number) => void },
   image: EngineImage,
   signal: AbortSignal,
-): Promise<{ readonly id: string; readonly bytes: number }> {
-  let bytes = 0;
-  const copy = await findCopy(to, image.id, signal);
-  // An untagged image may be what a failed load left behind.
-  if (copy?.isTagged === true) return { id: copy.id, bytes };
+): Promise<string> {
   async function* save(): AsyncGenerator<Uint8Array> {
     yield* await saveFor({ from, to }, image, signal);
   }
   async function* archive(held: number): AsyncGenerator<Uint8Array> {
     try {
-      for await (const chunk of archiveAbove(save, held)) {
-        bytes += chunk.length;
-        yield chunk;
-      }
+      yield* watched(archiveAbove(save, held), count);
     } catch (error) {
       throw isShoalError(error) ? new CliError(printable(error.message)) : error;
     }
   }
   const held = await countHeldLayers((path) => getJson(to, path, signal), image.layers);
   try {
-    const id = await load(to, archive(held), signal);
-    return { id, bytes };
+    return await load(to, archive(held), signal);
   } catch (error) {
     if (held === 0 || !(error instanceof DaemonError)) throw error;
-    const id = await load(to, archive(0), signal);
-    return { id, bytes };
+    return await load(to, archive(0), signal);
   }
 }
 

@@ -1,3 +1,5 @@
+import type { ExportedImage, LayerSink } from '../../../../common/ports/engine-images.ts';
+import type { LayerFiles } from '../../../../common/ports/layer-files.ts';
 import type { DaemonApi } from '../../context.ts';
 
 /** One run of the `docker` program. */
@@ -16,6 +18,16 @@ export interface DockerRun {
 export interface DockerHost {
   /** Connects to the engine that `docker` would use. Undefined if that does not respond. */
   openEngine(signal: AbortSignal): Promise<(DaemonApi & Disposable) | undefined>;
+  /** A temporary place for layers. Undefined if there is none. */
+  openLayerFiles(): Promise<(LayerFiles & AsyncDisposable) | undefined>;
+  readonly digest: LayerFiles['digest'];
+  /** Exports only the wanted layers. Undefined if the engine cannot reach this process. */
+  readonly exportByPush?: (
+    engine: DaemonApi,
+    image: ExportedImage,
+    sink: LayerSink | undefined,
+    signal: AbortSignal,
+  ) => Promise<{ readonly config: Uint8Array } | undefined>;
   /** Runs `docker`, and resolves to true if it succeeds. Undefined if the program is not installed. */
   readonly run: ((run: DockerRun, signal: AbortSignal) => Promise<boolean>) | undefined;
   /** The logins of `docker login` that need no credential helper, as a value of `X-Registry-Config`. */

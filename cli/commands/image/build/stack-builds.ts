@@ -10,7 +10,7 @@ import { type CommandContext, DaemonError } from '../../context.ts';
 import { callRoute } from '../../shoal-api.ts';
 
 /** How the caller pushes: through the manager's engine, as a stack token, or not at all. */
-export type PushAccess = 'admin' | 'stack' | 'none';
+type PushAccess = 'admin' | 'stack' | 'none';
 
 /** What the cluster knows about the builds of one stack. */
 export class StackBuilds {
@@ -63,7 +63,7 @@ export class StackBuilds {
 }
 
 /** An older daemon refuses an operator a route that it does not know. A true refusal comes again with the plan. */
-async function unlessOlder<Result>(call: Promise<Result>): Promise<Result | undefined> {
+export async function unlessOlder<Result>(call: Promise<Result>): Promise<Result | undefined> {
   try {
     return await call;
   } catch (error) {

@@ -1,6 +1,6 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
-import { gzipSync } from 'node:zlib';
+import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 
 import { EngineImageClient } from '../../../../common/platform/engine/image-client.ts';
@@ -15,11 +15,14 @@ const [small, large] = [Buffer.from('layer'), randomBytes(9_000_001)];
 const packed = gzipSync(large, { level: 0 });
 
 /** Uploads `sent` for an image of the layer `named`. Returns true if the engine gets the same bytes. */
-async function upload(named, sent, more = {}) {
+async function upload(named, sent, more = {}, isListed = true) {
   const config = json({ rootfs: { diff_ids: [digest(named)] }, ...more });
   const archive = Buffer.concat([
     ...[sent, config].map((bytes) => tarFile(path(bytes), bytes)),
-    tarFile('manifest.json', json([{ Config: path(config), Layers: [path(sent)] }])),
+    tarFile(
+      'manifest.json',
+      json([{ Config: path(config), Layers: [path(isListed ? sent : config)] }]),
+    ),
     Buffer.alloc(1024),
   ]);
   const loaded = [];
@@ -37,12 +40,16 @@ async function upload(named, sent, more = {}) {
 
 test('an upload may have plain and compressed layers', async () => {
   expect(await upload(Buffer.alloc(0), Buffer.alloc(0))).toBe(true);
-  for (const sent of [small, gzipSync(small)]) expect(await upload(small, sent)).toBe(true);
-  for (const sent of [large, packed]) expect(await upload(large, sent)).toBe(true);
+  for (const sent of [small, gzipSync(small), zstdCompressSync(small)])
+    expect(await upload(small, sent)).toBe(true);
+  for (const sent of [large, packed, zstdCompressSync(large)])
+    expect(await upload(large, sent)).toBe(true);
 });
 
 test('an upload must contain the layers that it names', async () => {
   for (const sent of [small, packed.subarray(0, 99), Buffer.from(packed).fill(255, 10, 99)])
     await expect(upload(large, sent)).rejects.toThrow('lacks a layer');
+  await expect(upload(small, small, {}, false)).rejects.toThrow('lacks a layer');
+  await expect(upload(small, small, { rootfs: {} })).rejects.toThrow('without layers');
   await expect(upload(small, small, { RootFS: {} })).rejects.toThrow('ambiguous');
 });

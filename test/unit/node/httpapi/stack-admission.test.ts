@@ -4,7 +4,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 
 import { nodeStatusOp } from '../../../../manager/agents/dispatcher/status-reports.ts';
 import { pushChange } from '../../../../manager/controlapi/images/pushed-image.ts';
-import { pushedFor } from '../../../../manager/controlapi/images/pushed-for.ts';
+import { layerRights, pushedFor } from '../../../../manager/controlapi/images/pushed-for.ts';
 import {
   releaseStatusFor,
   stackFor,
@@ -583,4 +583,13 @@ describe('what the host shares', () => {
     await rig.deploy(allowing('192.168.8.0/24', { 'shoal.http.auth': 'secret:users' }));
     expect(await causes()).toEqual([]);
   });
+});
+
+test("a token's upload may reuse the images of its stack, and none that it may only run", () => {
+  const rig = new Rig().as();
+  for (const [digit, stack] of ['', 'shop_eu', 'shop'].entries()) rig.push(stack, 'web:1', digit);
+  rig.as('shop', 'image:web').push('shop', 'api:1', 3);
+  const rights = (stack) => layerRights(rig.view, rig.caller.context, { stack, tag: 'web:1' });
+  expect(rights('shop').Own.toSorted()).toEqual([idOf(2), idOf(3)]);
+  for (const stack of ['', 'shop_eu']) expect(() => rights(stack)).toThrow('its own stacks');
 });

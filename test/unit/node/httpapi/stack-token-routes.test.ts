@@ -80,6 +80,10 @@ const inputs = {
   },
   'POST /shoal/volumes/import': { volume: (name) => ({ query: { name, dryRun: '1' } }) },
   'GET /shoal/images': { stack: (stack) => ({ query: { stack } }) },
+  'POST /shoal/images/layers/find': { stack: (Stack) => ({ body: { Stack, Tag: 'web:1' } }) },
+  'POST /shoal/images/layers': {
+    stack: (stack) => ({ query: { stack, tag: 'web:1', id: `sha256:${'1'.repeat(64)}` } }),
+  },
   'GET /services': {
     service: (ref) => filters('name', ref),
     stack: (name) => filters('label', `com.docker.stack.namespace=${name}`),
@@ -209,7 +213,8 @@ describe('the token reaches nothing of another stack', () => {
     // The controls. If the first fails for a new route, plant its objects in `StacksRig`, or add its `inputs`.
     const seen = await answersOf(shared, admin, foreign);
     const { limit } = stackRules[key];
-    const unseen = limit === 'stack' ? answers : await answersOf(alone, admin, foreign);
+    const isByName = limit === 'stack' || key.includes('/images/layers');
+    const unseen = isByName ? answers : await answersOf(alone, admin, foreign);
     expect(
       !isDeepStrictEqual(seen, unseen),
       `an admin reaches the other stacks: ${JSON.stringify(seen.at(-1))}`,

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 
+import { LayerLeases } from '../../../../../worker/executor/pushed/layer-leases.ts';
 import { NodeDisk } from '../../../../../common/platform/disk.ts';
 import { ImageArchiveFiles } from '../../../../../common/platform/image-archive-files.ts';
 import { keeperTag } from '../../../../../common/pure/image-reference.ts';
@@ -46,6 +47,7 @@ function node() {
   const [archived, tags] = [new Set(), new Map()];
   const space = { freeBytes: 50e9 };
   const room = diskOwner({ clock, read: async () => diskWith(space.freeBytes, 100e9) });
+  const [leases, sweeps] = [new LayerLeases(clock), []];
   const keeper = new ImageKeeper({
     engine: {
       list: async () => [...tags].map(([tag, id]) => ({ id, tags: [tag] })),
@@ -56,10 +58,15 @@ function node() {
       list: async () => [...archived],
       write: async (id) => archived.add(id),
       remove: async (id) => archived.delete(id),
-      sweep: async () => {},
+      sweep: async (isKept) => sweeps.push(['idle', 'busy'].filter(isKept)),
       sizeOf: async ({ length }) => ({ bytes: length * 2e9, inodes: length }),
     },
-    images: { copyInto: (_, write) => write([]), report: async () => {} },
+    leases,
+    images: {
+      archiveLayers: async () => false,
+      copyInto: (_, write) => write([]),
+      report: async () => {},
+    },
     room,
     directory: '/worker',
     clock,
@@ -81,7 +88,7 @@ function node() {
     await room.cleanUp({ path: '/', device: 1 }, () => ({ bytes: 1, inodes: 0 }), stop.signal);
     return [...archived];
   };
-  return { cleanUp, keeper, space, tags, assign };
+  return { leases, sweeps, cleanUp, keeper, space, tags, assign };
 }
 
 test('an archive that is no longer assigned goes after an hour, or at once from a full disk', async () => {
@@ -94,6 +101,17 @@ test('an archive that is no longer assigned goes after an hour, or at once from 
   expect(await cleanUp(61_000), 'without a leader').toEqual([one]);
   await assign([]);
   expect(await cleanUp()).toEqual([]);
+});
+
+test('layers outside an archive go an hour after their use, or at once from a full disk', async () => {
+  const { assign, cleanUp, keeper, leases, sweeps } = node();
+  using _ = leases.hold(two, ['busy']);
+  for (const end of [() => assign([], hourMs), cleanUp, () => keeper.drop(one)]) {
+    leases.hold(one, ['idle'])[Symbol.dispose]();
+    await keeper.drop(two);
+    await end();
+    expect(sweeps.splice(0)).toEqual([['idle', 'busy'], ['busy']]);
+  }
 });
 
 test('no archive fills the disk above its threshold, and the node warns if it is asked again', async () => {

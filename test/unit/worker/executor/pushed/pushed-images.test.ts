@@ -183,8 +183,8 @@ describe('the layers that an engine has', () => {
   });
 });
 
-/** A node whose holders send what `sources` says: an archive's reader, or nothing if they are down. By default they run 0.2.0. */
-function node(sources, sendMissing?) {
+/** A node whose holders send what `sources` says: an archive's reader, or nothing if they are down. It has no place for layers. */
+function node(sources) {
   const held = new Map<string, string[]>();
   const [reports, opened] = [[], []];
   const engine = {
@@ -193,7 +193,6 @@ function node(sources, sendMissing?) {
       return found && { id: found[0], tags: found[1] };
     },
     digest,
-    countHeldLayers: async (layers) => layers.length,
     load: async (archive) => {
       const bytes = await joined(archive);
       if (!bytes.includes(files()[layer])) throw new ShoalError('engineRefused', 'no such file');
@@ -212,11 +211,7 @@ function node(sources, sendMissing?) {
   }));
   const unary = async (_, request) =>
     'held' in request ? reports.push(request.held) : { sizeBytes: 3000, holders };
-  const openStream = async ({ nodeId, handler }) => {
-    if (handler === 'image-send-missing') {
-      if (sendMissing === undefined) throw new ShoalError('notImplemented', 'no such stream');
-      return { ...sendMissing, [Symbol.dispose]: () => undefined };
-    }
+  const openStream = async ({ nodeId }) => {
     opened.push(nodeId);
     return { read: sources[nodeId], [Symbol.dispose]: () => undefined };
   };
@@ -267,20 +262,6 @@ describe('a node that needs a pushed image', () => {
     const rig = node({ n1: pieces(tar(files())) });
     rig.engine.load = () => Promise.reject(new ShoalError('engineUnavailable', 'no engine'));
     await expect(rig.ensure()).rejects.toMatchObject({ code: 'engineUnavailable' });
-  });
-
-  test('asks for the whole archive if its engine refuses one without the layers that it has', async () => {
-    const partial = tar({ 'manifest.json': files()['manifest.json'], [`${hex}.json`]: configText });
-    const written = [];
-    const rig = node(
-      { n1: pieces(tar(files())) },
-      {
-        read: pieces(Buffer.concat([tarFile('layers', Buffer.from('a b')), partial])),
-        write: async (bytes) => written.push(...bytes),
-      },
-    );
-    await rig.ensure();
-    expect([written, rig.opened, [...rig.held.keys()]]).toEqual([[2], ['n1'], [id]]);
   });
 
   test.each([

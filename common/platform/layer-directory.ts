@@ -1,0 +1,195 @@
+import { createHash } from 'node:crypto';
+import type { Disk, DiskEntry, DiskFile } from '../ports/disk.ts';
+import type { LayerBlob, LayerFiles, SentBlob } from '../ports/layer-files.ts';
+import { isShoalError, ShoalError } from '../pure/errors.ts';
+import { encodeUtf8 } from '../pure/utf8.ts';
+import { maxDocumentBytes } from '../run/image-archive/image-identity.ts';
+import { damaged, inBlocks } from '../run/image-archive/tar.ts';
+import { digestLayer, gunzipFor, sha256 } from './engine/layer-digest.ts';
+
+type Chunks = AsyncIterable<Uint8Array>;
+
+/** Every write is at the end of its file. */
+export interface LayerDisk extends Pick<
+  Disk,
+  'list' | 'exists' | 'makeDirectory' | 'rename' | 'remove'
+> {
+  open(
+    path: string,
+    mode: 'create' | 'read',
+  ): Promise<Pick<DiskFile, 'read' | 'write' | 'sync'> & AsyncDisposable>;
+}
+
+const blockBytes = 262_144;
+
+/** Names a blob `LAYER-DIGEST-BYTES`, and an unfinished one `LAYER-DIGEST-SENDER.N`. No file ever has two writers. */
+export class LayerDirectory implements LayerFiles {
+  readonly digest: LayerFiles['digest'] = sha256;
+  /** The unfinished files that are open. */
+  readonly writing: Set<string> = new Set();
+  readonly #disk: LayerDisk;
+  readonly #path: string;
+  readonly #decompressorFor: typeof gunzipFor;
+  #count = 0;
+
+  constructor(disk: LayerDisk, path: string, decompressorFor: typeof gunzipFor = gunzipFor) {
+    this.#decompressorFor = decompressorFor;
+    this.#disk = disk;
+    this.#path = path;
+  }
+
+  async list(): Promise<ReadonlyMap<string, LayerBlob>> {
+    const blobs = new Map<string, LayerBlob>();
+    for (const { name, bytes } of await filesIn(this.#disk, this.#path)) {
+      const blob = blobOf(name);
+      if (blob?.size === bytes && (isDocument(blob) || !blobs.has(blob.layer)))
+        blobs.set(blob.layer, blob);
+    }
+    return blobs;
+  }
+
+  read(blob: LayerBlob, offset = 0): Chunks {
+    return this.readFile(nameOf(blob), offset);
+  }
+
+  async *readPlain(blob: LayerBlob): Chunks {
+    await using file = await this.#disk.open(`${this.#path}/${nameOf(blob)}`, 'read');
+    const plain = this.#decompressorFor(await file.read(0, 4));
+    const { pipeline } = process.getBuiltinModule('node:stream');
+    try {
+      yield* plain ? (pipeline(this.read(blob), plain, () => {}) as Chunks) : this.read(blob);
+    } catch (error) {
+      throw isShoalError(error) ? error : damaged('has a damaged file');
+    }
+  }
+
+  /** Reads and checks a file whose name ends with `DIGEST-BYTES`. */
+  async *readFile(name: string, from = 0): AsyncGenerator<Uint8Array> {
+    await using file = await this.#disk.open(`${this.#path}/${name}`, 'read');
+    const hash = createHash('sha256');
+    for (let offset = 0, bytes = await file.read(0, blockBytes); bytes.length > 0;) {
+      const wanted = bytes.subarray(Math.max(0, from - offset));
+      hash.update(bytes);
+      offset += bytes.length;
+      const next = await file.read(offset, blockBytes);
+      // A reader may stop at the last chunk, so the check comes before it.
+      if (next.length === 0 && !name.endsWith(`${hash.digest('hex')}-${offset}`)) {
+        await this.#remove(name);
+        throw damaged('has a damaged file');
+      }
+      if (wanted.length > 0) yield wanted;
+      bytes = next;
+    }
+  }
+
+  async add(content: Chunks | readonly Uint8Array[], wanted: readonly string[]): Promise<void> {
+    await this.#write('new', content, ({ layer }) => wanted.includes(layer));
+  }
+
+  async partial(layers: readonly string[], sender: string): Promise<Record<string, number>> {
+    const found: Record<string, number> = {};
+    for (const { name, bytes } of await filesIn(this.#disk, this.#path)) {
+      const [layer = '', digest = ''] = name.split('-').map((hex) => `sha256:${hex}`);
+      if (layers.includes(layer) && name.startsWith(stemOf({ layer, digest }, sender)))
+        found[digest] = Math.max(found[digest] ?? 0, bytes);
+    }
+    return found;
+  }
+
+  async receive(blob: SentBlob, sender: string, rest: Chunks): Promise<void> {
+    const stem = stemOf(blob, sender);
+    const content = this.#continued(stem, blob.offset, rest);
+    if (await this.#write(stem, content, (found) => nameOf(found) === nameOf(blob))) return;
+    throw blob.offset > 0 ? lostPart() : damaged(`has other content for the layer ${blob.layer}`);
+  }
+
+  /** The earlier part is copied, because its writer may not know yet that its connection is cut. */
+  async *#continued(stem: string, offset: number, rest: Chunks): Chunks {
+    const all = offset > 0 ? await filesIn(this.#disk, this.#path) : [];
+    const earlier = all.find(({ name, bytes }) => name.startsWith(stem) && bytes >= offset);
+    if (earlier !== undefined) {
+      await using file = await this.#disk.open(`${this.#path}/${earlier.name}`, 'read');
+      for (let at = 0; at < offset; at += blockBytes)
+        yield await file.read(at, Math.min(blockBytes, offset - at));
+      if (!this.writing.has(earlier.name)) await this.#remove(earlier.name);
+    } else if (offset > 0) throw lostPart();
+    yield* rest;
+  }
+
+  /** Returns false, and keeps nothing, unless it `accepts` what the content turns out to be. */
+  async #write(
+    stem: string,
+    content: Chunks | readonly Uint8Array[],
+    accepts: (blob: LayerBlob) => boolean,
+  ): Promise<boolean> {
+    const [disk, decompressorFor] = [this.#disk, this.#decompressorFor];
+    if (!(await disk.exists(this.#path))) await disk.makeDirectory(this.#path);
+    let name: string;
+    do name = `${stem}.${(this.#count += 1)}`;
+    while (await disk.exists(`${this.#path}/${name}`));
+    this.writing.add(name);
+    using _ = { [Symbol.dispose]: () => this.writing.delete(name) };
+    await using file = await disk.open(`${this.#path}/${name}`, 'create');
+    const [hash, blocks] = [createHash('sha256'), inBlocks(content, blockBytes)];
+    let [size, layer] = [0, ''];
+    async function* digested(): Chunks {
+      const first = await blocks.next();
+      const head = first.done === true ? new Uint8Array(0) : first.value;
+      layer = yield* digestLayer(head, blocks, decompressorFor);
+    }
+    await using _blocks = { [Symbol.asyncDispose]: async () => void (await blocks.return(0)) };
+    for await (const block of digested()) {
+      hash.update(block);
+      await file.write(size, block);
+      size += block.length;
+    }
+    const blob = { layer, digest: `sha256:${hash.digest('hex')}`, size };
+    // It replaces an equal file, which may have been damaged.
+    const { digest } = (await this.list()).get(layer) ?? blob;
+    if (accepts(blob) && (isDocument(blob) || digest === blob.digest)) {
+      await file.sync();
+      await disk.rename(`${this.#path}/${name}`, `${this.#path}/${nameOf(blob)}`);
+    } else await this.#remove(name);
+    return accepts(blob);
+  }
+
+  #remove(name: string): Promise<void> {
+    return this.#disk.remove(`${this.#path}/${name}`);
+  }
+}
+
+/** A config is of use only uncompressed, so such a blob wins over others of its content. */
+function isDocument({ layer, digest, size }: LayerBlob): boolean {
+  return layer === digest && size <= maxDocumentBytes;
+}
+
+function lostPart(): ShoalError {
+  return new ShoalError('conflict', 'the earlier part of a layer is lost: send it again');
+}
+
+function stemOf({ layer, digest }: Omit<LayerBlob, 'size'>, sender: string): string {
+  return [layer, digest, sha256(encodeUtf8(sender))].map((one) => one.slice(7)).join('-');
+}
+
+export function nameOf({ layer, digest, size }: LayerBlob): string {
+  return `${layer.slice(7)}-${digest.slice(7)}-${size}`;
+}
+
+export function blobOf(name: string): LayerBlob | undefined {
+  const [, layer, digest, size] = /^([0-9a-f]{64})-([0-9a-f]{64})-(\d+)$/.exec(name) ?? [];
+  if (size === undefined) return undefined;
+  return { layer: `sha256:${layer}`, digest: `sha256:${digest}`, size: Number(size) };
+}
+
+export async function filesIn(disk: LayerDisk, directory: string): Promise<readonly DiskEntry[]> {
+  return (await unlessMissing(disk.list(directory))) ?? [];
+}
+
+export async function unlessMissing<Result>(call: Promise<Result>): Promise<Result | undefined> {
+  try {
+    return await call;
+  } catch (error) {
+    if (isShoalError(error, 'notFound')) return undefined;
+    throw error;
+  }
+}
