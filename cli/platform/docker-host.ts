@@ -11,6 +11,7 @@ import { CliError } from '../commands/context.ts';
 import { dockerLogin } from './docker-login.ts';
 import { readFailure } from './input.ts';
 import { at, textAt } from '../render/json-fields.ts';
+import { runtimeDirectory, shortName } from './runtime-directory.ts';
 import type { Transport } from './transport.ts';
 import { deadlines } from '../deadlines.ts';
 
@@ -59,6 +60,7 @@ export function dockerHost(env: Environment = process.env): DockerHost {
     logins: () => logins(directory),
     login: (registry, signal) =>
       dockerLogin({ config: readJson(`${directory}/config.json`), env }, registry, signal),
+    hint: (key) => openHint([process.cwd(), env['DOCKER_HOST'], key]),
     hashFile,
     readChunks,
   };
@@ -71,6 +73,14 @@ function readJson(path: string): unknown {
   } catch {
     return undefined;
   }
+}
+
+function openHint(key: readonly (string | undefined)[]): ReturnType<Required<DockerHost>['hint']> {
+  const directory = runtimeDirectory();
+  if (directory === undefined) return { last: '', save: () => {} };
+  const path = `${directory}/${shortName(key)}.hint`;
+  const save = (text: string): void => fs.writeFile(path, JSON.stringify({ text }), () => {});
+  return { last: textAt(readJson(path), 'text'), save };
 }
 
 function engineAddress(env: Environment, directory: string): string {

@@ -36,7 +36,7 @@ export async function buildAndPlan(
       throw new CliError('checkpoints need a newer version of Shoal on every manager');
     return await withImageHints(images, { plan, body }, signal);
   };
-  await images.decide(prepared.recipes, signal);
+  await images.decide(prepared.recipes, signal, !isPlanOnly);
   if (isPlanOnly || (await images.mayBuildInVain(signal))) {
     const plan = await ask();
     if (isPlanOnly || plan.Denied === true) return plan;

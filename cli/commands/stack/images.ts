@@ -1,7 +1,7 @@
 import { canonicalTag, digestOf } from '../../../common/pure/image-reference.ts';
 import type { ListedImage } from '../../../proto/http/images.ts';
 import type { DeployRequest } from '../../../proto/http/stacks.ts';
-import { basesOf, type Recipe, withBases } from '../../compose/build/recipes.ts';
+import { basesOf, outsideImages, type Recipe, withBases } from '../../compose/build/recipes.ts';
 import { imageOf } from '../../compose/translate/service.ts';
 import { at, textAt } from '../../render/json-fields.ts';
 import { printable } from '../../render/text.ts';
@@ -57,18 +57,21 @@ export class ProjectImages implements Disposable {
     this.#sender = new ImageSender(parts);
   }
 
-  /** Finds out what must be built, and says so. It changes nothing. @throws CliError if the caller cannot build that */
-  async decide(given: readonly Recipe[], signal: AbortSignal): Promise<void> {
+  /** Finds out what must be built, and says so. It changes nothing. With `mayGuess`, only `build` makes that final. @throws CliError if the caller cannot build that */
+  async decide(given: readonly Recipe[], signal: AbortSignal, mayGuess = false): Promise<void> {
     if (given.length === 0) return;
     const { mode, forceFlag = '--build' } = this.#parts;
     this.#current = await this.#builds.current(signal);
     if (mode === 'none') return this.#checkUnbuilt(given);
-    const setup = (this.#setup = await this.#setUp(given, signal));
+    const setup = (this.#setup ??= await this.#setUp(given, signal));
+    if (mayGuess && mode !== 'missing') await this.#guessBases(setup, signal);
     const all = await decideBuilds(
       { ...this.#parts, ...setup, builds: this.#builds },
       mode === 'all',
       signal,
     );
+    if (all.every(({ ids }) => ids) && !(await setup.bases.confirm()))
+      return await this.decide(given, signal);
     for (const tag of all.flatMap(({ lost }) => lost)) this.#current.delete(canonicalTag(tag));
     const decisions = mode === 'missing' ? all.filter((one) => !this.#keeps(one)) : all;
     if (mode !== 'all') this.#say(decisionLines(decisions, forceFlag));
@@ -89,6 +92,23 @@ export class ProjectImages implements Disposable {
   }
 
   async build(signal: AbortSignal): Promise<void> {
+    const work = (stop: AbortSignal): Promise<void> => this.#build(AbortSignal.any([signal, stop]));
+    if (this.#setup === undefined || (await this.#setup.bases.confirm(work))) return;
+    signal.throwIfAborted();
+    this.#say(['the lookup of a base image has a new result: starting again']);
+    await this.decide(this.#setup.recipes, signal);
+    await this.#build(signal);
+  }
+
+  /** A registry may need seconds, so builds start before its response. */
+  async #guessBases({ recipes, site, bases }: Setup, signal: AbortSignal): Promise<void> {
+    if (site === undefined || (await this.#builds.access(signal)) === 'none') return;
+    for (const recipe of recipes)
+      for (const image of outsideImages(recipe, recipes))
+        bases.guess(image, recipe.build.pull === true, this.#parts.docker, signal);
+  }
+
+  async #build(signal: AbortSignal): Promise<void> {
     const [setup, due] = [this.#setup, this.#due()];
     if (setup?.site === undefined || due.length === 0) return;
     const parts = { ...this.#parts, ...setup, site: setup.site };

@@ -123,6 +123,34 @@ test('a stack token uploads its build and records the key, by which the next bui
   expect(JSON.parse(sent('builds/record').at(-1))).toEqual({ Tag: 'shop-web', ID });
 });
 
+test("a build starts on the base's last digest, and the registry's response decides", async () => {
+  const stack = 'POST /shoal/stacks/shop';
+  write('compose.yaml', 'name: shop\nservices: { web: { build: app } }');
+  daemon.answer(`${stack}/plan`, { status: 500, json: { message: 'planned' } });
+  const deployOn = async (digest: string, heldKey = '') => {
+    engine.answer('GET /distribution/base:latest/json', { json: { Descriptor: { digest } } });
+    const keys: string[] = [];
+    daemon.answer(`${stack}/builds/find`, ({ body: { Keys } }) => {
+      keys.push(Keys[0]);
+      return { json: { StoresKeys: true, ID: Keys[0] === heldKey ? 'held' : undefined } };
+    });
+    const args = ['deploy', '--project-directory', daemon.folder];
+    return { keys, err: (await runShoal(daemon.host, args, '', variables())).err };
+  };
+  const first = await deployOn('one');
+  expect(await deployOn('one')).toEqual(first);
+  const [one] = first.keys;
+  // The guess finds an image on the outdated base.
+  const moved = await deployOn('two', one);
+  const [, two] = moved.keys;
+  expect(moved).toEqual({ keys: [one, expect.not.stringMatching(one)], err: first.err });
+  // The guess finds none, and its build does not count.
+  expect(await deployOn('one', one)).toEqual({
+    keys: [two, one],
+    err: expect.stringMatching(/starting again\nskipping the build of web.*\n.*planned/),
+  });
+});
+
 test('--build and --no-build exclude each other', async () => {
   const { code, err } = await runShoal(daemon.host, ['deploy', '--build', '--no-build']);
   expect([code, err]).toEqual([2, expect.stringContaining('give only one')]);

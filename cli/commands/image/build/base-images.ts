@@ -35,6 +35,8 @@ interface BaseParts {
 export class BaseImages {
   readonly #parts: BaseParts;
   readonly #found = new Map<string, Promise<BaseImage>>();
+  readonly #guesses = new Map<string, Promise<BaseImage>>();
+  readonly #misguessed = new AbortController();
 
   constructor(parts: BaseParts) {
     this.#parts = parts;
@@ -45,7 +47,31 @@ export class BaseImages {
     const key = `${isPulled} ${image}`;
     const found = this.#found.get(key) ?? this.#identify(image, isPulled, signal);
     this.#found.set(key, found);
-    return found;
+    return this.#guesses.get(key) ?? found;
+  }
+
+  /** Starts the lookup. Until `confirm`, `find` returns the previous command's result at once. */
+  guess(image: string, isPulled: boolean, { hint }: DockerHost, signal: AbortSignal): void {
+    const key = `${isPulled} ${image}`;
+    if (hint === undefined || this.#found.has(key)) return;
+    const kept = hint(key);
+    const compare = ({ identity = '', isEngineOnly, outdated }: Partial<BaseImage>): void => {
+      const digest = isEngineOnly === true || outdated !== undefined ? '' : identity;
+      if (digest !== kept.last) kept.save(digest);
+      if (digest !== kept.last && kept.last !== '') this.#misguessed.abort();
+    };
+    this.find(image, isPulled, signal).then(compare, () => compare({}));
+    if (kept.last !== '') this.#guesses.set(key, Promise.resolve({ identity: kept.last }));
+  }
+
+  /** Runs `work` beside the lookups, and ends the guessing. If a guess was wrong, it aborts `work`, ignores its outcome and returns false. */
+  async confirm(work?: (misguessed: AbortSignal) => Promise<void>): Promise<boolean> {
+    const { signal } = this.#guesses.size > 0 ? this.#misguessed : new AbortController();
+    const done = work?.(signal);
+    await Promise.allSettled([done, ...this.#found.values()]);
+    this.#guesses.clear();
+    if (!signal.aborted) await done;
+    return !signal.aborted;
   }
 
   /** Replaces an outdated copy in the engine, which a build would use. @throws CliError */

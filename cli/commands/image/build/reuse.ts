@@ -27,7 +27,9 @@ export async function decideBuilds(
     const baseIds = basesOf(recipe, recipes).map((base) => decisions.get(base)?.ids?.[0] ?? '');
     const isDue = isForced || recipe.isAlwaysBuilt || baseIds.includes('');
     const Keys = isDue ? [] : buildKeys(disk, inputs, baseIds);
-    const found = await Promise.all(recipe.tags.map((Tag) => builds.find({ Tag, Keys }, signal)));
+    // Over ssh, each concurrent request would start a process on the manager.
+    const found: Awaited<ReturnType<StackBuilds['find']>>[] = [];
+    for (const Tag of recipe.tags) found.push(await builds.find({ Tag, Keys }, signal));
     const ids = found.map(({ ID = '' }) => ID);
     const storesKeys = found.every(({ StoresKeys }) => StoresKeys);
     const lost = recipe.tags.filter((_, index) => found[index]?.NewestLost);
