@@ -5,8 +5,10 @@ import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { ImagePaths } from '../../../proto/gen/objects.ts';
 
-/** How often a decider that waits for an image reads `ImageFetches` again. */
-export const fetchPollMs = 200;
+/** The pause between two polls for a node's response. It starts short, because nodes usually have the image already. */
+export function pollPauseMs(waitedMs: number): number {
+  return waitedMs < 1000 ? 20 : 200;
+}
 
 /** One node's need for the image of `spec`. */
 export interface ImageNeed {

@@ -13,7 +13,7 @@ import { isWanted } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
 import { hasOldTask, planCanary, withdrawSteps } from './canary.ts';
 import { withHold } from './held-update.ts';
-import { fetchPollMs, type ImageFetches } from './image-needs.ts';
+import { pollPauseMs, type ImageFetches } from './image-needs.ts';
 import { isIdle, isPending, msUntilStuck, passingSlots, type RoomCheck } from './pending-slots.ts';
 import { failureIn, settledAtMs, type SlotProgress } from './slot-progress.ts';
 import {
@@ -25,7 +25,7 @@ import {
 } from './slot-steps.ts';
 import type { UpdateWatch } from './update-watch.ts';
 import { noDelays, verdictOf, type Delays } from '../verdict/verdict.ts';
-import { settingsOf, type UpdateSettings } from './update-config.ts';
+import { earlyCheckLeadMs, settingsOf, type UpdateSettings } from './update-config.ts';
 import {
   automaticRollback,
   completedStatus,
@@ -106,7 +106,8 @@ export function planUpdate(input: UpdateInput, now: DecideTime): UpdatePlan {
     const work = { ...input, before, status: { ...status, imageFault }, slots, hold: undefined };
     return giveUp(work, { settings, cause: `because ${image.text}` }, now);
   }
-  const fetching = image && { reason: `waiting for ${image.text}`, restMs: fetchPollMs };
+  const restMs = pollPauseMs(now.clusterMs - status.startedAtMs);
+  const fetching = image && { reason: `waiting for ${image.text}`, restMs };
   const hold = isDue
     ? (fetching ??
       updateHold(view, service, now.clusterMs) ??
@@ -178,7 +179,11 @@ interface Work extends Omit<UpdateInput, 'look'> {
 
 /** The version that a rollback leaves may be the first to say that its program allows one instance. */
 function settingsFor({ view, service, status }: Work): UpdateSettings {
-  const settings = settingsOf(view, service.current.spec, status);
+  const given = settingsOf(view, service.current.spec, status);
+  // An early check brings the traffic forward, but neither the next slot's turn nor the verdict.
+  const leadMs = earlyCheckLeadMs(view, service.current.spec);
+  const [delayMs, monitorMs] = [given.delayMs + leadMs, given.monitorMs + leadMs];
+  const settings = { ...given, delayMs, monitorMs };
   const order = service.previous?.spec.update?.order;
   const inherits =
     order === UpdateOrder.stopFirst && isRollback(status) && mayBeSingleton(view, service);

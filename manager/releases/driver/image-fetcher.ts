@@ -9,7 +9,7 @@ import { Table, newImagePaths, type ImagePaths } from '../../../proto/gen/object
 import { imageFetchesClient } from '../../../proto/rpc/images.ts';
 import { watchTables, type Subscribe } from '../../leader/jobs.ts';
 import {
-  fetchPollMs,
+  pollPauseMs,
   type ImageFetches,
   type ImageNeed,
   type MissingImage,
@@ -101,9 +101,13 @@ export class ImageFetcher implements ImageFetches {
     using _watch = watchTables(subscribe, 'all', () => {
       changed.notify();
     });
+    let stepAtMs = -Infinity;
+    using _steps = watchTables(subscribe, [Table.stacks, Table.releaseParts], () => {
+      stepAtMs = clock.nowMs();
+    });
     while (!group.signal.aborted) {
       if (!this.#pass(fetches, updating.list(), group)) await changed.wait(group.signal);
-      await clock.sleep(fetchPollMs, group.signal).catch(() => undefined);
+      await clock.sleep(pollPauseMs(clock.nowMs() - stepAtMs), group.signal).catch(() => undefined);
     }
   }
 

@@ -11,7 +11,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import { scanCost } from '../../orchestrator/slot/chunks.ts';
 import { verdictOf } from '../../orchestrator/verdict/verdict.ts';
-import { fetchPollMs, type ImageFetches } from '../../orchestrator/update/image-needs.ts';
+import { pollPauseMs, type ImageFetches } from '../../orchestrator/update/image-needs.ts';
 import { isStalled } from '../../lifecycle/node-health.ts';
 import { needsOfRelease } from '../needed-fetches.ts';
 import {
@@ -209,8 +209,8 @@ function awaitImages({ view, stack, release, nowMs }: Scope, images?: ImageFetch
     return [{ kind: 'unready', deadlineMs, fault: { ...faultWith(name, cause), timedOut: true } }];
   });
   const verdict = verdictOf(evidence, nowMs);
-  if (verdict.outcome !== 'fail')
-    return verdict.outcome === 'wait' ? nowMs + fetchPollMs : undefined;
+  if (verdict.outcome === 'wait') return nowMs + pollPauseMs(nowMs - release.startedAtMs);
+  if (verdict.outcome !== 'fail') return undefined;
   return verdictDraft(stack, afterFailure(release, verdict.cause.fault, nowMs));
 }
 
@@ -218,7 +218,7 @@ function awaitImages({ view, stack, release, nowMs }: Scope, images?: ImageFetch
 function awaitProbes({ view, stack, release }: Scope, now: DecideTime, routes?: RouteWatch): Next {
   const moment = { view, release, now };
   const probed = routes?.probesToStore(moment) ?? routes?.probeBefore(moment) ?? [];
-  if (probed === 'wait') return now.clusterMs + routePollMs;
+  if (probed === 'wait') return now.clusterMs + pollPauseMs(now.clusterMs - release.startedAtMs);
   if (probed.length === 0) return undefined;
   const ops = [putRelease(stack, { ...release, probed })];
   return { reason: 'release staging', reads: [readReleases(stack)], claims: [], ops };

@@ -222,8 +222,9 @@ export class Programs {
       await this.#listen(process, 80, async () => this.#page(process));
     process.isServing = variable('DEFECT') === '';
     if (container.health === 'none') return;
-    await sleep(1000);
     const isSick = ['unhealthy', 'deaf'].includes(variable('DEFECT'));
+    if (!isSick) container.passesInRun = container.starts;
+    await sleep(1000);
     node.engine.setHealth(container.id, isSick ? 'unhealthy' : 'healthy');
   }
 
