@@ -20,10 +20,11 @@ import type { PartRow } from '../store/tables/stacks.ts';
 import { isLive, isPlaced, isUp } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { boundUses } from '../volumes/rules/mounts.ts';
-import { isMember, partsOf, serviceOfPart } from './stack.ts';
+import { activeRelease, isMember, partsOf, serviceOfPart, stackOf } from './stack.ts';
 import { healthOf, isStalled } from '../lifecycle/node-health.ts';
 import { volumeRow } from '../volumes/rules/users.ts';
 import { entriesFor } from './data-record.ts';
+import { hashesOf } from '../volumes/rules/file-trees.ts';
 
 export function imageOf(spec: ServiceSpec): string {
   return spec.task?.container?.image ?? '';
@@ -76,6 +77,15 @@ export function needsOfUpdate(view: StoreView, service: ServiceRow): readonly Im
   return isTolerant ? needs.map((need) => ({ ...need, isRequired: false })) : needs;
 }
 
+/** The specs that an update or a release is about to give the task's successor. */
+export function nextSpecs(view: StoreView, task: TaskRow): readonly (ServiceSpec | undefined)[] {
+  const release = activeRelease(view.row(Table.stacks, stackOf(task.revision.spec)));
+  const part =
+    release &&
+    partsOf(view, release).find((one) => serviceOfPart(view, one)?.id === task.serviceId);
+  return [view.service(task.serviceId)?.current.spec, part?.spec.service];
+}
+
 interface Change {
   readonly scope: string;
   readonly service: ServiceRow | undefined;
@@ -111,7 +121,7 @@ function needsOf(view: StoreView, { scope, service, spec, replaced, homeId }: Ch
       .filter((task) => isUp(task) && imageOf(task.revision.spec) === image)
       .map(({ nodeId }) => nodeId),
   );
-  return [...new Set([...own, ...emptiest])]
+  const images = [...new Set([...own, ...emptiest])]
     .filter(({ id }) => !holders.has(id))
     .map(({ id }) => ({
       key: `${scope}/${id}`,
@@ -120,6 +130,18 @@ function needsOf(view: StoreView, { scope, service, spec, replaced, homeId }: Ch
       // An image without a digest may have been built on only some nodes.
       isRequired: digestOf(image) !== '' || used.has(id),
     }));
+  const outdated = replaced.filter(
+    (task) =>
+      isUp(task) && hashesOf(spec).some((one) => !hashesOf(task.revision.spec).includes(one)),
+  );
+  const files = own.flatMap(({ id: nodeId }) => {
+    const filesOf = outdated.find((task) => task.nodeId === nodeId)?.serviceId;
+    // The call is repeated while no manager has the files. After other failures, the task tries itself.
+    return filesOf
+      ? { key: `${scope}/${nodeId}/files`, nodeId, spec, isRequired: false, filesOf }
+      : [];
+  });
+  return [...images, ...files];
 }
 
 /** The nodes that the scheduler tries first. */

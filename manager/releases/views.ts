@@ -161,9 +161,10 @@ export function releaseStatus(
     return { ...summary, Services: restorationOf(view, release, nowMs).map(restoring) };
   if (release.state === ReleaseState.releaseRunning) {
     const fetching = needsOfRelease(view, release).filter(({ needs }) => needs.length > 0);
-    const names = new Set(fetching.map(({ part }) => part.spec.name));
+    const names = new Map(fetching.map(({ part, needs }) => [part.spec.name, needs[0]?.filesOf]));
     const isTaking = summary.Checkpoint?.State === 'taking';
-    const awaited = isTaking ? 'taking a checkpoint' : 'fetching its image';
+    const awaited = (name: string): string =>
+      isTaking ? 'taking a checkpoint' : `fetching its ${names.get(name) ? 'files' : 'image'}`;
     const outages = new Map(
       outagesOf(sources, stack).map(({ progress, cause, remedy, taskId }) => [
         progress.part.spec.name,
@@ -174,7 +175,9 @@ export function releaseStatus(
       .map((one) => ({ ...advancing(one), ...outages.get(one.part.spec.name) }))
       .map((one) => ({ ...one, Message: dataProgress(view, stack) ?? one.Message }))
       .map((one) =>
-        isTaking || names.has(one.Name) ? { ...one, Message: one.Message || awaited } : one,
+        isTaking || names.has(one.Name)
+          ? { ...one, Message: one.Message || awaited(one.Name) }
+          : one,
       );
     return { ...summary, Services };
   }

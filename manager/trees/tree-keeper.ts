@@ -21,6 +21,7 @@ import { submitAnyway, type Change, type SubmitParts } from '../proposer/submit.
 import type { TreeArchives } from './tree-archives.ts';
 import { expiryChange, holderChange } from './tree-changes.ts';
 import { volumesToSeed } from '../volumes/rules/assigned.ts';
+import { nextSpecs } from '../releases/needed-fetches.ts';
 
 const passIntervalMs = 60_000;
 const retryMs = 5000;
@@ -189,7 +190,7 @@ function ownContext(signal: AbortSignal): RequestContext {
 function isNeededOn(view: StoreView, nodeId: string, hash: string): boolean {
   return openTasksOn(view, nodeId).some(
     (task) =>
-      hashesOf(task.revision.spec).includes(hash) ||
+      [task.revision.spec, ...nextSpecs(view, task)].flatMap(hashesOf).includes(hash) ||
       volumesToSeed(view, task).some((volume) => pendingSeed(view, volume)?.id === hash),
   );
 }

@@ -2,7 +2,10 @@
 import {
   type Platform,
   readPlatform,
+  readTreeMount,
+  type TreeMount,
   writePlatform,
+  writeTreeMount,
 } from './specs.ts';
 import { type Draft, noItems, Reader, Writer } from './wire.ts';
 
@@ -394,6 +397,72 @@ export function readFetchImageResponse(reader: Reader): FetchImageResponse {
         break;
       default:
         unknown = reader.skip(tag, fetchImageResponseFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface PrepareFilesRequest {
+  readonly serviceId: string;
+  readonly trees: readonly TreeMount[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A PrepareFilesRequest of `fields`, with defaults for the rest. */
+export function newPrepareFilesRequest(fields: Partial<PrepareFilesRequest> = {}): PrepareFilesRequest {
+  const value: PrepareFilesRequest = {
+    serviceId: fields.serviceId ?? '',
+    trees: fields.trees ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodePrepareFilesRequest(value: PrepareFilesRequest): Uint8Array {
+  const writer = new Writer();
+  writePrepareFilesRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodePrepareFilesRequest(bytes: Uint8Array): PrepareFilesRequest {
+  return readPrepareFilesRequest(new Reader(bytes, 'PrepareFilesRequest'));
+}
+
+export function writePrepareFilesRequest(writer: Writer, value: PrepareFilesRequest): void {
+  if (value.serviceId !== '') writer.string(10, value.serviceId);
+  for (const item of value.trees) {
+    const mark = writer.begin(18);
+    writeTreeMount(writer, item);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const prepareFilesRequestFields: readonly number[] = [1, 2];
+
+export function readPrepareFilesRequest(reader: Reader): PrepareFilesRequest {
+  const value: Draft<PrepareFilesRequest> = {
+    serviceId: '',
+    trees: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.serviceId = reader.string('serviceId');
+        break;
+      case 18: {
+        const outerEnd = reader.enter('trees');
+        value.trees = reader.added('trees', value.trees, readTreeMount(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, prepareFilesRequestFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

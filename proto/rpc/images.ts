@@ -24,6 +24,7 @@ import {
   decodeKeepImagesRequest,
   decodeKeepImagesResponse,
   decodeListImagesRequest,
+  decodePrepareFilesRequest,
   decodeReadOriginRequest,
   decodeRegistryImage,
   decodeReportImageRequest,
@@ -50,6 +51,7 @@ import {
   encodeKeepImagesRequest,
   encodeKeepImagesResponse,
   encodeListImagesRequest,
+  encodePrepareFilesRequest,
   encodeReadOriginRequest,
   encodeRegistryImage,
   encodeReportImageRequest,
@@ -68,6 +70,7 @@ import {
   type KeepImagesRequest,
   type KeepImagesResponse,
   type ListImagesRequest,
+  type PrepareFilesRequest,
   type ReadOriginRequest,
   type RegistryImage,
   type ReportImageRequest,
@@ -333,6 +336,7 @@ export function nodeImagesHandlers(
 export const imageFetchesMethods: {
   readonly fetchImage: RpcMethod<FetchImageRequest, FetchImageResponse>;
   readonly readProgress: RpcMethod<FetchImageRequest, FetchProgress>;
+  readonly prepareFiles: RpcMethod<PrepareFilesRequest, FetchProgress>;
 } = {
   fetchImage: {
     name: 'ImageFetches/fetchImage',
@@ -352,6 +356,15 @@ export const imageFetchesMethods: {
     encodeResponse: encodeFetchProgress,
     decodeResponse: decodeFetchProgress,
   },
+  prepareFiles: {
+    name: 'ImageFetches/prepareFiles',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodePrepareFilesRequest,
+    decodeRequest: decodePrepareFilesRequest,
+    encodeResponse: encodeFetchProgress,
+    decodeResponse: decodeFetchProgress,
+  },
 };
 
 /** Served by every node with the capability `image-fetches`, through `NodeCalls`. */
@@ -360,6 +373,8 @@ export interface ImageFetchesServer {
   fetchImage(request: FetchImageRequest, call: ServerCall): Promise<FetchImageResponse>;
   /** Says how far a running `FetchImage` of that image has come. Since 0.5.0. */
   readProgress(request: FetchImageRequest, call: ServerCall): Promise<FetchProgress>;
+  /** Writes the file trees of a service's next task ahead of time. `ReadProgress` takes the service's id for an image. Since 0.6.0. */
+  prepareFiles(request: PrepareFilesRequest, call: ServerCall): Promise<FetchProgress>;
 }
 
 /** Served by every node with the capability `image-fetches`, through `NodeCalls`. */
@@ -374,6 +389,11 @@ export interface ImageFetchesClient {
     request: FetchImageRequest,
     options: CallOptions,
   ): Promise<FetchProgress>;
+  /** Writes the file trees of a service's next task ahead of time. `ReadProgress` takes the service's id for an image. Since 0.6.0. */
+  prepareFiles(
+    request: PrepareFilesRequest,
+    options: CallOptions,
+  ): Promise<FetchProgress>;
 }
 
 /** Calls ImageFetches over `channel`. */
@@ -383,6 +403,8 @@ export function imageFetchesClient(channel: RpcChannel): ImageFetchesClient {
       channel.unary(imageFetchesMethods.fetchImage, request, options),
     readProgress: (request, options) =>
       channel.unary(imageFetchesMethods.readProgress, request, options),
+    prepareFiles: (request, options) =>
+      channel.unary(imageFetchesMethods.prepareFiles, request, options),
   };
 }
 
@@ -402,6 +424,12 @@ export function imageFetchesHandlers(
       method: imageFetchesMethods.readProgress,
       handle: (request, call) =>
         server.readProgress(request as FetchImageRequest, call),
+    },
+    {
+      kind: 'unary',
+      method: imageFetchesMethods.prepareFiles,
+      handle: (request, call) =>
+        server.prepareFiles(request as PrepareFilesRequest, call),
     },
   ];
 }

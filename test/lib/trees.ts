@@ -26,3 +26,14 @@ export function treeOf(
   const archive = encodeTree(entries);
   return { hash: hash('sha256', archive), archive, entries };
 }
+
+/** Distinct files of 4 kB, twenty in each directory, in the order in which the client packs them. */
+export function manyFiles(count: number): Record<string, string> {
+  const pad = (number) => String(Math.floor(number)).padStart(5, '0');
+  return Object.fromEntries(
+    Array.from({ length: count }, (_, index) => [
+      `${pad(index / 400)}/${pad(index / 20)}/${pad(index)}.js`,
+      hash('shake128', String(index), { outputLength: 2000 }),
+    ]),
+  );
+}

@@ -3,17 +3,26 @@ import { newAssignment } from '../../proto/gen/dispatcher.ts';
 import { newFetchImageResponse, newFetchProgress } from '../../proto/gen/images.ts';
 import { newContainerSpec, newTaskSpec } from '../../proto/gen/specs.ts';
 import { imageFetchesHandlers } from '../../proto/rpc/images.ts';
-import type { Executor } from './contract.ts';
+import type { DockerExecutor } from './docker/docker-executor.ts';
 
 /** Serves the leader's requests to fetch an image, in the way in which a task fetches it. */
 export function imageFetchCalls(
-  executor: () => Pick<Executor, 'pull' | 'imagePaths'>,
+  executor: () => Pick<DockerExecutor, 'pull' | 'imagePaths' | 'prepareFiles'>,
 ): readonly RpcHandler[] {
   const running = new Set<{ readonly image: string; text: string }>();
   return imageFetchesHandlers({
     readProgress: ({ image }) => {
       const text = running.values().find((one) => one.image === image)?.text ?? '';
       return Promise.resolve(newFetchProgress({ text }));
+    },
+    prepareFiles: async (request, { signal }) => {
+      const fetch = { image: request.serviceId, text: '' };
+      const progress = (text: string): void => void (fetch.text = text);
+      running.add(fetch);
+      await executor()
+        .prepareFiles(request, progress, signal)
+        .finally(() => running.delete(fetch));
+      return newFetchProgress();
     },
     fetchImage: async ({ image, registryAuth, pushedImage, keepsCopy }, { signal }) => {
       const container = newContainerSpec({ image, registryAuth, pushedImage });

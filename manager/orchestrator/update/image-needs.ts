@@ -20,6 +20,8 @@ export interface ImageNeed {
   readonly isRequired: boolean;
   /** The image that the service last ran on this node. Its volumes are compared with the new ones. */
   readonly formerImage?: string | undefined;
+  /** Set to the service's id if the need is for the file trees of `spec`, and not for its image. */
+  readonly filesOf?: string;
 }
 
 /** A service's image is not on all of its nodes. */

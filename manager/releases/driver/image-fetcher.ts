@@ -79,7 +79,7 @@ export class ImageFetcher implements ImageFetches {
     const name = impairment === '' ? nodeName(node) : `${nodeName(node)} (${impairment})`;
     const text = failed
       ? `${name} cannot fetch the image: ${errorOf(failed)}`
-      : `image ${canonicalTag(imageOf(need.spec))} on ${name}`;
+      : `${need.filesOf ? 'its files' : `image ${canonicalTag(imageOf(need.spec))}`} on ${name}`;
     const isAdvancing = needs.some(
       (one) => errorOf(one) === undefined && this.#fetches.get(one.key)?.isAdvancing === true,
     );
@@ -156,8 +156,11 @@ export class ImageFetcher implements ImageFetches {
     return needs.some(({ key }) => fetches.get(key)?.error === undefined);
   }
 
-  async #poll({ nodeId, spec }: ImageNeed, fetch: Fetch, signal: AbortSignal): Promise<void> {
-    const request = newFetchImageRequest({ image: pinnedImage(this.#parts.view(), spec) });
+  async #poll(need: ImageNeed, fetch: Fetch, signal: AbortSignal): Promise<void> {
+    const { nodeId, spec, filesOf } = need;
+    const request = newFetchImageRequest({
+      image: filesOf ?? pinnedImage(this.#parts.view(), spec),
+    });
     try {
       const client = imageFetchesClient(this.#parts.channelTo(nodeId));
       const { text } = await client.readProgress(request, { signal, deadlineMs: progressPollMs });
@@ -171,7 +174,7 @@ export class ImageFetcher implements ImageFetches {
 
   /** Returns why the node cannot get the image, or an empty text. The release or the update owns the deadline. */
   async #fetch(
-    { nodeId, spec, formerImage }: ImageNeed,
+    { nodeId, spec, formerImage, filesOf }: ImageNeed,
     { paths }: Fetch,
     signal: AbortSignal,
   ): Promise<string> {
@@ -180,11 +183,12 @@ export class ImageFetcher implements ImageFetches {
     try {
       return await runStep({ proposer: { view: view() }, clock }, step, async () => {
         const client = imageFetchesClient(channelTo(nodeId));
+        const options = { signal, deadlineMs: deadlines.imageFetchMs };
+        const { trees = [] } = spec.task?.container ?? {};
+        if (filesOf)
+          return client.prepareFiles({ serviceId: filesOf, trees }, options).then(() => '');
         const request = fetchRequestOf(view(), spec);
-        const fetched = await client.fetchImage(request, {
-          signal,
-          deadlineMs: deadlines.imageFetchMs,
-        });
+        const fetched = await client.fetchImage(request, options);
         if (!fetched.isInspected) return '';
         paths.set(imageOf(spec), pathsIn(imageOf(spec), fetched));
         if (!formerImage || paths.has(formerImage)) return '';

@@ -44,6 +44,7 @@ test('the tarball holds the built programs, which load without any other package
     'build/shoal.1',
     'build/worker/proxy/process/http/password-thread/main.js',
     'build/worker/proxy/process/main.js',
+    'build/worker/volumes/platform/trees/thread/main.js',
     'cli/shoal',
     'deploy/examples/visits/compose.yaml',
     'deploy/examples/visits/schema.sql',

@@ -18,7 +18,7 @@ export class FetchRig extends ReleasesRig {
   lead() {
     this.#term.abort();
     this.#term = new AbortController();
-    const call = async (nodeId, { image, keepsCopy }) => {
+    const call = async (nodeId, { image = 'files', keepsCopy }) => {
       const response = {
         isInspected: true,
         pgdata: this.imagePgdata[image.replace(/@.*/, '')] ?? '',

@@ -61,6 +61,7 @@ export class NodeTreeFiles {
         }
         return { conflicts: [], file: undefined };
       },
+      prepareCopy: (_, { load }) => load().then(delay),
       own: delay,
       makeDirectories: delay,
       isFile: notFaked('isFile'),

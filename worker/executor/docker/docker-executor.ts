@@ -49,6 +49,7 @@ import type { PushedImages } from '../pushed/pushed-images.ts';
 import { withTrees, type TaskTrees } from './tree-mounts.ts';
 import { checkImageProxies } from './image-proxies.ts';
 import { replacementBody } from './replacement-body.ts';
+import type { PrepareFilesRequest } from '../../../proto/gen/images.ts';
 
 /** Containers inspected concurrently while listing. */
 const maxEngineInspectFanOut = 16;
@@ -248,18 +249,34 @@ export class DockerExecutor implements Executor {
     }
   }
 
+  async prepareFiles(
+    request: PrepareFilesRequest,
+    progress: (message: string) => void,
+    signal: AbortSignal,
+  ): Promise<void> {
+    await this.#parts.trees?.prepare(
+      request,
+      (one) => this.#plainBody(one).HostConfig?.Mounts ?? [],
+      { progress, signal },
+    );
+  }
+
+  #plainBody(assignment: Assignment): ContainerCreateBody {
+    const body = containerBody(
+      assignment,
+      this.node,
+      engineAttachmentsOf(assignment, this.#networks),
+    );
+    return withFileMounts(body, assignment, this.#parts.files);
+  }
+
   async #body(
     assignment: Assignment,
     progress: (message: string) => void,
     signal: AbortSignal,
     notify?: (notice: string) => void,
   ): Promise<ContainerCreateBody> {
-    const attachments = engineAttachmentsOf(assignment, this.#networks);
-    const plain = withFileMounts(
-      containerBody(assignment, this.node, attachments),
-      assignment,
-      this.#parts.files,
-    );
+    const plain = this.#plainBody(assignment);
     const own = await withTrees(plain, assignment, { ...this.#parts, progress, notify }, signal);
     return await withShares(own, assignment, this.#parts.engine, signal);
   }

@@ -1,13 +1,20 @@
 import type { ContainerCreateBody, MountBody } from '../../../common/ports/engine-api.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import type { Assignment } from '../../../proto/gen/dispatcher.ts';
+import type { PrepareFilesRequest } from '../../../proto/gen/images.ts';
 
 /** Provides a task's file trees; see `NodeTrees`. */
 export interface TaskTrees {
+  prepare(
+    request: PrepareFilesRequest,
+    mountsOf: (assignment: Assignment) => readonly MountBody[],
+    work: Pick<TreeParts, 'progress'> & { readonly signal: AbortSignal },
+  ): Promise<void>;
   provide(
     assignment: Assignment,
     mounts: readonly MountBody[],
     signal: AbortSignal,
+    progress: (message: string) => void,
   ): Promise<{ readonly mounts: readonly MountBody[]; readonly notice: string }>;
 }
 
@@ -30,6 +37,7 @@ export async function withTrees(
       assignment,
       body.HostConfig?.Mounts ?? [],
       signal,
+      progress,
     );
     notify?.(notice);
     return mounts.length === 0

@@ -1,4 +1,5 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
+import { member } from '../../../common/platform/engine/parse.ts';
 
 /** The code of a failed system call, such as `ENOENT`; empty for any other error. */
 function errnoOf(error: unknown): string {
@@ -30,4 +31,12 @@ export async function explained<T>(action: string, work: Promise<T>): Promise<T>
     const reason = /^\w+: ([^,]+)/.exec(cause.message)?.[1] ?? errno;
     throw new ShoalError(code, `cannot ${action}: ${reason}`, { cause });
   }
+}
+
+export function failedProgram(action: string): (cause: unknown) => never {
+  return (cause) => {
+    const stderr = member(cause, 'stderr');
+    const reason = typeof stderr === 'string' ? stderr.split('\n')[0] : '';
+    throw new ShoalError('storageFailed', `cannot ${action}: ${reason}`, { cause });
+  };
 }

@@ -19,7 +19,11 @@ import { hasSignature } from './trees/writable-copy.ts';
 const timedFilesMax = 2000;
 /** The most that one poll reads of files whose inode has changed, as by `chown` or a move. */
 const hashedBytesMax = 16 * 1024 * 1024;
-const wholeTree = { depth: Infinity, directories: maxTreeEntries, entries: maxTreeEntries + 2 };
+export const wholeTree: typeof databaseSearch = {
+  depth: Infinity,
+  directories: maxTreeEntries,
+  entries: maxTreeEntries + 2,
+};
 
 export interface Entry {
   /** Relative to the volume. */

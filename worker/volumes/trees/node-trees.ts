@@ -3,7 +3,6 @@ import type { MountBody } from '../../../common/ports/engine-api.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import type { HostVolume, VolumeHost } from '../../../proto/ports/volume-host.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import type { TreeEntry } from '../../../common/pure/file-tree.ts';
 import { ownersLabel } from '../../../common/pure/labels.ts';
 import { parseMountOwners, rootTarget } from '../../../common/pure/mount-owners.ts';
 import { cleanTarget, conflictNotice, waitingForFiles } from '../../../common/pure/tree-mounts.ts';
@@ -14,15 +13,18 @@ import type { TreeMount } from '../../../proto/gen/specs.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { mounts as usesVolume } from '../users.ts';
 import { pointsBelow, withMountPoints, type MountPoint } from './mount-points.ts';
-import type { CopyUpdate, TreeHost } from './port.ts';
+import type { CopyUpdate, FileWork, TreeHost, TreeSource } from './port.ts';
 import { settledCopies, versionOf, type NodeTask } from './settled-copies.ts';
 import { TreeClient, type TreeManager } from './tree-client.ts';
+import { TaskState } from '../../../proto/gen/objects.ts';
 
 /** How long a cached tree stays after the last task has asked for it, if no container mounts it. */
 const idleMs = 600_000;
 const restoreMs = 2000;
 const maxKnownVersions = 4096;
 const conflictsShown = 5;
+/** Shorter work reports no progress, because each message is a write to the store. */
+const quietMs = 1000;
 
 export interface NodeTreesParts {
   readonly host: TreeHost;
@@ -62,14 +64,22 @@ export class NodeTrees {
     assignment: Assignment,
     given: readonly MountBody[],
     signal: AbortSignal,
+    report?: FileWork['progress'],
   ): Promise<TaskMounts> {
+    const { clock } = this.#parts;
+    const fromMs = clock.nowMs() + quietMs;
+    const progress = (text: string): void => (clock.nowMs() < fromMs ? undefined : report?.(text));
+    const work = { signal, progress };
     const trees = assignment.spec?.container?.trees ?? [];
     try {
       for (const mount of given.filter(({ Type }) => Type === 'volume'))
-        await this.#prepareVolume(mount, assignment, signal);
-      const { mounts, notice } = await this.#withCopies(given, trees, signal);
+        await this.#prepareVolume(mount, assignment, work);
+      const { mounts, notice } = await this.#withCopies(given, trees, work);
       await this.#makeMountPoints(mounts, signal);
-      return { mounts: await this.#withReadOnly(mounts, trees, signal), notice };
+      return {
+        mounts: await this.#withReadOnly(mounts, assignment.serviceId, trees, work),
+        notice,
+      };
     } catch (cause) {
       const isPassing =
         isShoalError(cause, 'unavailable') || isShoalError(cause, 'engineUnavailable');
@@ -78,6 +88,24 @@ export class NodeTrees {
       const code = cause.code === 'timeout' ? 'engineUnavailable' : 'engineRefused';
       throw new ShoalError(code, cause.message, { cause });
     }
+  }
+
+  /** Fetches and writes the trees of a service's next task, while its running task still sees the old ones. */
+  async prepare(
+    { serviceId, trees }: { readonly serviceId: string; readonly trees: readonly TreeMount[] },
+    mountsOf: (assignment: Assignment) => readonly MountBody[],
+    work: FileWork,
+  ): Promise<void> {
+    const [task] = this.#tasksOf(serviceId);
+    const given = task?.state === TaskState.running ? mountsOf(task.assignment) : [];
+    for (const tree of trees.filter(({ writable }) => writable)) {
+      const mount = given.find(({ Target }) => cleanTarget(Target) === tree.target);
+      if (mount?.Type !== 'volume') continue;
+      await this.#onVolume(mount, work.signal, (volume) =>
+        this.#parts.host.prepareCopy(volume, this.#sourceOf(tree, work), work.signal),
+      );
+    }
+    await this.#withReadOnly(given, serviceId, trees, work);
   }
 
   /** Restores writable copies and removes unused trees from the cache, until `signal` aborts. */
@@ -116,28 +144,35 @@ export class NodeTrees {
     if (outdated() === undefined) return;
     await this.#onVolume({ Source: name }, signal, async (volume) => {
       const tree = outdated();
-      if (tree !== undefined) await this.#update(volume, tree, signal);
+      if (tree !== undefined) await this.#update(volume, tree, { signal });
     });
   }
 
-  async #update(volume: HostVolume, tree: TreeMount, signal: AbortSignal): Promise<CopyUpdate> {
-    const load = (): Promise<readonly TreeEntry[]> =>
-      this.#client.entries(tree.hash, tree.keepsSetId, signal);
-    const version = versionOf(tree);
+  /** The running tasks first, then the newest. */
+  #tasksOf(serviceId: string): readonly NodeTask[] {
+    const own = this.#parts.tasks().filter(({ assignment }) => assignment.serviceId === serviceId);
+    return [...own, ...own.filter(({ state }) => state === TaskState.running)].toReversed();
+  }
+
+  #sourceOf(tree: TreeMount, work: FileWork, below: readonly MountPoint[] = []): TreeSource {
+    const load: TreeSource['load'] = async () =>
+      withMountPoints(await this.#client.entries(tree.hash, tree.keepsSetId, work), below);
+    return { version: versionOf(tree), progress: work.progress, load };
+  }
+
+  async #update(volume: HostVolume, tree: TreeMount, work: FileWork): Promise<CopyUpdate> {
+    const source = this.#sourceOf(tree, work);
     this.#versions.delete(volume.name);
-    const update = await this.#parts.host.updateCopy(volume, { version, load }, signal);
+    const update = await this.#parts.host.updateCopy(volume, source, work.signal);
     if (this.#versions.size >= maxKnownVersions) this.#versions.clear();
-    this.#versions.set(volume.name, version);
+    this.#versions.set(volume.name, source.version);
     return update;
   }
 
-  async #prepareVolume(
-    mount: MountBody,
-    assignment: Assignment,
-    signal: AbortSignal,
-  ): Promise<void> {
+  async #prepareVolume(mount: MountBody, assignment: Assignment, work: FileWork): Promise<void> {
+    const { signal } = work;
     if (assignment.volumesToSeed.includes(mount.Source ?? ''))
-      await this.#onVolume(mount, signal, (volume) => this.#seed(volume, signal));
+      await this.#onVolume(mount, signal, (volume) => this.#seed(volume, work));
     if (!isProjectPath(mount)) return;
     const { host } = this.#parts;
     const owners = parseMountOwners(assignment.spec?.container?.labels.get(ownersLabel));
@@ -171,13 +206,13 @@ export class NodeTrees {
   }
 
   /** The seed ends before any container starts, so a volume with data either has it or must not get it. */
-  async #seed(volume: HostVolume, signal: AbortSignal): Promise<void> {
+  async #seed(volume: HostVolume, work: FileWork): Promise<void> {
     const { host, volumes, log } = this.#parts;
-    const { name } = volume;
+    const [{ name }, { signal }] = [volume, work];
     const { hash, seed } = await this.#client.findSeed(name, signal);
     if (seed === undefined) return;
     if (await host.isEmpty(volume)) {
-      const entries = await this.#client.entries(hash, seed.keepsSetId, signal);
+      const entries = await this.#client.entries(hash, seed.keepsSetId, work);
       const user = (await volumes.users(signal)).find(
         (one) => one.isRunning && usesVolume(one, name),
       );
@@ -186,7 +221,7 @@ export class NodeTrees {
           'unavailable',
           `${waitingForFiles}container ${user.containerName} must stop before volume ${name} is filled`,
         );
-      await host.seed(volume, entries, signal);
+      await host.seed(volume, entries, work);
     } else log.at('warn', 'a volume already has data, so its seed is dropped', { name });
     await this.#client.endSeed(name, signal);
   }
@@ -194,7 +229,7 @@ export class NodeTrees {
   async #withCopies(
     given: readonly MountBody[],
     trees: readonly TreeMount[],
-    signal: AbortSignal,
+    work: FileWork,
   ): Promise<TaskMounts> {
     const mounts = [...given];
     const conflicts: string[] = [];
@@ -204,8 +239,8 @@ export class NodeTrees {
       const mount = given.find(({ Target }) => cleanTarget(Target) === target);
       if (mount?.Type !== 'volume')
         throw new ShoalError('invalidArgument', `no volume is mounted at ${target}`);
-      const { file, ...update } = await this.#onVolume(mount, signal, (volume) =>
-        this.#update(volume, tree, signal),
+      const { file, ...update } = await this.#onVolume(mount, work.signal, (volume) =>
+        this.#update(volume, tree, work),
       );
       conflicts.push(...update.conflicts.map((path) => (file ? target : `${target}/${path}`)));
       if (file === undefined) continue;
@@ -225,8 +260,9 @@ export class NodeTrees {
   /** Takes the deepest trees first, because a tree needs the kinds of the mount points below it. */
   async #withReadOnly(
     given: readonly MountBody[],
+    serviceId: string,
     trees: readonly TreeMount[],
-    signal: AbortSignal,
+    work: FileWork,
   ): Promise<readonly MountBody[]> {
     const { host } = this.#parts;
     const readOnly = trees.filter(({ writable }) => !writable);
@@ -240,14 +276,14 @@ export class NodeTrees {
     for (const tree of readOnly.toSorted(
       (left, right) => right.target.length - left.target.length,
     )) {
-      const { hash, keepsSetId, target } = tree;
+      const { target } = tree;
       const below = pointsBelow(target, points);
-      const source = {
-        version: JSON.stringify([versionOf(tree), below]),
-        load: async () =>
-          withMountPoints(await this.#client.entries(hash, keepsSetId, signal), below),
-      };
-      const { path, isFile } = await host.cached(source, signal);
+      const variantOf = (one: TreeMount): string => JSON.stringify([versionOf(one), below]);
+      const earlier = this.#tasksOf(serviceId)
+        .flatMap(({ assignment }) => assignment.spec?.container?.trees ?? [])
+        .flatMap((one) => (one.target === target ? variantOf(one) : []));
+      const source = { ...this.#sourceOf(tree, work, below), version: variantOf(tree), earlier };
+      const { path, isFile } = await host.cached(source, work.signal);
       points.push({ path: target, isFile });
       mounts.push({ Type: 'bind', Source: path, Target: target, ReadOnly: true });
     }

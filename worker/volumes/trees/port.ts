@@ -3,11 +3,19 @@ import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import type { TreeEntry } from '../../../common/pure/file-tree.ts';
 import type { Ownership } from '../../../common/pure/mount-owners.ts';
 
+export interface FileWork {
+  readonly signal: AbortSignal;
+  readonly progress?: ((message: string) => void) | undefined;
+}
+
 /** One variant of a tree. Its entries are loaded only if the node lacks it. */
-export interface TreeSource {
+export interface TreeSource extends Pick<FileWork, 'progress'> {
   /** Equal for equal entries. */
   readonly version: string;
-  readonly load: () => Promise<readonly TreeEntry[]>;
+  /** Versions that are probably cached and similar, the best first. */
+  readonly earlier?: readonly string[];
+  /** `present` is what the node has of an earlier version. */
+  readonly load: (present?: readonly TreeEntry[]) => Promise<readonly TreeEntry[]>;
 }
 
 export interface CopyUpdate {
@@ -38,7 +46,9 @@ export interface TreeHost {
   /** Unlike `HostVolume.isEmpty`, it throws if the volume cannot be read. */
   isEmpty(volume: HostVolume): Promise<boolean>;
   /** Fills an empty volume atomically and durably. No container may run on it. */
-  seed(volume: HostVolume, entries: readonly TreeEntry[], signal: AbortSignal): Promise<void>;
+  seed(volume: HostVolume, entries: readonly TreeEntry[], work: FileWork): Promise<void>;
+  /** Does the slow part of `updateCopy` in advance, and changes nothing in the volume. */
+  prepareCopy(volume: HostVolume, source: TreeSource, signal: AbortSignal): Promise<void>;
   /** Brings a writable copy to this version, except for what a container has written. */
   updateCopy(volume: HostVolume, source: TreeSource, signal: AbortSignal): Promise<CopyUpdate>;
   /** Gives the directory at a relative path an owner and a mode, if it is empty and no container has chosen others. */

@@ -17,7 +17,8 @@ import {
   type FindSeedResponse,
 } from '../../../proto/gen/trees.ts';
 import { seedsClient } from '../../../proto/rpc/trees.ts';
-import type { TreeHost } from './port.ts';
+import type { FileWork, TreeHost } from './port.ts';
+import { humanBytes } from '../../../common/pure/byte-size.ts';
 
 export interface TreeManager extends StreamOpener {
   /** The channel to the session's manager. */
@@ -38,9 +39,10 @@ export class TreeClient {
   async entries(
     hash: string,
     keepsSetId: boolean,
-    signal: AbortSignal,
+    { signal, progress }: FileWork,
   ): Promise<readonly TreeEntry[]> {
-    const fetch = (inner: AbortSignal): Promise<readonly TreeEntry[]> => this.#fetch(hash, inner);
+    const fetch = (inner: AbortSignal): Promise<readonly TreeEntry[]> =>
+      this.#fetch(hash, { signal: inner, progress });
     const entries = await waiting(() => this.#fetching.run(hash, fetch, signal));
     return keepsSetId ? entries : entries.map((one) => ({ ...one, mode: one.mode & ~setIdBits }));
   }
@@ -57,14 +59,15 @@ export class TreeClient {
     );
   }
 
-  async #fetch(hash: string, signal: AbortSignal): Promise<readonly TreeEntry[]> {
+  async #fetch(hash: string, work: FileWork): Promise<readonly TreeEntry[]> {
     const target = { nodeId: '', handler: treeStream, request: encodeUtf8(hash) };
-    using stream = await this.#cluster.openStream(target, signal);
+    using stream = await this.#cluster.openStream(target, work.signal);
     const pieces: Uint8Array[] = [];
     let bytes = 0;
     for (let piece = await stream.read(); piece !== undefined; piece = await stream.read()) {
       pieces.push(piece);
       bytes += piece.length;
+      work.progress?.(`receiving project files: ${humanBytes(bytes)}`);
       if (bytes > maxTreeBytes) break;
     }
     const archive = concatBytes(pieces.splice(0));

@@ -12,7 +12,7 @@ import { newTreeMount } from '../../../../proto/gen/specs.ts';
 import { EngineTreeHost } from '../../../../worker/volumes/platform/trees/engine-tree-host.ts';
 import { NodeTrees } from '../../../../worker/volumes/trees/node-trees.ts';
 import { KeptLog } from '../../../lib/fakes/kept-log.ts';
-import { treeOf, type Files } from '../../../lib/trees.ts';
+import { manyFiles, treeOf, type Files } from '../../../lib/trees.ts';
 
 const { signal } = new AbortController();
 let root: string;
@@ -54,11 +54,13 @@ function newNode() {
     clock: { wallMs: Date.now },
   });
   const cluster = { openStream, manager: () => ({ unary }) };
+  let nowMs = 0;
   const trees = new NodeTrees({
     tasks: () => tasks,
     host,
     cluster,
     volumes: { create, users: async () => users },
+    clock: { nowMs: () => (nowMs += 1000) },
     log: new KeptLog(),
   });
   const upload = (...tree: Parameters<typeof treeOf>) => {
@@ -74,6 +76,7 @@ function newNode() {
       }),
       mounts,
       signal,
+      (message) => node.onProgress?.(message),
     );
   return { manager, users, tasks, reported, trees, host, upload, start };
 }
@@ -256,9 +259,139 @@ describe('a writable copy', () => {
     await expect(ship({ a: '2', b: '2', ['x'.repeat(300)]: '2' })).rejects.toThrow(
       'cannot update the files in volume v',
     );
+    expect(filesIn(data)).toEqual({ a: '1' });
+    node.onProgress = (message) => {
+      if (message.startsWith('flushing project files')) throw new Error('cut');
+    };
+    await expect(ship({ a: '2', b: '2' })).rejects.toThrow('cut');
+    node.onProgress = undefined;
     expect(filesIn(data)).toEqual({ a: '2', b: '2' });
     expect((await ship({ a: '1' })).notice).toBe('');
     expect(filesIn(data)).toEqual({ a: '1' });
+  });
+});
+
+const treeAt = (files, writable, overrides?) => ({
+  hash: node.upload(files, overrides),
+  target: '/conf',
+  writable,
+});
+
+/** Starts a task that keeps running, and returns the directory that it sees. */
+async function run(tree): Promise<string> {
+  const { mounts } = await node.start([tree], tree.writable ? [volume] : []);
+  const assignment = newAssignment({ spec: { container: { trees: [tree] } } });
+  node.tasks[0] = { assignment, state: TaskState.running };
+  return tree.writable ? data : mounts[0].Source;
+}
+
+const prepare = (tree) =>
+  node.trees.prepare({ serviceId: '', trees: [tree] }, () => (tree.writable ? [volume] : []), {
+    signal,
+  });
+
+describe.each([{ writable: false }, { writable: true }])(
+  'many files, writable: $writable',
+  ({ writable }) => {
+    test('an edit writes about one file, before the next task and unseen by the running one', async () => {
+      const files = manyFiles(600);
+      const [path, other] = Object.keys(files).slice(300);
+      const edited = { ...files, [path]: 'edited' };
+      const messages = [];
+      node.onProgress = (message) => messages.push(message);
+      const old = await run(treeAt(files, writable));
+      expect(messages).toContain('writing project files: 500 of 633');
+      const inodes = new Map(
+        Object.keys(files).map((one) => [one, fs.statSync(join(old, one)).ino]),
+      );
+      const next = treeAt(edited, writable, { [other]: { mode: 0o600 } });
+      await prepare(next);
+      expect([filesIn(old), modeOf(join(old, other))]).toEqual([files, '644']);
+      node.manager.isDown = true;
+      const now = await run(next);
+      expect([filesIn(now), modeOf(join(now, other))]).toEqual([edited, '600']);
+      expect(
+        Object.keys(files).filter((one) => fs.statSync(join(now, one)).ino !== inodes.get(one)),
+      ).toEqual([path, other]);
+      Object.assign(node.manager, { isDown: false });
+      expect(filesIn(await run(treeAt({ ...files, z: '' }, writable)))).toEqual({
+        ...files,
+        z: '',
+      });
+    });
+
+    test(
+      'a power cut leaves each file old or new, and the next start has a whole version',
+      { timeout: 120_000 },
+      async () => {
+        const [image, cuts] = [`${root}.img`, []];
+        const sh = (line, ...args) => execFileSync('sh', ['-ec', line, 'sh', ...args]);
+        // Without `auto_da_alloc`, a rename does not flush the file's data.
+        const mount = (file) => {
+          sh('mount -o loop,noauto_da_alloc,commit=600 "$1" "$2"', file, root);
+          return { [Symbol.dispose]: () => sh('umount -l "$1"; rm "$2"', root, file) };
+        };
+        const first = { ...manyFiles(40), edited: '1', gone: '1' };
+        const versions = [first, { ...manyFiles(40), edited: '2', 'new/file': '2' }];
+        const own = writable ? { own: 'own' } : {};
+        {
+          sh('truncate -s 16M "$1"; /sbin/mkfs.ext4 -q -E lazy_itable_init=0 "$1"', image);
+          using _ = mount(image);
+          fs.mkdirSync(data, { recursive: true });
+          fs.writeFileSync(join(data, 'own'), 'own', { flush: true });
+          for (const files of versions) {
+            // The image holds only what has reached the disk.
+            const cut = (isDone) =>
+              sh('cp "$1" "$2"', image, `${image}${cuts.push({ files, isDone })}`);
+            const seen = new Set();
+            node.onProgress = (message) => {
+              if (message.startsWith('receiving')) return;
+              if (seen.size === seen.add(message.replace(/\d+/, '')).size) return;
+              // Another program's sync commits the journal, and with it names whose data is not written.
+              fs.writeFileSync(join(root, 'other'), message, { flush: true });
+              cut(false);
+            };
+            await run(treeAt(files, writable));
+            cut(true);
+          }
+        }
+        for (const [index, { files, isDone }] of cuts.entries()) {
+          using _ = mount(`${image}${index + 1}`);
+          for (const [path, text] of Object.entries(filesIn(data)))
+            expect([first[path], files[path], 'own']).toContain(text);
+          node.onProgress = undefined;
+          node.manager.isDown = isDone;
+          const wanted = isDone ? files : first;
+          expect(filesIn(await run(treeAt(wanted, writable)))).toEqual({ ...wanted, ...own });
+        }
+      },
+    );
+  },
+);
+
+describe('a prepared update', () => {
+  test('keeps what a container has written since', async () => {
+    await run(treeAt({ a: '1', b: '1', gone: '1' }, true));
+    const next = { a: '2', b: '2', 'new/c': '2', 'new/d': '2' };
+    await prepare(treeAt(next, true));
+    fs.mkdirSync(join(data, 'new'));
+    const own = { a: 'own', gone: 'own', 'new/c': 'own' };
+    for (const [path, text] of Object.entries(own)) write(path, text);
+    expect((await ship(next)).notice).toMatch(/: \/conf\/gone, \/conf\/a, \/conf\/new\/c$/);
+    expect(filesIn(data)).toEqual({ ...next, ...own });
+  });
+
+  test('is dropped after a restore of the volume, and when no task comes', async () => {
+    await ship({ a: '0', b: '0' });
+    fs.cpSync(data, join(root, 'saved'), { recursive: true });
+    await run(treeAt({ a: '1', b: '1' }, true));
+    await prepare(treeAt({ a: '2', b: '1' }, true));
+    fs.renameSync(data, join(root, 'replaced'));
+    fs.renameSync(join(root, 'saved'), data);
+    await ship({ a: '2', b: '1' });
+    await prepare(treeAt({ a: '3' }, true));
+    await node.host.sweep(async () => [], 0, signal);
+    expect(filesIn(join(data, '..'))).toEqual({ '_data/a': '2', '_data/b': '1' });
   });
 });
 

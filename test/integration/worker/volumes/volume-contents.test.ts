@@ -2,10 +2,15 @@ import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { updateCopy } from '../../../../worker/volumes/platform/trees/writable-copy.ts';
+import { EngineTreeHost } from '../../../../worker/volumes/platform/trees/engine-tree-host.ts';
 import { readContents, walk } from '../../../../worker/volumes/platform/volume-contents.ts';
 
 const { signal } = new AbortController();
+const host = new EngineTreeHost({
+  volumes: { storage: async () => ({ root: tmpdir(), securityOptions: [] }) },
+  clock: { wallMs: Date.now },
+});
+const updateCopy = (directory, ...rest) => host.updateCopy({ name: 'v', directory }, ...rest);
 
 function volume() {
   const root = join(fs.mkdtempSync(join(tmpdir(), 'shoal-contents-')), '_data');

@@ -5,6 +5,7 @@ import { expect, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { Impairment } from '../../../../proto/gen/objects.ts';
 import { FetchRig } from '../../../lib/manager/fetch-rig.ts';
+import { uploadChange } from '../../../../manager/trees/tree-changes.ts';
 
 const stack = (tag) => ({
   db: { image: `db:${tag}` },
@@ -41,6 +42,28 @@ test('a new leader asks again, and continues once the nodes have the images', as
   expect((await rig.status(started.Release)).Services[0].Message).toBe('fetching its image');
   rig.fetch = async () => undefined;
   rig.lead();
+  expect(await rig.verdict(started)).toMatchObject({ State: 'succeeded' });
+});
+
+test('a task runs on until its node has prepared the new files, or has failed to', async () => {
+  using rig = new FetchRig();
+  for (const { id, status } of rig.view.nodes())
+    rig.nodeDescription(id, { capabilities: [...status.description.capabilities, 'file-trees'] });
+  const site = (hash) => {
+    rig.fixture.change(uploadChange(rig.view, { hash, nodeId: 'n1', wantedAtMs: 1 }));
+    return { web: { image: 'web:1', labels: { 'shoal.files': `ro:${hash}:/site` } } };
+  };
+  await rig.deploy(site('1'.repeat(64)));
+  rig.started.length = 0;
+  const prepared = Promise.withResolvers();
+  rig.fetch = async (what) => what === 'files' && (await prepared.promise);
+  rig.lead();
+  const started = await rig.start(site('2'.repeat(64)));
+  await expect.poll(() => rig.asked.join()).toContain('files');
+  rig.run(10_000);
+  expect([rig.started, rig.running()]).toEqual([[], ['web web:1']]);
+  expect((await rig.status(started.Release)).Services[0].Message).toBe('fetching its files');
+  prepared.reject(new ShoalError('storageFailed', 'cannot stage project files'));
   expect(await rig.verdict(started)).toMatchObject({ State: 'succeeded' });
 });
 

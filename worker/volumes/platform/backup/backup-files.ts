@@ -9,7 +9,6 @@ import {
   writeFile,
 } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { member } from '../../../../common/platform/engine/parse.ts';
 import { syncDirectory } from '../../../../common/platform/host-files.ts';
 import { runProgram } from '../../../../common/platform/programs.ts';
 import type { HostVolume } from '../../../../proto/ports/volume-host.ts';
@@ -17,7 +16,7 @@ import { ShoalError } from '../../../../common/pure/errors.ts';
 import { nextReplacedId } from '../../../../common/pure/replaced-content.ts';
 import { Lanes } from '../../../../common/run/lanes.ts';
 import { noSnapshot, type BackupFiles, type StagedRestore } from '../../backup/port.ts';
-import { explained, unless } from '../file-errors.ts';
+import { explained, failedProgram, unless } from '../file-errors.ts';
 import { hasNoEntry } from '../engine-volume-host.ts';
 import { replacedIds, replacedPath } from '../replaced-trees.ts';
 import { directPath, pathIn, reopen } from '../trees/beneath.ts';
@@ -329,12 +328,4 @@ export async function renameDurably(from: string, to: string): Promise<void> {
 /** `rm` needs constant memory for any tree, and does not enter mounts. */
 export async function removeTree(path: string): Promise<void> {
   await runProgram('rm', ['-rf', '--one-file-system', path]).catch(failedProgram(`remove ${path}`));
-}
-
-export function failedProgram(action: string): (cause: unknown) => never {
-  return (cause) => {
-    const stderr = member(cause, 'stderr');
-    const reason = typeof stderr === 'string' ? stderr.split('\n')[0] : '';
-    throw new ShoalError('storageFailed', `cannot ${action}: ${reason}`, { cause });
-  };
 }

@@ -6,8 +6,8 @@ import { syncDirectory } from '../../../../common/platform/host-files.ts';
 import { runProgram } from '../../../../common/platform/programs.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import type { KeptCopy, KeptName } from '../../backup/shadow-port.ts';
-import { explained, unless } from '../file-errors.ts';
-import { exists, failedProgram, removeTree, renameDurably } from './backup-files.ts';
+import { explained, failedProgram, unless } from '../file-errors.ts';
+import { exists, removeTree, renameDurably } from './backup-files.ts';
 import type { Wrote } from '../../local-copies.ts';
 import { watchWrites } from '../watch-writes.ts';
 

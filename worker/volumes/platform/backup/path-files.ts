@@ -18,7 +18,7 @@ import { runProgram } from '../../../../common/platform/programs.ts';
 import { isShoalError, lastingRefusal, ShoalError } from '../../../../common/pure/errors.ts';
 import type { PathFiles, PathTarget } from '../../backup/port.ts';
 import { ConfinedProcess, systemEnv as env } from '../confined-process.ts';
-import { explained, unless } from '../file-errors.ts';
+import { explained, failedProgram, unless } from '../file-errors.ts';
 import type { HostPaths } from '../host-paths.ts';
 import {
   directPath,
@@ -28,7 +28,7 @@ import {
   openDirectory,
   pathIn,
 } from '../trees/beneath.ts';
-import { exists, failedProgram, removeTree, renameDurably } from './backup-files.ts';
+import { exists, removeTree, renameDurably } from './backup-files.ts';
 import type { Scratch, ScratchSpace } from './scratch-space.ts';
 
 type Fill = (target: string) => Promise<void>;

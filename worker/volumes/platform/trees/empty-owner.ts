@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import { formatOwnership, type Ownership } from '../../../../common/pure/mount-owners.ts';
 import { unless } from '../file-errors.ts';
 import { openBeneath, pathIn } from './beneath.ts';
-import { settle } from './unpack.ts';
+import { settle } from './settle.ts';
 
 /**
  * Gives an empty directory of a volume its ownership, in the host's ids. A record beside the volume

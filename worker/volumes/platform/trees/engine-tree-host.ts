@@ -1,4 +1,5 @@
 import { hash, randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import {
   access,
   constants,
@@ -23,15 +24,18 @@ import type { HostVolume } from '../../../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import type { TreeEntry } from '../../../../common/pure/file-tree.ts';
 import { hostIdOf, remappedRoot, type RemappedRoot } from '../../../../common/pure/id-mapping.ts';
-import type { Ownership } from '../../../../common/pure/mount-owners.ts';
+import { formatOwnership, type Ownership } from '../../../../common/pure/mount-owners.ts';
 import { SingleFlight } from '../../../../common/run/single-flight.ts';
-import type { CopyUpdate, TreeHost, TreeSource } from '../../trees/port.ts';
+import type { CopyUpdate, FileWork, TreeHost, TreeSource } from '../../trees/port.ts';
 import { hasNoEntry, requireVisible } from '../engine-volume-host.ts';
 import { explained, unless } from '../file-errors.ts';
 import { openBeneath, openDirectory, pathIn } from './beneath.ts';
 import { ownIfEmpty } from './empty-owner.ts';
-import { settle, unpack } from './unpack.ts';
-import { sha256, updateCopy } from './writable-copy.ts';
+import { settle } from './settle.ts';
+import { sha256, StagedUpdate } from './writable-copy.ts';
+import { walk, wholeTree } from '../volume-contents.ts';
+import { BulkFiles, hasContentOf } from './bulk-files.ts';
+import type { NewEntry } from './thread/jobs.ts';
 
 export interface EngineTreeHostParts {
   readonly volumes: Pick<EngineVolumeClient, 'storage'>;
@@ -60,6 +64,9 @@ export class EngineTreeHost implements TreeHost {
   readonly #writing = new SingleFlight<void>();
   /** The directories that are being written, whose times say nothing. */
   readonly #staged = new Set<string>();
+  readonly #files = new BulkFiles();
+  /** By the volume's directory. */
+  readonly #prepared = new Map<string, { update: StagedUpdate; atMs: number }>();
   #known: Place | undefined;
 
   constructor(parts: EngineTreeHostParts) {
@@ -82,14 +89,8 @@ export class EngineTreeHost implements TreeHost {
     const provide = async (): Promise<boolean> => {
       const now = new Date(this.#parts.clock.wallMs());
       await unless(['ENOENT'], utimes(directory, now, now));
-      if ((await unless(['ENOENT'], lstat(path))) === undefined) {
-        const entries = await this.#owned(await source.load(), signal);
-        await this.#writing.run(
-          directory,
-          (inner) => this.#write(directory, entries, inner),
-          signal,
-        );
-      }
+      if ((await unless(['ENOENT'], lstat(path))) === undefined)
+        await this.#writing.run(directory, (one) => this.#write(directory, source, one), signal);
       return (await lstat(path)).isFile();
     };
     return { path, isFile: await explained("write the task's files", provide()) };
@@ -100,6 +101,9 @@ export class EngineTreeHost implements TreeHost {
     idleMs: number,
     signal: AbortSignal,
   ): Promise<void> {
+    for (const [directory, { update, atMs }] of this.#prepared)
+      if (this.#parts.clock.wallMs() - atMs >= idleMs && this.#prepared.delete(directory))
+        await explained('remove staged files', update[Symbol.asyncDispose]());
     for (const one of await explained('list project files', this.#unused(mounted, idleMs, signal)))
       await explained(`remove ${one.path}`, one.remove());
   }
@@ -142,21 +146,17 @@ export class EngineTreeHost implements TreeHost {
     return await explained(`read volume ${name}`, hasNoEntry(directory));
   }
 
-  async seed(
-    volume: HostVolume,
-    entries: readonly TreeEntry[],
-    signal: AbortSignal,
-  ): Promise<void> {
+  async seed(volume: HostVolume, entries: readonly TreeEntry[], work: FileWork): Promise<void> {
     const { name, directory } = requireVisible(volume);
-    const owned = await this.#owned(entries, signal);
+    const owned = await this.#owned(entries, work.signal);
     const staged = join(dirname(directory), 'shoal-seed');
     const fill = async (): Promise<void> => {
       await rm(staged, { recursive: true, force: true });
       try {
-        // A pair may hold writes, and releasing them needs a free thread.
-        await unpack(staged, owned, signal, volume.pairId === undefined ? undefined : 2);
+        await mkdir(staged, { mode: 0o700 });
+        await this.#files.write(`${staged}/root`, owned, work);
         // The kernel replaces a directory only if it is empty.
-        await rename(staged, directory);
+        await rename(`${staged}/root`, directory);
         await syncDirectory(dirname(directory));
         await syncDirectory(dirname(dirname(directory)));
       } finally {
@@ -171,13 +171,29 @@ export class EngineTreeHost implements TreeHost {
     source: TreeSource,
     signal: AbortSignal,
   ): Promise<CopyUpdate> {
-    const { name, directory } = requireVisible(volume);
-    const load = async (): Promise<readonly TreeEntry[]> =>
-      await this.#owned(await source.load(), signal);
-    return await explained(
-      `update the files in volume ${name}`,
-      updateCopy(directory, { ...source, load }, signal),
-    );
+    const apply = async (): Promise<CopyUpdate> => {
+      await using update = await this.#stage(volume, source, signal);
+      return await update.apply({ ...source, signal });
+    };
+    return await explained(`update the files in volume ${volume.name}`, apply());
+  }
+
+  async prepareCopy(volume: HostVolume, source: TreeSource, signal: AbortSignal): Promise<void> {
+    const update = await explained('stage project files', this.#stage(volume, source, signal));
+    this.#prepared.set(volume.directory, { update, atMs: this.#parts.clock.wallMs() });
+  }
+
+  async #stage(volume: HostVolume, source: TreeSource, signal: AbortSignal): Promise<StagedUpdate> {
+    const { directory } = requireVisible(volume);
+    const prepared = this.#prepared.get(directory)?.update;
+    this.#prepared.delete(directory);
+    if (prepared?.isStagedFor(source.version) === true) return prepared;
+    await using onFailure = new AsyncDisposableStack();
+    const update = onFailure.use(new StagedUpdate(directory, source.version, this.#files));
+    const load: TreeSource['load'] = async (some) => this.#owned(await source.load(some), signal);
+    await update.stage(load, { ...source, signal });
+    onFailure.move();
+    return update;
   }
 
   async own(
@@ -214,21 +230,34 @@ export class EngineTreeHost implements TreeHost {
     await explained(`create ${path} in volume ${volumeName}`, make());
   }
 
-  async #write(
-    directory: string,
-    entries: readonly TreeEntry[],
-    signal: AbortSignal,
-  ): Promise<void> {
+  /** Loads a read-only tree, whose unchanged files become hard links into an earlier version. */
+  async #withTwins(cache: string, source: TreeSource, signal: AbortSignal): Promise<NewEntry[]> {
+    const versions = source.earlier?.map((version) => join(cache, hash('sha256', version)));
+    const [earlier, now] = [versions?.find(existsSync), new Date(this.#parts.clock.wallMs())];
+    if (earlier === undefined) return [...(await this.#owned(await source.load(), signal))];
+    await utimes(earlier, now, now);
+    const [root, paths] = [join(earlier, 'root'), ['']];
+    for await (const { path } of walk(root, wholeTree, signal)) paths.push(path);
+    const present = await this.#files.read(root, paths, { ...source, signal });
+    return (await this.#owned(await source.load([...present.values()]), signal)).map((entry) => {
+      const old = present.get(entry.path);
+      const isSame = hasContentOf(entry, old) && formatOwnership(old) === formatOwnership(entry);
+      return isSame && entry.kind === 'file' ? { ...entry, twin: join(root, entry.path) } : entry;
+    });
+  }
+
+  async #write(directory: string, source: TreeSource, signal: AbortSignal): Promise<void> {
     const { cache, remapped } = await this.#place(signal);
+    const entries = await this.#withTwins(cache, source, signal);
     await mkdir(cache, { recursive: true, mode: 0o700 });
     // The runtime resolves a mount's source as the container's root.
     if (remapped !== undefined) await chown(cache, 0, remapped.gid).then(() => chmod(cache, 0o710));
     const staged = join(cache, randomUUID());
     this.#staged.add(staged);
     try {
-      await mkdir(staged);
+      await mkdir(staged, { mode: 0o700 });
+      await this.#files.write(join(staged, 'root'), entries, { ...source, signal });
       await chmod(staged, 0o711);
-      await unpack(join(staged, 'root'), entries, signal);
       await syncDirectory(staged);
       const now = new Date(this.#parts.clock.wallMs());
       await utimes(staged, now, now);

@@ -1,5 +1,5 @@
 import { constants, type BigIntStats } from 'node:fs';
-import { lstat, readdir, readlink, stat } from 'node:fs/promises';
+import { lstat, stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { unless } from '../file-errors.ts';
 
@@ -14,14 +14,21 @@ export const outOfReach: readonly string[] = [
   'ENAMETOOLONG',
 ];
 
+export type OpenFile = readonly [descriptor: string, path: string];
+
 /** Finds the files that a process of this host has open for writing. It reads `/proc` once, at the first question. */
 export class OpenWriters {
-  #descriptors: Promise<ReadonlyMap<string, readonly string[]>> | undefined;
+  readonly #list: () => Promise<readonly OpenFile[]>;
+  #byName: Promise<ReadonlyMap<string, readonly OpenFile[]>> | undefined;
+
+  constructor(list: () => Promise<readonly OpenFile[]>) {
+    this.#list = list;
+  }
 
   async has(path: string, { dev, ino }: BigIntStats): Promise<boolean> {
-    this.#descriptors ??= descriptorsByName();
+    this.#byName ??= this.#list().then((all) => Map.groupBy(all, ([, file]) => basename(file)));
     // A container sees the file in another directory, but under the same name.
-    for (const descriptor of (await this.#descriptors).get(basename(path)) ?? []) {
+    for (const [descriptor] of (await this.#byName).get(basename(path)) ?? []) {
       // The mode of the link shows how the file was opened.
       const link = await unless(outOfReach, lstat(descriptor));
       if (link === undefined || (link.mode & constants.S_IWUSR) === 0) continue;
@@ -30,19 +37,4 @@ export class OpenWriters {
     }
     return false;
   }
-}
-
-async function descriptorsByName(): Promise<ReadonlyMap<string, readonly string[]>> {
-  const byName = new Map<string, string[]>();
-  for (const pid of (await readdir('/proc')).filter((name) => /^\d+$/.test(name))) {
-    for (const fd of (await unless(outOfReach, readdir(`/proc/${pid}/fd`))) ?? []) {
-      const descriptor = `/proc/${pid}/fd/${fd}`;
-      const target = await unless(outOfReach, readlink(descriptor));
-      if (target?.startsWith('/') !== true) continue;
-      const same = byName.get(basename(target)) ?? [];
-      same.push(descriptor);
-      byName.set(basename(target), same);
-    }
-  }
-  return byName;
 }

@@ -6,7 +6,7 @@ import { hostFiles } from '../../../../common/platform/host-files.ts';
 import { tryParseJson } from '../../../../common/pure/json.ts';
 import { replaceFile } from '../../../../common/run/replace-file.ts';
 import { hold, pathIn } from './beneath.ts';
-import { settle } from './unpack.ts';
+import { settle } from './settle.ts';
 
 export const recordName = '.shoal-files.json';
 const maxRecordBytes = 64 * 1024 * 1024;

@@ -1,27 +1,42 @@
 // Updates the shipped paths in a volume. Each path is compared three ways: what was shipped, what
 // is to be shipped, and what is there.
-import { createHash, subtle } from 'node:crypto';
+import { createHash, hash, subtle } from 'node:crypto';
 import {
   createReadStream,
+  existsSync,
   linkSync,
   lstatSync,
   renameSync,
   unlinkSync,
   type BigIntStats,
 } from 'node:fs';
-import { link, lstat, mkdir, open, readlink, rename, rm, rmdir } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import {
+  link,
+  lstat,
+  lutimes,
+  mkdir,
+  mkdtemp,
+  open,
+  readlink,
+  rename,
+  rm,
+  rmdir,
+} from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { maxTreeBytes, type TreeEntry } from '../../../../common/pure/file-tree.ts';
-import type { CopyUpdate, TreeSource } from '../../trees/port.ts';
+import type { CopyUpdate, FileWork, TreeSource } from '../../trees/port.ts';
 import { unless } from '../file-errors.ts';
 import { hold, openBeneath, openDirectory, pathIn } from './beneath.ts';
 import { OpenWriters } from './open-writers.ts';
 import { readShipped, recordName, writeShipped } from './shipped-record.ts';
-import { settle, writeLeaf } from './unpack.ts';
+import { settle } from './settle.ts';
+import { batchesOf, hasContentOf, type BulkFiles } from './bulk-files.ts';
 
 /** The name in the volume of a tree that is one file. */
 const singleName = 'file';
+const pathsAtOnce = 8;
 
 /** What is at a path. `content` is the first word of a signature. */
 interface Found {
@@ -41,92 +56,134 @@ export async function sha256(bytes: Uint8Array): Promise<string> {
   );
 }
 
-/** See `TreeHost.updateCopy`. `root` is the volume's directory, and the source has the host's ids. */
-export async function updateCopy(
-  root: string,
-  source: TreeSource,
-  signal: AbortSignal,
-): Promise<CopyUpdate> {
-  const record = await readShipped(root);
-  const lacksFile = record.isFile && (await look(`${root}/${singleName}`)) === undefined;
-  if (record.version === source.version && !lacksFile)
-    return { conflicts: [], file: record.isFile ? await exposeFile(root) : undefined };
-  const entries = await source.load();
-  const isFile = entries[0]?.kind === 'file';
-  const wanted = new Map<string, Wanted>();
-  for (const entry of entries.filter(({ path }) => path.split('/')[0] !== recordName))
-    wanted.set(isFile ? singleName : entry.path, { entry, signature: await signatureOf(entry) });
-  const update = new Update(root, isFile, lacksFile ? new Map() : record.shipped);
-  const checked =
-    record.isEdited === false
-      ? await unless(['ENOENT'], lstat(`${root}/${recordName}`))
-      : undefined;
-  await update.run(wanted, source.version, checked?.mtimeMs ?? 0, signal);
-  return { conflicts: update.conflicts, file: isFile ? await exposeFile(root) : undefined };
-}
-
-class Update {
-  readonly conflicts: string[] = [];
+/** One update of a writable copy. `stage` writes the new files beside the volume, and `apply` moves them into place. */
+export class StagedUpdate implements AsyncDisposable {
   readonly #root: string;
-  /** New files are written here, where no container can reach them, and then moved into place. */
-  readonly #scratch: string;
-  readonly #isFile: boolean;
-  readonly #writers = new OpenWriters();
+  readonly #version: string;
+  readonly #files: BulkFiles;
+  readonly #conflicts: string[] = [];
+  readonly #writers = new OpenWriters(() => this.#files.run('openFiles'));
   /** The paths that stay because later writes to a replaced or removed file would be lost. */
   readonly #held = new Set<string>();
-  readonly #shipped: Map<string, readonly string[]>;
+  readonly #wanted = new Map<string, Wanted>();
+  /** The files that differed from the wanted ones during `stage`. */
+  readonly #differing = new Set<string>();
+  /** The new directories that were moved into place with their content. */
+  readonly #moved = new Set<string>();
+  readonly #unflushed = new Set<string>();
+  #shipped = new Map<string, readonly string[]>();
+  #isFile = false;
+  #appliedAtMs = 0;
+  /** No container can reach this directory. Undefined if the copy has the version. */
+  #staged: { path: string; atMs: number; record: BigIntStats | undefined } | undefined;
 
-  constructor(root: string, isFile: boolean, shipped: ReadonlyMap<string, readonly string[]>) {
+  /** `root` is the volume's directory. */
+  constructor(root: string, version: string, files: BulkFiles) {
     this.#root = root;
-    this.#scratch = `${dirname(root)}/shoal-scratch`;
-    this.#isFile = isFile;
-    this.#shipped = new Map(shipped);
+    this.#version = version;
+    this.#files = files;
   }
 
-  async run(
-    wanted: ReadonlyMap<string, Wanted>,
-    version: string,
-    uneditedAtMs: number,
-    signal: AbortSignal,
-  ): Promise<void> {
+  /** `load` returns the host's ids. */
+  async stage(load: TreeSource['load'], work: FileWork): Promise<void> {
+    const [root, staging] = [this.#root, `${dirname(this.#root)}/shoal-staged`];
+    await rm(staging, { recursive: true, force: true });
+    const record = await unless(['ENOENT'], lstat(`${root}/${recordName}`, { bigint: true }));
+    const { isFile, version, shipped } = await readShipped(root);
+    const lacksFile = isFile && (await look(`${root}/${singleName}`)) === undefined;
+    this.#isFile = isFile;
+    if (version === this.#version && !lacksFile) return;
+    if (!lacksFile) this.#shipped = new Map(shipped);
+    await mkdir(staging, { mode: 0o700 });
+    const staged = await mkdtemp(`${staging}/`);
+    this.#staged = { path: staged, atMs: (await lstat(staged)).ctimeMs, record };
+    const present = await this.#files.read(root, this.#shipped.keys(), work);
+    const entries = await load([...present.values()]);
+    this.#isFile = entries[0]?.kind === 'file';
+    const needed = new Set(['']);
+    for (const batch of batchesOf(entries, 'checking', work)) {
+      for (const entry of batch.filter(({ path }) => path.split('/')[0] !== recordName)) {
+        const [path, signature] = [
+          this.#isFile ? singleName : entry.path,
+          await signatureOf(entry),
+        ];
+        this.#wanted.set(path, { entry, signature });
+        if (!hasContentOf(entry, present.get(path))) this.#differing.add(path);
+        if (this.#of(path).join() === signature) continue;
+        for (let one = path; !needed.has(one); one = parentOf(one)) needed.add(one);
+      }
+      await setImmediate();
+    }
+    const written = entries.filter(({ path }) => needed.has(path));
+    await this.#files.write(`${staged}/root`, written, work);
+  }
+
+  /** False once another update, a restore or a move has replaced the record. */
+  isStagedFor(version: string): boolean {
+    if (version !== this.#version || !this.#staged || !existsSync(this.#staged.path)) return false;
+    return isUnchanged(`${this.#root}/${recordName}`, { status: this.#staged.record });
+  }
+
+  async apply(work: FileWork): Promise<CopyUpdate> {
+    if (this.#staged !== undefined) await this.#change(this.#staged.atMs, work);
+    const file = this.#isFile ? await exposeFile(this.#root) : undefined;
+    return { conflicts: this.#conflicts, file };
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    if (this.#staged !== undefined) await rm(this.#staged.path, { recursive: true, force: true });
+  }
+
+  async #change(stagedAtMs: number, work: FileWork): Promise<void> {
+    const wanted = this.#wanted;
     const due = [...wanted].filter(([path, { signature }]) => this.#of(path).join() !== signature);
-    // After a crash, both the old and the new content must count as shipped.
-    const both = due.map(
-      ([path, { signature }]) => [path, [...new Set([...this.#of(path), signature, ''])]] as const,
-    );
+    const gone = [...this.#shipped.keys()].filter((path) => this.#isObsolete(path));
+    // After a crash, the old content, the new content and none must all count as shipped.
+    const both = [...gone, ...due.map(([path]) => path)].map((path): [string, string[]] => [
+      path,
+      [...new Set([...this.#of(path), wanted.get(path)?.signature ?? '', ''])],
+    ]);
     await this.#record('', new Map([...this.#shipped, ...both]));
-    for (const path of [...this.#shipped.keys()].toSorted().toReversed()) {
-      signal.throwIfAborted();
-      const kept = wanted.get(path)?.entry.kind;
-      if (path !== '' && (kept === undefined || this.#changesKind(path, kept)))
-        await this.#inParent(path, (place) => this.#remove(path, place, kept !== undefined));
-      if (kept === undefined && !this.#held.has(path)) this.#shipped.delete(path);
+    this.#appliedAtMs = Math.floor((await lstat(`${this.#root}/${recordName}`)).mtimeMs);
+    for (const [path = ''] of batchesOf(gone.toSorted().toReversed(), 'removing', work, 1)) {
+      if (path !== '') await this.#inParent(path, (at) => this.#remove(path, at, wanted.has(path)));
+      if (!wanted.has(path) && !this.#held.has(path)) this.#shipped.delete(path);
     }
-    for (const [path, one] of due) {
-      signal.throwIfAborted();
-      const isDone =
-        path === ''
-          ? await placeDirectory(this.#root, one.entry)
-          : await this.#inParent(path, (place) => this.#place(path, place, one));
-      if (isDone === true) this.#shipped.set(path, [one.signature]);
-      else this.#conflict(path);
-    }
+    const directories = due.filter(([, { entry }]) => entry.kind === 'directory');
+    const leaves = due.filter(([, { entry }]) => entry.kind !== 'directory');
+    for (const batch of batchesOf(directories, 'placing', work, 1)) await this.#ship(batch);
+    for (const batch of batchesOf(leaves, 'placing', work, pathsAtOnce)) await this.#ship(batch);
+    // Removing a link changes the file's ctime, which must precede the record.
+    await this[Symbol.asyncDispose]();
+    for (const batch of batchesOf([...this.#unflushed], 'flushing', work, pathsAtOnce))
+      await Promise.all(batch.map((path) => flushDirectory(this.#root, path)));
     const untouched = new Set(wanted.keys()).difference(new Map(due));
-    const isWhole = this.conflicts.length === 0;
-    const isEdited = !isWhole || (await this.#hasEdit(untouched, uneditedAtMs, signal));
-    await this.#record(isWhole ? version : '', this.#shipped, isEdited);
+    const isWhole = this.#conflicts.length === 0;
+    const isEdited = !isWhole || (await this.#hasEdit(untouched, stagedAtMs, work.signal));
+    await this.#record(isWhole ? this.#version : '', this.#shipped, isEdited);
+  }
+
+  async #ship(batch: readonly (readonly [string, Wanted])[]): Promise<void> {
+    const placed = batch.map(async ([path, one]) => {
+      if (path === '') return await placeDirectory(this.#root, one.entry);
+      if (this.#moved.has(parentOf(path))) this.#moved.add(path);
+      return this.#moved.has(path) || this.#inParent(path, (at) => this.#place(path, at, one));
+    });
+    await Promise.allSettled(placed);
+    for (const [index, [path, { signature }]] of batch.entries())
+      if ((await placed[index]) === true) this.#shipped.set(path, [signature]);
+      else this.#conflict(path);
   }
 
   /** The inventory finds only the edits that are newer than the record. */
-  async #hasEdit(paths: Iterable<string>, sinceMs: number, signal: AbortSignal): Promise<boolean> {
-    for (const path of paths) {
+  async #hasEdit(paths: Set<string>, sinceMs: number, signal: AbortSignal): Promise<boolean> {
+    const changed = await this.#files.run('changedSince', this.#root, [...paths], sinceMs);
+    for (const path of [...this.#differing.intersection(paths), ...changed].filter(Boolean)) {
       signal.throwIfAborted();
-      const status = await unless(['ENOENT', 'ENOTDIR', 'ELOOP'], lstat(`${this.#root}/${path}`));
-      if (status?.isFile() !== true || status.ctimeMs < sinceMs) continue;
       const names = path.split('/');
       await using parent = await openBeneath(this.#root, names.slice(0, -1));
       const found = parent && (await look(pathIn(parent, names.at(-1))));
-      if (found !== undefined && !this.#isShipped(path, found)) return true;
+      if (found?.status.isFile() === true && !this.#isShipped(path, found)) return true;
     }
     return false;
   }
@@ -145,11 +202,12 @@ class Update {
   }
 
   #conflict(path: string): void {
-    this.conflicts.push(this.#held.has(path) ? `${path} (open for writing)` : path);
+    this.#conflicts.push(this.#held.has(path) ? `${path} (open for writing)` : path);
   }
 
-  #changesKind(path: string, kind: TreeEntry['kind']): boolean {
-    return this.#of(path).some((signature) => signature !== '' && !signature.startsWith(kind));
+  #isObsolete(path: string): boolean {
+    const kind = this.#wanted.get(path)?.entry.kind;
+    return !kind || this.#of(path).some((one) => one !== '' && !one.startsWith(kind));
   }
 
   #record(
@@ -157,7 +215,7 @@ class Update {
     shipped: ReadonlyMap<string, readonly string[]>,
     isEdited?: boolean,
   ): Promise<void> {
-    return writeShipped(this.#root, this.#scratch, {
+    return writeShipped(this.#root, `${dirname(this.#root)}/shoal-scratch`, {
       version,
       isFile: this.#isFile,
       isEdited,
@@ -174,7 +232,7 @@ class Update {
     await using parent = await openBeneath(this.#root, names.slice(0, -1));
     if (parent === undefined) return undefined;
     const isDone = await change(pathIn(parent, names.at(-1)));
-    if (isDone) await parent.sync();
+    if (isDone) this.#unflushed.add(parentOf(path));
     return isDone;
   }
 
@@ -194,7 +252,13 @@ class Update {
 
   /** Returns false if a container's file is in the way. */
   async #place(path: string, place: string, { entry, signature }: Wanted): Promise<boolean> {
-    if (entry.kind === 'directory') return await placeDirectory(place, entry);
+    const staged = join(`${this.#staged?.path}/root`, entry.path);
+    if (entry.kind === 'directory') {
+      if (!isUnchanged(place)) return await placeDirectory(place, entry);
+      renameSync(staged, place);
+      this.#moved.add(path);
+      return true;
+    }
     const found = await look(place);
     if (found !== undefined && this.#isFile)
       return await this.#overwrite(place, found, { entry, signature });
@@ -202,13 +266,12 @@ class Update {
     if (found !== undefined && (found.content === 'directory' || !this.#isShipped(path, found)))
       return isSame;
     if (found !== undefined && (await this.#isHeld(path, found))) return false;
-    await rm(this.#scratch, { force: true });
-    await writeLeaf(this.#scratch, entry);
+    // What a container has compiled from the old file since `stage` must look outdated.
+    await lutimes(staged, this.#appliedAtMs / 1000, this.#appliedAtMs / 1000);
     // The calls from here on are synchronous, to leave a container as little time as possible.
     if (!isUnchanged(place, found)) return false;
-    if (found === undefined) linkSync(this.#scratch, place);
-    else renameSync(this.#scratch, place);
-    await rm(this.#scratch, { force: true });
+    if (found === undefined) linkSync(staged, place);
+    else renameSync(staged, place);
     return true;
   }
 
@@ -229,8 +292,18 @@ class Update {
   }
 }
 
+function parentOf(path: string): string {
+  return path.slice(0, Math.max(0, path.lastIndexOf('/')));
+}
+
+async function flushDirectory(root: string, path: string): Promise<void> {
+  await using directory = await openBeneath(root, path.split('/').filter(Boolean));
+  await directory?.sync();
+}
+
 async function signatureOf({ kind, data, mode, uid, gid }: TreeEntry): Promise<string> {
-  const content = kind === 'directory' ? kind : `${kind}:${await sha256(data)}`;
+  const digest = data.length < 65_536 ? hash('sha256', data) : await sha256(data);
+  const content = kind === 'directory' ? kind : `${kind}:${digest}`;
   return `${content} ${mode}:${uid}:${gid}`;
 }
 
@@ -256,7 +329,7 @@ async function look(place: string): Promise<Found | undefined> {
   return { content: `file:${digest.digest('hex')}`, status };
 }
 
-function isUnchanged(place: string, found: Found | undefined): boolean {
+function isUnchanged(place: string, found?: { status: BigIntStats | undefined }): boolean {
   const now = lstatSync(place, { bigint: true, throwIfNoEntry: false });
   const then = found?.status;
   return now?.ino === then?.ino && now?.ctimeNs === then?.ctimeNs && now?.size === then?.size;
