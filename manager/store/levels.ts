@@ -230,6 +230,8 @@ export const featureLevel = {
   runCheckpoints: 6,
   /** A pruned service keeps its route while its successor starts. */
   routeHandovers: 6,
+  /** A manager stores a file tree as a patch to another. */
+  treePatches: 6,
   /** A second node holds the pulled image of a service that could fail over. */
   spareImages: 6,
 } as const;

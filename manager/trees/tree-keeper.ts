@@ -21,10 +21,17 @@ import { submitAnyway, type Change, type SubmitParts } from '../proposer/submit.
 import type { TreeArchives } from './tree-archives.ts';
 import { expiryChange, holderChange } from './tree-changes.ts';
 import { volumesToSeed } from '../volumes/rules/assigned.ts';
+import { concatBytes } from '../../common/pure/bytes.ts';
+import { maxTreeBytes } from '../../common/pure/file-tree.ts';
+import { mapInSteps } from '../../common/pure/steps.ts';
+import { applyPatch, baseOfPatch, chunksOf, encodePatch } from '../../common/pure/tree-patch.ts';
+import { Slicer } from '../../common/run/slicer.ts';
 import { nextSpecs } from '../releases/needed-fetches.ts';
 
 const passIntervalMs = 60_000;
 const retryMs = 5000;
+const maxChunkLists = 16;
+const maxChunkListBytes = 1024 * 1024;
 
 export interface TreeKeeperParts extends SubmitParts {
   readonly nodeId: string;
@@ -43,11 +50,14 @@ export class TreeKeeper implements TreeCopies {
   readonly changed: Wakeup = new Wakeup();
   readonly #parts: TreeKeeperParts;
   readonly #copying = new SingleFlight<void>();
+  readonly #slicer: Slicer;
+  readonly #chunkIds = new Map<string, readonly string[]>();
   /** The trees whose file may exist before their row, once for each upload. */
   readonly #uploads = new Set<{ readonly hash: string }>();
 
   constructor(parts: TreeKeeperParts) {
     this.#parts = parts;
+    this.#slicer = new Slicer(parts.clock);
   }
 
   /** Copies the trees that this manager lacks and removes those that are gone. The leader also expires unused ones. */
@@ -65,15 +75,37 @@ export class TreeKeeper implements TreeCopies {
   }
 
   /** Writes an uploaded archive, and keeps it at least until `record` has given it a row. */
-  async store(hash: string, archive: Uint8Array, record: () => Promise<void>): Promise<void> {
+  async store(
+    hash: string,
+    archive: Uint8Array,
+    patch: Uint8Array | undefined,
+    record: () => Promise<void>,
+  ): Promise<void> {
     const upload = { hash };
     this.#uploads.add(upload);
     try {
-      await this.#parts.archives.write(hash, [archive]);
+      await this.#write(hash, archive, patch);
       await record();
     } finally {
       this.#uploads.delete(upload);
     }
+  }
+
+  async load(row: TreeRow, signal: AbortSignal): Promise<Uint8Array> {
+    await this.#obtain(row, signal);
+    return await this.#parts.archives.load(row.id);
+  }
+
+  async chunkIds(row: TreeRow, signal: AbortSignal): Promise<readonly string[]> {
+    const compute = (archive: Uint8Array): Promise<string[]> =>
+      this.#slicer.run(
+        mapInSteps(chunksOf(archive), (one) => this.#parts.archives.chunkId(one)),
+        signal,
+      );
+    const ids = this.#chunkIds.get(row.id) ?? (await compute(await this.load(row, signal)));
+    if (this.#chunkIds.size >= maxChunkLists) this.#chunkIds.clear();
+    this.#chunkIds.set(row.id, ids);
+    return ids;
   }
 
   async *read(hash: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
@@ -104,7 +136,7 @@ export class TreeKeeper implements TreeCopies {
   /** Sends an archive to a manager, or to a node with a task that needs it. */
   async serve(stream: ByteStream, request: Uint8Array, peer: PeerIdentity): Promise<void> {
     const { proposer, archives } = this.#parts;
-    const hash = readUtf8(request, 0, request.length) ?? '';
+    const [hash = '', form] = readUtf8(request, 0, request.length)?.split(' ') ?? [];
     await proposer.barrier(stream.signal);
     const row = proposer.view.row(Table.fileTrees, hash);
     // A certificate may outlive its node's manager role.
@@ -115,7 +147,15 @@ export class TreeKeeper implements TreeCopies {
     try {
       // Only holders are asked for copies, so two managers never wait for each other.
       if (!row.spec.holders.includes(this.#parts.nodeId)) await this.#obtain(row, stream.signal);
-      for await (const block of archives.read(hash)) await stream.write(block);
+      if (form === 'patch') {
+        const [archive, own] = [await archives.load(hash), await this.chunkIds(row, stream.signal)];
+        const list = await readAll(stream, maxChunkListBytes);
+        const known = readUtf8(list, 0, list.length)?.split(',') ?? [];
+        for (const part of encodePatch(archive, own, known)) await stream.write(part);
+      } else if (form === undefined)
+        for await (const block of archives.read(hash)) await stream.write(block);
+      else if (isManager && (await archives.chainOf(hash)).length > 1)
+        for await (const block of archives.readFile(hash)) await stream.write(block);
     } catch (error) {
       this.changed.notify();
       throw error;
@@ -134,12 +174,15 @@ export class TreeKeeper implements TreeCopies {
     const names = await archives.list();
     if (names.length === 0 && proposer.view.rows(Table.fileTrees).length === 0) return undefined;
     await proposer.barrier(signal);
-    for (const name of names) {
-      const isUploading = [...this.#uploads].some(({ hash }) => hash === name);
-      if (!isUploading && !proposer.view.row(Table.fileTrees, name)) await archives.remove(name);
-    }
+    const isWanted = (name: string): boolean =>
+      [...this.#uploads].some(({ hash }) => hash === name) ||
+      proposer.view.row(Table.fileTrees, name) !== undefined;
+    const present = new Set<string>();
+    for (const name of names.filter(isWanted))
+      for (const one of await archives.chainOf(name)) present.add(one);
+    for (const name of names)
+      if (!present.has(name) && !isWanted(name)) await archives.remove(name);
     const context = ownContext(signal);
-    const present = new Set(names);
     let failure: ShoalError | undefined;
     for (const row of proposer.view.rows(Table.fileTrees)) {
       const hash = row.id;
@@ -156,8 +199,7 @@ export class TreeKeeper implements TreeCopies {
 
   /** Copies the archive from another manager, unless this one has it. */
   async #obtain(row: TreeRow, signal: AbortSignal): Promise<undefined> {
-    const { archives, clock, refusal } = this.#parts;
-    const hello = { handler: treeStream, request: encodeUtf8(row.id) };
+    const { archives, refusal } = this.#parts;
     const copy = async (inner: AbortSignal): Promise<void> => {
       if (await archives.has(row.id)) return;
       const noRoom = refusal?.();
@@ -165,8 +207,8 @@ export class TreeKeeper implements TreeCopies {
       let failure = new ShoalError('unavailable', 'no reachable manager has them: deploy again');
       for (const channel of this.#sources(row)) {
         try {
-          const connection = await connectWithHello(channel, hello, inner);
-          using stream = await acceptedStream(connection, clock, inner);
+          if ((await this.#copyPatch(channel, row.id, inner).catch(asExpected)) === true) return;
+          using stream = await this.#open(channel, row.id, inner);
           return await archives.write(row.id, piecesOf(stream));
         } catch (error) {
           failure = asExpected(error);
@@ -175,6 +217,35 @@ export class TreeKeeper implements TreeCopies {
       throw failure;
     };
     await this.#copying.run(row.id, copy, signal);
+  }
+
+  /** Returns false if the other manager stores the archive. Throws if it is older than 0.6.0, or the base is not here. */
+  async #copyPatch(channel: RpcChannel, hash: string, signal: AbortSignal): Promise<boolean> {
+    using stream = await this.#open(channel, `${hash} stored`, signal);
+    const patch = await readAll(stream, maxTreeBytes);
+    const base = baseOfPatch(patch);
+    if (base === undefined) return false;
+    const archive = concatBytes(applyPatch([await this.#parts.archives.load(base)], patch));
+    await this.#write(hash, archive, patch);
+    return true;
+  }
+
+  async #open(channel: RpcChannel, request: string, signal: AbortSignal): Promise<ByteStream> {
+    const hello = { handler: treeStream, request: encodeUtf8(request) };
+    return acceptedStream(
+      await connectWithHello(channel, hello, signal),
+      this.#parts.clock,
+      signal,
+    );
+  }
+
+  /** The file of a base that has expired may be removed at any time. */
+  async #write(hash: string, archive: Uint8Array, patch: Uint8Array | undefined): Promise<void> {
+    const { archives, proposer } = this.#parts;
+    const base = patch && proposer.view.row(Table.fileTrees, baseOfPatch(patch) ?? '');
+    const isKept =
+      patch && base?.spec.wantedAtMs && (await archives.takesPatch(hash, archive, patch));
+    await archives.write(hash, [archive], isKept ? patch : undefined);
   }
 
   #sources(row: TreeRow): readonly RpcChannel[] {
@@ -198,6 +269,16 @@ function isNeededOn(view: StoreView, nodeId: string, hash: string): boolean {
 async function* piecesOf(stream: ByteStream): AsyncGenerator<Uint8Array> {
   for (let piece = await stream.read(); piece !== undefined; piece = await stream.read())
     yield piece;
+}
+
+async function readAll(stream: ByteStream, maxBytes: number): Promise<Uint8Array> {
+  const pieces: Uint8Array[] = [];
+  for await (const piece of piecesOf(stream)) {
+    if ((maxBytes -= piece.length) < 0)
+      throw new ShoalError('limitExceeded', 'the stream is too long');
+    pieces.push(piece);
+  }
+  return concatBytes(pieces);
 }
 
 function asExpected(error: unknown): ShoalError {

@@ -243,7 +243,9 @@ export const shoalRoutes = {
 
   /** Which of these file trees must be uploaded. The cluster keeps the others for at least another half hour. */
   'POST /shoal/trees/missing': operator as Post<TreeHashes, TreeHashes>,
-  /** Stores a file tree's archive on a majority of the managers. `hash` is its SHA-256. */
+  /** The chunks of a file tree's archive, each as its length and a digest, from which a client computes a patch. */
+  'GET /shoal/trees/:hash/chunks': operator as Route<readonly string[]>,
+  /** Stores a file tree's archive on a majority of the managers. `hash` is its SHA-256. The body may be a patch to a stored tree. */
   'POST /shoal/trees/:hash/upload': { ...operator, status: 204 } as Post<Uint8Array, void>,
   /** What the cluster knows about the relative paths of a project. The stack need not exist. */
   'GET /shoal/stacks/:name/paths': operator as Route<StackPaths>,

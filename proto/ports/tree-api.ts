@@ -6,7 +6,8 @@ import type { RequestContext } from '../../common/ports/api-call.ts';
 export interface TreeApi {
   /** Returns the hashes that need an upload, and postpones the removal of the other trees. */
   missing(context: RequestContext, hashes: readonly string[]): Promise<readonly string[]>;
-  /** Resolves once a majority of the managers has the archive. */
+  chunks(context: RequestContext, hash: string): Promise<readonly string[]>;
+  /** Takes an archive or a patch. Resolves once a majority of the managers has the archive. */
   upload(context: RequestContext, hash: string, archive: Uint8Array): Promise<void>;
   stackPaths(context: RequestContext, stack: string): Promise<StackPaths>;
   seedState(context: RequestContext, volume: string): Promise<SeedState>;

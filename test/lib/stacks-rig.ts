@@ -77,7 +77,12 @@ export class StacksRig {
         proposer,
         newSetId: proposer.newSetId,
         nodeId: 'n1',
-        archives: { write: checkArchive, has: async () => true },
+        archives: {
+          write: checkArchive,
+          has: async () => true,
+          load: async () => new Uint8Array(),
+        },
+        clock: { nowMs: () => 0 },
       }),
       proposer,
       newSetId: proposer.newSetId,

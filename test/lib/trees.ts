@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto';
 
 import { encodeTree, type TreeEntry } from '../../common/pure/file-tree.ts';
+import { chunkId, chunksOf } from '../../common/pure/tree-patch.ts';
 
 /** The text of one file, or the texts of a directory's files by path. A text `-> TARGET` is a link. */
 export type Files = string | Readonly<Record<string, string>>;
@@ -25,6 +26,10 @@ export function treeOf(
   const entries = [...byPath.values()];
   const archive = encodeTree(entries);
   return { hash: hash('sha256', archive), archive, entries };
+}
+
+export function chunkIdsOf(archive: Uint8Array): string[] {
+  return Array.from(chunksOf(archive), (one) => chunkId(one, hash('sha256', one)));
 }
 
 /** Distinct files of 4 kB, twenty in each directory, in the order in which the client packs them. */

@@ -62,6 +62,6 @@ export async function shipServices(
   const warnings = plan.Warnings.map(noteText);
   for (const note of [...warnings, ...(await offer.find(signal))])
     context.err(`! ${printable(note)}\n`);
-  const parts = { plan, paths, flags, locate, archives, images, offer };
+  const parts = { plan, paths, flags, locate, archives, disk, images, offer };
   return { ...body, ...(await acceptAndUpload(context, parts, signal)) };
 }

@@ -107,7 +107,7 @@ export async function runDeploy(
   printPlan(context, plan, { ...prepared, lines, offers: await offer.find(signal) }, flags);
   const consent = await acceptAndUpload(
     context,
-    { plan: withLabelLines(plan, project), paths, flags, locate, archives, images, offer },
+    { plan: withLabelLines(plan, project), paths, flags, locate, archives, disk, images, offer },
     signal,
   );
   if (consent === undefined) return plan;
@@ -193,7 +193,7 @@ function withoutLeftOut(plan: StackPlan, { model }: ComposeProject): StackPlan {
 }
 
 interface PlannedDeploy
-  extends Pick<DeployArgs, 'flags' | 'archives'>, Pick<PreparedProject, 'paths'> {
+  extends Pick<DeployArgs, 'flags' | 'archives' | 'disk'>, Pick<PreparedProject, 'paths'> {
   readonly plan: StackPlan;
   readonly locate: (service: string) => string;
   readonly images: ProjectImages;
@@ -203,7 +203,7 @@ interface PlannedDeploy
 /** Asks the plan's questions, and puts the data, images and files in place. Returns undefined with `--plan`. */
 export async function acceptAndUpload(
   context: CommandContext,
-  { plan, paths: all, flags, locate, archives, images, offer }: PlannedDeploy,
+  { plan, paths: all, flags, locate, archives, disk, images, offer }: PlannedDeploy,
   signal: AbortSignal,
 ): Promise<Pick<DeployRequest, 'Answers' | 'HostPaths' | 'Lookups'> | undefined> {
   const restored = new Set([...(await offer.choose(signal)), ...(plan.Copy?.Volumes ?? [])]);
@@ -226,7 +226,7 @@ export async function acceptAndUpload(
   await images.push(signal);
   await uploadTrees(
     context,
-    { stack: plan.Stack, paths },
+    { stack: plan.Stack, paths, disk },
     ({ path }) => context.err(`uploading ${printable(path)}\n`),
     signal,
   );

@@ -1,8 +1,23 @@
 import type { ProjectPath } from '../../compose/paths/project-paths.ts';
-import type { CommandContext } from '../context.ts';
+import { DaemonError, type CommandContext } from '../context.ts';
 import { callRoute } from '../shoal-api.ts';
 import { lostData } from '../../compose/paths/classify.ts';
 import { pathVolumeName } from '../../compose/translate/names.ts';
+import type { ProjectDisk } from '../../compose/paths/disk.ts';
+import type { PackedTree } from '../../compose/paths/pack.ts';
+import { concatBytes } from '../../../common/pure/bytes.ts';
+import {
+  chunkId,
+  chunksOf,
+  encodePatch,
+  minPatchedBytes,
+} from '../../../common/pure/tree-patch.ts';
+
+interface Upload {
+  readonly stack: string;
+  readonly paths: readonly ProjectPath[];
+  readonly disk: ProjectDisk;
+}
 
 /**
  * Uploads the trees that the cluster lacks, and records the tree of each data path as the seed of
@@ -13,7 +28,7 @@ import { pathVolumeName } from '../../compose/translate/names.ts';
  */
 export async function uploadTrees(
   context: CommandContext,
-  { stack, paths }: { readonly stack: string; readonly paths: readonly ProjectPath[] },
+  { stack, paths, disk }: Upload,
   uploading: (path: ProjectPath) => void,
   signal: AbortSignal,
 ): Promise<void> {
@@ -32,7 +47,8 @@ export async function uploadTrees(
     const { hash, archive } = tree;
     if (missing.delete(hash)) {
       uploading(path);
-      await callRoute(context, 'POST /shoal/trees/:hash/upload', { hash, body: archive }, signal);
+      if (!(await uploadPatch(context, { stack, paths, disk }, tree, signal)))
+        await callRoute(context, 'POST /shoal/trees/:hash/upload', { hash, body: archive }, signal);
     }
     if (pathClass === 'data' && volume !== undefined)
       await callRoute(
@@ -41,6 +57,39 @@ export async function uploadTrees(
         { body: { Volume: volume, Hash: hash, Stack: stack } },
         signal,
       );
+  }
+}
+
+/** Sends the smallest patch to a tree that this deploy replaces. Returns false if there is none, or the manager is too old or has lost it. */
+async function uploadPatch(
+  context: CommandContext,
+  { stack: name, paths, disk }: Upload,
+  { hash, archive }: PackedTree,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (archive.length < minPatchedBytes) return false;
+  try {
+    const { Trees } = await callRoute(context, 'GET /shoal/stacks/:name/paths', { name }, signal);
+    let own: string[] | undefined;
+    let body = archive;
+    for (const base of new Set(Trees)) {
+      if (paths.some(({ tree }) => tree?.hash === base)) continue;
+      const known = await callRoute(
+        context,
+        'GET /shoal/trees/:hash/chunks',
+        { hash: base },
+        signal,
+      );
+      own ??= Array.from(chunksOf(archive), (one) => chunkId(one, disk.sha256(one)));
+      const patch = concatBytes(encodePatch(archive, own, known, base));
+      if (patch.length < body.length) body = patch;
+    }
+    if (body === archive) return false;
+    await callRoute(context, 'POST /shoal/trees/:hash/upload', { hash, body }, signal);
+    return true;
+  } catch (error) {
+    if (error instanceof DaemonError) return false;
+    throw error;
   }
 }
 

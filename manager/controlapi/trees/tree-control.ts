@@ -36,6 +36,9 @@ import { requireStack } from '../limits/refusal.ts';
 import { checkMayFill } from '../limits/volumes.ts';
 import { deadlines } from '../../deadlines.ts';
 import { volumesToSeed } from '../../volumes/rules/assigned.ts';
+import { concatBytes } from '../../../common/pure/bytes.ts';
+import { applyPatch, baseOfPatch } from '../../../common/pure/tree-patch.ts';
+import type { TreeRow } from '../../store/tables/file-trees.ts';
 
 /** 1 MB/s: all other managers fetch an upload at once, over one link. */
 const slowBytesPerMs = 1000;
@@ -74,15 +77,24 @@ export class TreeControl implements TreeApi, SeedsServer {
     return missing;
   }
 
-  async upload(context: RequestContext, hash: string, archive: Uint8Array): Promise<void> {
+  async chunks(context: RequestContext, hash: string): Promise<readonly string[]> {
+    const keeper = await this.#keeper(context);
+    return await keeper.chunkIds(this.#usable(context, hash), context.signal);
+  }
+
+  async upload(context: RequestContext, hash: string, body: Uint8Array): Promise<void> {
     const { nodeId = '', refusal } = this.#parts;
     const keeper = await this.#keeper(context);
     const noRoom = refusal?.();
     if (noRoom !== undefined) throw noRoom;
+    const base = baseOfPatch(body);
+    const old = base && (await keeper.load(this.#usable(context, base), context.signal));
+    const archive = old ? concatBytes(applyPatch([old], body)) : body;
+    const patch = base && hasFeature(this.#parts.proposer.view, 'treePatches') ? body : undefined;
     const entries = decodeTree(archive);
     const hasSetId = entries.some(({ mode }) => (mode & setIdBits) !== 0);
     const upload = { hash, nodeId, hasSetId, isFile: entries[0]?.kind === 'file' };
-    await keeper.store(checkedHash(hash), archive, () =>
+    await keeper.store(checkedHash(hash), archive, patch, () =>
       submitChange(this.#parts, context, (view) =>
         uploadChange(view, { ...upload, wantedAtMs: this.#nowMs }, context.scope?.stacks),
       ),
@@ -144,6 +156,13 @@ export class TreeControl implements TreeApi, SeedsServer {
       throw new ShoalError('permissionDenied', 'no task on the node mounts this volume');
     await keeper.submit(context, (now) => endSeedChange(now, volume));
     return newEndSeedResponse();
+  }
+
+  #usable({ scope }: RequestContext, hash: string): TreeRow {
+    const { view } = this.#parts.proposer;
+    const row = mayUseTree(view, scope, checkedHash(hash)) && view.row(Table.fileTrees, hash);
+    if (!row) throw new ShoalError('notFound', `the file tree ${hash} has not been uploaded`);
+    return row;
   }
 
   async #awaitMajority(

@@ -119,6 +119,7 @@ export const stackRules: Readonly<Record<string, StackRule>> = {
   'POST /shoal/images/layers': { limit: 'handler', role: 'operator' },
   'GET /shoal/images': { limit: 'handler' },
   'POST /shoal/trees/missing': { limit: 'handler' },
+  'GET /shoal/trees/:hash/chunks': { limit: 'handler' },
   'POST /shoal/trees/:hash/upload': { limit: 'handler' },
   'GET /shoal/seeds': { limit: 'handler' },
   'POST /shoal/seeds': { limit: 'handler' },

@@ -33,6 +33,9 @@ export function treeRoutes({ control, clock }: ApiParts): readonly Route[] {
       const hashes = (await body()).texts('Hashes');
       return { Hashes: await control.cluster().trees.missing(context, hashes) };
     }),
+    shoalRoute('GET /shoal/trees/:hash/chunks', ({ params, context }) =>
+      control.cluster().trees.chunks(context, params.hash),
+    ),
     shoalRoute('POST /shoal/trees/:hash/upload', upload, { deadlineMs: Infinity }),
     shoalRoute('GET /shoal/stacks/:name/paths', ({ params, context }) =>
       control.cluster().trees.stackPaths(context, params.name),

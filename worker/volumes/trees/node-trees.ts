@@ -155,8 +155,8 @@ export class NodeTrees {
   }
 
   #sourceOf(tree: TreeMount, work: FileWork, below: readonly MountPoint[] = []): TreeSource {
-    const load: TreeSource['load'] = async () =>
-      withMountPoints(await this.#client.entries(tree.hash, tree.keepsSetId, work), below);
+    const load: TreeSource['load'] = async (present) =>
+      withMountPoints(await this.#client.entries(tree.hash, tree.keepsSetId, work, present), below);
     return { version: versionOf(tree), progress: work.progress, load };
   }
 

@@ -14,7 +14,7 @@ export interface TreeSource extends Pick<FileWork, 'progress'> {
   readonly version: string;
   /** Versions that are probably cached and similar, the best first. */
   readonly earlier?: readonly string[];
-  /** `present` is what the node has of an earlier version. */
+  /** Fetches only what differs from `present`. */
   readonly load: (present?: readonly TreeEntry[]) => Promise<readonly TreeEntry[]>;
 }
 

@@ -4,6 +4,7 @@ import { concatBytes } from '../../../common/pure/bytes.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import {
   decodeTree,
+  encodeTree,
   maxTreeBytes,
   setIdBits,
   type TreeEntry,
@@ -19,6 +20,7 @@ import {
 import { seedsClient } from '../../../proto/rpc/trees.ts';
 import type { FileWork, TreeHost } from './port.ts';
 import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { applyPatch, chunkId, chunksOf, minPatchedBytes } from '../../../common/pure/tree-patch.ts';
 
 export interface TreeManager extends StreamOpener {
   /** The channel to the session's manager. */
@@ -40,9 +42,19 @@ export class TreeClient {
     hash: string,
     keepsSetId: boolean,
     { signal, progress }: FileWork,
+    present: readonly TreeEntry[] = [],
   ): Promise<readonly TreeEntry[]> {
-    const fetch = (inner: AbortSignal): Promise<readonly TreeEntry[]> =>
-      this.#fetch(hash, { signal: inner, progress });
+    const fetch = async (inner: AbortSignal): Promise<readonly TreeEntry[]> => {
+      const [base, work] = [encodeTree(present), { signal: inner, progress }];
+      try {
+        if (base.length >= minPatchedBytes) return await this.#fetch(hash, work, base);
+      } catch (error) {
+        // A manager before 0.6.0 refuses the request for a patch.
+        if (!isShoalError(error, 'permissionDenied') && !isShoalError(error, 'corrupt'))
+          throw error;
+      }
+      return await this.#fetch(hash, work);
+    };
     const entries = await waiting(() => this.#fetching.run(hash, fetch, signal));
     return keepsSetId ? entries : entries.map((one) => ({ ...one, mode: one.mode & ~setIdBits }));
   }
@@ -59,18 +71,24 @@ export class TreeClient {
     );
   }
 
-  async #fetch(hash: string, work: FileWork): Promise<readonly TreeEntry[]> {
-    const target = { nodeId: '', handler: treeStream, request: encodeUtf8(hash) };
+  async #fetch(hash: string, work: FileWork, base?: Uint8Array): Promise<readonly TreeEntry[]> {
+    const request = encodeUtf8(base ? `${hash} patch` : hash);
+    const target = { nodeId: '', handler: treeStream, request };
     using stream = await this.#cluster.openStream(target, work.signal);
+    const known: string[] = [];
+    for (const one of base ? chunksOf(base) : [])
+      known.push(chunkId(one, await this.#host.sha256(one)));
+    if (base) await stream.write(encodeUtf8(known.join())).then(() => stream.end());
     const pieces: Uint8Array[] = [];
     let bytes = 0;
     for (let piece = await stream.read(); piece !== undefined; piece = await stream.read()) {
       pieces.push(piece);
       bytes += piece.length;
       work.progress?.(`receiving project files: ${humanBytes(bytes)}`);
-      if (bytes > maxTreeBytes) break;
+      if (bytes > 2 * maxTreeBytes) break;
     }
-    const archive = concatBytes(pieces.splice(0));
+    const received = concatBytes(pieces.splice(0));
+    const archive = base ? concatBytes(applyPatch([base], received)) : received;
     if ((await this.#host.sha256(archive)) === hash) return decodeTree(archive);
     throw new ShoalError('corrupt', 'the manager has sent other content');
   }

@@ -12,7 +12,8 @@ import { newTreeMount } from '../../../../proto/gen/specs.ts';
 import { EngineTreeHost } from '../../../../worker/volumes/platform/trees/engine-tree-host.ts';
 import { NodeTrees } from '../../../../worker/volumes/trees/node-trees.ts';
 import { KeptLog } from '../../../lib/fakes/kept-log.ts';
-import { manyFiles, treeOf, type Files } from '../../../lib/trees.ts';
+import { chunkIdsOf, manyFiles, treeOf, type Files } from '../../../lib/trees.ts';
+import { encodePatch } from '../../../../common/pure/tree-patch.ts';
 
 const { signal } = new AbortController();
 let root: string;
@@ -33,8 +34,26 @@ function newNode() {
   const [users, tasks, reported] = [[], [], {}];
   const openStream = async ({ request }) => {
     if (manager.isDown) throw new ShoalError('timeout', 'no answer');
-    const pieces = [manager.archives.get(Buffer.from(request).toString())];
-    return { read: async () => pieces.shift(), [Symbol.dispose]: () => undefined };
+    const [hash, form] = Buffer.from(request).toString().split(' ');
+    if (form && manager.isOld) throw new ShoalError('permissionDenied', 'no such tree');
+    const archive = manager.archives.get(hash);
+    let pieces = [archive];
+    manager.sent = 0;
+    return {
+      write: async (known) => {
+        pieces = encodePatch(
+          archive,
+          chunkIdsOf(archive),
+          Buffer.from(known).toString().split(','),
+        );
+      },
+      end: () => undefined,
+      read: async () => {
+        manager.sent += pieces[0]?.length ?? 0;
+        return pieces.shift();
+      },
+      [Symbol.dispose]: () => undefined,
+    };
   };
   const unary = async ({ name }) => {
     if (name.endsWith('findSeed'))
@@ -293,7 +312,7 @@ const prepare = (tree) =>
 describe.each([{ writable: false }, { writable: true }])(
   'many files, writable: $writable',
   ({ writable }) => {
-    test('an edit writes about one file, before the next task and unseen by the running one', async () => {
+    test('an edit fetches and writes about one file, before the next task and unseen by the running one', async () => {
       const files = manyFiles(600);
       const [path, other] = Object.keys(files).slice(300);
       const edited = { ...files, [path]: 'edited' };
@@ -306,6 +325,7 @@ describe.each([{ writable: false }, { writable: true }])(
       );
       const next = treeAt(edited, writable, { [other]: { mode: 0o600 } });
       await prepare(next);
+      expect(node.manager.sent).toBeLessThan(200_000);
       expect([filesIn(old), modeOf(join(old, other))]).toEqual([files, '644']);
       node.manager.isDown = true;
       const now = await run(next);
@@ -313,7 +333,7 @@ describe.each([{ writable: false }, { writable: true }])(
       expect(
         Object.keys(files).filter((one) => fs.statSync(join(now, one)).ino !== inodes.get(one)),
       ).toEqual([path, other]);
-      Object.assign(node.manager, { isDown: false });
+      Object.assign(node.manager, { isDown: false, isOld: true });
       expect(filesIn(await run(treeAt({ ...files, z: '' }, writable)))).toEqual({
         ...files,
         z: '',

@@ -22,7 +22,8 @@ import { fixedEntropy, testCipher } from '../../../lib/manager/consensus.ts';
 import { context } from '../../../lib/manager/control-rig.ts';
 import { HomesRig, volumeSpec } from '../../../lib/manager/homes-rig.ts';
 import { ManagerGroup } from '../../../lib/manager/manager-group.ts';
-import { treeOf } from '../../../lib/trees.ts';
+import { chunkIdsOf, manyFiles, treeOf } from '../../../lib/trees.ts';
+import { encodePatch } from '../../../../common/pure/tree-patch.ts';
 
 const [one, two] = ['1', '2'].map((digit) => digit.repeat(64));
 const files = (label, more = {}) => ({ mounts: [], labels: { 'shoal.files': label }, ...more });
@@ -179,7 +180,7 @@ describe("the managers' copies", () => {
   const trees = (number) => group.manager(number).api.trees;
   const holders = (number) =>
     group.manager(number).view.row(Table.fileTrees, hash)?.spec.holders.length;
-  const stored = (number) => {
+  const stored = (number, name = hash) => {
     const place = {
       disk: group.treeDisk(number),
       directory: '/trees',
@@ -187,7 +188,7 @@ describe("the managers' copies", () => {
       entropy: fixedEntropy(1),
     };
     return group.run(
-      Array.fromAsync(new TreeArchives(place).read(hash)).then((all) => Buffer.concat(all)),
+      Array.fromAsync(new TreeArchives(place).read(name)).then((all) => Buffer.concat(all)),
     );
   };
   const fetchAs = async (nodeId) => {
@@ -221,6 +222,65 @@ describe("the managers' copies", () => {
     await expect(group.run(fetchAs(group.members[1].nodeId))).rejects.toThrow(
       'no task on the node mounts',
     );
+  });
+
+  describe('of edited trees', () => {
+    const many = manyFiles(500);
+    const [first, second, third] = [{}, { a: '2' }, { a: '2', '00000/00009/00190.js': '3' }].map(
+      (edits) => treeOf({ ...many, ...edits }),
+    );
+    const patchOf = (tree, base, known = chunkIdsOf(base.archive)) =>
+      Buffer.concat(encodePatch(tree.archive, chunkIdsOf(tree.archive), known, base.hash));
+    const upload = (tree, body, caller = context) =>
+      group.run(trees(1).upload(caller, tree.hash, body));
+    const edit = async (tree, base) =>
+      upload(tree, patchOf(tree, base, await group.run(trees(1).chunks(context, base.hash))));
+    const filesOn = (number) => group.run(group.treeDisk(number).list('/trees'));
+
+    test('are patches on every manager, and are copied again when a base is lost', async () => {
+      group = await ManagerGroup.of(2);
+      await upload(first, first.archive);
+      await edit(second, first);
+      await edit(third, second);
+      await edit(first, third);
+      for (const number of [1, 2]) {
+        const large = (await filesOn(number)).filter(({ bytes }) => bytes > 200_000);
+        expect(large.map(({ name }) => name)).toEqual([first.hash]);
+        expect((await stored(number, third.hash)).equals(third.archive)).toBe(true);
+      }
+      await group.run(group.treeDisk(2).remove(`/trees/${first.hash}`));
+      await group.clock.advance(70_000);
+      expect((await stored(2, third.hash)).equals(third.archive)).toBe(true);
+    });
+
+    test('keep the file of an expired base for as long as they need it', async () => {
+      group = await ManagerGroup.of(1);
+      await upload(first, first.archive);
+      await edit(second, first);
+      await edit(third, second);
+      await group.run(trees(1).seed(context, 'data', second.hash));
+      await group.clock.advance(treeGraceMs + 300_000);
+      expect(group.manager(1).view.rows(Table.fileTrees)).toHaveLength(1);
+      expect(await filesOn(1)).toHaveLength(2);
+      expect((await stored(1, second.hash)).equals(second.archive)).toBe(true);
+    });
+
+    test("need a base of the stack token's own, and the right hash", async () => {
+      group = await ManagerGroup.of(1);
+      const [own, other] = ['shop', 'blog'].map((one) => ({
+        ...context,
+        scope: { stacks: [one] },
+      }));
+      const patch = patchOf(second, first);
+      await upload(first, first.archive, own);
+      await expect(upload(second, patch, other)).rejects.toThrow('has not been uploaded');
+      await expect(upload(third, patch, own)).rejects.toThrow(`has the hash ${second.hash}`);
+      for (const ranges of ['', '{}\n', '[[0,-1]]\n', '[[0,1e12]]\n', '[[1e9,5]]\n'])
+        await expect(
+          upload(second, Buffer.from(`shoal-patch 1 ${first.hash}\n${ranges}`), own),
+        ).rejects.toThrow('damaged');
+      await upload(second, patch, own);
+    });
   });
 
   test('a larger upload waits longer for its copies', async () => {
