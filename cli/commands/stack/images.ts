@@ -163,7 +163,9 @@ export class ProjectImages implements Disposable {
       const access = await this.#builds.access(signal);
       if (built) {
         context.err(`pushing ${printable(tag)}\n`);
-        const push = { ...built, stack, tag, isAdmin: access === 'admin', report };
+        // The nodes have got an image with its first tag.
+        const copies = this.#targets.find((one) => one.built === built) === target ? 0 : 1;
+        const push = { ...built, stack, tag, copies, isAdmin: access === 'admin', report };
         const { pinned, failures } = await this.#sender.push(push, signal);
         // Such a node fetches the image when a task needs it.
         for (const line of failures) report(`warning: ${line}`);

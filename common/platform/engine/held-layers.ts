@@ -26,10 +26,24 @@ export class HeldLayers {
 
   /** Implements `EngineImages.heldLayers`. */
   async find(engine: HeldLayersEngine, layers: readonly string[]): Promise<readonly HeldLayer[]> {
-    const candidates = (await this.#images(engine.get))
-      .map(([id, known]) => ({ id, known, count: sharedCount(layers, known.layers) }))
+    // A list takes the containerd store 15 ms an image, so an earlier version of this one is tried first.
+    const alike = [...this.known].filter(([, known]) => known.layers.length === layers.length);
+    const ids = engine.isContainerd ? alike.map(([id]) => id).toReversed() : [];
+    const found = await this.#best(engine, layers, ids);
+    return found.length > 0
+      ? found
+      : await this.#best(engine, layers, await this.#list(engine.get));
+  }
+
+  async #best(
+    engine: HeldLayersEngine,
+    layers: readonly string[],
+    ids: readonly string[],
+  ): Promise<readonly HeldLayer[]> {
+    const candidates = ids
+      .map((id) => ({ id, count: sharedCount(layers, this.known.get(id)?.layers ?? []) }))
       .filter(({ count }) => count > 0)
-      .toSorted((a, b) => b.count - a.count || Number(!a.known.listed) - Number(!b.known.listed));
+      .toSorted((left, right) => right.count - left.count);
     for (const { id, count } of candidates.slice(0, triedImages)) {
       // The classic store does not open the file of a layer that it has.
       if (!engine.isContainerd)
@@ -37,13 +51,17 @@ export class HeldLayers {
       // The containerd store can export the new image only if its manifest names blobs that are there.
       const listed = await engine.readManifest(id);
       if (listed !== undefined) return listed.slice(0, count);
+      this.known.delete(id);
     }
     return [];
   }
 
-  async #images(get: EngineJson): Promise<readonly (readonly [string, ImageContent])[]> {
-    const listed = listOf({ all: await get('/images/json') }, 'all').slice(0, searchedImages);
-    const ids = listed.map((image) => textOf(image, 'Id'));
+  async #list(get: EngineJson): Promise<readonly string[]> {
+    // Only an image with a tag tells its manifest.
+    const ids = listOf({ all: await get('/images/json') }, 'all')
+      .toSorted((a, b) => Number(!textsOf(a, 'RepoTags')[0]) - Number(!textsOf(b, 'RepoTags')[0]))
+      .slice(0, searchedImages)
+      .map((image) => textOf(image, 'Id'));
     const unknown = ids.filter((id) => !this.known.has(id)).values();
     const read = async (): Promise<void> => {
       for (const id of unknown) {
@@ -52,7 +70,7 @@ export class HeldLayers {
       }
     };
     await Promise.all(Array.from({ length: batchSize }, read));
-    return ids.map((id) => [id, this.known.get(id) ?? { layers: [] }]);
+    return ids;
   }
 }
 

@@ -125,6 +125,7 @@ export class EngineImageClient implements EngineImages {
   ): Promise<string> {
     const loaded = await loadImage({
       get: (path) => this.#get(path, signal),
+      isOwn: content !== undefined,
       load: () => this.#upload(archive, signal),
       remove: (id) => this.#transport.request(imageCall('DELETE', id, ''), signal),
       failure: (message) => engineError(500, message),

@@ -5,6 +5,8 @@ import { type EngineJson, usesContainerdStore } from './layers.ts';
 /** The calls to the engine that loads an archive. */
 export interface LoadingEngine {
   readonly get: EngineJson;
+  /** Shoal has written the archive's manifest, so no image of a user has that id. */
+  readonly isOwn?: boolean;
   /** Sends the archive, and returns the JSON lines of the response. */
   readonly load: () => Promise<readonly unknown[]>;
   readonly remove: (imageId: string) => Promise<unknown>;
@@ -17,8 +19,14 @@ export interface LoadingEngine {
  *
  * The containerd image store keeps an image that it could not unpack, and says so in plain output. Such an image is removed, unless it was there before.
  */
-export async function loadImage({ get, load, remove, failure }: LoadingEngine): Promise<string> {
-  const before = (await usesContainerdStore(get)) ? await get('/images/json?all=1') : [];
+export async function loadImage({
+  get,
+  load,
+  remove,
+  failure,
+  isOwn,
+}: LoadingEngine): Promise<string> {
+  const before = !isOwn && (await usesContainerdStore(get)) ? await get('/images/json?all=1') : [];
   const lines = fieldsOf(await load()).children('body');
   for (const line of lines) {
     const message = line.child('errorDetail')?.text('message') || line.text('error');

@@ -37,6 +37,8 @@ export class ImageSender {
   readonly #docker: DockerHost;
   /** By the image's id in its engine. */
   readonly #configs = new Map<string, Uint8Array>();
+  /** The manager's copies of pushed images. */
+  readonly #copies = new Map<string, Promise<EngineImage | undefined>>();
   #activity = '';
 
   constructor({ context, docker }: { context: CommandContext; docker: DockerHost }) {
@@ -48,7 +50,9 @@ export class ImageSender {
   async isSame(own: OwnImage, id: string, signal: AbortSignal): Promise<boolean> {
     if (id === own.image.id) return true;
     // Only an admin may read the manager's engine.
-    const copy = await findCopy(this.#context.api, id, signal).catch((error: unknown) => {
+    const found = this.#copies.get(id) ?? findCopy(this.#context.api, id, signal);
+    this.#copies.set(id, found);
+    const copy = await found.catch((error: unknown) => {
       if (!(error instanceof DaemonError)) throw error;
     });
     return copy ? copy.content === own.image.content : (await this.#idOf(own, signal)) === id;
