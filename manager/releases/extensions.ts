@@ -20,7 +20,7 @@ import { copiedVolumes } from './checkpoints/scope.ts';
 /** A shorter wait moves no deadline. A longer one is stored this often, so that a new leader knows it. */
 export const extensionStepMs = 30_000;
 /** Ends a transfer that keeps starting over. */
-const pullMsMax = 6 * 3_600_000;
+const transferMsMax = 6 * 3_600_000;
 
 interface Moment {
   readonly view: StoreView;
@@ -49,9 +49,10 @@ export function extensionFor(
   const { name } = part.spec;
   const lastMs = Math.max(countsFromMs(release, part), part.updatedAtMs);
   if (!release.isExtensible || nowMs < lastMs + extensionStepMs) return undefined;
-  // A copy of data has limits of its own.
   const isCopying = copiedVolumes(moment.view, stack, release).length > 0;
-  if (!isCopying && !isPulling(moment, part, image) && !awaitsStop(moment, part)) return undefined;
+  const isTransferring =
+    nowMs <= part.updatedAtMs + transferMsMax && (isCopying || isPulling(moment, part, image));
+  if (!isTransferring && !awaitsStop(moment, part)) return undefined;
   const extensions = [
     ...release.extensions.filter(({ service }) => service !== name),
     newReleaseExtension({ service: name, atMs: nowMs }),
@@ -65,7 +66,6 @@ function isPulling({ view, nowMs }: Moment, part: PartRow, image?: MissingImage)
   const advances = ({ reportedState, appliedAtMs, placedAtMs }: TaskRow): boolean =>
     reportedState === TaskState.preparing &&
     appliedAtMs > Math.max(placedAtMs + extensionStepMs, nowMs - extensionStepMs);
-  if (nowMs > part.updatedAtMs + pullMsMax) return false;
   return image?.isAdvancing === true || tasksOf(view, part).filter(isWanted).some(advances);
 }
 

@@ -14,6 +14,7 @@ import { noLoad, withTasks, type NodeLoad } from '../scheduler/node-index.ts';
 import { demandOf } from '../scheduler/place-group.ts';
 import { isSticky } from '../lifecycle/sticky-node.ts';
 import { isSameVersion } from '../specs/same-container.ts';
+import { hasFeature } from '../store/levels.ts';
 import { compareText } from '../store/order.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
 import type { PartRow } from '../store/tables/stacks.ts';
@@ -130,15 +131,16 @@ function needsOf(view: StoreView, { scope, service, spec, replaced, homeId }: Ch
       // An image without a digest may have been built on only some nodes.
       isRequired: digestOf(image) !== '' || used.has(id),
     }));
+  if (!hasFeature(view, 'preparedFiles')) return images;
   const outdated = replaced.filter(
     (task) =>
       isUp(task) && hashesOf(spec).some((one) => !hashesOf(task.revision.spec).includes(one)),
   );
   const files = own.flatMap(({ id: nodeId }) => {
     const filesOf = outdated.find((task) => task.nodeId === nodeId)?.serviceId;
-    // The call is repeated while no manager has the files. After other failures, the task tries itself.
+    // The call is repeated while no manager has the files.
     return filesOf
-      ? { key: `${scope}/${nodeId}/files`, nodeId, spec, isRequired: false, filesOf }
+      ? { key: `${scope}/${nodeId}/files`, nodeId, spec, isRequired: true, filesOf }
       : [];
   });
   return [...images, ...files];

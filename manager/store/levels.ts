@@ -232,6 +232,8 @@ export const featureLevel = {
   routeHandovers: 6,
   /** A manager stores a file tree as a patch to another. */
   treePatches: 6,
+  /** A manager gives a node the file trees of a task's successor. */
+  preparedFiles: 6,
   /** A second node holds the pulled image of a service that could fail over. */
   spareImages: 6,
 } as const;

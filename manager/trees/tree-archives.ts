@@ -46,15 +46,21 @@ export class TreeArchives {
   /** The tree and all its bases, the oldest last. Empty if one is lost. */
   async chainOf(hash: string): Promise<readonly string[]> {
     const chain: string[] = [];
-    for (let name = hash; name !== ''; name = this.#bases.get(name) ?? '') {
+    for (let name = hash; name !== '';) {
       if (chain.includes(name) || !(await this.#place.disk.exists(this.#pathOf(name)))) return [];
+      let base = this.#bases.get(name);
       try {
-        if (!this.#bases.has(name)) for await (const _ of this.readFile(name)) break;
+        if (base === undefined)
+          for await (const block of this.readFile(name)) {
+            base = baseOfPatch(block);
+            break;
+          }
       } catch (error) {
         if (isShoalError(error, 'corrupt') || isShoalError(error, 'notFound')) return [];
         throw error;
       }
       chain.push(name);
+      name = base ?? '';
     }
     return chain;
   }

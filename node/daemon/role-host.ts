@@ -233,7 +233,12 @@ function hostVolumePorts({
     volumeHost,
     treeHost:
       engine.volumes &&
-      new EngineTreeHost({ volumes: engine.volumes, fallback: `${paths.worker}/trees`, clock }),
+      new EngineTreeHost({
+        volumes: engine.volumes,
+        fallback: `${paths.worker}/trees`,
+        clock,
+        room,
+      }),
     volumeCopier: new RsyncCopier(),
   };
 }

@@ -23,7 +23,7 @@ export const roomRules: Readonly<
   scratch: { limit: 'reserve', freesUpTo: 'spares' },
   /** A checkpoint that the user has asked for. */
   demanded: { limit: 'reserve', freesUpTo: 'checkpoints' },
-  /** A pull, a load or a build. Its size is a guess, so it is never refused. */
+  /** A pull, a load, a build or project files. Its size is a guess, so it is never refused. */
   image: { limit: 'reserve', freesUpTo: 'spares' },
   /** A restore, an import or a move. */
   data: { limit: 'none', freesUpTo: 'checkpoints' },

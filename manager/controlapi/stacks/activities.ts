@@ -25,8 +25,8 @@ export async function releaseActivities(
   const [release, options] = [activeRelease(stack), { signal, deadlineMs: 2000 }];
   if (!stack || !release) return [];
   const needs = needsOfRelease(view, release).flatMap((one) => one.needs);
-  const fetches = needs.map(async ({ nodeId, spec }) => {
-    const request = newFetchImageRequest({ image: pinnedImage(view, spec) });
+  const fetches = needs.map(async ({ nodeId, spec, filesOf }) => {
+    const request = newFetchImageRequest({ image: filesOf ?? pinnedImage(view, spec) });
     const client = imageFetchesClient(nodes.channelTo(nodeId));
     const { text } = await client.readProgress(request, options);
     return text && `${nodeNameOf(view, nodeId)}: ${text}`;

@@ -78,7 +78,7 @@ export class ImageFetcher implements ImageFetches {
     const impairment = describeImpairment(node);
     const name = impairment === '' ? nodeName(node) : `${nodeName(node)} (${impairment})`;
     const text = failed
-      ? `${name} cannot fetch the image: ${errorOf(failed)}`
+      ? `${name} cannot fetch the ${need.filesOf ? 'files' : 'image'}: ${errorOf(failed)}`
       : `${need.filesOf ? 'its files' : `image ${canonicalTag(imageOf(need.spec))}`} on ${name}`;
     const isAdvancing = needs.some(
       (one) => errorOf(one) === undefined && this.#fetches.get(one.key)?.isAdvancing === true,
@@ -209,6 +209,8 @@ export class ImageFetcher implements ImageFetches {
       });
     } catch (error) {
       if (signal.aborted || !isShoalError(error)) throw error;
+      // The task tries again itself, but it would find the same full disk.
+      if (filesOf && error.code !== 'diskFull') return '';
       return error.code === 'notImplemented' ? '' : error.message;
     }
   }

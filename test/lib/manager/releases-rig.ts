@@ -123,10 +123,10 @@ export class ReleasesRig extends DeciderRig {
     },
   };
 
-  constructor() {
+  constructor({ level = newestLevel } = {}) {
     super();
     const pools = { addressPools: ['10.0.0.0/8'], subnetSize: 24 };
-    const lifecycle = newClusterLifecycle({ level: newestLevel, ...pools });
+    const lifecycle = newClusterLifecycle({ level, ...pools });
     const spec = newClusterSpec({ taskHistoryRetentionLimit: 5 });
     const ingress = newNetworkSpec({ name: 'ingress', driver: 'overlay', ingress: true });
     this.fixture.change({

@@ -3,13 +3,14 @@ import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { newAssignment } from '../../../../proto/gen/dispatcher.ts';
 import { TaskState } from '../../../../proto/gen/objects.ts';
 import { newTreeMount } from '../../../../proto/gen/specs.ts';
 import { EngineTreeHost } from '../../../../worker/volumes/platform/trees/engine-tree-host.ts';
+import { readShipped } from '../../../../worker/volumes/platform/trees/shipped-record.ts';
 import { NodeTrees } from '../../../../worker/volumes/trees/node-trees.ts';
 import { KeptLog } from '../../../lib/fakes/kept-log.ts';
 import { chunkIdsOf, manyFiles, treeOf, type Files } from '../../../lib/trees.ts';
@@ -70,6 +71,7 @@ function newNode() {
   const host = new EngineTreeHost({
     volumes: { storage },
     fallback: '',
+    room: { claim: async (request) => node.onClaim?.(request) },
     clock: { wallMs: Date.now },
   });
   const cluster = { openStream, manager: () => ({ unary }) };
@@ -312,6 +314,18 @@ const prepare = (tree) =>
 describe.each([{ writable: false }, { writable: true }])(
   'many files, writable: $writable',
   ({ writable }) => {
+    test('a preparation claims room first, and reports a disk that stays full', async () => {
+      execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=1m', 'tmpfs', root]);
+      using _ = { [Symbol.dispose]: () => execFileSync('umount', ['-l', root]) };
+      await run(treeAt({ a: '1' }, writable));
+      fs.writeFileSync(join(root, 'garbage'), Buffer.alloc(600_000));
+      const next = treeAt({ a: 'x'.repeat(600_000) }, writable);
+      await expect(prepare(next)).rejects.toMatchObject({ code: 'diskFull' });
+      node.onClaim = vi.fn<() => void>(() => fs.rmSync(join(root, 'garbage')));
+      await prepare(next);
+      expect(node.onClaim.mock.calls).toMatchObject([[{ wants: [{ bytes: 608_192, inodes: 2 }] }]]);
+    });
+
     test('an edit fetches and writes about one file, before the next task and unseen by the running one', async () => {
       const files = manyFiles(600);
       const [path, other] = Object.keys(files).slice(300);
@@ -389,7 +403,49 @@ describe.each([{ writable: false }, { writable: true }])(
   },
 );
 
+test('a small read-only tree has hard links only to large files', async () => {
+  const files = { job: 'daily', large: 'x'.repeat(2 ** 20 + 1) };
+  await run(treeAt(files, false));
+  const now = await run(treeAt({ ...files, other: '' }, false));
+  expect(Object.keys(files).map((name) => fs.statSync(join(now, name)).nlink)).toEqual([1, 2]);
+});
+
+test('a sync that fails is no flush', async () => {
+  fs.writeFileSync(join(root, 'sync'), '#!/bin/sh\necho bad option >&2; exit 1', { mode: 0o755 });
+  vi.stubEnv('PATH', root);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  await expect(ship(manyFiles(40))).rejects.toThrow('cannot flush the project files: bad option');
+  expect(filesIn(data)).toEqual({});
+});
+
 describe('a prepared update', () => {
+  test.each(['1', 'own'])(
+    'compares a directory that was swapped in with the content %s',
+    async (text) => {
+      await run(treeAt({ a: '1', 'plugin/lib/b': '1' }, true));
+      fs.mkdirSync(join(data, 'next/lib'), { recursive: true });
+      write('next/lib/b', text);
+      // The kernel's clock for file times is coarse.
+      await new Promise((resolve) => setTimeout(resolve, 20));
+      const next = { a: '2', 'plugin/lib/b': '1' };
+      await prepare(treeAt(next, true));
+      fs.rmSync(join(data, 'plugin'), { recursive: true });
+      fs.renameSync(join(data, 'next'), join(data, 'plugin'));
+      await ship(next);
+      expect(Boolean((await readShipped(data)).isEdited)).toBe(text === 'own');
+    },
+  );
+
+  test('outlasts a sweep, unless an earlier daemon has staged it', async () => {
+    await run(treeAt({ a: '1' }, true));
+    await prepare(treeAt({ a: '2' }, true));
+    const staging = join(data, '../shoal-staged');
+    const own = fs.readdirSync(staging);
+    fs.mkdirSync(join(staging, 'earlier/root'), { recursive: true });
+    await node.host.sweep(async () => [], 600_000, signal);
+    expect(fs.readdirSync(staging)).toEqual(own);
+  });
+
   test('keeps what a container has written since', async () => {
     await run(treeAt({ a: '1', b: '1', gone: '1' }, true));
     const next = { a: '2', b: '2', 'new/c': '2', 'new/d': '2' };

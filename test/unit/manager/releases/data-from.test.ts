@@ -18,6 +18,7 @@ import {
   Table,
   VolumeOperationState,
 } from '../../../../proto/gen/objects.ts';
+import { activeRelease } from '../../../../manager/releases/stack.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
 const data = { type: 'volume', source: 'data', target: '/files' };
@@ -103,6 +104,17 @@ it('does not count a long copy against the default timeout', async () => {
     ReleasesRig.prototype.run.call(rig, 1000);
   }
   expect((await rig.finish(started)).State).toBe('succeeded');
+});
+
+it('extends the timeout for a copy by at most six hours', async () => {
+  const rig = await production();
+  await rig.start({ app }, staging(copying));
+  for (let minute = 0; minute < 480; minute += 5) {
+    rig.advance(299_000);
+    ReleasesRig.prototype.run.call(rig, 1000);
+  }
+  const { extensions, startedAtMs } = activeRelease(rig.view.row(Table.stacks, 'staging'));
+  expect(Math.round((extensions[0].atMs - startedAtMs) / 3_600_000)).toBe(6);
 });
 
 it('stays isolated over updates, rollbacks and a removal, until each limit is lifted', async () => {

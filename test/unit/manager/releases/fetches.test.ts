@@ -45,8 +45,8 @@ test('a new leader asks again, and continues once the nodes have the images', as
   expect(await rig.verdict(started)).toMatchObject({ State: 'succeeded' });
 });
 
-test('a task runs on until its node has prepared the new files, or has failed to', async () => {
-  using rig = new FetchRig();
+/** Deploys a site, and returns its next version. */
+async function editedSite(rig) {
   for (const { id, status } of rig.view.nodes())
     rig.nodeDescription(id, { capabilities: [...status.description.capabilities, 'file-trees'] });
   const site = (hash) => {
@@ -55,16 +55,42 @@ test('a task runs on until its node has prepared the new files, or has failed to
   };
   await rig.deploy(site('1'.repeat(64)));
   rig.started.length = 0;
+  return site('2'.repeat(64));
+}
+
+test('a task runs on until its node has prepared the new files, or has failed to', async () => {
+  using rig = new FetchRig();
+  const edited = await editedSite(rig);
   const prepared = Promise.withResolvers();
   rig.fetch = async (what) => what === 'files' && (await prepared.promise);
   rig.lead();
-  const started = await rig.start(site('2'.repeat(64)));
+  const started = await rig.start(edited);
   await expect.poll(() => rig.asked.join()).toContain('files');
   rig.run(10_000);
   expect([rig.started, rig.running()]).toEqual([[], ['web web:1']]);
   expect((await rig.status(started.Release)).Services[0].Message).toBe('fetching its files');
   prepared.reject(new ShoalError('storageFailed', 'cannot stage project files'));
   expect(await rig.verdict(started)).toMatchObject({ State: 'succeeded' });
+});
+
+test('a disk that is too full for the files fails the release before a task stops', async () => {
+  using rig = new FetchRig();
+  const edited = await editedSite(rig);
+  rig.fetch = async (what) => {
+    if (what === 'files') throw new ShoalError('diskFull', 'no space left');
+  };
+  rig.lead();
+  const { Failure } = await rig.verdict(await rig.start(edited));
+  expect(Failure.Cause).toContain('cannot fetch the files: no space left');
+  expect([rig.started, rig.running()]).toEqual([[], ['web web:1']]);
+});
+
+test('no files are prepared while a manager may be too old to send them', async () => {
+  using rig = new FetchRig({ level: 5 });
+  const edited = await editedSite(rig);
+  rig.lead();
+  expect(await rig.verdict(await rig.start(edited))).toMatchObject({ State: 'succeeded' });
+  expect(rig.asked.join()).not.toContain('files');
 });
 
 test('a pull that never ends fails the release at its deadline', async () => {

@@ -15,7 +15,7 @@ import {
   utimes,
 } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { Reclaimer } from '../../../../common/ports/disk-room.ts';
+import type { DiskRoom, Reclaimer } from '../../../../common/ports/disk-room.ts';
 import { cacheReclaimer, type Cached } from '../cache-reclaimer.ts';
 import type { EngineVolumeClient } from '../../../../common/platform/engine/volume-client.ts';
 import { syncDirectory } from '../../../../common/platform/host-files.ts';
@@ -32,7 +32,7 @@ import { explained, unless } from '../file-errors.ts';
 import { openBeneath, openDirectory, pathIn } from './beneath.ts';
 import { ownIfEmpty } from './empty-owner.ts';
 import { settle } from './settle.ts';
-import { sha256, StagedUpdate } from './writable-copy.ts';
+import { removeAbandoned, sha256, StagedUpdate } from './writable-copy.ts';
 import { walk, wholeTree } from '../volume-contents.ts';
 import { BulkFiles, hasContentOf } from './bulk-files.ts';
 import type { NewEntry } from './thread/jobs.ts';
@@ -42,10 +42,13 @@ export interface EngineTreeHostParts {
   /** The cache of a daemon that may not write to the engine's directory. */
   readonly fallback: string;
   readonly clock: Pick<Clock, 'wallMs'>;
+  readonly room?: DiskRoom;
 }
 
 /** A container mounts a tree within this time of asking for it. */
 const mountedWithinMs = 120_000;
+/** Smaller files of smaller trees are copied, because cron, Postfix and logrotate refuse hard links. */
+const linkedAbove = { files: 500, bytes: 2 ** 20 };
 
 interface Place {
   readonly cache: string;
@@ -64,13 +67,14 @@ export class EngineTreeHost implements TreeHost {
   readonly #writing = new SingleFlight<void>();
   /** The directories that are being written, whose times say nothing. */
   readonly #staged = new Set<string>();
-  readonly #files = new BulkFiles();
+  readonly #files: BulkFiles;
   /** By the volume's directory. */
   readonly #prepared = new Map<string, { update: StagedUpdate; atMs: number }>();
   #known: Place | undefined;
 
   constructor(parts: EngineTreeHostParts) {
     this.#parts = parts;
+    this.#files = new BulkFiles(parts.room);
   }
 
   isFile(path: string): Promise<boolean> {
@@ -106,6 +110,8 @@ export class EngineTreeHost implements TreeHost {
         await explained('remove staged files', update[Symbol.asyncDispose]());
     for (const one of await explained('list project files', this.#unused(mounted, idleMs, signal)))
       await explained(`remove ${one.path}`, one.remove());
+    const { cache } = await this.#place(signal);
+    await explained('remove staged files', removeAbandoned(dirname(cache)));
   }
 
   reclaimer(mounted: (signal: AbortSignal) => Promise<readonly string[]>): Reclaimer {
@@ -230,7 +236,7 @@ export class EngineTreeHost implements TreeHost {
     await explained(`create ${path} in volume ${volumeName}`, make());
   }
 
-  /** Loads a read-only tree, whose unchanged files become hard links into an earlier version. */
+  /** Loads a read-only tree, whose unchanged files may become hard links into an earlier version. */
   async #withTwins(cache: string, source: TreeSource, signal: AbortSignal): Promise<NewEntry[]> {
     const versions = source.earlier?.map((version) => join(cache, hash('sha256', version)));
     const [earlier, now] = [versions?.find(existsSync), new Date(this.#parts.clock.wallMs())];
@@ -239,7 +245,10 @@ export class EngineTreeHost implements TreeHost {
     const [root, paths] = [join(earlier, 'root'), ['']];
     for await (const { path } of walk(root, wholeTree, signal)) paths.push(path);
     const present = await this.#files.read(root, paths, { ...source, signal });
-    return (await this.#owned(await source.load([...present.values()]), signal)).map((entry) => {
+    const entries = await this.#owned(await source.load([...present.values()]), signal);
+    const isLarge = entries.filter(({ kind }) => kind === 'file').length > linkedAbove.files;
+    return entries.map((entry) => {
+      if (!isLarge && entry.data.length <= linkedAbove.bytes) return entry;
       const old = present.get(entry.path);
       const isSame = hasContentOf(entry, old) && formatOwnership(old) === formatOwnership(entry);
       return isSame && entry.kind === 'file' ? { ...entry, twin: join(root, entry.path) } : entry;

@@ -1,6 +1,6 @@
 // Updates the shipped paths in a volume. Each path is compared three ways: what was shipped, what
 // is to be shipped, and what is there.
-import { createHash, hash, subtle } from 'node:crypto';
+import { createHash, hash, randomUUID, subtle } from 'node:crypto';
 import {
   createReadStream,
   existsSync,
@@ -11,6 +11,7 @@ import {
   type BigIntStats,
 } from 'node:fs';
 import {
+  glob,
   link,
   lstat,
   lutimes,
@@ -37,6 +38,7 @@ import { batchesOf, hasContentOf, type BulkFiles } from './bulk-files.ts';
 /** The name in the volume of a tree that is one file. */
 const singleName = 'file';
 const pathsAtOnce = 8;
+const runId = randomUUID();
 
 /** What is at a path. `content` is the first word of a signature. */
 interface Found {
@@ -66,8 +68,8 @@ export class StagedUpdate implements AsyncDisposable {
   /** The paths that stay because later writes to a replaced or removed file would be lost. */
   readonly #held = new Set<string>();
   readonly #wanted = new Map<string, Wanted>();
-  /** The files that differed from the wanted ones during `stage`. */
-  readonly #differing = new Set<string>();
+  /** The inodes of the paths that had the wanted content during `stage`. */
+  readonly #inodes = new Map<string, number>();
   /** The new directories that were moved into place with their content. */
   readonly #moved = new Set<string>();
   readonly #unflushed = new Set<string>();
@@ -95,7 +97,7 @@ export class StagedUpdate implements AsyncDisposable {
     if (version === this.#version && !lacksFile) return;
     if (!lacksFile) this.#shipped = new Map(shipped);
     await mkdir(staging, { mode: 0o700 });
-    const staged = await mkdtemp(`${staging}/`);
+    const staged = await mkdtemp(`${staging}/${runId}`);
     this.#staged = { path: staged, atMs: (await lstat(staged)).ctimeMs, record };
     const present = await this.#files.read(root, this.#shipped.keys(), work);
     const entries = await load([...present.values()]);
@@ -108,7 +110,8 @@ export class StagedUpdate implements AsyncDisposable {
           await signatureOf(entry),
         ];
         this.#wanted.set(path, { entry, signature });
-        if (!hasContentOf(entry, present.get(path))) this.#differing.add(path);
+        const found = present.get(path);
+        if (hasContentOf(entry, found)) this.#inodes.set(path, found.inode);
         if (this.#of(path).join() === signature) continue;
         for (let one = path; !needed.has(one); one = parentOf(one)) needed.add(one);
       }
@@ -177,8 +180,14 @@ export class StagedUpdate implements AsyncDisposable {
 
   /** The inventory finds only the edits that are newer than the record. */
   async #hasEdit(paths: Set<string>, sinceMs: number, signal: AbortSignal): Promise<boolean> {
-    const changed = await this.#files.run('changedSince', this.#root, [...paths], sinceMs);
-    for (const path of [...this.#differing.intersection(paths), ...changed].filter(Boolean)) {
+    const changed = await this.#files.run(
+      'changedSince',
+      this.#root,
+      [...paths],
+      this.#inodes,
+      sinceMs,
+    );
+    for (const path of changed.filter(Boolean)) {
       signal.throwIfAborted();
       const names = path.split('/');
       await using parent = await openBeneath(this.#root, names.slice(0, -1));
@@ -290,6 +299,12 @@ export class StagedUpdate implements AsyncDisposable {
     await settle(file, entry);
     return true;
   }
+}
+
+/** Removes what earlier runs of the daemon have staged below the engine's root. */
+export async function removeAbandoned(cwd: string): Promise<void> {
+  for await (const path of glob('volumes/*/shoal-staged/*', { cwd }))
+    if (!path.includes(runId)) await rm(join(cwd, path), { recursive: true, force: true });
 }
 
 function parentOf(path: string): string {

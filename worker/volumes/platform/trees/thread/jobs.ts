@@ -10,14 +10,21 @@ const readFlags = fs.constants.O_NONBLOCK | fs.constants.O_NOATIME;
 
 /** A file that has a `twin` becomes a hard link to it. */
 export type NewEntry = TreeEntry & { readonly twin?: string };
+export type FoundEntry = TreeEntry & { readonly inode: number };
 
 export interface FileJobs {
   /** Every directory must precede its entries. */
   write(root: string, entries: readonly NewEntry[]): void;
   flush(root: string, paths: readonly string[]): void;
   /** Leaves out what is missing, special, behind a link, or beyond `bytes` in all. */
-  read(root: string, paths: readonly string[], bytes: number): TreeEntry[];
-  changedSince(root: string, paths: readonly string[], sinceMs: number): string[];
+  read(root: string, paths: readonly string[], bytes: number): FoundEntry[];
+  /** Renaming a directory leaves the times of its files, so a path with another inode has changed too. */
+  changedSince(
+    root: string,
+    paths: string[],
+    inodes: Map<string, number>,
+    sinceMs: number,
+  ): string[];
   openFiles(): OpenFile[];
 }
 
@@ -42,11 +49,11 @@ export const jobs: FileJobs = {
   read(root, paths, bytes) {
     const real = fs.realpathSync(root);
     return reachable(paths, (path) =>
-      withFile(join(real, path), holdFlags, (fd): TreeEntry[] => {
+      withFile(join(real, path), holdFlags, (fd): FoundEntry[] => {
         const [held, status] = [`/proc/self/fd/${fd}`, fs.fstatSync(fd)];
         const { mode, uid, gid, size } = status;
         if (size > bytes || fs.readlinkSync(held) !== join(real, path)) return [];
-        const entry = { path, mode: mode & 0o7777, uid, gid };
+        const entry = { path, mode: mode & 0o7777, uid, gid, inode: status.ino };
         if (status.isDirectory()) return [{ ...entry, kind: 'directory', data: new Uint8Array() }];
         if (status.isSymbolicLink())
           return [{ ...entry, kind: 'link', data: fs.readlinkSync(join(real, path), 'buffer') }];
@@ -57,8 +64,11 @@ export const jobs: FileJobs = {
       }),
     );
   },
-  changedSince: (root, paths, sinceMs) =>
-    reachable(paths, (path) => (fs.lstatSync(`${root}/${path}`).ctimeMs < sinceMs ? [] : [path])),
+  changedSince: (root, paths, inodes, sinceMs) =>
+    reachable(paths, (path) => {
+      const { ino, ctimeMs } = fs.lstatSync(`${root}/${path}`);
+      return ino === inodes.get(path) && ctimeMs < sinceMs ? [] : [path];
+    }),
   openFiles: () =>
     reachable(fs.readdirSync('/proc').filter(Number), (pid) =>
       reachable(fs.readdirSync(`/proc/${pid}/fd`), (fd): OpenFile[] => {
