@@ -6,7 +6,7 @@ import {
   type UpdateConfig,
 } from '../../../proto/gen/specs.ts';
 import { stopsFirst } from '../../volumes/rules/mounts.ts';
-import { replicasAtMost } from '../../volumes/rules/writers.ts';
+import { replicasUnder } from '../../store/replicas.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isRollback } from './update-status.ts';
 import { dataPhaseOf } from '../../specs/data-hold.ts';
@@ -64,8 +64,9 @@ export function earlyCheckLeadMs(view: StoreView, spec: ServiceSpec): number {
   if (settingsOf(view, spec, undefined).order !== UpdateOrder.stopFirst) return 0;
   const intervalMs = milliseconds(check.intervalNs) || engineIntervalMs;
   const leadMs = Math.max(intervalMs, check.startPeriodNs > 0 ? engineStartIntervalMs : 0);
+  const replicas = spec.scaling?.max ?? replicasUnder(spec, undefined) ?? Infinity;
   // Each slot waits that long afterwards, which must not use up a release's timeout.
-  return leadMs * replicasAtMost(spec) <= engineIntervalMs ? leadMs : 0;
+  return leadMs * replicas <= engineIntervalMs ? leadMs : 0;
 }
 
 function timing(config: UpdateConfig | undefined): Omit<UpdateSettings, 'failureAction'> {
