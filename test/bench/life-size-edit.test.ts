@@ -121,11 +121,12 @@ test.for(variants)('a life-size edit, %s', { timeout: 3_600_000 }, async (varian
     const written = Math.max(total(marks.all, /^written n\d/), total(marks.all, /^disk n\d/));
     const imageSize = sizes.reduce((all, one) => all + one);
     printTarget(`${title}, written on both nodes`, written, imageSize / 10, 'MB');
-    if (!withData) continue;
-    const kept = await deploy();
-    printPhases(
-      `${title}, default checkpoint: answers after ${secondsOf(kept).toFixed(2)} s`,
-      kept,
-    );
+    if (withData) await medianEdit(`${title}, default checkpoint`, deploy);
+    if (index > 0 || !ways.includes('compose')) continue;
+    // Compose sends traffic to a container before its first health check, and Shoal does not.
+    const [quick, check] = [cluster.path('quick.yaml'), 'start_period: 1m, start_interval: 250ms'];
+    await writeFile(quick, `services: { web: { healthcheck: { ${check} } } }`);
+    const flags = ['--no-checkpoint', '-f', 'compose.yaml', '-f', quick];
+    await medianEdit(`${title}, with start_interval`, () => deploy(...flags));
   }
 });

@@ -17,7 +17,6 @@ import { withIdentity } from './slot-identity.ts';
 import { inPlaceOf } from './in-place.ts';
 import { requestDrainOf } from './request-drain.ts';
 import { isDeployed } from '../../specs/deployed.ts';
-import { earlyCheckLeadMs } from '../../orchestrator/update/update-config.ts';
 import { readinessChecksOf } from './readiness.ts';
 import { withPreviewLabel } from './preview-label.ts';
 import { volumesToSeed, assignedVolumes } from '../../volumes/rules/assigned.ts';
@@ -57,7 +56,7 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
     waitsForHealth: hasBehaviour(spec, ComposeLabel.healthStartup),
     closesStdin: spec.oneOff?.isAttached === true,
     keepsImage: keepsImage(view, task),
-    checksEarly: spec.scaling?.min === 0 || (task.byUpdate && earlyCheckLeadMs(view, spec) > 0),
+    checksEarly: spec.scaling?.min === 0,
     readiness: readinessChecksOf(view, task),
     requestDrain: requestDrainOf(view, task),
     inPlace: inPlaceOf(view, task),

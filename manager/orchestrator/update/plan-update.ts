@@ -25,7 +25,7 @@ import {
 } from './slot-steps.ts';
 import type { UpdateWatch } from './update-watch.ts';
 import { noDelays, verdictOf, type Delays } from '../verdict/verdict.ts';
-import { earlyCheckLeadMs, settingsOf, type UpdateSettings } from './update-config.ts';
+import { settingsOf, type UpdateSettings } from './update-config.ts';
 import {
   automaticRollback,
   completedStatus,
@@ -179,11 +179,7 @@ interface Work extends Omit<UpdateInput, 'look'> {
 
 /** The version that a rollback leaves may be the first to say that its program allows one instance. */
 function settingsFor({ view, service, status }: Work): UpdateSettings {
-  const given = settingsOf(view, service.current.spec, status);
-  // An early check brings the traffic forward, but neither the next slot's turn nor the verdict.
-  const leadMs = earlyCheckLeadMs(view, service.current.spec);
-  const [delayMs, monitorMs] = [given.delayMs + leadMs, given.monitorMs + leadMs];
-  const settings = { ...given, delayMs, monitorMs };
+  const settings = settingsOf(view, service.current.spec, status);
   const order = service.previous?.spec.update?.order;
   const inherits =
     order === UpdateOrder.stopFirst && isRollback(status) && mayBeSingleton(view, service);

@@ -6,11 +6,9 @@ import {
   type UpdateConfig,
 } from '../../../proto/gen/specs.ts';
 import { stopsFirst } from '../../volumes/rules/mounts.ts';
-import { replicasUnder } from '../../store/replicas.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isRollback } from './update-status.ts';
 import { dataPhaseOf } from '../../specs/data-hold.ts';
-import { hasHealthCheck } from '../../specs/serving.ts';
 import { deployedStack } from '../../specs/deployed.ts';
 
 /** The effective update or rollback settings, with defaults filled in. */
@@ -28,8 +26,6 @@ export interface UpdateSettings {
 
 const nanosecondsPerMillisecond = 1_000_000;
 const monitorMsDefault = 5000;
-/** The engine's default pauses between health checks: after the start period, and in it from Engine 25 on. */
-const [engineIntervalMs, engineStartIntervalMs] = [30_000, 5000];
 
 /**
  * Returns the spec's update settings, or its rollback settings if `status` is a rollback. The
@@ -52,21 +48,6 @@ export function settingsOf(
     : failureActionOf(config, !isBack && !wasComplete);
   const exclusive = stopsFirst(view, spec) && { order: UpdateOrder.stopFirst };
   return { ...timing(config), failureAction, ...exclusive };
-}
-
-/**
- * A stop-first update leaves a site short of a task, so the node runs the new task's health check ahead of the engine. Returns the most time
- * that this saves, or 0 if it does not apply. A service without a route is left out: a database may pass its check while it initializes.
- */
-export function earlyCheckLeadMs(view: StoreView, spec: ServiceSpec): number {
-  const check = spec.route && deployedStack(view, spec) && spec.task?.container?.healthcheck;
-  if (!check || check.startIntervalNs > 0 || !hasHealthCheck(spec)) return 0;
-  if (settingsOf(view, spec, undefined).order !== UpdateOrder.stopFirst) return 0;
-  const intervalMs = milliseconds(check.intervalNs) || engineIntervalMs;
-  const leadMs = Math.max(intervalMs, check.startPeriodNs > 0 ? engineStartIntervalMs : 0);
-  const replicas = spec.scaling?.max ?? replicasUnder(spec, undefined) ?? Infinity;
-  // Each slot waits that long afterwards, which must not use up a release's timeout.
-  return leadMs * replicas <= engineIntervalMs ? leadMs : 0;
 }
 
 function timing(config: UpdateConfig | undefined): Omit<UpdateSettings, 'failureAction'> {

@@ -222,9 +222,8 @@ export class Programs {
       await this.#listen(process, 80, async () => this.#page(process));
     process.isServing = variable('DEFECT') === '';
     if (container.health === 'none') return;
-    const isSick = ['unhealthy', 'deaf'].includes(variable('DEFECT'));
-    if (!isSick) container.passesInRun = container.starts;
     await sleep(1000);
+    const isSick = ['unhealthy', 'deaf'].includes(variable('DEFECT'));
     node.engine.setHealth(container.id, isSick ? 'unhealthy' : 'healthy');
   }
 

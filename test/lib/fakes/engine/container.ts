@@ -36,8 +36,6 @@ export interface FakeContainer {
   error: string;
   oomKilled: boolean;
   health: HealthStatus;
-  /** The value of `starts` while the health check passes, also before the engine has run it. */
-  passesInRun?: number;
   startedAtMs: number | undefined;
   finishedAtMs: number | undefined;
   starts: number;

@@ -205,11 +205,6 @@ export class FakeEngine implements EngineApi {
     found.log.write({ source, wallMs: this.#clock.wallMs(), text: `${text}\n`, details: '' });
   }
 
-  async runHealthCheck(container: string): Promise<boolean> {
-    const { status, health, starts, passesInRun } = this.#containers.find(container);
-    return status === 'running' && (health === 'healthy' || passesInRun === starts);
-  }
-
   setHealth(container: string, health: HealthStatus): void {
     this.#containers.setHealth(this.#containers.find(container), health);
   }

@@ -304,42 +304,6 @@ test('a port that the socket table does not show counts if it takes a connection
   expect((await deploy(routed)).State).toBe('succeeded');
 });
 
-/** Starts a second release, whose health check the engine never gets to run. Returns the count of its serving tasks. */
-async function updateChecked({ web = routed, order = 'stop-first', check = {}, passes = true }) {
-  const healthcheck = { test: ['CMD', 'ok'], interval: '10s', ...check };
-  const deployed = { ...web.deploy, replicas: 2, update_config: { order } };
-  const service = { ...web, healthcheck, deploy: deployed };
-  await deploy(service);
-  const old = new Set(tasks().map(({ id }) => id));
-  executor.startHealth = 'starting';
-  executor.missingCheckProgram = async () => '';
-  executor.checkHealth = async () => passes;
-  await rig.start({ web: { ...service, image: 'web:2' } });
-  return () => serving().filter(({ id }) => !old.has(id)).length;
-}
-
-test('an early health check brings the traffic forward, but not the next replica or the verdict', async () => {
-  const updated = await updateChecked({});
-  await pass(9);
-  expect([updated(), serving().length]).toEqual([1, 2]);
-  await pass(20);
-  expect([updated(), (await rig.status(2)).State]).toEqual([2, 'running']);
-  await pass(10);
-  expect((await rig.status(2)).State).toBe('succeeded');
-});
-
-test.each([
-  ['the early check fails', { passes: false }],
-  ['it has no route', { web: published }],
-  ['the old task still serves', { order: 'start-first' }],
-  ['it sets start_interval', { check: { start_interval: '10s' } }],
-  ['the pauses between replicas would add up', { check: { interval: '20s' } }],
-])("a new task waits for the engine's health check if %s", async (_, options) => {
-  const updated = await updateChecked(options);
-  await pass(9);
-  expect(updated()).toBe(0);
-});
-
 test('a missing program of a health check fails the release once the container listens', async () => {
   executor.startHealth = 'starting';
   executor.missingCheckProgram = async () => 'curl';
