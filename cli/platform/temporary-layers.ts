@@ -4,11 +4,20 @@ import type { DockerHost } from '../commands/image/build/host.ts';
 
 const { existsSync, statSync, promises: fs } = process.getBuiltinModule('node:fs');
 
+/** The files of a killed command go at this age. */
+const staleMs = 86_400_000;
+
 export async function openLayerFiles(): ReturnType<DockerHost['openLayerFiles']> {
-  const prefix = `${process.getBuiltinModule('node:os').tmpdir()}/shoal-layers-`;
-  const path = await fs.mkdtemp(prefix).catch(() => undefined);
+  const parent = process.getBuiltinModule('node:os').tmpdir();
+  const path = await fs.mkdtemp(`${parent}/shoal-layers-`).catch(() => undefined);
   if (path === undefined) return undefined;
-  const remove = (): Promise<void> => fs.rm(path, { recursive: true, force: true });
+  const [own, names] = [await fs.lstat(path), await fs.readdir(parent).catch(() => [])];
+  const remove = (one = path): Promise<void> => fs.rm(one, { recursive: true }).catch(() => {});
+  for (const name of names.filter((one) => /^shoal-layers-\w{6}$/.test(one))) {
+    const old = await fs.lstat(`${parent}/${name}`).catch(() => own);
+    if (old.uid === own.uid && own.mtimeMs - old.mtimeMs > staleMs)
+      await remove(`${parent}/${name}`);
+  }
   return Object.assign(new LayerDirectory(disk, path), { [Symbol.asyncDispose]: remove });
 }
 

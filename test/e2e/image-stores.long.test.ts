@@ -180,7 +180,10 @@ test.for([
     const nft = (rules) => bed.host(1).engine.exec('nft', [rules]);
     await nft(`table inet cut { chain input { type filter hook input priority -300;
         tcp dport 2376 quota over 35 mbytes reject with tcp reset; }; }`);
-    expect((await deploy('one')).code).toBe(1);
+    expect(await deploy('one')).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('Repeat the command'),
+    });
     await nft('delete table inet cut');
     expect(outputOf(await bed.host(1).shoal('image', 'ls'))).not.toContain(name);
   }

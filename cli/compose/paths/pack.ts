@@ -43,7 +43,10 @@ export function packTree(disk: ProjectDisk, root: string, options: PackOptions):
   let bytes = 0;
   const visit = (path: string): void => {
     const status = disk.status(root + path) ?? (path === '' ? missingRoot : undefined);
-    if (status === undefined) throw refusal(`${root}${path} was removed while it was read`);
+    const why = path.includes('\uFFFD')
+      ? 'has a name that is not UTF-8: rename it'
+      : 'was removed while it was read';
+    if (status === undefined) throw refusal(`${root}${path} ${why}`);
     if (status.kind === 'special') {
       skipped.push(path.slice(1));
       return;

@@ -68,6 +68,13 @@ export class ImageLayers {
     return blob?.digest === imageId ? await this.read(blob) : undefined;
   }
 
+  /** An image's layers, if the files have all of it. */
+  async whole(imageId: string): Promise<readonly string[] | undefined> {
+    const config = await this.config(imageId);
+    const layers = config && layersOf(config);
+    return layers && (await this.need(layers)).Missing.length === 0 ? layers : undefined;
+  }
+
   async read(blob: LayerBlob): Promise<Uint8Array> {
     const chunks: Uint8Array[] = [];
     for await (const chunk of this.files.read(blob)) chunks.push(chunk);

@@ -142,14 +142,14 @@ async function receive(holder: Holder, imageId: string, stream: ByteStream): Pro
   while ((await stream.read()) !== undefined);
 }
 
-/** The engine's copy, or undefined if only an archive has the image. A copy needs the keeper tag, so that no node can read the engine's other images. */
+/** The engine's copy, or undefined if only the node's files have the image. A copy needs the keeper tag, so that no node can read the engine's other images. */
 async function keptCopy(
-  { archives, images }: Holder,
+  { images }: Holder,
   imageId: string,
   signal: AbortSignal,
 ): Promise<LocalImage | undefined> {
   const image = await images.sendable(imageId, signal);
-  if (image !== undefined || (await archives?.has(imageId)) === true) return image;
+  if (image !== undefined || (await images.isStored(imageId))) return image;
   await images.report(imageId, signal);
   throw new ShoalError('notFound', 'the image was removed from its engine');
 }

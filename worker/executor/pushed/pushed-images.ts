@@ -119,6 +119,12 @@ export class PushedImages {
     return image && (await canSend(engine, { imageId, id: image.id }, signal)) ? image : undefined;
   }
 
+  /** True if the node has an image outside its engine. Until it is archived, the files of its transfer protect it from a prune. */
+  async isStored(imageId: string): Promise<boolean> {
+    const { archives, store } = this.#parts;
+    return (await archives?.has(imageId)) === true || (await store?.whole(imageId)) !== undefined;
+  }
+
   /**
    * Tells the managers whether this node can send an image. Reports of one image run in order, so that the last one is true.
    * A failure is only logged: the leader asks again.
@@ -156,15 +162,16 @@ export class PushedImages {
       this.#orWhole(image, error);
     };
     const local = (await this.sendable(imageId, signal)) ?? (await engine.find(imageId, signal));
-    if (local?.layers.length === 0) return false;
-    const fromEngine = async ({ layers }: LocalImage): Promise<true> => {
+    const known = local?.layers ?? (await store.whole(imageId));
+    if (known?.length === 0) return false;
+    const fromHere = async (layers: readonly string[]): Promise<true> => {
       using job = store.begin({ imageId, layers, work: 'archive', signal });
       return await use(job, () => store.export(job, { image: local, wanted: layers }));
     };
     const fetch = (transfer: Transfer): Promise<true | undefined> =>
       this.#fetchLayers(transfer, { work: 'archive', signal, use }).catch(orWhole);
-    const done = local
-      ? await store.ifRoom(() => fromEngine(local)).catch(orWhole)
+    const done = known
+      ? await store.ifRoom(() => fromHere(known)).catch(orWhole)
       : await this.#tryHolders(image, fetch, signal);
     return done === true;
   }
@@ -242,11 +249,10 @@ export class PushedImages {
   }
 
   async #report(imageId: string, signal: AbortSignal): Promise<void> {
-    const { archives, cluster, log } = this.#parts;
+    const { cluster, log } = this.#parts;
     try {
       const held =
-        (await this.sendable(imageId, signal)) !== undefined ||
-        (await archives?.has(imageId)) === true;
+        (await this.sendable(imageId, signal)) !== undefined || (await this.isStored(imageId));
       const directory = imageDirectoryClient(cluster().manager());
       await directory.reportImage(newReportImageRequest({ imageId, held }), { signal });
     } catch (error) {
@@ -261,7 +267,7 @@ export class PushedImages {
     const { engine, archives, store, log } = this.#parts;
     const imageId = digestOf(image);
     try {
-      if (archives === undefined || !(await archives.has(imageId))) return undefined;
+      if (archives === undefined || !(await this.isStored(imageId))) return undefined;
       let id = await store?.loadStored(imageId, to, signal);
       if (id === undefined) {
         await using source = readerOf(archives.read(imageId));

@@ -6,7 +6,13 @@ import { exportLayers, savePass } from '../../../../common/run/image-archive/lay
 import { watched, writeLayers } from '../../../../common/run/image-archive/layer-transfer.ts';
 import type { MissingLayers } from '../../../../proto/http/images.ts';
 import { printable } from '../../../render/text.ts';
-import { CliError, type CommandContext, type DaemonApi, DaemonError } from '../../context.ts';
+import {
+  CliError,
+  type CommandContext,
+  ConnectionError,
+  type DaemonApi,
+  DaemonError,
+} from '../../context.ts';
 import { liveLines } from '../../live-lines.ts';
 import { routeRequest } from '../../shoal-api.ts';
 import { copyImage, type EngineImage, findCopy, getJson, platformOf, saveImage } from './engine.ts';
@@ -99,6 +105,7 @@ export class ImageSender {
     const body = { Tag: tag, Stack: stack, Layers: image.layers };
     const find = { ...routeRequest('POST /shoal/images/layers/find', { body }), isSlow: true };
     await using files = await this.#docker.openLayerFiles();
+    if (files === undefined) push.report?.('cannot send single layers: cannot write to TMPDIR');
     // The node may lose a layer between the two requests.
     for (let attempt = 1; files !== undefined && attempt <= 3; attempt += 1) {
       const need = (await unlessOlder(api.call(find, signal))) as MissingLayers | undefined;
@@ -122,6 +129,14 @@ export class ImageSender {
       } catch (error) {
         const status = error instanceof DaemonError ? error.status : 0;
         if (status === 409) continue;
+        if (error instanceof ConnectionError) {
+          const advice = 'Repeat the command: it sends only what is missing';
+          throw new ConnectionError(
+            `${error.message.split(/\. |\n/)[0]}. ${advice}`,
+            undefined,
+            error,
+          );
+        }
         if (!isShoalError(error) && status !== 501) throw error;
         const reason = error instanceof DaemonError ? error.detail : (error as Error).message;
         push.report?.(printable(`cannot send single layers: ${reason}`));

@@ -160,6 +160,16 @@ test('a second image costs its new layer, and both come back from the archives a
   expect(await node(n1).ensure(second)).toBe(second.id);
 });
 
+test('an image that is pruned before it has an archive is still sent, loaded and archived', async () => {
+  const n1 = node();
+  await n1.upload(first);
+  n1.engine.images.clear();
+  expect([await node(n1).ensure(first), await n1.ensure(first)]).toEqual([first.id, first.id]);
+  n1.engine.images.clear();
+  await n1.archive(first);
+  expect(await n1.archives.list()).toEqual([first.id]);
+});
+
 test('a holder without files exports only what the receiver lacks', async () => {
   const n1 = node();
   const n2 = node(n1);
