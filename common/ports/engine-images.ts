@@ -9,6 +9,8 @@ export interface LocalImage {
   readonly tags: readonly string[];
   /** The digests of its uncompressed layers, lowest first. */
   readonly layers: readonly string[];
+  /** True in the containerd store from Engine 28, which spares the slow `usesContainerdStore`. */
+  readonly hasManifest?: boolean;
 }
 
 export interface ExportedImage extends Pick<LocalImage, 'id' | 'architecture' | 'layers'> {

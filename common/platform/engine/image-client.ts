@@ -49,6 +49,7 @@ export class EngineImageClient implements EngineImages {
       sizeBytes: numberOf(image, 'Size'),
       tags: textsOf(image, 'RepoTags'),
       layers: textsOf(member(image, 'RootFS'), 'Layers'),
+      hasManifest: textOf(member(image, 'Descriptor'), 'digest') !== '',
     };
   }
 

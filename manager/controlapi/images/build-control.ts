@@ -98,15 +98,13 @@ export class BuildControl implements BuildApi {
     const ask = async (nodeId: string): Promise<void> => {
       const client = nodeImagesClient(this.#nodes.channelTo(nodeId));
       try {
-        if (!(await client.listImages(newListImagesRequest(), options)).held.includes(imageId))
-          return;
+        const reference = keeperTag(imageId);
+        await client.describeImage(newDescribeImageRequest({ reference }), options);
       } catch (error) {
         if (!isShoalError(error)) throw error;
-        // An older node has no inventory.
-        await client.describeImage(
-          newDescribeImageRequest({ reference: keeperTag(imageId) }),
-          options,
-        );
+        // The inventory includes the archives, but its cost grows with the node's images.
+        if (!(await client.listImages(newListImagesRequest(), options)).held.includes(imageId))
+          return;
       }
       confirmed.abort();
     };

@@ -94,7 +94,7 @@ export class PushedImages {
    */
   async offer(image: LocalImage, signal: AbortSignal): Promise<string> {
     const [{ engine }, { id, tags }] = [this.#parts, image];
-    if (!(await engine.usesContainerdStore(signal))) return id;
+    if (!image.hasManifest && !(await engine.usesContainerdStore(signal))) return id;
     const imageId = await engine.portableId(image, signal);
     if (tags.includes(keeperTag(id))) return id;
     this.#offers.delete(imageId);
@@ -116,6 +116,7 @@ export class PushedImages {
   async sendable(imageId: string, signal: AbortSignal): Promise<LocalImage | undefined> {
     const { engine } = this.#parts;
     const image = await engine.find(keeperTag(imageId), signal);
+    if (image?.hasManifest === true) return image;
     return image && (await canSend(engine, { imageId, id: image.id }, signal)) ? image : undefined;
   }
 

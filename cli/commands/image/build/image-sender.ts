@@ -43,6 +43,8 @@ export class ImageSender {
   readonly #docker: DockerHost;
   /** By the image's id in its engine. */
   readonly #configs = new Map<string, Uint8Array>();
+  /** The images whose layers the manager has got with another tag. */
+  readonly #sent = new Set<string>();
   /** The manager's copies of pushed images. */
   readonly #copies = new Map<string, Promise<EngineImage | undefined>>();
   #activity = '';
@@ -108,7 +110,9 @@ export class ImageSender {
     if (files === undefined) push.report?.('cannot send single layers: cannot write to TMPDIR');
     // The node may lose a layer between the two requests.
     for (let attempt = 1; files !== undefined && attempt <= 3; attempt += 1) {
-      const need = (await unlessOlder(api.call(find, signal))) as MissingLayers | undefined;
+      const need = this.#sent.delete(image.id)
+        ? { Missing: [], Received: {} }
+        : ((await unlessOlder(api.call(find, signal))) as MissingLayers | undefined);
       if (need === undefined) return undefined;
       try {
         let exported = 0;
@@ -125,7 +129,9 @@ export class ImageSender {
         const query = { tag, stack, id: files.digest(config), copies: String(copies) };
         const route = routeRequest('POST /shoal/images/layers', { query, body: new Uint8Array(0) });
         const upload = watched(layers, count);
-        return await api.stream({ ...route, body: undefined, upload, isSlow: true }, signal);
+        const lines = await api.stream({ ...route, body: undefined, upload, isSlow: true }, signal);
+        this.#sent.add(image.id);
+        return lines;
       } catch (error) {
         const status = error instanceof DaemonError ? error.status : 0;
         if (status === 409) continue;

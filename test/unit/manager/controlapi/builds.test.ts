@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 
+import { ShoalError } from '../../../../common/pure/errors.ts';
 import { BuildControl } from '../../../../manager/controlapi/images/build-control.ts';
 import { pushChange } from '../../../../manager/controlapi/images/pushed-image.ts';
 import { pushedVersion } from '../../../../manager/controlapi/services/image.ts';
@@ -21,7 +22,11 @@ let rig: ReleasesRig, builds: BuildControl, held: string[];
 beforeEach(() => {
   [rig, held] = [new ReleasesRig(), []];
   const { proposer } = rig;
-  const nodes = { channelTo: () => ({ unary: async () => ({ held }) }) };
+  const unary = async (_, { reference }) => {
+    if (reference) throw new ShoalError('notFound', 'only an archive has it');
+    return { held };
+  };
+  const nodes = { channelTo: () => ({ unary }) };
   builds = new BuildControl({ proposer, newSetId: proposer.newSetId }, nodes);
 });
 

@@ -51,7 +51,9 @@ export class BulkFiles {
       const own = batch.map((one) => ({ ...one, data: new Uint8Array(one.twin ? [] : one.data) }));
       await this.run('write', root, own);
     }
-    work.progress?.(`flushing ${entries.length} project files to disk`);
+    work.progress?.(
+      `flushing ${entries.length} project file${entries.length === 1 ? '' : 's'} to disk`,
+    );
     const paths = entries.filter(({ kind }) => kind !== 'link').map(({ path }) => path);
     if (paths.length <= fewEntries) return await this.run('flush', root, paths);
     const flushed = runProgram('sync', ['-f', root]);
