@@ -35,6 +35,7 @@ function nodeWith(
     clock: { nowMs: () => seen.nowMs, wallMs: () => seen.nowMs },
     files: { settle: nothing },
     copies: {
+      count: () => undefined,
       room: diskOwner({ read: async () => diskWith(freeBytes, 0) }),
       host: { find: async (name) => ({ name }), flush: nothing, users: async () => [] },
       hold: (_name, _options, _signal, job) => job({ signal }),

@@ -1,4 +1,4 @@
-import { createHook } from 'node:async_hooks';
+import { AsyncLocalStorage, createHook } from 'node:async_hooks';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,10 +12,12 @@ test('seeding a pair, which may hold writes, occupies at most one thread of the 
   const host = new EngineTreeHost({ volumes, fallback: root, clock: { wallMs: () => 0 } });
   const common = { uid: 0, gid: 0, data: new Uint8Array(1) };
   const pending = new Set<number>();
+  const seeding = new AsyncLocalStorage();
   let most = 0;
   const hook = createHook({
     init(id, type) {
-      if (type.startsWith('FSREQ')) most = Math.max(most, pending.add(id).size);
+      if (seeding.getStore() && type.startsWith('FSREQ'))
+        most = Math.max(most, pending.add(id).size);
     },
     before: (id) => void pending.delete(id),
   }).enable();
@@ -28,6 +30,6 @@ test('seeding a pair, which may hold writes, occupies at most one thread of the 
   }));
   const top = { ...common, kind: 'directory', path: '', mode: 0o755 };
   const volume = { name: 'db', directory: join(root, '_data'), pairId: 'pair' };
-  await host.seed(volume, [top, ...files], { signal: new AbortController().signal });
+  await seeding.run(true, () => host.seed(volume, [top, ...files], new AbortController()));
   expect([most, readdirSync(volume.directory).length]).toEqual([1, 5]);
 });

@@ -21,6 +21,7 @@ async function firstUpload(job, running) {
   const parts = {
     clock: { nowMs: () => 0, wallMs: () => 0 },
     copies: {
+      count: () => undefined,
       room: diskOwner({ read: nothing }),
       host: { flush: nothing, storage: async () => ({ idMapping: '' }) },
     },
