@@ -111,7 +111,7 @@ describe('every route of the route table', () => {
     const isWithheld = (path) =>
       role === 'monitor' && /^(\/shoal)?\/(secrets|configs)|\/logs(\/search)?$/.test(path);
     const hidden =
-      /^\/(containers|exec|distribution|swarm\/unlockkey|shoal\/(doctor|nodes\/:id\/removal|notifiers|port-forward|seeds|stacks\/:name\/(paths|variables)|dns-providers|registries|variables|tokens|volumes\/repository))/;
+      /^\/(containers|exec|distribution|swarm\/unlockkey|shoal\/(doctor|nodes\/:id\/removal|notifiers|port-forward|seeds|stacks\/:name\/(paths|variables)|dns-providers|registries|variables|tokens|trees|volumes\/repository))/;
     for (const { method, path, target } of routes) {
       const status = await statusOf(method, target, { token: tokens[role] });
       const mayRead = ['GET', 'HEAD'].includes(method) && !hidden.test(path) && !isWithheld(path);
