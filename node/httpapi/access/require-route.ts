@@ -2,7 +2,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { isInScope, type StackScope } from '../../../common/pure/stack-scope.ts';
 import type { Call, Route } from '../call.ts';
 import type { Caller } from '../http.ts';
-import { requireRole } from './require-role.ts';
+import { requireRole } from '../../../manager/controlapi/access/require-role.ts';
 import { stackRules } from './stack-routes.ts';
 
 /**

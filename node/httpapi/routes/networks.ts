@@ -2,7 +2,7 @@ import { ShoalError, isShoalError } from '../../../common/pure/errors.ts';
 import { isOverlay, isPredefinedNetwork } from '../../../common/pure/network-kinds.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { JsonFields } from '../../../common/pure/json-fields.ts';
-import { requireRole } from '../access/require-role.ts';
+import { requireRole } from '../../../manager/controlapi/access/require-role.ts';
 import { readJsonBody } from '../body.ts';
 import type { Call, Route } from '../call.ts';
 import { decodeJson, type EngineCalls, relayAnswer } from '../engine-calls.ts';

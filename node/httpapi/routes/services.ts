@@ -13,7 +13,11 @@ import { readServiceSpec } from '../shapes/service-spec-reader.ts';
 import { writeService } from '../shapes/service.ts';
 import { refuseUnsupportedService } from '../../../proto/http/unsupported.ts';
 import { serviceFor } from '../access/hidden-env.ts';
-import { authorizeRemoval, authorizeSpec, authorizeUpdate } from '../access/operator-services.ts';
+import {
+  authorizeRemoval,
+  authorizeSpec,
+  authorizeUpdate,
+} from '../../../manager/controlapi/access/operator-services.ts';
 import { readJsonBody } from '../body.ts';
 import type { Call, Route, RouteHandler } from '../call.ts';
 import type { Response } from '../http.ts';

@@ -9,8 +9,11 @@ import type {
   StackSummary,
 } from '../../../proto/http/stacks.ts';
 import { seesEnv } from '../access/hidden-env.ts';
-import { authorizeRemoval, authorizeSpec } from '../access/operator-services.ts';
-import { requireRole } from '../access/require-role.ts';
+import {
+  authorizeRemoval,
+  authorizeSpec,
+} from '../../../manager/controlapi/access/operator-services.ts';
+import { requireRole } from '../../../manager/controlapi/access/require-role.ts';
 import type { Call, Route } from '../call.ts';
 import { errorReply } from '../errors.ts';
 import { filterParameters, searchLogs } from '../log-search.ts';

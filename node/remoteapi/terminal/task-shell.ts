@@ -7,7 +7,7 @@ import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { awaitWithin, withDeadline } from '../../../common/run/deadline.ts';
 import type { JsonObject } from '../../../common/pure/json.ts';
 import type { TerminalEnd, TerminalSize } from '../../../proto/http/terminal.ts';
-import { requireRole } from '../../httpapi/access/require-role.ts';
+import { requireRole } from '../../../manager/controlapi/access/require-role.ts';
 import { joinExecId, splitExecId } from '../../httpapi/containers/exec-id.ts';
 import { containerOperations, type OperationName } from '../../httpapi/containers/operations.ts';
 import { requireReachable } from '../../httpapi/containers/resolve.ts';

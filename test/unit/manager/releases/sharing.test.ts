@@ -10,7 +10,7 @@ import { serviceFindings } from '../../../../manager/reports/problems/services.t
 import { isLive } from '../../../../manager/store/task-state.ts';
 import { slotsBoundTo, tasksMounting } from '../../../../manager/volumes/rules/users.ts';
 import { serviceFor } from '../../../../node/httpapi/access/hidden-env.ts';
-import { authorizeSpec } from '../../../../node/httpapi/access/operator-services.ts';
+import { authorizeSpec } from '../../../../manager/controlapi/access/operator-services.ts';
 import { containerBody, hookBody } from '../../../../worker/executor/docker/container-body.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 import { ReleasesRig, requestOf } from '../../../lib/manager/releases-rig.ts';

@@ -18,7 +18,7 @@ import { createTokenChange } from '../../../../manager/controlapi/tokens/api-tok
 import { checkScope } from '../../../../manager/controlapi/tokens/token-scope.ts';
 import { TreeControl } from '../../../../manager/controlapi/trees/tree-control.ts';
 import { uploadChange } from '../../../../manager/trees/tree-changes.ts';
-import { authorizeSpec } from '../../../../node/httpapi/access/operator-services.ts';
+import { authorizeSpec } from '../../../../manager/controlapi/access/operator-services.ts';
 import {
   newHostListener,
   newHostNetwork,

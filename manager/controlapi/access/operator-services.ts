@@ -1,14 +1,23 @@
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { registryOf } from '../../../common/pure/image-reference.ts';
 import { isOverlay } from '../../../common/pure/network-kinds.ts';
-import type { ClusterApi, NetworkView, ServiceView } from '../../../proto/ports/cluster-api.ts';
+import type {
+  ClusterApi,
+  NetworkView,
+  RequestContext,
+  ServiceView,
+} from '../../../proto/ports/cluster-api.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { newServiceSpec, type ServiceSpec, UpdateFailureAction } from '../../../proto/gen/specs.ts';
-import type { Call } from '../call.ts';
-import { privilegesOf, type Privilege } from '../../../manager/specs/privileged.ts';
+import { privilegesOf, type Privilege } from '../../specs/privileged.ts';
 import { guardedShare } from './operator-shares.ts';
 import { borrowedVolume, guardedVolumes, localNetworkIds, volumesOf } from './operator-volumes.ts';
-import { requireRole, roleRefusal } from './require-role.ts';
+import { requireRole, roleRefusal, type Caller } from './require-role.ts';
+
+interface Call {
+  readonly caller: Caller;
+  readonly context: RequestContext;
+}
 
 /**
  * Checks that the caller may run `spec`. Only an admin may run a spec that could give it root on a host.

@@ -1,7 +1,7 @@
 import { isTargetOf } from '../../../common/pure/share-targets.ts';
-import { privilegedSetting, shareKeys, type Privilege } from '../../../manager/specs/privileged.ts';
-import { parseShares } from '../../../manager/specs/share-labels.ts';
-import { sharesOf } from '../../../manager/specs/shares.ts';
+import { privilegedSetting, shareKeys, type Privilege } from '../../specs/privileged.ts';
+import { parseShares } from '../../specs/share-labels.ts';
+import { sharesOf } from '../../specs/shares.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import type { ClusterApi, RequestContext } from '../../../proto/ports/cluster-api.ts';

@@ -1,6 +1,9 @@
 import { type ApiRole, hasRole } from '../../../common/pure/api-roles.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import type { Caller } from '../http.ts';
+
+export interface Caller {
+  readonly role: ApiRole;
+}
 
 /**
  * @param action what the caller tries, as the subject of a sentence: `changing a node's role`.

@@ -1,0 +1,250 @@
+import type { RequestContext } from '../../../common/ports/api-call.ts';
+import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
+import type { Project, ReleaseCaller } from '../../../proto/ports/stack-api.ts';
+import type { Calendar } from '../../../common/pure/calendar.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { Table } from '../../../proto/gen/objects.ts';
+import type * as http from '../../../proto/http/stacks.ts';
+import type { RouteCertificates } from '../../https/route-certificates.ts';
+import { checkStackName } from '../../releases/stack.ts';
+import type { OutageSources } from '../../releases/outage.ts';
+import { hasFeature } from '../../store/levels.ts';
+import type { PendingView } from '../../store/pending-view.ts';
+import type { StoreView } from '../../store/view.ts';
+import type { CaParts } from '../cluster/ca-update.ts';
+import type { SubmitParts } from '../../proposer/submit.ts';
+import { askNodes } from '../volumes/survey.ts';
+import { PlanDraft } from './draft.ts';
+import { unreportedLosses } from '../volumes/empty-start.ts';
+import { withLocalCopies, type Nodes } from './local-images.ts';
+import { goalOfOneOff } from './plan-one-off.ts';
+import { chooseImages } from './plan-images.ts';
+import { newPathsOf } from './plan-paths.ts';
+import { goalOfProject, planGoal, type Goal, type PlanContext, type Planned } from './plan.ts';
+import { withPulls } from './pulls.ts';
+import { busyText, stalePlan, type StagingParts } from './staging.ts';
+import { planPreferredHomes, preferredPaths } from './plan-homes.ts';
+import { withOwnPreferences, type LookedUpProject } from '../limits/project.ts';
+import { requireStack } from '../limits/refusal.ts';
+import { checkedPlan, refusedProject, withErrors } from './checked-plan.ts';
+import { planWithPreview } from '../previews/plan-preview.ts';
+import { oversizedVolumes } from '../volumes/standby-fit.ts';
+import { convertedSizes } from './plan-standbys.ts';
+import { withTimeoutWarnings } from './plan-timeout.ts';
+import { isEnforced } from '../../../proto/http/stacks.ts';
+import { planCheckpoint, withRerunWarning } from './plan-checkpoint.ts';
+import { planCopy, withoutExternal } from './plan-copy.ts';
+import type { StreamOpener } from '../../../common/ports/streams.ts';
+import { PlanLookups } from './plan-lookups.ts';
+
+const keyBytes = 32;
+
+export interface StackParts extends SubmitParts {
+  readonly ca: CaParts;
+  readonly calendar: Calendar;
+  readonly certificates?: RouteCertificates | undefined;
+  readonly streams?: StreamOpener;
+  readonly wallMs: () => number;
+  readonly newServiceId: () => string;
+  readonly failingRoutes?: () => OutageSources['failingRoutes'];
+  /** Returns a private view on which a plan tries its changes. If absent, plans throw. */
+  readonly pendingView?: () => PendingView;
+}
+
+interface PlanOptions extends Pick<PlanContext, 'runsJobs' | 'survey' | 'losses'> {
+  readonly stack: string;
+  /** Absent from a rollback. */
+  readonly project?: LookedUpProject;
+  readonly accepted?: http.ReleaseOptions['HostPaths'];
+}
+
+/** Makes the plan of a deploy, a rollback or an update: it asks the registries and the nodes, and applies the caller's rights. */
+export class Planner {
+  readonly #parts: StackParts;
+  readonly #cluster: Pick<ClusterApi, 'channelTo'>;
+
+  constructor(parts: StackParts, cluster: Pick<ClusterApi, 'channelTo'>) {
+    this.#parts = parts;
+    this.#cluster = cluster;
+  }
+
+  async fresh({ signal }: RequestContext): Promise<StoreView> {
+    await this.#parts.proposer.barrier(signal);
+    return this.#parts.proposer.view;
+  }
+
+  nodes({ signal }: RequestContext): Nodes {
+    const { proposer, ca } = this.#parts;
+    return {
+      view: proposer.view,
+      signal,
+      clock: ca.clock,
+      channelTo: (id) => this.#cluster.channelTo(id),
+    };
+  }
+
+  nowMs(): number {
+    return Math.max(this.#parts.proposer.view.clusterMs, this.#parts.wallMs());
+  }
+
+  /** Checks that the stack can have releases, and gathers what a request needs to store one. */
+  async staging(context: RequestContext, stack: string): Promise<StagingParts> {
+    const { ca, newServiceId: newId } = this.#parts;
+    checkStackName(stack);
+    requireStack(context.scope, stack);
+    const view = await this.fresh(context);
+    if (!hasFeature(view, 'releases')) {
+      const message =
+        'releases need a newer version of Shoal on every manager: upgrade all managers';
+      throw new ShoalError('levelTooLow', message);
+    }
+    const key = view.row(Table.stacks, stack)?.memory.nameKey ?? ca.entropy.bytes(keyBytes);
+    const sha256 = (bytes: Uint8Array): Uint8Array => ca.signer.sha256(bytes);
+    return { ...this.#parts, newId, key, sha256, nowMs: () => this.nowMs() };
+  }
+
+  async planProject(
+    staging: StagingParts,
+    caller: ReleaseCaller,
+    { stack, accepted }: Pick<PlanOptions, 'stack' | 'accepted'>,
+    given: Project,
+  ): Promise<Planned> {
+    const { view } = staging.proposer;
+    const { scope } = caller.context;
+    const nodes = this.nodes(caller.context);
+    const refused = await refusedProject(nodes, caller, stack, given);
+    if (refused !== undefined) return refused;
+    const own = scope ? withOwnPreferences({ view, scope, stack }, given) : given;
+    const project = withoutExternal(view, stack, own);
+    const lookups = new PlanLookups(staging, stack, project.lookups);
+    const lookUp: ReleaseCaller['lookUpImage'] = async (image, auth, isPull) =>
+      await withLocalCopies(nodes, image, await lookups.ask(caller, image, auth, isPull));
+    const images = await chooseImages(view, lookUp, {
+      stack,
+      scope,
+      project: withPulls(view, project),
+    });
+    const goalOf = (context: PlanContext): Goal => {
+      planCopy(context.draft, project);
+      planPreferredHomes(context.draft, project);
+      const goal = goalOfProject(context, project, images);
+      return project.oneOff ? goalOfOneOff(context, goal, project.oneOff) : goal;
+    };
+    const planned = await this.plan(
+      staging,
+      caller,
+      {
+        stack,
+        accepted: accepted ?? preferredPaths(view, project),
+        runsJobs: true,
+        project: { ...project, images },
+      },
+      goalOf,
+    );
+    if (planned.plan.Denied === true) return planned;
+    return { ...planned, plan: { ...planned.plan, Lookups: lookups.sealed } };
+  }
+
+  /** Plans a second time if the nodes must be asked about host paths, or have lost data. Only a caller who may mount them learns the answers. */
+  async plan(
+    staging: StagingParts,
+    caller: ReleaseCaller,
+    options: PlanOptions,
+    goalOf: (context: PlanContext) => Goal,
+  ): Promise<Planned> {
+    const { view } = staging.proposer;
+    const first = await this.#planOnce(staging, caller, options, goalOf);
+    const names = [...new Set(first.services.flatMap((service) => newPathsOf(view, service)))];
+    if (first.plan.Denied === true) return first;
+    const channelTo: ClusterApi['channelTo'] = (id) => this.#cluster.channelTo(id);
+    const [{ signal }, specs] = [caller.context, first.services.map(({ spec }) => spec)];
+    const losses = await unreportedLosses({ channelTo }, view, specs, signal);
+    if (names.length === 0)
+      return losses.size === 0
+        ? first
+        : await this.#planOnce(staging, caller, { ...options, losses }, goalOf);
+    const query = { names, measure: false, digest: true };
+    const answers = await askNodes({ channelTo }, view.nodes(), query, signal);
+    const survey = { answers, accepted: options.accepted ?? [] };
+    return await this.#planOnce(staging, caller, { ...options, survey, losses }, goalOf);
+  }
+
+  async #planOnce(
+    staging: StagingParts,
+    caller: ReleaseCaller,
+    { stack, runsJobs, project, survey, losses }: PlanOptions,
+    goalOf: (context: PlanContext) => Goal,
+  ): Promise<Planned> {
+    const { calendar, certificates, pendingView, proposer } = this.#parts;
+    if (pendingView === undefined) throw new ShoalError('unavailable', 'this manager cannot plan');
+    const admission = {
+      calendar,
+      role: caller.context.role,
+      scope: caller.context.scope,
+      secrets: certificates?.secrets,
+      pendingTrees: project?.pendingTrees,
+    };
+    const scratch = pendingView();
+    let planned;
+    try {
+      const draft = new PlanDraft(stack, scratch);
+      const context = {
+        ...staging,
+        draft,
+        admission,
+        runsJobs,
+        survey,
+        losses,
+        stored: proposer.view,
+        nowMs: this.nowMs(),
+      };
+      planned = planGoal(context, goalOf(context));
+    } finally {
+      scratch.close();
+    }
+    if (project?.oneOff === undefined) {
+      const deploy = { ...planned, lifetimeMs: project?.lifetimeMs };
+      planned = { ...deploy, plan: planWithPreview(proposer.view, deploy, this.nowMs()) };
+      if (project)
+        planned = planCheckpoint(proposer.view, withRerunWarning(proposer.view, planned), project);
+    }
+    const nodes = this.nodes(caller.context);
+    const oversized = await oversizedVolumes(nodes, convertedSizes(planned.plan));
+    const plan = withErrors(
+      planned.plan,
+      oversized.map((Message) => ({ Message })),
+    );
+    return await checkedPlan(nodes, caller, { ...planned, plan }, project);
+  }
+
+  busyText(stack: string): string | undefined {
+    const { view } = this.#parts.proposer;
+    return busyText(view, view.row(Table.stacks, stack), this.nowMs());
+  }
+
+  /** A plan also says that the stack is busy, which a release reports as a conflict. */
+  shown(planned: Planned, timeoutSeconds = 0): http.StackPlan {
+    const plan = withTimeoutWarnings(planned, timeoutSeconds);
+    const Message = this.busyText(plan.Stack);
+    return withErrors(plan, Message === undefined ? [] : [{ Message }]);
+  }
+}
+
+/** @throws ShoalError unless the plan is the one that the client saw, has no error and no open question */
+export function checkAccepted(
+  { plan }: Planned,
+  { Basis, Answers = [] }: http.ReleaseOptions,
+): void {
+  const isDenied = plan.Denied === true;
+  if (Basis && Basis !== plan.Basis && !isDenied) throw stalePlan(plan.Stack);
+  const errors = plan.Errors.map(({ Service, Message }) =>
+    Service ? `${Service}: ${Message}` : Message,
+  );
+  if (errors.length > 0)
+    throw new ShoalError(isDenied ? 'permissionDenied' : 'invalidArgument', errors.join('\n'));
+  const open = plan.Questions.filter(
+    ({ ID, Consent }) => isEnforced(Consent) && !Answers.includes(ID),
+  ).map(({ Text }) => Text);
+  if (open.length > 0)
+    throw new ShoalError('invalidArgument', `the release needs an answer: ${open.join(' ')}`);
+}
