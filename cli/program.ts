@@ -71,7 +71,7 @@ const helpGroups: Readonly<Record<string, string>> = {
   'Swarm:':
     'daemon init join join-token unlock unlock-key ca encryption leave backup restore import node cluster',
   'Diagnosis:': 'status risk doctor ps top explain timeline notify dashboard',
-  'Services:': 'deploy stack service compose job exec port-forward rebalance',
+  'Services:': 'deploy stack outdated service compose job exec port-forward rebalance',
   'Resources:': 'network volume route address secret config env',
   'Images:': 'push image registry',
   'Remote access:': 'token context system',

@@ -20,6 +20,7 @@ import { StreamBroker } from './agents/calls/stream-broker.ts';
 import type { Leadership } from './consensus/port.ts';
 import { ControlApi } from './controlapi/control-api.ts';
 import { keepImagesArchived } from './controlapi/images/archive-job.ts';
+import { UpdateScheduler } from './controlapi/updates/schedule-job.ts';
 import { ImageFetcher } from './releases/driver/image-fetcher.ts';
 import { ReleaseDecider } from './releases/driver/release-decider.ts';
 import { CallerWatch } from './agents/usage/caller-watch.ts';
@@ -478,6 +479,8 @@ export class Components {
       images: (signal) => keepImagesArchived(parts, signal),
       'image pins': (signal) => new ImagePinner(parts, term).run(signal),
       'spare images': (signal) => new SpareKeeper(parts, term).run(signal),
+      'image updates': (signal) =>
+        new UpdateScheduler({ ...parts, api: this.api, problems }, term).run(signal),
       previews: (signal) => new PreviewExpiry(parts, term).run(signal),
       location: (signal) => this.#locationGuard.claimAfterRestore(signal),
       'location owner': (signal) => this.#locationGuard.checkOwner(signal),

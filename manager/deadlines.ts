@@ -76,6 +76,8 @@ export const deadlines = {
   imageFetchMs: 3_600_000,
   /** A node inspects the image that a release replaces. The release then goes on without knowing its volumes. */
   formerImageMs: 10_000,
+  /** The plan of an image update pulls a database's image to read its version. It then asks the user instead. */
+  plannedPullMs: 25_000,
   /** A node estimates its part of a checkpoint. The plan then says that it cannot tell. */
   checkpointEstimateMs: 10_000,
 

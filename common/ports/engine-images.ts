@@ -43,12 +43,20 @@ export interface LayerSink {
 export interface EngineImages {
   /** Undefined if the engine has no such image. */
   find(reference: string, signal: AbortSignal): Promise<LocalImage | undefined>;
-  /** Asks the image's registry. Undefined if that lacks or denies the image. */
+  /** Asks the image's registry. If that lacks or denies the image, the result has its words. */
   lookUp(
     reference: string,
     registryAuth: string,
     signal: AbortSignal,
-  ): Promise<{ readonly digest: string; readonly architectures: readonly string[] } | undefined>;
+  ): Promise<
+    | { readonly digest: string; readonly architectures: readonly string[] }
+    | { readonly refusal: string }
+  >;
+  /** See the message `ImageBuild`. */
+  describeBuild(
+    reference: string,
+    signal: AbortSignal,
+  ): Promise<Readonly<Record<'created' | 'database' | 'fingerprint', string>>>;
   /** The images that have a tag in `repository`. */
   list(
     repository: string,

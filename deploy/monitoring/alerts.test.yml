@@ -435,6 +435,8 @@ tests:
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="preview-stuck", stack="pr-42"}
         values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="image-updates-failing", stack="wiki"}
+        values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="address-failing"}
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="address-at-risk"}
@@ -544,6 +546,12 @@ tests:
           - exp_labels: { severity: warning, kind: job-undone, service: migrate }
             exp_annotations:
               summary: Restored data is older than the last run of job migrate. Run shoal status.
+      - alertname: ShoalImageUpdatesFailing
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: image-updates-failing, stack: wiki }
+            exp_annotations:
+              summary: The update schedule of wiki does not work. Run shoal status.
       - alertname: ShoalPreviewStuck
         eval_time: 10m
         exp_alerts:

@@ -281,6 +281,13 @@ groups:
         annotations:
           summary: The preview {{ $labels.stack }} cannot be removed. Run shoal status.
 
+      - alert: ShoalImageUpdatesFailing
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="image-updates-failing"}[45s]))
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The update schedule of {{ $labels.stack }} does not work. Run shoal status.
+
       - alert: ShoalAddressFailing
         expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="address-failing"}[45s]))
         for: 2m

@@ -76,6 +76,7 @@ import { TaskContainers } from './tasks/task-containers.ts';
 import { taskView } from './tasks/task-view.ts';
 import { timelineReport } from './events/timeline.ts';
 import { filterTasks, findTask } from './tasks/task.ts';
+import { UpdateControl } from './updates/update-control.ts';
 import {
   clusterView,
   liveNodeIds,
@@ -168,6 +169,7 @@ export class ControlApi implements ClusterApi {
   readonly risks: RiskControl;
   readonly routes: RouteControl;
   readonly stacks: StackControl;
+  readonly updates: UpdateControl;
   readonly trees: TreeControl;
   readonly usage: UsageControl;
   readonly history: HistoryControl;
@@ -207,6 +209,7 @@ export class ControlApi implements ClusterApi {
     this.volumeArchives = new ArchiveControl(parts, this);
     this.backupChecks = new CheckControl(parts, this);
     this.stacks = new StackControl(parts, this);
+    this.updates = new UpdateControl(parts, this);
     this.trees = new TreeControl(parts);
     this.tokens = new TokenControl(parts, parts.newServiceId);
     this.logins = new LoginControl(parts, parts.newServiceId);

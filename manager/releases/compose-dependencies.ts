@@ -1,5 +1,5 @@
 // Reads a service's `depends_on`, which only the releases of its stack record.
-import { ReleaseState, Table, type Release } from '../../proto/gen/objects.ts';
+import { type PartDependency, ReleaseState, Table, type Release } from '../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { deployedStack } from '../specs/deployed.ts';
 import { dependenciesOf, type Dependency } from '../store/dependency-label.ts';
@@ -9,7 +9,7 @@ import type { StoreView } from '../store/view.ts';
 import { isMember, partsOf } from './stack.ts';
 
 /** A dependency with its spec. Its release may not have created the service yet. */
-type Edge = readonly [Dependency, ServiceSpec | undefined];
+type Edge = readonly [Dependency, ServiceSpec | undefined, PartDependency?];
 
 /** The services that `spec` needs while it runs, by `depends_on` or by label. A job stands for its own dependencies. */
 export function runtimeDependencies(
@@ -58,6 +58,7 @@ export function recordedDependencies(
         found.push([
           { name: spec.service.name, condition: on.condition as Dependency['condition'] },
           spec.service,
+          on,
         ]);
       decided.add(spec.name);
     }

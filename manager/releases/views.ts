@@ -121,6 +121,7 @@ function releaseSummary(view: StoreView, stack: StackRow, release: Release): htt
     Number: release.number,
     State: stateNames[release.state],
     Actor: release.actor,
+    Scheduled: release.isScheduled || undefined,
     Summary: release.summary,
     Origin: originOf(release.origin),
     StartedAt: formatRfc3339(release.startedAtMs),

@@ -47,7 +47,8 @@ const levels: readonly Level[] = [
   {
     level: 6,
     release: '0.6.0',
-    story: 'An image that is pinned after its tasks have started; spare copies of pulled images.',
+    story:
+      'An image that is pinned after its tasks have started; spare copies of pulled images; image updates.',
   },
 ];
 
@@ -236,6 +237,8 @@ export const featureLevel = {
   preparedFiles: 6,
   /** A second node holds the pulled image of a service that could fail over. */
   spareImages: 6,
+  /** A stack records its schedules for image updates, and what its tags have named. */
+  imageUpdates: 6,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

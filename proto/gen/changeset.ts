@@ -80,6 +80,7 @@ import {
   readStack,
   readStackMemory,
   readStackReleases,
+  readStackTags,
   readStoredSlot,
   readTask,
   readTaskAddress,
@@ -110,6 +111,7 @@ import {
   type Stack,
   type StackMemory,
   type StackReleases,
+  type StackTags,
   type StoredSlot,
   Table,
   type Task,
@@ -172,6 +174,7 @@ import {
   writeStack,
   writeStackMemory,
   writeStackReleases,
+  writeStackTags,
   writeStoredSlot,
   writeTask,
   writeTaskAddress,
@@ -1364,6 +1367,7 @@ export type PutValue =
   | { readonly kind: 'nodeMachines'; readonly value: NodeMachines }
   | { readonly kind: 'variableSetSpec'; readonly value: VariableSetSpec }
   | { readonly kind: 'releaseVariables'; readonly value: VariableRecord }
+  | { readonly kind: 'stackTags'; readonly value: StackTags }
   | { readonly kind: 'imagePinSpec'; readonly value: ImagePinSpec }
   | { readonly kind: 'pulledImageStatus'; readonly value: PulledImageStatus };
 
@@ -1669,6 +1673,12 @@ export function writePut(writer: Writer, value: Put): void {
       writer.finish(mark);
       break;
     }
+    case 'stackTags': {
+      const mark = writer.begin(6730);
+      writeStackTags(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
     case 'imagePinSpec': {
       const mark = writer.begin(7202);
       writeImagePinSpec(writer, value.value.value);
@@ -1687,7 +1697,7 @@ export function writePut(writer: Writer, value: Put): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46, 47, 48, 55, 56, 57, 70, 71, 72, 73, 80, 95, 110, 120, 200, 210, 550, 570, 571, 900, 960];
+const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46, 47, 48, 55, 56, 57, 70, 71, 72, 73, 80, 95, 110, 120, 200, 210, 550, 570, 571, 841, 900, 960];
 
 export function readPut(reader: Reader): Put {
   const value: Draft<Put> = {
@@ -1970,6 +1980,12 @@ export function readPut(reader: Reader): Put {
       case 4570: {
         const outerEnd = reader.enter('releaseVariables');
         value.value = { kind: 'releaseVariables', value: readVariableRecord(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 6730: {
+        const outerEnd = reader.enter('stackTags');
+        value.value = { kind: 'stackTags', value: readStackTags(reader) };
         reader.leave(outerEnd);
         break;
       }

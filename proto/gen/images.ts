@@ -203,6 +203,8 @@ export interface RegistryImage {
   /** Empty if the registry lacks or denies the image. */
   readonly digest: string;
   readonly architectures: readonly string[];
+  /** The registry's words, if there is no digest. */
+  readonly refusal: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -212,6 +214,7 @@ export function newRegistryImage(fields: Partial<RegistryImage> = {}): RegistryI
   const value: RegistryImage = {
     digest: fields.digest ?? '',
     architectures: fields.architectures ?? noItems,
+    refusal: fields.refusal ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -231,15 +234,17 @@ export function decodeRegistryImage(bytes: Uint8Array): RegistryImage {
 export function writeRegistryImage(writer: Writer, value: RegistryImage): void {
   if (value.digest !== '') writer.string(10, value.digest);
   for (const item of value.architectures) writer.string(18, item);
+  if (value.refusal !== '') writer.string(26, value.refusal);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const registryImageFields: readonly number[] = [1, 2];
+const registryImageFields: readonly number[] = [1, 2, 3];
 
 export function readRegistryImage(reader: Reader): RegistryImage {
   const value: Draft<RegistryImage> = {
     digest: '',
     architectures: noItems,
+    refusal: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -251,8 +256,80 @@ export function readRegistryImage(reader: Reader): RegistryImage {
       case 18:
         value.architectures = reader.added('architectures', value.architectures, reader.string('architectures'));
         break;
+      case 26:
+        value.refusal = reader.string('refusal');
+        break;
       default:
         unknown = reader.skip(tag, registryImageFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ImageBuild {
+  /** RFC 3339, or empty. */
+  readonly created: string;
+  /** The major version of the database in the image, such as `PostgreSQL 17`. Empty if its variables name none. */
+  readonly database: string;
+  /** A hash of the layers and the configuration. */
+  readonly fingerprint: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ImageBuild of `fields`, with defaults for the rest. */
+export function newImageBuild(fields: Partial<ImageBuild> = {}): ImageBuild {
+  const value: ImageBuild = {
+    created: fields.created ?? '',
+    database: fields.database ?? '',
+    fingerprint: fields.fingerprint ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeImageBuild(value: ImageBuild): Uint8Array {
+  const writer = new Writer();
+  writeImageBuild(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeImageBuild(bytes: Uint8Array): ImageBuild {
+  return readImageBuild(new Reader(bytes, 'ImageBuild'));
+}
+
+export function writeImageBuild(writer: Writer, value: ImageBuild): void {
+  if (value.created !== '') writer.string(10, value.created);
+  if (value.database !== '') writer.string(18, value.database);
+  if (value.fingerprint !== '') writer.string(26, value.fingerprint);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const imageBuildFields: readonly number[] = [1, 2, 3];
+
+export function readImageBuild(reader: Reader): ImageBuild {
+  const value: Draft<ImageBuild> = {
+    created: '',
+    database: '',
+    fingerprint: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.created = reader.string('created');
+        break;
+      case 18:
+        value.database = reader.string('database');
+        break;
+      case 26:
+        value.fingerprint = reader.string('fingerprint');
+        break;
+      default:
+        unknown = reader.skip(tag, imageBuildFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -7799,6 +7799,8 @@ export interface Stack {
   readonly memory: StackMemory | undefined;
   /** The lifecycle facet. */
   readonly releases: StackReleases | undefined;
+  /** The status facet. Needs the feature `imageUpdates`. */
+  readonly tags: StackTags | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -7810,6 +7812,7 @@ export function newStack(fields: Partial<Stack> = {}): Stack {
     createdAtMs: fields.createdAtMs ?? 0,
     memory: fields.memory,
     releases: fields.releases,
+    tags: fields.tags,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -7839,10 +7842,15 @@ export function writeStack(writer: Writer, value: Stack): void {
     writeStackReleases(writer, value.releases);
     writer.finish(mark);
   }
+  if (value.tags !== undefined) {
+    const mark = writer.begin(42);
+    writeStackTags(writer, value.tags);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const stackFields: readonly number[] = [1, 2, 3, 4];
+const stackFields: readonly number[] = [1, 2, 3, 4, 5];
 
 export function readStack(reader: Reader): Stack {
   const value: Draft<Stack> = {
@@ -7850,6 +7858,7 @@ export function readStack(reader: Reader): Stack {
     createdAtMs: 0,
     memory: undefined,
     releases: undefined,
+    tags: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -7870,6 +7879,12 @@ export function readStack(reader: Reader): Stack {
       case 34: {
         const outerEnd = reader.enter('releases');
         value.releases = readStackReleases(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 42: {
+        const outerEnd = reader.enter('tags');
+        value.tags = readStackTags(reader);
         reader.leave(outerEnd);
         break;
       }
@@ -7897,6 +7912,8 @@ export interface StackMemory {
   readonly data: StackData | undefined;
   /** Present if the stack began on a copy of another's data. It ends with the volumes. Needs the feature `checkpoints`. */
   readonly copy: StackCopy | undefined;
+  /** Needs the feature `imageUpdates`. */
+  readonly updates: UpdateSettings | undefined;
   /** Digests of the client's notes on the last deploy. They need the feature `deployNotes`. */
   readonly noteDigests: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
@@ -7913,6 +7930,7 @@ export function newStackMemory(fields: Partial<StackMemory> = {}): StackMemory {
     pathStates: fields.pathStates ?? noEntries,
     data: fields.data,
     copy: fields.copy,
+    updates: fields.updates,
     noteDigests: fields.noteDigests ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
@@ -7950,11 +7968,16 @@ export function writeStackMemory(writer: Writer, value: StackMemory): void {
     writeStackCopy(writer, value.copy);
     writer.finish(mark);
   }
+  if (value.updates !== undefined) {
+    const mark = writer.begin(6730);
+    writeUpdateSettings(writer, value.updates);
+    writer.finish(mark);
+  }
   for (const item of value.noteDigests) writer.string(6962, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const stackMemoryFields: readonly number[] = [1, 2, 3, 150, 151, 740, 840, 870];
+const stackMemoryFields: readonly number[] = [1, 2, 3, 150, 151, 740, 840, 841, 870];
 
 export function readStackMemory(reader: Reader): StackMemory {
   const value: Draft<StackMemory> = {
@@ -7965,6 +7988,7 @@ export function readStackMemory(reader: Reader): StackMemory {
     pathStates: noEntries,
     data: undefined,
     copy: undefined,
+    updates: undefined,
     noteDigests: noItems,
   };
   let unknown: number[] | undefined;
@@ -7998,6 +8022,12 @@ export function readStackMemory(reader: Reader): StackMemory {
       case 6722: {
         const outerEnd = reader.enter('copy');
         value.copy = readStackCopy(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 6730: {
+        const outerEnd = reader.enter('updates');
+        value.updates = readUpdateSettings(reader);
         reader.leave(outerEnd);
         break;
       }
@@ -9205,6 +9235,9 @@ export interface Release {
   readonly isForOneOff: boolean;
   /** It only takes its checkpoint, and is no version of the stack. Needs the feature `runCheckpoints`. */
   readonly isCheckpointOnly: boolean;
+  /** It only moves tags to other images, and a schedule has started it. They need the feature `imageUpdates`. */
+  readonly isUpdate: boolean;
+  readonly isScheduled: boolean;
   /** Cluster time until which a removed release keeps its parts and its undo; 0 afterwards. Needs the feature `heldReleases`. */
   readonly heldUntilMs: number;
   /** Unknown fields, preserved as encoded bytes. */
@@ -9239,6 +9272,8 @@ export function newRelease(fields: Partial<Release> = {}): Release {
     data: fields.data,
     isForOneOff: fields.isForOneOff ?? false,
     isCheckpointOnly: fields.isCheckpointOnly ?? false,
+    isUpdate: fields.isUpdate ?? false,
+    isScheduled: fields.isScheduled ?? false,
     heldUntilMs: fields.heldUntilMs ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
@@ -9314,11 +9349,13 @@ export function writeRelease(writer: Writer, value: Release): void {
   }
   if (value.isForOneOff) writer.bool(6640, value.isForOneOff);
   if (value.isCheckpointOnly) writer.bool(6760, value.isCheckpointOnly);
+  if (value.isUpdate) writer.bool(6768, value.isUpdate);
+  if (value.isScheduled) writer.bool(6776, value.isScheduled);
   if (value.heldUntilMs !== 0) writer.uint64(7440, value.heldUntilMs, 'Release.heldUntilMs');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150, 750, 760, 761, 762, 800, 801, 820, 830, 845, 930];
+const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150, 750, 760, 761, 762, 800, 801, 820, 830, 845, 846, 847, 930];
 
 export function readRelease(reader: Reader): Release {
   const value: Draft<Release> = {
@@ -9347,6 +9384,8 @@ export function readRelease(reader: Reader): Release {
     data: undefined,
     isForOneOff: false,
     isCheckpointOnly: false,
+    isUpdate: false,
+    isScheduled: false,
     heldUntilMs: 0,
   };
   let unknown: number[] | undefined;
@@ -9451,6 +9490,12 @@ export function readRelease(reader: Reader): Release {
         break;
       case 6760:
         value.isCheckpointOnly = reader.bool('isCheckpointOnly');
+        break;
+      case 6768:
+        value.isUpdate = reader.bool('isUpdate');
+        break;
+      case 6776:
+        value.isScheduled = reader.bool('isScheduled');
         break;
       case 7440:
         value.heldUntilMs = reader.uint64('heldUntilMs');
@@ -14840,6 +14885,346 @@ export function readKeptObjectSpec(reader: Reader): KeptObjectSpec {
         break;
       default:
         unknown = reader.skip(tag, keptObjectSpecFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** What an image update needs of the project's files. */
+export interface UpdateSettings {
+  /** The value of `x-shoal.updates`, by the service's name in the Compose file. */
+  readonly schedules: ReadonlyMap<string, string>;
+  /** The token with whose rights the schedules run. Both are empty for a caller on the Unix socket. */
+  readonly tokenName: string;
+  readonly tokenId: string;
+  /** The keys of `x-shoal` for checkpoints. */
+  readonly checkpoint: string;
+  readonly copyLimitMs: number;
+  readonly pauseLimitMs: number;
+  /** The names of the project's services. */
+  readonly services: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A UpdateSettings of `fields`, with defaults for the rest. */
+export function newUpdateSettings(fields: Partial<UpdateSettings> = {}): UpdateSettings {
+  const value: UpdateSettings = {
+    schedules: fields.schedules ?? noEntries,
+    tokenName: fields.tokenName ?? '',
+    tokenId: fields.tokenId ?? '',
+    checkpoint: fields.checkpoint ?? '',
+    copyLimitMs: fields.copyLimitMs ?? 0,
+    pauseLimitMs: fields.pauseLimitMs ?? 0,
+    services: fields.services ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeUpdateSettings(value: UpdateSettings): Uint8Array {
+  const writer = new Writer();
+  writeUpdateSettings(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeUpdateSettings(bytes: Uint8Array): UpdateSettings {
+  return readUpdateSettings(new Reader(bytes, 'UpdateSettings'));
+}
+
+export function writeUpdateSettings(writer: Writer, value: UpdateSettings): void {
+  writer.stringMap(10, value.schedules);
+  if (value.tokenName !== '') writer.string(18, value.tokenName);
+  if (value.tokenId !== '') writer.string(26, value.tokenId);
+  if (value.checkpoint !== '') writer.string(34, value.checkpoint);
+  if (value.copyLimitMs !== 0) writer.uint64(40, value.copyLimitMs, 'UpdateSettings.copyLimitMs');
+  if (value.pauseLimitMs !== 0) writer.uint64(48, value.pauseLimitMs, 'UpdateSettings.pauseLimitMs');
+  for (const item of value.services) writer.string(58, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const updateSettingsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+
+export function readUpdateSettings(reader: Reader): UpdateSettings {
+  const value: Draft<UpdateSettings> = {
+    schedules: noEntries,
+    tokenName: '',
+    tokenId: '',
+    checkpoint: '',
+    copyLimitMs: 0,
+    pauseLimitMs: 0,
+    services: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.schedules = reader.stringEntry('schedules', value.schedules);
+        break;
+      case 18:
+        value.tokenName = reader.string('tokenName');
+        break;
+      case 26:
+        value.tokenId = reader.string('tokenId');
+        break;
+      case 34:
+        value.checkpoint = reader.string('checkpoint');
+        break;
+      case 40:
+        value.copyLimitMs = reader.uint64('copyLimitMs');
+        break;
+      case 48:
+        value.pauseLimitMs = reader.uint64('pauseLimitMs');
+        break;
+      case 58:
+        value.services = reader.added('services', value.services, reader.string('services'));
+        break;
+      default:
+        unknown = reader.skip(tag, updateSettingsFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface StackTags {
+  readonly checks: readonly TagCheck[];
+  /** The digests from or to which a release has moved a tag, oldest first. A schedule applies none of them. */
+  readonly tried: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A StackTags of `fields`, with defaults for the rest. */
+export function newStackTags(fields: Partial<StackTags> = {}): StackTags {
+  const value: StackTags = {
+    checks: fields.checks ?? noItems,
+    tried: fields.tried ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeStackTags(value: StackTags): Uint8Array {
+  const writer = new Writer();
+  writeStackTags(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeStackTags(bytes: Uint8Array): StackTags {
+  return readStackTags(new Reader(bytes, 'StackTags'));
+}
+
+export function writeStackTags(writer: Writer, value: StackTags): void {
+  for (const item of value.checks) {
+    const mark = writer.begin(10);
+    writeTagCheck(writer, item);
+    writer.finish(mark);
+  }
+  for (const item of value.tried) writer.string(18, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const stackTagsFields: readonly number[] = [1, 2];
+
+export function readStackTags(reader: Reader): StackTags {
+  const value: Draft<StackTags> = {
+    checks: noItems,
+    tried: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const outerEnd = reader.enter('checks');
+        value.checks = reader.added('checks', value.checks, readTagCheck(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 18:
+        value.tried = reader.added('tried', value.tried, reader.string('tried'));
+        break;
+      default:
+        unknown = reader.skip(tag, stackTagsFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The results of the lookups of one tag. */
+export interface TagCheck {
+  readonly tag: string;
+  /** Cluster time of the last lookup. */
+  readonly atMs: number;
+  readonly error: string;
+  readonly failingSinceMs: number;
+  /** The running images, then those that the tag has named since. The last is its present one. */
+  readonly images: readonly SeenImage[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A TagCheck of `fields`, with defaults for the rest. */
+export function newTagCheck(fields: Partial<TagCheck> = {}): TagCheck {
+  const value: TagCheck = {
+    tag: fields.tag ?? '',
+    atMs: fields.atMs ?? 0,
+    error: fields.error ?? '',
+    failingSinceMs: fields.failingSinceMs ?? 0,
+    images: fields.images ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeTagCheck(value: TagCheck): Uint8Array {
+  const writer = new Writer();
+  writeTagCheck(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeTagCheck(bytes: Uint8Array): TagCheck {
+  return readTagCheck(new Reader(bytes, 'TagCheck'));
+}
+
+export function writeTagCheck(writer: Writer, value: TagCheck): void {
+  if (value.tag !== '') writer.string(10, value.tag);
+  if (value.atMs !== 0) writer.uint64(16, value.atMs, 'TagCheck.atMs');
+  if (value.error !== '') writer.string(26, value.error);
+  if (value.failingSinceMs !== 0) writer.uint64(32, value.failingSinceMs, 'TagCheck.failingSinceMs');
+  for (const item of value.images) {
+    const mark = writer.begin(42);
+    writeSeenImage(writer, item);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const tagCheckFields: readonly number[] = [1, 2, 3, 4, 5];
+
+export function readTagCheck(reader: Reader): TagCheck {
+  const value: Draft<TagCheck> = {
+    tag: '',
+    atMs: 0,
+    error: '',
+    failingSinceMs: 0,
+    images: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.tag = reader.string('tag');
+        break;
+      case 16:
+        value.atMs = reader.uint64('atMs');
+        break;
+      case 26:
+        value.error = reader.string('error');
+        break;
+      case 32:
+        value.failingSinceMs = reader.uint64('failingSinceMs');
+        break;
+      case 42: {
+        const outerEnd = reader.enter('images');
+        value.images = reader.added('images', value.images, readSeenImage(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, tagCheckFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface SeenImage {
+  readonly digest: string;
+  /** Cluster time of the first lookup that returned it. */
+  readonly sinceMs: number;
+  /** Why the schedule has not applied it. */
+  readonly obstacle: string;
+  /** Cluster time of its notification; 0 before. */
+  readonly changedAtMs: number;
+  /** A digest from which it differs only for other platforms. */
+  readonly sameAs: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A SeenImage of `fields`, with defaults for the rest. */
+export function newSeenImage(fields: Partial<SeenImage> = {}): SeenImage {
+  const value: SeenImage = {
+    digest: fields.digest ?? '',
+    sinceMs: fields.sinceMs ?? 0,
+    obstacle: fields.obstacle ?? '',
+    changedAtMs: fields.changedAtMs ?? 0,
+    sameAs: fields.sameAs ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeSeenImage(value: SeenImage): Uint8Array {
+  const writer = new Writer();
+  writeSeenImage(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeSeenImage(bytes: Uint8Array): SeenImage {
+  return readSeenImage(new Reader(bytes, 'SeenImage'));
+}
+
+export function writeSeenImage(writer: Writer, value: SeenImage): void {
+  if (value.digest !== '') writer.string(10, value.digest);
+  if (value.sinceMs !== 0) writer.uint64(16, value.sinceMs, 'SeenImage.sinceMs');
+  if (value.obstacle !== '') writer.string(26, value.obstacle);
+  if (value.changedAtMs !== 0) writer.uint64(32, value.changedAtMs, 'SeenImage.changedAtMs');
+  if (value.sameAs !== '') writer.string(42, value.sameAs);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const seenImageFields: readonly number[] = [1, 2, 3, 4, 5];
+
+export function readSeenImage(reader: Reader): SeenImage {
+  const value: Draft<SeenImage> = {
+    digest: '',
+    sinceMs: 0,
+    obstacle: '',
+    changedAtMs: 0,
+    sameAs: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.digest = reader.string('digest');
+        break;
+      case 16:
+        value.sinceMs = reader.uint64('sinceMs');
+        break;
+      case 26:
+        value.obstacle = reader.string('obstacle');
+        break;
+      case 32:
+        value.changedAtMs = reader.uint64('changedAtMs');
+        break;
+      case 42:
+        value.sameAs = reader.string('sameAs');
+        break;
+      default:
+        unknown = reader.skip(tag, seenImageFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -1,4 +1,5 @@
 import type { Problem } from './problems.ts';
+import type { ImageNotice } from './updates.ts';
 
 export const notifierTypes = ['json', 'slack', 'ntfy', 'heartbeat'] as const;
 
@@ -51,6 +52,8 @@ export interface NotificationData {
   readonly Releases: readonly ReleaseVerdict[];
   /** Absent unless a standby has taken over from a lost home. */
   readonly Failovers?: readonly VolumeFailover[] | undefined;
+  /** Absent unless an update schedule has found an image that it does not apply. */
+  readonly Images?: readonly ImageNotice[] | undefined;
   /** Entries that the lists had no room for. */
   readonly Omitted: number;
   /** Announced problems that have not ended. */
@@ -73,4 +76,6 @@ export interface ReleaseVerdict {
   readonly Number: number;
   readonly Succeeded: boolean;
   readonly Text: string;
+  /** For a schedule's release: a sentence with the commands that undo it. */
+  readonly Undo?: string | undefined;
 }

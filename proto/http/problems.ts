@@ -49,6 +49,7 @@ export const problemKinds = {
   'command-unfinished': 'warning',
   'checkpoint-large': 'warning',
   'preview-stuck': 'warning',
+  'image-updates-failing': 'warning',
   'rollback-image-missing': 'warning',
   'files-missing': 'warning',
   'files-conflict': 'warning',

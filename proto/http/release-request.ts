@@ -18,6 +18,17 @@ export interface ReleaseRequest {
   /** How long an automatic checkpoint may take, and how long it may pause containers. Each is from 1 to 3600. */
   readonly CheckpointTimeoutSeconds?: number | undefined;
   readonly CheckpointPauseSeconds?: number | undefined;
+  /** If absent, the stack keeps what it has stored. */
+  readonly Updates?: ProjectUpdates | undefined;
+}
+
+/** What a stack stores for its image updates. It describes the whole project, also in a release of some services. */
+export interface ProjectUpdates {
+  readonly Services: readonly string[];
+  /** The value of `x-shoal.updates` for each service that has or inherits one. */
+  readonly Schedules: Readonly<Record<string, string>>;
+  /** The project's own setting, without the flags of this deploy. */
+  readonly Checkpoint?: CheckpointMode | undefined;
 }
 
 export interface ReleaseService {

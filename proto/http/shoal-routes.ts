@@ -37,6 +37,7 @@ import type {
 } from './tokens.ts';
 import type { SeedRequest, SeedState, TreeHashes } from './trees.ts';
 import type { DisksUse } from './disks.ts';
+import type { ServiceImage, UpdateRequest } from './updates.ts';
 import type { ClusterUsage } from './usage.ts';
 import type { ExportQuery, ImportQuery, VolumeImport } from './volume-archives.ts';
 import type * as backups from './volume-backups.ts';
@@ -212,6 +213,12 @@ export const shoalRoutes = {
     variables.VariableChange,
     { Changed: readonly string[] }
   >,
+  /** The stack's images that come from a registry's tag, as of their last lookup. */
+  'GET /shoal/stacks/:name/outdated': reader as Route<readonly ServiceImage[]>,
+  /** The same after a new lookup of each tag. */
+  'POST /shoal/stacks/:name/outdated': operator as Route<readonly ServiceImage[]>,
+  /** Plans or starts a release of the images that the stack's tags name now. */
+  'POST /shoal/stacks/:name/update': operator as Post<UpdateRequest, stacks.ReleaseStart>,
   /** Deletes the checkpoint from before a release; 409 while the stack is busy, or an unfinished rollback needs it. */
   'DELETE /shoal/stacks/:name/checkpoints/:number': { ...admin, status: 204 } as Route<void>,
   /** Makes a preview an ordinary stack; 409 once its removal has begun. It is idempotent. */

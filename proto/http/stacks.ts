@@ -122,6 +122,10 @@ export interface StackPlan {
   readonly SupportsRegistryAuth?: boolean | undefined;
   /** The manager reads `Recreate`. */
   readonly SupportsRecreate?: boolean | undefined;
+  /** One sentence for each update schedule that the deploy sets or ends. Absent if the request has no schedule and ends none. */
+  readonly Schedules?: readonly string[] | undefined;
+  /** The number of a schedule's release that is in progress and cannot give way. Wait for it, and plan again. */
+  readonly AwaitedRelease?: number | undefined;
   /** Absent if the release has no use for one. Always present for `required`, except from a daemon before 0.5.0. */
   readonly Checkpoint?: CheckpointSummary | undefined;
   readonly Preview?: PlannedPreview | undefined;
@@ -226,6 +230,8 @@ export interface ReleaseSummary {
   readonly State: ReleaseStateName;
   /** Who started it, as in the timeline. */
   readonly Actor: string;
+  /** True if an update schedule has started it. */
+  readonly Scheduled?: boolean | undefined;
   /** What it changes, such as `web, db and 2 more`. */
   readonly Summary: string;
   readonly Origin?: StackOrigin | undefined;

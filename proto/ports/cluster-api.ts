@@ -36,6 +36,7 @@ import type { StreamOpener } from '../../common/ports/streams.ts';
 import type { TaskContainerApi } from './task-container-api.ts';
 import type { ImageApi, LoginApi } from './image-api.ts';
 import type { TokenApi } from './token-api.ts';
+import type { UpdateApi } from './update-api.ts';
 import type { HistoryApi, UsageApi } from './usage-api.ts';
 import type { VolumeApi } from './volume-api.ts';
 import type { StandbyApi } from './standby-api.ts';
@@ -275,6 +276,7 @@ export interface ClusterApi {
   readonly risks: RiskApi;
   readonly routes: RouteApi;
   readonly stacks: StackApi;
+  readonly updates: UpdateApi;
   readonly trees: TreeApi;
   readonly usage: UsageApi;
   readonly history: HistoryApi;

@@ -1,6 +1,6 @@
 import type { StackOrigin } from '../gen/objects.ts';
 import type { NetworkSpec, Platform, ServiceSpec } from '../gen/specs.ts';
-import type { ReleaseGroup, ReleaseDependency } from '../http/release-request.ts';
+import type { ProjectUpdates, ReleaseGroup, ReleaseDependency } from '../http/release-request.ts';
 import type { OneOffCreated, OneOffOptions, OneOffStatus } from '../http/one-offs.ts';
 import type * as http from '../http/stacks.ts';
 import type { FileKind } from '../../common/pure/file-references.ts';
@@ -46,6 +46,7 @@ export interface Project {
   readonly prune: boolean;
   readonly checkpoint?: CheckpointMode | undefined;
   readonly checkpointLimits?: CheckpointLimits;
+  readonly updates?: ProjectUpdates | undefined;
   readonly timeoutSeconds?: number;
   /** Makes the stack a preview with this lifetime. */
   readonly lifetimeMs?: number | undefined;
@@ -83,10 +84,14 @@ export type ImageAnswer =
     };
 
 /** What a release needs of the server that received the request. */
-export interface ReleaseCaller {
-  readonly context: RequestContext;
+export interface ReleaseCaller extends ReleaseAuthor {
   /** @param isPull the user has asked for the lookup, so it waits longer for the registry */
   lookUpImage(image: string, registryAuth: string, isPull?: boolean): Promise<ImageAnswer>;
+}
+
+/** A person or a schedule, with its rights. */
+export interface ReleaseAuthor {
+  readonly context: RequestContext;
   /** @throws ShoalError `permissionDenied` unless the caller may run the spec */
   authorizeSpec(spec: ServiceSpec): Promise<unknown>;
   /** @throws ShoalError `permissionDenied` unless the caller may remove the service */

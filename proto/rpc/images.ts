@@ -18,6 +18,7 @@ import {
   decodeFindImageResponse,
   decodeFindTagRequest,
   decodeFindTagResponse,
+  decodeImageBuild,
   decodeImageInventory,
   decodeImageList,
   decodeImageOrigin,
@@ -45,6 +46,7 @@ import {
   encodeFindImageResponse,
   encodeFindTagRequest,
   encodeFindTagResponse,
+  encodeImageBuild,
   encodeImageInventory,
   encodeImageList,
   encodeImageOrigin,
@@ -64,6 +66,7 @@ import {
   type FindImageResponse,
   type FindTagRequest,
   type FindTagResponse,
+  type ImageBuild,
   type ImageInventory,
   type ImageList,
   type ImageOrigin,
@@ -437,6 +440,7 @@ export function imageFetchesHandlers(
 /** The methods of ImageOrigins: names, roles and codecs. */
 export const imageOriginsMethods: {
   readonly readOrigin: RpcMethod<ReadOriginRequest, ImageOrigin>;
+  readonly readBuild: RpcMethod<ReadOriginRequest, ImageBuild>;
   readonly lookUpImage: RpcMethod<FetchImageRequest, RegistryImage>;
 } = {
   readOrigin: {
@@ -447,6 +451,15 @@ export const imageOriginsMethods: {
     decodeRequest: decodeReadOriginRequest,
     encodeResponse: encodeImageOrigin,
     decodeResponse: decodeImageOrigin,
+  },
+  readBuild: {
+    name: 'ImageOrigins/readBuild',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeReadOriginRequest,
+    decodeRequest: decodeReadOriginRequest,
+    encodeResponse: encodeImageBuild,
+    decodeResponse: decodeImageBuild,
   },
   lookUpImage: {
     name: 'ImageOrigins/lookUpImage',
@@ -463,6 +476,8 @@ export const imageOriginsMethods: {
 export interface ImageOriginsServer {
   /** Says which registry digests the node's copy of an image has. Fails with `notFound`. */
   readOrigin(request: ReadOriginRequest, call: ServerCall): Promise<ImageOrigin>;
+  /** Describes the same copy for an image update. */
+  readBuild(request: ReadOriginRequest, call: ServerCall): Promise<ImageBuild>;
   /** Asks the image's registry, through the node's engine. */
   lookUpImage(request: FetchImageRequest, call: ServerCall): Promise<RegistryImage>;
 }
@@ -474,6 +489,11 @@ export interface ImageOriginsClient {
     request: ReadOriginRequest,
     options: CallOptions,
   ): Promise<ImageOrigin>;
+  /** Describes the same copy for an image update. */
+  readBuild(
+    request: ReadOriginRequest,
+    options: CallOptions,
+  ): Promise<ImageBuild>;
   /** Asks the image's registry, through the node's engine. */
   lookUpImage(
     request: FetchImageRequest,
@@ -486,6 +506,8 @@ export function imageOriginsClient(channel: RpcChannel): ImageOriginsClient {
   return {
     readOrigin: (request, options) =>
       channel.unary(imageOriginsMethods.readOrigin, request, options),
+    readBuild: (request, options) =>
+      channel.unary(imageOriginsMethods.readBuild, request, options),
     lookUpImage: (request, options) =>
       channel.unary(imageOriginsMethods.lookUpImage, request, options),
   };
@@ -501,6 +523,12 @@ export function imageOriginsHandlers(
       method: imageOriginsMethods.readOrigin,
       handle: (request, call) =>
         server.readOrigin(request as ReadOriginRequest, call),
+    },
+    {
+      kind: 'unary',
+      method: imageOriginsMethods.readBuild,
+      handle: (request, call) =>
+        server.readBuild(request as ReadOriginRequest, call),
     },
     {
       kind: 'unary',

@@ -47,6 +47,11 @@ function definition(key: string, keys: readonly string[]): object {
 
 /** The keys that are no labels. */
 const otherKeys = {
+  updates: {
+    description:
+      'Schedules image updates: off, notify, or apply with a window, such as "apply 03:00-05:00".',
+    type: 'string',
+  },
   templates: {
     description: "Expands Go templates in the service's variables.",
     anyOf: choice(['true', 'false']),
@@ -80,6 +85,7 @@ export function extensionSchema(): string {
     properties: {
       'x-shoal': {
         properties: {
+          updates: reference('updates'),
           checkpoint,
           'checkpoint-timeout': {
             description: 'How long an automatic checkpoint may take.',

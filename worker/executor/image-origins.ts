@@ -2,18 +2,26 @@ import type { EngineApi, ImageDetails } from '../../common/ports/engine-api.ts';
 import type { EngineImages } from '../../common/ports/engine-images.ts';
 import type { RpcHandler } from '../../common/ports/rpc.ts';
 import { digestOf, isFromRegistry } from '../../common/pure/image-reference.ts';
-import { newImageOrigin, newRegistryImage, type ImageOrigin } from '../../proto/gen/images.ts';
+import {
+  type ReadOriginRequest,
+  newImageOrigin,
+  newRegistryImage,
+  type ImageOrigin,
+} from '../../proto/gen/images.ts';
 import { imageOriginsHandlers } from '../../proto/rpc/images.ts';
 
-/** Serves the managers' questions about the digest of an unpinned image. */
+/** Serves the managers' questions about the origin of an image. */
 export function imageOriginCalls(engine: EngineApi, images: EngineImages): readonly RpcHandler[] {
+  const copyOf = async (
+    { image, containerId }: ReadOriginRequest,
+    signal: AbortSignal,
+  ): Promise<string> =>
+    containerId ? ((await engine.inspectContainer(containerId, signal)).ImageId ?? image) : image;
   return imageOriginsHandlers({
-    readOrigin: async ({ image, containerId }, { signal }) => {
-      const container = containerId
-        ? await engine.inspectContainer(containerId, signal)
-        : undefined;
-      return originOf(image, await engine.inspectImage(container?.ImageId ?? image, signal));
-    },
+    readOrigin: async (request, { signal }) =>
+      originOf(request.image, await engine.inspectImage(await copyOf(request, signal), signal)),
+    readBuild: async (request, { signal }) =>
+      await images.describeBuild(await copyOf(request, signal), signal),
     lookUpImage: async ({ image, registryAuth }, { signal }) =>
       newRegistryImage(await images.lookUp(image, registryAuth, signal)),
   });

@@ -1,6 +1,7 @@
 import type { DeployRequest, StackPlan } from '../../../proto/http/stacks.ts';
 import { CliError, type CommandContext } from '../context.ts';
 import { callRoute } from '../shoal-api.ts';
+import { awaitSchedule } from './follow.ts';
 import { withImageHints } from './image-hints.ts';
 import type { ProjectImages } from './images.ts';
 import { checkSharingSupport } from './older-sharing.ts';
@@ -27,6 +28,11 @@ export async function buildAndPlan(
   const ask = async (): Promise<StackPlan> => {
     const input = { name, body: images.withPending({ ...body, PendingTrees, KnowsConsent: true }) };
     const plan = await callRoute(context, 'POST /shoal/stacks/:name/plan', input, signal);
+    if (!isPlanOnly && (await awaitSchedule(context, plan, signal))) return await ask();
+    const hasSchedule =
+      Object.keys(body.Updates?.Schedules ?? {}).length > 0 && !body.OneOff && !body.ForOneOff;
+    if (hasSchedule && !plan.Schedules && !plan.Denied)
+      throw new CliError('x-shoal.updates needs Shoal 0.6.0 or later on every manager');
     checkSharingSupport(body, plan);
     checkStandbySupport(body, plan);
     checkPreviewSupport(body, plan);

@@ -64,10 +64,28 @@ export async function runDeploy(
   args: DeployArgs,
   signal: AbortSignal,
 ): Promise<StackPlan> {
-  const { flags, disk, archives, docker } = args;
-  const TimeoutSeconds = timeoutSeconds(flags);
-  const ExpiresSeconds = expiresSeconds(flags.expires);
-  const { project, host } = await load(context, args, signal);
+  const times = {
+    TimeoutSeconds: timeoutSeconds(args.flags),
+    ExpiresSeconds: expiresSeconds(args.flags.expires),
+  };
+  const loaded = { ...args, ...(await load(context, args, signal)), times };
+  try {
+    return await deployProject(context, loaded, signal);
+  } catch (error) {
+    if (!isRefusal(error, 'conflict')) throw error;
+    if (!(await getStack(context, loaded.project.model.name, signal))?.Release?.Scheduled)
+      throw error;
+    context.err('a scheduled update has changed the stack: planning again\n');
+    return await deployProject(context, loaded, signal);
+  }
+}
+
+async function deployProject(
+  context: CommandContext,
+  args: DeployArgs & { readonly project: ComposeProject; readonly times: Partial<DeployRequest> },
+  signal: AbortSignal,
+): Promise<StackPlan> {
+  const { flags, disk, archives, docker, project, host, times } = args;
   const { name } = project.model;
   const known = await remembered(context, name, signal);
   const cluster = await getStackPaths(context, project, signal);
@@ -87,7 +105,7 @@ export async function runDeploy(
     Services: await servicesOf(args, prepared, signal),
     Prune: flags.prune,
     ...(flags.checkpoint !== undefined && { Checkpoint: flags.checkpoint ? 'required' : 'off' }),
-    ExpiresSeconds,
+    ...times,
     DataFrom: flags.dataFrom,
     Allow: flags.allow,
     Origin: disk.origin(project.directory),
@@ -96,7 +114,6 @@ export async function runDeploy(
     PathClasses: prepared.classes,
     PathStates: prepared.states,
     PreferredNodes: prepared === whole ? undefined : await preferredNodes(context, part, signal),
-    TimeoutSeconds,
   };
   const locate = (service: string): string => `${project.locate(['services', service])}: services.`;
   const mode = modeOf(flags);

@@ -101,6 +101,19 @@ function verdictText({
   return `could not be rolled back: ${RollbackFailure?.Cause}. It had failed: ${cause}`;
 }
 
+/** Waits for the schedule's release that is in a plan's way. False if there is none. */
+export async function awaitSchedule(
+  context: CommandContext,
+  { Stack, AwaitedRelease }: StackPlan,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (AwaitedRelease === undefined) return false;
+  context.err(`waiting for release ${AwaitedRelease}, a scheduled update that has begun\n`);
+  const status = await awaitEnd(context, Stack, AwaitedRelease, signal);
+  context.err(`release ${AwaitedRelease} ${printable(verdictText(status))}\n`);
+  return true;
+}
+
 export function awaitEnd(
   plain: CommandContext,
   name: string,

@@ -18,8 +18,9 @@ import {
   yesOption,
 } from '../../verbs.ts';
 import type { RollbackFlags } from './stacks.ts';
+import type { OutdatedFlags, StackUpdateFlags } from './updates.ts';
 
-/** Adds `deploy` and the verbs of `stack`. */
+/** Adds `deploy`, `outdated` and the verbs of `stack`. */
 export function addStackVerbs(program: Command, { run, lazy }: VerbPorts): void {
   const deploy = program
     .command('deploy')
@@ -51,11 +52,21 @@ export function addStackVerbs(program: Command, { run, lazy }: VerbPorts): void 
         });
       });
   });
-  const stack = program.command('stack').description('list, roll back and remove stacks');
+  const stack = program.command('stack').description('list, update, roll back and remove stacks');
   lazy.add(program, stack, () => {
     addReadVerbs(stack, run);
     addWriteVerbs(stack, run);
   });
+  program
+    .command('outdated')
+    .description('list the services whose tag now names another image')
+    .argument('[stack]', 'name of the stack; else all')
+    .option('--check', 'exit with 1 if an image is outdated or unknown')
+    .addOption(jsonOption())
+    .action(async (name: string | undefined, flags: OutdatedFlags) => {
+      const { runOutdated } = await import('./updates.ts');
+      await run((context, signal) => runOutdated(context, { stack: name, flags }, signal));
+    });
 }
 
 function addReleaseOptions(command: Command): Command {
@@ -119,6 +130,16 @@ function addReadVerbs(stack: Command, run: RunBody): void {
 }
 
 function addWriteVerbs(stack: Command, run: RunBody): void {
+  addReleaseOptions(stack.command('update'))
+    .description("release the images that a stack's tags name now, and change nothing else")
+    .argument('<stack>', 'name of the stack')
+    .argument('[service...]', 'names of its services; else all')
+    .option('--checkpoint', "copy the stack's data first, and change nothing if that fails")
+    .option('--no-checkpoint', 'take no checkpoint')
+    .action(async (name: string, services: string[], flags: StackUpdateFlags) => {
+      const { runStackUpdate } = await import('./updates.ts');
+      await run((context, signal) => runStackUpdate(context, { name, services, flags }, signal));
+    });
   addReleaseOptions(stack.command('rollback'))
     .description('return to an earlier release, or roll back the one in progress')
     .argument('<stack>', 'name of the stack')

@@ -30,7 +30,7 @@ export const labelOfKey: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Keys that are no labels. `mounts` classifies paths. */
-const otherKeys = ['templates', 'mounts'];
+const otherKeys = ['templates', 'mounts', 'updates'];
 
 /** Reads `x-shoal`, the typed form of the `shoal.*` labels. The manager checks the values. */
 export function readExtension(given: unknown, place: Place): Extension {

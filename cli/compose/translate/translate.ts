@@ -11,6 +11,7 @@ import type { ProjectFacts } from './scope.ts';
 import { imageOf, translateService } from './service.ts';
 import { findGroups } from './groups.ts';
 import { standbyLabel } from '../../../common/pure/labels.ts';
+import { updateSchedules } from './updates.ts';
 
 /** An image that must be built before the release. */
 export interface ImageBuild {
@@ -53,8 +54,14 @@ export function translateProject(model: ComposeModel, facts: ProjectFacts): Tran
       place.at('driver_opts').refused(`${standbyLabel} belongs in the volume's labels`);
   }
   const groups = findGroups(model, facts);
+  const settings = projectSettings(model, root.at('x-shoal'));
   const request: ReleaseRequest = {
-    ...projectSettings(model, root.at('x-shoal')),
+    ...settings,
+    Updates: {
+      Services: Object.keys(model.services),
+      Schedules: updateSchedules(model, root),
+      Checkpoint: settings.Checkpoint,
+    },
     Services: services.map(([name, service]) => ({
       ...translateService({
         model,
@@ -91,12 +98,13 @@ function projectSettings(
     checkpoint,
     'checkpoint-timeout': timeout,
     'checkpoint-pause': pause,
+    updates: _,
     ...others
   } = model['x-shoal'] ?? {};
   // Beside a service's own, it is probably the YAML anchor of that one.
   if (isSet(others) && !Object.values(model.services).some((service) => 'x-shoal' in service))
     place.ignored(
-      `it belongs directly in a service; the keys here are checkpoint, checkpoint-timeout and checkpoint-pause, not ${Object.keys(others).join(', ')}`,
+      `it belongs directly in a service; the keys here are updates, checkpoint, checkpoint-timeout and checkpoint-pause, not ${Object.keys(others).join(', ')}`,
     );
   const limits = {
     CheckpointTimeoutSeconds: limitSeconds(timeout, place.at('checkpoint-timeout')),

@@ -1,3 +1,4 @@
+import { majorVersionIn } from '../../pure/database-versions.ts';
 import { isShoalError } from '../../pure/errors.ts';
 import type {
   EngineImages,
@@ -9,6 +10,7 @@ import type {
 } from '../../ports/engine-images.ts';
 import { splitImageReference } from '../../pure/image-reference.ts';
 import { limits } from '../../pure/limits.ts';
+import { encodeUtf8 } from '../../pure/utf8.ts';
 import { usesContainerdStore } from '../../run/image-archive/layers.ts';
 import { loadImage } from '../../run/image-archive/load.ts';
 import { exportLayers, savePass } from '../../run/image-archive/layer-export.ts';
@@ -70,10 +72,25 @@ export class EngineImageClient implements EngineImages {
     } as const;
     const { statusCode, text } = await this.#transport.request(call, signal);
     const body = parseEngineJson(text);
-    if (isRegistryRefusal(statusCode, textOf(body, 'message'))) return undefined;
-    if (statusCode !== 200) throw engineError(statusCode, textOf(body, 'message'));
+    const refusal = textOf(body, 'message');
+    if (isRegistryRefusal(statusCode, refusal)) return { refusal };
+    if (statusCode !== 200) throw engineError(statusCode, refusal);
     const architectures = listOf(body, 'Platforms').map((one) => textOf(one, 'architecture'));
     return { digest: textOf(member(body, 'Descriptor'), 'digest'), architectures };
+  }
+
+  async describeBuild(
+    reference: string,
+    signal: AbortSignal,
+  ): ReturnType<EngineImages['describeBuild']> {
+    const { text } = await this.#transport.request(imageCall('GET', reference, '/json'), signal);
+    const image = parseEngineJson(text);
+    const content = ['Created', 'RootFS', 'Config'].map((key) => member(image, key));
+    return {
+      created: textOf(image, 'Created'),
+      database: majorVersionIn(textsOf(member(image, 'Config'), 'Env')),
+      fingerprint: sha256(encodeUtf8(JSON.stringify(content))),
+    };
   }
 
   async usesContainerdStore(signal: AbortSignal): Promise<boolean> {

@@ -1,7 +1,7 @@
 // Decides to which digest the image of running replicas can be pinned.
 import type { ImageOrigin, RegistryImage } from '../../../proto/gen/images.ts';
 import { newImagePinSpec, type ImagePinSpec } from '../../../proto/gen/objects.ts';
-import { normaliseArchitecture } from '../../specs/architecture.ts';
+import { architectureOf } from '../../specs/architecture.ts';
 import type { NodeRow } from '../../store/rows.ts';
 
 /**
@@ -38,11 +38,4 @@ export async function choosePin(
       ? 'its replicas run different images'
       : 'its registry does not offer the running image to every node';
   return newImagePinSpec({ obstacle });
-}
-
-function architectureOf({ status }: NodeRow): string {
-  return normaliseArchitecture(status.description?.platform?.architecture ?? '').replace(
-    /^armv.*/,
-    'arm',
-  );
 }

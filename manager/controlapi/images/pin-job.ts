@@ -1,5 +1,4 @@
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
-import { isShoalError } from '../../../common/pure/errors.ts';
 import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import { digestOf, registryOf } from '../../../common/pure/image-reference.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
@@ -29,6 +28,7 @@ import { isLive, isPlaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { neededSpecs } from './needed-images.ts';
 import { choosePin } from './pin-choice.ts';
+import { unlessFailed } from './unless-failed.ts';
 
 const pollMs = 2000;
 /** The wait after a failed attempt doubles up to this. */
@@ -228,17 +228,4 @@ function cleanUp(view: StoreView): Write | undefined {
     .slice(0, deletionsMax)
     .map(({ id }) => deleteOp(Table.imagePins, id));
   return ops.length === 0 ? undefined : { reason: upkeepReason, reads: [], ops };
-}
-
-async function unlessFailed<Result>(
-  call: Promise<Result>,
-  signal: AbortSignal,
-): Promise<Result | undefined> {
-  try {
-    return await call;
-  } catch (error) {
-    signal.throwIfAborted();
-    if (!isShoalError(error)) throw error;
-    return undefined;
-  }
 }

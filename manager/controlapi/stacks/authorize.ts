@@ -1,5 +1,5 @@
 // Applies the caller's role to a release at its submission. The leader later writes only what was checked here.
-import type { Project, ProjectService, ReleaseCaller } from '../../../proto/ports/stack-api.ts';
+import type { Project, ProjectService, ReleaseAuthor } from '../../../proto/ports/stack-api.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import type { Release } from '../../../proto/gen/objects.ts';
 import {
@@ -20,7 +20,7 @@ import { networkOf } from '../limits/references.ts';
 /** Checks each new spec, each spec that a failure would restore, and each removal. Returns the refusals. */
 export async function authorizePlan(
   view: StoreView,
-  caller: ReleaseCaller,
+  caller: ReleaseAuthor,
   services: readonly ServicePlan[],
 ): Promise<readonly PlanNote[]> {
   const check = async (service: ServicePlan): Promise<PlanNote[]> => {
@@ -46,7 +46,7 @@ export async function authorizePlan(
 /** Checks the specs of a request that no plan has admitted, so that one run shows all refusals. */
 export async function authorizeUnplanned(
   view: StoreView,
-  caller: ReleaseCaller,
+  caller: ReleaseAuthor,
   stack: string,
   services: Project['services'],
 ): Promise<readonly PlanNote[]> {
@@ -61,7 +61,7 @@ export async function authorizeUnplanned(
 }
 
 /** A caller may copy the volumes that it could mount. */
-export async function authorizeCopy(caller: ReleaseCaller, names: string[]): Promise<PlanNote[]> {
+export async function authorizeCopy(caller: ReleaseAuthor, names: string[]): Promise<PlanNote[]> {
   const mounts = names.map((source) => newMount({ type: MountType.volume, source }));
   const task = newTaskSpec({ container: newContainerSpec({ mounts }) });
   const lines = names[0] ? await denialsOf(caller.authorizeSpec(newServiceSpec({ task }))) : [];
@@ -81,7 +81,7 @@ async function denialsOf(check: Promise<unknown>): Promise<readonly string[]> {
 /** Stopping a release rolls its services back. @throws ShoalError `permissionDenied` */
 export async function authorizeStop(
   view: StoreView,
-  caller: ReleaseCaller,
+  caller: ReleaseAuthor,
   release: Release,
 ): Promise<void> {
   const specs = partsOf(view, release).flatMap(({ spec, before }) =>

@@ -1,6 +1,6 @@
 // Adds the refusals of the caller's role and of its limit to stacks to a plan.
 import type { PlanNote, StackPlan } from '../../../proto/http/stacks.ts';
-import type { Project, ReleaseCaller } from '../../../proto/ports/stack-api.ts';
+import type { Project, ReleaseAuthor } from '../../../proto/ports/stack-api.ts';
 import { maskedPlan } from '../limits/masks.ts';
 import {
   heldPortRefusals,
@@ -16,7 +16,7 @@ import type { Planned } from './plan.ts';
 /** A plan of nothing but refusals, if a stack token's project names what it may not use. */
 export async function refusedProject(
   nodes: Nodes,
-  caller: ReleaseCaller,
+  caller: ReleaseAuthor,
   stack: string,
   project: Project,
 ): Promise<Planned | undefined> {
@@ -35,7 +35,7 @@ export async function refusedProject(
 
 export async function checkedPlan(
   nodes: Nodes,
-  caller: ReleaseCaller,
+  caller: ReleaseAuthor,
   planned: Planned,
   project: LookedUpProject | undefined,
 ): Promise<Planned> {

@@ -3,6 +3,7 @@ import { CheckpointState, newCheckpoint, Table } from '../../../proto/gen/object
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { Project } from '../../../proto/ports/stack-api.ts';
 import { checkpointLimits } from '../../../common/pure/checkpoint-limits.ts';
+import { unrepairedFailure } from '../../releases/checkpoints/retention.ts';
 import { checkpointScope } from '../../releases/checkpoints/scope.ts';
 import { checkpointView } from '../../releases/checkpoints/views.ts';
 import { imageOf } from '../../releases/needed-fetches.ts';
@@ -18,8 +19,6 @@ import { conditionOf } from '../../releases/condition.ts';
 import { hasHealthCheck } from '../../specs/serving.ts';
 import { localMountsOf } from '../../volumes/rules/mounts.ts';
 import { proxiesAskedFor } from '../../../common/pure/proxy-marks.ts';
-import { checkpointOfFailure, endsFailures } from '../../releases/checkpoints/retention.ts';
-import { allReleases } from '../../releases/stack.ts';
 import { dataRollbackAdvice } from '../../releases/checkpoints/advice.ts';
 
 const needsUpgrade = 'checkpoints need a newer version of Shoal on every manager';
@@ -92,10 +91,8 @@ export function withJobWarnings(
 export function withRerunWarning(view: StoreView, planned: Planned): Planned {
   const { plan, services } = planned;
   const releases = view.row(Table.stacks, plan.Stack)?.releases;
-  const failed = releases && checkpointOfFailure(releases);
-  if (!failed?.failure || failed.checkpoint.ranNoJob) return planned;
-  if (allReleases(releases).some((one) => one.number >= failed.number && endsFailures(one)))
-    return planned;
+  const failed = releases && unrepairedFailure(releases);
+  if (!failed) return planned;
   const Message = `it runs on the data that the failed release ${failed.number} has left. To undo a partial migration, first ${dataRollbackAdvice(plan.Stack, failed)}`;
   const notes = services
     .filter((one) => isJobSpec(one.spec) && !isScheduled(one.spec) && mayMigrate(view, one))
@@ -118,7 +115,7 @@ function mayMigrate(view: StoreView, service: ServicePlan): boolean {
   return starts(service) && (isNew || isJob(view, service));
 }
 
-function jobsOf(view: StoreView, { services }: Planned): readonly ServicePlan[] {
+export function jobsOf(view: StoreView, { services }: Planned): readonly ServicePlan[] {
   return services.filter((one) => starts(one) && isJob(view, one));
 }
 

@@ -162,7 +162,11 @@ function platformsOf({ task }: ServiceSpec): readonly Platform[] {
 }
 
 /** Platforms that the spec names win over those of the image. */
-function withImage(spec: ServiceSpec, image: string, platforms: readonly Platform[]): ServiceSpec {
+export function withImage(
+  spec: ServiceSpec,
+  image: string,
+  platforms: readonly Platform[],
+): ServiceSpec {
   const { task } = spec;
   if (task?.container === undefined) return spec;
   const isDecided = platformsOf(spec).length > 0 || platforms.length === 0;

@@ -40,6 +40,8 @@ const unwatchedWarning =
 /** A service whose spec refers to stored objects, and has the image that it is to run. */
 export interface WantedService extends ProjectService {
   readonly pendingImage?: string | undefined;
+  /** An image update does not repeat it because it has failed. */
+  readonly isBystander?: boolean;
   readonly variables?: VariableRecord | undefined;
 }
 
@@ -246,7 +248,7 @@ export function shownChanges(before: ServiceSpec, after: ServiceSpec): readonly 
 /** Why a service gets new tasks, or a job a new run, although its containers stay the same. */
 function restartCauses(
   { draft, planned, nowMs, runsJobs }: ServiceContext,
-  { dependsOn, recreate }: WantedService,
+  { dependsOn, recreate, isBystander }: WantedService,
   service: ServiceRow,
 ): readonly string[] {
   if (service.job !== undefined && (!runsJobs || isScheduled(service.current.spec))) return [];
@@ -257,7 +259,7 @@ function restartCauses(
     .map(({ Service }) => `${Service} changes`);
   const { state, message } = conditionOf(draft.view, service, { sinceRevision: Infinity, nowMs });
   const dependencies = dependsOn.flatMap(({ Service }) => planned.get(Service) ?? []);
-  return state === 'failed'
+  return state === 'failed' && !isBystander
     ? [...restarting, message]
     : [...restarting, ...rerunCauses(draft, service, dependencies)];
 }

@@ -4,12 +4,17 @@ import { isShoalError, type ShoalError } from '../../../common/pure/errors.ts';
 import type { FileKind } from '../../../common/pure/file-references.ts';
 import { RouteLabel } from '../../../common/pure/labels.ts';
 import { renameRouteSecrets } from '../../../common/pure/route-secret-name.ts';
-import { Table, type Checkpoint, type DataRollback } from '../../../proto/gen/objects.ts';
+import {
+  type UpdateSettings,
+  Table,
+  type Checkpoint,
+  type DataRollback,
+} from '../../../proto/gen/objects.ts';
 import type { FileReference, ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { PlannedService, StackPlan } from '../../../proto/http/stacks.ts';
 import { conditionOf } from '../../releases/condition.ts';
 import type { PathSurvey } from '../../releases/path-survey.ts';
-import { currentRelease, latestRelease, servicesOfStack, shortName } from '../../releases/stack.ts';
+import { currentRelease, servicesOfStack, shortName } from '../../releases/stack.ts';
 import { trySchedule, type TrialOutcome } from '../../releases/trial.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { ServiceRow } from '../../store/rows.ts';
@@ -89,14 +94,20 @@ export interface Planned {
   readonly creations: PlanDraft['creations'];
   readonly checkpoint?: Checkpoint | undefined;
   readonly copy?: PlanDraft['copy'];
+  /** Present if the deploy changes them. */
+  readonly updates?: UpdateSettings | undefined;
   /** The value of `--expires`. */
   readonly lifetimeMs?: number | undefined;
 }
 
-/** Changes with every release of the stack, and with every change to a spec of its services. */
+/** Changes with every release that a person starts, and with every change to a spec of its services. */
 export function basisOf(view: StoreView, stack: string, naming: Pick<Naming, 'sha256'>): string {
   const versions = servicesOfStack(view, stack).map(({ id, current }) => [id, current.version]);
-  const latest = latestRelease(view.row(Table.stacks, stack));
+  const latest = view
+    .row(Table.stacks, stack)
+    ?.releases.history.findLast(
+      (one) => !one.isScheduled && (!one.isCheckpointOnly || one.endedAtMs === 0),
+    );
   return hashOfText(naming, JSON.stringify([stack, latest?.id, versions]));
 }
 

@@ -1,25 +1,27 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
-import type { Project, ReleaseCaller } from '../../../proto/ports/stack-api.ts';
+import type { Project, ReleaseAuthor, ReleaseCaller } from '../../../proto/ports/stack-api.ts';
 import type { Calendar } from '../../../common/pure/calendar.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type * as http from '../../../proto/http/stacks.ts';
 import type { RouteCertificates } from '../../https/route-certificates.ts';
-import { checkStackName } from '../../releases/stack.ts';
+import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
+import { activeRelease, checkStackName } from '../../releases/stack.ts';
 import type { OutageSources } from '../../releases/outage.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { PendingView } from '../../store/pending-view.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { CaParts } from '../cluster/ca-update.ts';
-import type { SubmitParts } from '../../proposer/submit.ts';
+import { yieldChange, yieldingRelease } from '../updates/give-way.ts';
+import { planSettings } from '../updates/plan-settings.ts';
 import { askNodes } from '../volumes/survey.ts';
 import { PlanDraft } from './draft.ts';
 import { unreportedLosses } from '../volumes/empty-start.ts';
 import { withLocalCopies, type Nodes } from './local-images.ts';
 import { goalOfOneOff } from './plan-one-off.ts';
 import { chooseImages } from './plan-images.ts';
-import { newPathsOf } from './plan-paths.ts';
+import { checkAcceptedPaths, newPathsOf } from './plan-paths.ts';
 import { goalOfProject, planGoal, type Goal, type PlanContext, type Planned } from './plan.ts';
 import { withPulls } from './pulls.ts';
 import { busyText, stalePlan, type StagingParts } from './staging.ts';
@@ -142,13 +144,14 @@ export class Planner {
       goalOf,
     );
     if (planned.plan.Denied === true) return planned;
-    return { ...planned, plan: { ...planned.plan, Lookups: lookups.sealed } };
+    const sealed = { ...planned, plan: { ...planned.plan, Lookups: lookups.sealed } };
+    return planSettings({ ...this.#parts, view, actor: caller.context.actor }, sealed, project);
   }
 
   /** Plans a second time if the nodes must be asked about host paths, or have lost data. Only a caller who may mount them learns the answers. */
   async plan(
     staging: StagingParts,
-    caller: ReleaseCaller,
+    caller: ReleaseAuthor,
     options: PlanOptions,
     goalOf: (context: PlanContext) => Goal,
   ): Promise<Planned> {
@@ -171,7 +174,7 @@ export class Planner {
 
   async #planOnce(
     staging: StagingParts,
-    caller: ReleaseCaller,
+    caller: ReleaseAuthor,
     { stack, runsJobs, project, survey, losses }: PlanOptions,
     goalOf: (context: PlanContext) => Goal,
   ): Promise<Planned> {
@@ -226,7 +229,30 @@ export class Planner {
   shown(planned: Planned, timeoutSeconds = 0): http.StackPlan {
     const plan = withTimeoutWarnings(planned, timeoutSeconds);
     const Message = this.busyText(plan.Stack);
-    return withErrors(plan, Message === undefined ? [] : [{ Message }]);
+    const { view } = this.#parts.proposer;
+    const isOneOff = planned.services.some(({ spec }) => spec.oneOff);
+    if (Message === undefined || (!isOneOff && yieldingRelease(view, plan.Stack))) return plan;
+    const active = activeRelease(view.row(Table.stacks, plan.Stack));
+    return {
+      ...withErrors(plan, [{ Message }]),
+      AwaitedRelease: active?.isScheduled ? active.number : undefined,
+    };
+  }
+
+  /** Checks that a person's release can start, and ends a schedule's that is in its way. @throws ShoalError */
+  async admit(
+    context: RequestContext,
+    planned: Planned,
+    options: http.ReleaseOptions,
+  ): Promise<void> {
+    const { Stack } = planned.plan;
+    const yielding = yieldingRelease(this.#parts.proposer.view, Stack);
+    const busy = yielding ? undefined : this.busyText(Stack);
+    if (busy !== undefined) throw new ShoalError('conflict', busy);
+    checkAccepted(planned, options);
+    checkAcceptedPaths(planned.plan, options.HostPaths);
+    if (yielding)
+      await submitChange(this.#parts, context, (view) => yieldChange(view, Stack, this.nowMs()));
   }
 }
 

@@ -1,6 +1,8 @@
 // A rollback that a user asks for is a new release with the specs of an earlier one.
 import { ShoalError } from '../../../common/pure/errors.ts';
+import { VerbLabel } from '../../../common/pure/labels.ts';
 import {
+  type PartDependency,
   DataPhase,
   PartAction,
   Table,
@@ -9,6 +11,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import type { ReleaseDependency } from '../../../proto/http/release-request.ts';
 import type { StackPlan } from '../../../proto/http/stacks.ts';
+import { appliedReleases } from '../../releases/compose-dependencies.ts';
 import {
   currentRelease,
   isMember,
@@ -64,22 +67,60 @@ export function goalOfRelease(
   members?: readonly PartRow[],
 ): Goal {
   const parts = partsOf(context.stored, release);
-  const services = (members ?? parts.filter(isMember)).flatMap(
-    ({ spec: { name, service, dependsOn }, variables }) => {
-      const dependencies = dependsOn.map((on) => ({
-        Service: on.name,
-        Condition: on.condition as ReleaseDependency['Condition'],
-        Required: on.required,
-        Restart: on.restart,
-      }));
-      if (service === undefined) return [];
-      const spec =
-        members || release.isRemoved ? withKeptObjects(context.draft, service, context) : service;
-      return { name, spec, dependsOn: dependencies, pull: false, variables };
-    },
-  );
+  const services = (
+    members ?? [...parts.filter(isMember), ...updatedOrphans(context, release)]
+  ).flatMap(({ spec: { name, service, dependsOn }, variables }) => {
+    if (service === undefined) return [];
+    const spec =
+      members || release.isRemoved ? withKeptObjects(context.draft, service, context) : service;
+    const labels = new Map(spec.labels);
+    // Only an image update stores these marks, which were no part of that version.
+    if (release.isUpdate) for (const mark of Object.values(VerbLabel)) labels.delete(mark);
+    return {
+      name,
+      spec: { ...spec, labels },
+      dependsOn: dependsOn.map(dependencyOf),
+      pull: false,
+      variables,
+    };
+  });
   const orphans = parts.filter(({ spec }) => spec.action === PartAction.partOrphan);
   return { services, spared: orphans.flatMap(({ spec }) => spec.service?.name ?? []), prune: true };
+}
+
+export function dependencyOf({
+  name,
+  condition,
+  required,
+  restart,
+}: PartDependency): ReleaseDependency {
+  const Condition = condition as ReleaseDependency['Condition'];
+  return { Service: name, Condition, Required: required, Restart: restart };
+}
+
+/** The services that a partial release has left out, as they were before the image update that followed it. */
+function updatedOrphans({ stored, draft }: PlanContext, release: Release): readonly PartRow[] {
+  const next = appliedReleases(stored.row(Table.stacks, draft.stack)).findLast(
+    (one) => one.number > release.number && !one.isCheckpointOnly,
+  );
+  const own = new Set(
+    partsOf(stored, release)
+      .filter(isMember)
+      .map(({ spec }) => spec.name),
+  );
+  const parts = next?.isUpdate
+    ? partsOf(stored, next).filter((one) => one.before && !own.has(one.spec.name))
+    : [];
+  return parts.map((one) => ({
+    ...one,
+    spec: {
+      ...one.spec,
+      service: one.before,
+      dependsOn: one.spec.dependsOn.filter(
+        ({ name }) => own.has(name) || parts.some(({ spec }) => spec.name === name),
+      ),
+    },
+  }));
 }
 
 /** Says what a rollback does to the release in progress. */

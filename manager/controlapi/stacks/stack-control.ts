@@ -16,11 +16,13 @@ import type { OneOffCreated, OneOffStatus } from '../../../proto/http/one-offs.t
 import type * as http from '../../../proto/http/stacks.ts';
 import { afterFailure, faultWith } from '../../releases/progress.ts';
 import {
+  partsOf,
   activeRelease,
   readReleases,
   releaseTitle,
   keptCheckpoints,
 } from '../../releases/stack.ts';
+import { withTried } from '../../releases/updates/checks.ts';
 import { verdictDraft } from '../../releases/verdict.ts';
 import { listStacks, releaseStatus, stackDetails } from '../../releases/views.ts';
 import { hasFeature } from '../../store/levels.ts';
@@ -313,10 +315,7 @@ export class StackControl implements StackApi {
     options: http.ReleaseOptions,
   ): Promise<http.ReleaseStart> {
     const { plan } = checked;
-    const busy = this.#planner.busyText(plan.Stack);
-    if (busy !== undefined) throw new ShoalError('conflict', busy);
-    checkAccepted(checked, options);
-    checkAcceptedPaths(plan, options.HostPaths);
+    await this.#planner.admit(context, checked, options);
     if (plan.Unchanged) {
       if (plan.Preview)
         await submitChange(this.#parts, context, (view) =>
@@ -332,20 +331,28 @@ export class StackControl implements StackApi {
     return { Plan: plan, Release: await startRelease(staging, context, staged) };
   }
 
-  /** Stores the path classes and the origin of a deploy that changes no spec. */
+  /** Stores the path classes, the origin and the update settings of a deploy that changes no spec. */
   async #remember(
     context: RequestContext,
     name: string,
-    { pathClasses, pathStates, origin }: Pick<Staged, 'pathClasses' | 'pathStates' | 'origin'>,
+    {
+      pathClasses,
+      pathStates,
+      origin,
+      updates,
+    }: Pick<Staged, 'pathClasses' | 'pathStates' | 'origin' | 'updates'>,
   ): Promise<void> {
     const known = this.#parts.proposer.view.row(Table.stacks, name)?.memory;
     const hasClasses = knowsPaths(known, { pathClasses, pathStates });
-    if (hasClasses && nextOrigin(known?.origin, origin) === known?.origin) return;
+    const isKnown = hasClasses && nextOrigin(known?.origin, origin) === known?.origin;
+    if (isKnown && !updates) return;
     await submitChange(this.#parts, context, (view) => {
       const stack = view.row(Table.stacks, name);
       if (stack === undefined) throw stalePlan(name);
-      const reason = reasonAs(hasClasses ? 'stackOrigin' : 'stackPaths', name);
-      const ops = [putMemory(stack, { pathClasses, pathStates, origin })];
+      const reason = isKnown
+        ? 'release staging'
+        : reasonAs(hasClasses ? 'stackOrigin' : 'stackPaths', name);
+      const ops = [putMemory(stack, { pathClasses, pathStates, origin, updates })];
       return { reason, reads: [readReleases(stack)], claims: [], ops, result: undefined };
     });
   }
@@ -378,7 +385,8 @@ export class StackControl implements StackApi {
       const stopped = release.failure
         ? release
         : afterFailure(release, fault, this.#planner.nowMs());
-      return { ...verdictDraft(stack, stopped), result: undefined };
+      const refused = release.isScheduled ? partsOf(now, release) : [];
+      return { ...withTried(now, stack, refused, verdictDraft(stack, stopped)), result: undefined };
     });
     return { Plan, Release: active.number };
   }

@@ -86,6 +86,8 @@ export interface Staged extends Planned {
   readonly isForOneOff?: boolean | undefined;
   /** Replaces fields of the new release. */
   readonly release?: Partial<Release>;
+  /** Is called again under the lock. @throws ShoalError if the release may no longer start */
+  readonly confirm?: (view: StoreView) => void;
   readonly data?: DataRollback | undefined;
   readonly origin: StackOrigin | undefined;
   readonly noteDigests?: readonly string[] | undefined;
@@ -242,6 +244,7 @@ export function startRelease(
   const lock = new StackLock(parts, context, plan.Stack);
   const checkBasis = (view: StoreView): void => {
     if (basisOf(view, plan.Stack, parts) !== plan.Basis) throw stalePlan(plan.Stack);
+    staged.confirm?.(view);
   };
   const objectIds = (view: StoreView): Set<string> =>
     new Set(objectsOfStack(view, plan.Stack).map(({ id }) => id));
@@ -375,7 +378,7 @@ function startChange(
     reads: present.map((row) => readServiceSpec(row.id, row)),
     claims: [],
     ops: [
-      putMemory(stack, { ...memory, copy }),
+      putMemory(stack, { ...memory, copy, updates: staged.updates }),
       putReleases(stack, {
         history,
         removed: [],
@@ -408,6 +411,7 @@ export function putMemory({ id, memory }: StackRow, change: Partial<StackMemory>
     pathClasses,
     pathStates: new Map([...memory.pathStates, ...(change.pathStates ?? [])]),
     origin: nextOrigin(memory.origin, change.origin),
+    updates: change.updates ?? memory.updates,
   };
   return putOp({ ...homeOf.stackMemory, key: id }, { kind: 'stackMemory', value });
 }

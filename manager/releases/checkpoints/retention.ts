@@ -72,6 +72,16 @@ export function checkpointOfFailure(releases: StackReleases): Checkpointed | und
   return last?.failure && defaultCheckpoint(releases, last);
 }
 
+/** The failed release whose job may have damaged the data, while its checkpoint can undo that. */
+export function unrepairedFailure(releases: StackReleases): Checkpointed | undefined {
+  const failed = checkpointOfFailure(releases);
+  if (!failed?.failure || failed.checkpoint.ranNoJob) return undefined;
+  const isOver = allReleases(releases).some(
+    (one) => one.number >= failed.number && endsFailures(one),
+  );
+  return isOver ? undefined : failed;
+}
+
 /** The nodes delete the copies that no record names. */
 export function deletionDraft(stack: StackRow, release: Release, reason: string): Draft {
   const state = CheckpointState.checkpointDeleted;
@@ -118,10 +128,14 @@ function whyExpired(
   const { sourceStack, createdAtMs } = release.checkpoint;
   if (sourceStack !== '') return 'its release has ended';
   if (nowMs >= createdAtMs + checkpointKeptMs) return 'it was a week old';
-  const kept = keptCheckpoints(stack.releases);
-  const succeeded = allReleases(stack.releases).findLast(
-    (one) => isGoodVersion(one) && one.checkpoint && one.number < (kept.at(-1)?.number ?? 0),
-  );
+  // A schedule's checkpoints count apart, so that they displace no person's.
+  const isAlike = ({ isScheduled }: Release): boolean => isScheduled === release.isScheduled;
+  const kept = keptCheckpoints(stack.releases).filter(isAlike);
+  const succeeded = allReleases(stack.releases)
+    .filter(isAlike)
+    .findLast(
+      (one) => isGoodVersion(one) && one.checkpoint && one.number < (kept.at(-1)?.number ?? 0),
+    );
   // A fix that has succeeded may run on what the first failure has damaged.
   const firstAttempt = kept.find(({ number }) => number > (succeeded?.number ?? -1));
   // The damage of a failed job may show only days later.
@@ -134,7 +148,18 @@ function whyExpired(
   if (![firstAttempt, checkpointOfFailure(stack.releases), ...advised, ...last].includes(release))
     return 'newer ones replaced it';
   const full = isExpendable(stack, release) ? fullNodeOf(view, release.checkpoint) : undefined;
-  return full && fullDiskText(full);
+  return full && !isShielded(view, release, full.id) ? fullDiskText(full) : undefined;
+}
+
+/** A person's checkpoint is not deleted for disk space while a schedule takes or keeps one on that node. */
+function isShielded(view: StoreView, release: Release, nodeId: string): boolean {
+  const isTaken = ({ checkpoint, endedAtMs }: Release): boolean =>
+    checkpoint !== undefined &&
+    (endedAtMs === 0
+      ? checkpoint.volumes.some((one) => one.nodeId === nodeId)
+      : checkpoint.state === CheckpointState.checkpointKept && weighsOn(nodeId, checkpoint));
+  const all = view.rows(Table.stacks).flatMap(({ releases }) => releases.history);
+  return !release.isScheduled && all.some((one) => one.isScheduled && isTaken(one));
 }
 
 function fullDiskText(node: NodeRow): string {
@@ -160,7 +185,7 @@ export function expendableOn(view: StoreView, nodeId: string): ReadonlyMap<strin
       keptCheckpoints(stack.releases).map((of) => ({ ...of.checkpoint, stack, of })),
     )
     .filter((checkpoint) => weighsOn(nodeId, checkpoint))
-    .filter(({ stack, of }) => isExpendable(stack, of))
+    .filter(({ stack, of }) => isExpendable(stack, of) && !isShielded(view, of, nodeId))
     .toSorted((left, right) => left.createdAtMs - right.createdAtMs);
   return new Map(
     node &&

@@ -44,9 +44,23 @@ export function awaitCheckpoint(
   if (state === CheckpointState.checkpointWanted)
     return checkpointDraft(stack, release, { state: CheckpointState.checkpointTaking });
   if (state === CheckpointState.checkpointTaking) return nowMs + release.timeoutMs;
-  if (state !== CheckpointState.checkpointSkipped || !isDemanded) return undefined;
-  const fault = faultWith('', unchangedBecause(`the checkpoint failed: ${reason}`));
+  const isSkipped = state === CheckpointState.checkpointSkipped;
+  const lacking = release.isScheduled ? leftOutText(release.checkpoint) : undefined;
+  if (!lacking && !(isSkipped && (isDemanded || release.isScheduled))) return undefined;
+  const fault = faultWith('', unchangedBecause(lacking ?? `the checkpoint failed: ${reason}`));
   return verdictDraft(stack, afterFailure(release, fault, nowMs));
+}
+
+/** Names data that a checkpoint lacks. A schedule changes nothing without it. */
+export function leftOutText(
+  checkpoint: Pick<Checkpoint, 'volumes' | 'omitted'> | undefined,
+): string | undefined {
+  const [omitted, unsaved] = [
+    checkpoint?.omitted[0],
+    checkpoint?.volumes.find((one) => one.unsaved),
+  ];
+  if (omitted) return `a checkpoint leaves out ${omitted.name} (${omitted.kind})`;
+  return unsaved && `the checkpoint of ${unsaved.name} lacks what its database has only in memory`;
 }
 
 /** A checkpoint also pauses the services that the release does not judge. */

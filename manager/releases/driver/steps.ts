@@ -28,6 +28,7 @@ import { isSameSpec } from '../../reports/timeline/spec-changes.ts';
 import { admitService, type AdmissionParts } from '../../controlapi/services/admission.ts';
 import { removeServiceChange } from '../../controlapi/services/service.ts';
 import { VerbLabel } from '../../../common/pure/labels.ts';
+import { withTried } from '../updates/checks.ts';
 import { outgoingIds } from './route-handover.ts';
 
 /** A release in progress, as the decider sees it. */
@@ -68,7 +69,8 @@ export function forwardStep(scope: Scope, part: PartRow): Draft {
   const ops = release.rollbackTo === 0 ? change.ops : withoutRun(change.ops, spec, present);
   const reason = reasonWith(`service ${request.kind}`, reasonAs('byRelease', release.number));
   const all = [...ops, ...endHold(scope.stack, serviceId)];
-  return stepOf(scope, part, { ...change, reason, ops: all }, StepState.stepWritten);
+  const draft = withTried(view, scope.stack, [part], { ...change, reason, ops: all });
+  return stepOf(scope, part, draft, StepState.stepWritten);
 }
 
 /** With its new spec, a service may run on the data that a rollback has brought back. */

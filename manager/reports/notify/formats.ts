@@ -59,13 +59,14 @@ function linesOf(
   const began = groupProblems(data.Began);
   const entries = [
     ...Failovers.map(({ Text }) => [`Failover: ${Text}`]),
-    ...Releases.map(({ Text }) => [`Release: ${Text}`]),
+    ...Releases.map(({ Text, Undo }) => [`Release: ${Text}`, ...(Undo ? [`  Undo: ${Undo}`] : [])]),
     ...began.map(({ level, cause: { Cause, Remedy, Flapping }, effects }) => [
       `${level === 'critical' ? 'Critical' : 'Warning'}${Flapping ? ', again' : ''}: ${Cause}`,
       ...(Remedy === '' ? [] : [`  To fix: ${Remedy}`]),
       ...effectLines(effects).map((line) => `  ${line}`),
     ]),
     ...groupProblems(Ended).map(({ cause }) => [`Ended: ${cause.Cause}`]),
+    ...(data.Images ?? []).map(({ Text }) => [`Image: ${Text}`]),
   ].map((lines) => lines.map((line) => clipped(escape(line), lineBytesMax)));
   // Effects are left out first, and remedies before causes.
   const cut = (count: number): string[] => entries.map((lines) => lines.slice(0, count).join('\n'));

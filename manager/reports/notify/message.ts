@@ -12,6 +12,7 @@ import {
   type ProblemKind,
   type ProblemSubject,
 } from '../../../proto/http/problems.ts';
+import type { ImageNotice } from '../../../proto/http/updates.ts';
 import { counted } from '../timeline/names.ts';
 import { openProblems, type ProblemChanges } from './problem-tracker.ts';
 import { clipped } from './text.ts';
@@ -30,6 +31,7 @@ interface Envelope {
 interface Changes extends ProblemChanges {
   readonly verdicts: readonly ReleaseVerdict[];
   readonly failovers: readonly VolumeFailover[];
+  readonly images?: readonly ImageNotice[];
   readonly lost: number;
 }
 
@@ -56,9 +58,10 @@ export function changesMessage(envelope: Envelope, changes: Changes): Notificati
     }))
     .filter(fits);
   const Ended = ended.map(storedProblem).filter(fits);
+  const Images = changes.images?.length ? changes.images.filter(fits) : undefined;
   const open = openProblems(stored).map(storedProblem);
   const counts = { Omitted, Open: open.length, OpenCauses: countCauses(open), Lost: lost };
-  const data = { Title: titleOf(changes), Began, Ended, Releases, Failovers, ...counts };
+  const data = { Title: titleOf(changes), Began, Ended, Releases, Failovers, Images, ...counts };
   return message('shoal.changes', envelope, data);
 }
 
@@ -77,7 +80,7 @@ function message(
   return { type, timestamp, data: { ClusterID: clusterId, Notifier: notifier, ...data } };
 }
 
-function titleOf({ began, ended, verdicts, failovers, lost }: Changes): string {
+function titleOf({ began, ended, verdicts, failovers, images = [], lost }: Changes): string {
   const failed = verdicts.filter(({ Succeeded }) => !Succeeded).length;
   const counts = [
     [lost, 'message', 'lost'],
@@ -86,6 +89,7 @@ function titleOf({ began, ended, verdicts, failovers, lost }: Changes): string {
     [countCauses(ended.map(storedProblem)), 'problem', 'ended'],
     [failed, 'release', 'failed'],
     [verdicts.length - failed, 'release', 'succeeded'],
+    [images.length, 'new image', 'found'],
   ] as const;
   const parts = counts
     .filter(([count]) => count > 0)

@@ -136,16 +136,17 @@ export class Notifications {
       const { state } = row;
       const wallMs = this.#writer.nowMs;
       const changes = problemChanges(state.problems, { problems, due }, wallMs);
-      const { verdicts, failovers, stored } = newVerdicts(view, state);
+      const { stored, ...news } = newVerdicts(view, state);
       // Once deliveries work again, a message makes up for the lost ones with all open problems.
       const lost = state.error === '' ? state.lost : 0;
       const began =
         lost === 0
           ? [...changes.began, ...stillOpen(changes.stored, [...further, ...causes])]
           : stillOpen(changes.stored, problems);
-      if ([began, changes.ended, verdicts, failovers].flat().length + lost === 0) return undefined;
+      if ([began, changes.ended, ...Object.values(news)].flat().length + lost === 0)
+        return undefined;
       const envelope = { clusterId: view.clusterId() ?? '', notifier: row.id, wallMs };
-      const message = changesMessage(envelope, { ...changes, began, verdicts, failovers, lost });
+      const message = changesMessage(envelope, { ...changes, ...news, began, lost });
       const json = JSON.stringify(message);
       const queued = newQueuedNotification({ id: `msg_${newSetId()}`, queuedAtMs: wallMs, json });
       const next = {

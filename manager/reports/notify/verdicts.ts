@@ -6,6 +6,8 @@ import {
   type NotifierState,
 } from '../../../proto/gen/objects.ts';
 import type { ReleaseVerdict, VolumeFailover } from '../../../proto/http/notifiers.ts';
+import type { ImageNotice } from '../../../proto/http/updates.ts';
+import { undoAdvice, imageNotice } from '../../releases/updates/views.ts';
 import { releaseSentence } from '../../releases/verdict.ts';
 import type { StoreView } from '../../store/view.ts';
 import { homeName } from '../../volumes/rules/copies.ts';
@@ -18,19 +20,20 @@ interface NewVerdicts {
   /** Failures first. */
   readonly verdicts: readonly ReleaseVerdict[];
   readonly failovers: readonly VolumeFailover[];
+  readonly images: readonly ImageNotice[];
   /** What to store together with the message. */
   readonly stored: Pick<NotifierState, 'releases' | 'releasesAfterMs'>;
 }
 
-/** Finds the ended releases and the failovers of which the notifier has not been told. */
+/** Finds the ended releases, the failovers and the new images of which the notifier has not been told. */
 export function newVerdicts(view: StoreView, state: NotifierState): NewVerdicts {
   const told = new Set(state.releases.map(({ id }) => id));
   const isNew = ({ id, endedAtMs }: AnnouncedRelease): boolean =>
     endedAtMs > state.releasesAfterMs && !told.has(id);
   const fresh = view
     .rows(Table.stacks)
-    .flatMap(({ id: stack, releases }) =>
-      releases.history
+    .flatMap((stack) =>
+      stack.releases.history
         .filter((one) => isNew(one) && !one.isCheckpointOnly)
         .map((release) => ({ stack, release })),
     );
@@ -39,9 +42,20 @@ export function newVerdicts(view: StoreView, state: NotifierState): NewVerdicts 
     const mark = newAnnouncedRelease({ id: `${row.home.standby?.pairId}@${endedAtMs}`, endedAtMs });
     return isNew(mark) ? [{ mark, Volume: row.id, Node: homeName(view, row) }] : [];
   });
+  const found = view.rows(Table.stacks).flatMap(({ id, tags }) =>
+    (tags?.checks ?? []).flatMap(({ tag, images }) =>
+      images.flatMap((image) => {
+        const mark = newAnnouncedRelease({
+          id: `${id} ${image.digest}`,
+          endedAtMs: image.changedAtMs,
+        });
+        return isNew(mark) ? { mark, notice: imageNotice(id, tag, image) } : [];
+      }),
+    ),
+  );
   const newestFirst = [
     ...state.releases,
-    ...promoted.map(({ mark }) => mark),
+    ...[...promoted, ...found].map(({ mark }) => mark),
     ...fresh.map(({ release: { id, endedAtMs } }) => newAnnouncedRelease({ id, endedAtMs })),
   ].toSorted((left, right) => right.endedAtMs - left.endedAtMs);
   const releasesAfterMs = Math.max(
@@ -52,15 +66,19 @@ export function newVerdicts(view: StoreView, state: NotifierState): NewVerdicts 
   const releases = newestFirst.filter(({ endedAtMs }) => endedAtMs > releasesAfterMs);
   const verdicts = fresh
     .map(({ stack, release }) => ({
-      Stack: stack,
+      Stack: stack.id,
       Number: release.number,
       Succeeded: release.state === ReleaseState.releaseSucceeded,
-      Text: releaseSentence(stack, release),
+      Text:
+        (release.isScheduled ? `scheduled update of the ${release.summary}: ` : '') +
+        releaseSentence(stack.id, release),
+      Undo: (release.isScheduled && undoAdvice(stack, release)) || undefined,
     }))
     .toSorted((left, right) => Number(left.Succeeded) - Number(right.Succeeded));
   const failovers = promoted.map(({ Volume, Node }) => {
     const Text = `the standby of volume ${Volume} took over from its lost home, and the volume is now on ${Node}`;
     return { Volume, Node, Text };
   });
-  return { verdicts, failovers, stored: { releases, releasesAfterMs } };
+  const images = found.map(({ notice }) => notice);
+  return { verdicts, failovers, images, stored: { releases, releasesAfterMs } };
 }

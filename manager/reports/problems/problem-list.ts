@@ -10,6 +10,7 @@ import { isLeftToRestore, restoreFindings } from './cluster-restore.ts';
 import { encryptionFindings } from './encryption.ts';
 import { treeFindings } from './file-trees.ts';
 import { idOf, type Finding, type ProblemSources } from './finding.ts';
+import { imageUpdateFindings } from './image-updates.ts';
 import { missingImageFindings } from './images.ts';
 import { memoryFindings } from './memory.ts';
 import { networkFindings } from './networks.ts';
@@ -56,6 +57,7 @@ const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
   releaseFindings,
   missedJobFindings,
   previewFindings,
+  imageUpdateFindings,
   treeFindings,
   frozenFindings,
   missingImageFindings,

@@ -1,4 +1,5 @@
 import {
+  type StackTags,
   Facet,
   newReleasePartSpec,
   newStackMemory,
@@ -23,6 +24,8 @@ import type { BaseRow, TableDescription } from '../table-description.ts';
 export interface StackRow extends BaseRow {
   readonly memory: StackMemory;
   readonly releases: StackReleases;
+  readonly tags: StackTags | undefined;
+  readonly statusVersion: number;
   readonly specVersion: number;
   readonly lifecycleVersion: number;
   readonly unknown: Uint8Array | undefined;
@@ -62,8 +65,9 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
       property: 'memory',
       versionProperty: 'specVersion',
       empty: newStackMemory,
-      levelOf: ({ origin, data, pathStates, copy, noteDigests }: StackMemory) =>
+      levelOf: ({ origin, data, pathStates, copy, noteDigests, updates }: StackMemory) =>
         levelNeeded({
+          imageUpdates: updates !== undefined,
           stackOrigins: origin !== undefined,
           dataRecords: data !== undefined,
           checkpoints: copy !== undefined,
@@ -92,6 +96,7 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
           stackCommands: commands.length > 0 || isForCommands,
           patientReleases: history.some((one) => one.isExtensible || one.isWithdrawn),
           oneOffReleases: history.some((one) => one.isForOneOff),
+          imageUpdates: history.some((one) => one.isUpdate),
           runCheckpoints: history.some((one) => one.isCheckpointOnly),
           stackOrigins: history.some(({ origin }) => origin !== undefined),
           deployNotes: history.some(({ origin }) => origin?.isDirty),
@@ -103,6 +108,15 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
             ({ tally }) => tally && tally.unanswered + tally.clientErrors > 0,
           ),
         }),
+    },
+    {
+      facet: Facet.status,
+      kind: 'stackTags',
+      field: 'tags',
+      property: 'tags',
+      versionProperty: 'statusVersion',
+      isDeletable: true,
+      levelOf: () => featureLevel.imageUpdates,
     },
   ],
 });

@@ -28,6 +28,7 @@ import { specDifference } from '../shapes/spec-difference.ts';
 import { rawShoalRoute, shoalRoute } from '../shoal-route.ts';
 import { oneOffRoutes } from './one-offs.ts';
 import { deadlines } from '../../deadlines.ts';
+import { updateRoutes } from './updates.ts';
 import { flagOf } from './volumes.ts';
 
 /** A plan waits for registries, and a removal for tasks to stop. The CLI waits a little longer. */
@@ -96,6 +97,7 @@ export function stackRoutes(parts: ApiParts, registries: RegistryLookups): reado
       const start = await stacks().rollBack(callerOf(call), call.params.name, request);
       return { ...start, Plan: planForClient(start.Plan, body) };
     }),
+    ...updateRoutes(parts, callerOf),
     ...removalRoutes(stacks, callerOf),
     ...oneOffRoutes(parts, callerOf, projectOf),
   ];

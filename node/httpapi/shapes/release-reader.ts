@@ -74,9 +74,8 @@ export function readProject(body: JsonFields, describe: (error: ShoalError) => s
     files: [...each('Secrets', fileReader('secret')), ...each('Configs', fileReader('config'))],
     externalVolumes: body.texts('ExternalVolumes'),
     prune: body.flag('Prune'),
-    checkpoint: body.text('Checkpoint')
-      ? body.choice('Checkpoint', 'Checkpoint', checkpointModes, undefined)
-      : undefined,
+    checkpoint: readCheckpointMode(body),
+    updates: readUpdates(body.child('Updates')),
     timeoutSeconds: body.number('TimeoutSeconds'),
     checkpointLimits: {
       copyLimitMs: readMs(body, 'CheckpointTimeoutSeconds', checkpointSecondsMax) ?? 0,
@@ -97,6 +96,24 @@ export function readProject(body: JsonFields, describe: (error: ShoalError) => s
     pendingImages: new Map(pending.map((image) => [image.text('Tag'), image.text('ID')])),
     pendingTrees: body.texts('PendingTrees'),
     errors,
+  };
+}
+
+export function readCheckpointMode(body: JsonFields): Project['checkpoint'] {
+  if (body.text('Checkpoint') === '') return undefined;
+  return body.choice('Checkpoint', 'Checkpoint', checkpointModes, undefined);
+}
+
+function readUpdates(fields: JsonFields | undefined): Project['updates'] {
+  if (fields === undefined) return undefined;
+  const schedules = readPathMap(fields, 'Schedules', pathClassesLengthMax);
+  const Services = fields.texts('Services');
+  if (Services.join().length > objectsMax * (nameLengthMax + 1))
+    throw new ShoalError('limitExceeded', 'Updates.Services is too long');
+  return {
+    Services,
+    Schedules: Object.fromEntries(schedules),
+    Checkpoint: readCheckpointMode(fields),
   };
 }
 

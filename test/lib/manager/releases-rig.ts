@@ -102,6 +102,10 @@ export class ReleasesRig extends DeciderRig {
   checkpointOutcome = { state: CheckpointState.checkpointKept };
   /** Each node's estimate of a checkpoint. Undefined for a node that gives none. */
   checkpointObstacle = '';
+  /** Answers the calls to nodes, other than surveys. */
+  answerCall;
+  /** Says whether the containers of a pinned image crash, whatever its tag. */
+  crashes = (_image) => false;
   /** Further deciders of the next leader. */
   moreDeciders = [];
   #term = 0;
@@ -147,7 +151,12 @@ export class ReleasesRig extends DeciderRig {
         entropy: { bytes: () => sha256(this.#newId()) },
       },
       proposer: this.proposer,
-      calls: { channelTo: (id) => ({ unary: async (_, request) => this.#survey(id, request) }) },
+      calls: {
+        channelTo: (id) => ({
+          unary: async (method, request) =>
+            this.answerCall?.(method, request) ?? this.#survey(id, request),
+        }),
+      },
       streams: { openStream: async () => this.#estimate() },
       newSetId: this.proposer.newSetId,
       newServiceId: () => this.#newId(),
@@ -358,7 +367,8 @@ export class ReleasesRig extends DeciderRig {
         hang: { state: TaskState.starting },
       };
       const fallback = { state: isJob ? TaskState.complete : TaskState.running };
-      this.#reportStatus(task, outcomes[labelOf(task).split(':')[1]] ?? fallback);
+      const isBad = this.crashes(task.revision.spec.task.container.image);
+      this.#reportStatus(task, outcomes[isBad ? 'crash' : labelOf(task).split(':')[1]] ?? fallback);
       this.onReport();
     }
     return this.view.revision !== revision;

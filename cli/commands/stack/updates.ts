@@ -1,0 +1,97 @@
+// `shoal outdated` and `shoal stack update`.
+import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import type { ServiceImage, UpdateRequest } from '../../../proto/http/updates.ts';
+import { humanAgo } from '../../render/age.ts';
+import { renderList } from '../../render/format.ts';
+import { CliError, type CommandContext } from '../context.ts';
+import { adviseOnOutage } from '../outage.ts';
+import { printJson } from '../resources.ts';
+import { callRoute } from '../shoal-api.ts';
+import { awaitSchedule, followRelease } from './follow.ts';
+import { acceptPlan, timeoutSeconds, type ReleaseFlags } from './plan.ts';
+import { renderPlan } from './render/stacks.ts';
+
+export interface OutdatedFlags {
+  readonly json?: boolean;
+  readonly check?: boolean;
+}
+
+export interface StackUpdateFlags extends ReleaseFlags {
+  readonly checkpoint?: boolean;
+}
+
+export async function runOutdated(
+  context: CommandContext,
+  { stack, flags }: { readonly stack: string | undefined; readonly flags: OutdatedFlags },
+  signal: AbortSignal,
+): Promise<void> {
+  const stacks =
+    stack === undefined
+      ? await callRoute(context, 'GET /shoal/stacks', {}, signal)
+      : [{ Name: stack }];
+  // The daemon merges concurrent lookups of one tag.
+  const lists = stacks.map(({ Name: name }) =>
+    callRoute(context, 'POST /shoal/stacks/:name/outdated', { name }, signal),
+  );
+  const all = (await Promise.all(lists)).flat();
+  const open = all.filter(({ State }) => State !== 'up-to-date');
+  const count = (state: ServiceImage['State']): number =>
+    all.filter(({ State }) => State === state).length;
+  const summary = `${count('outdated')} outdated, ${count('unknown')} unknown, ${count('up-to-date')} up to date`;
+  const rows = open.map(({ Stack, Service, Tag, State, BuiltAt, Schedule = '', Reason = '' }) => {
+    const built = BuiltAt ? humanAgo(parseRfc3339(BuiltAt) ?? 0, context.clock.wallMs()) : '';
+    return [Stack, Service, Tag, State, built, Schedule, Reason];
+  });
+  const fields = ['Stack', 'Service', 'Image', 'State', 'Built', 'Schedule', 'Note'];
+  if (flags.json === true) printJson(context, all);
+  else context.out(`${rows.length > 0 ? renderList(fields, rows, undefined) : ''}${summary}\n`);
+  context.err(
+    'Shoal looks for no newer tags, and skips images that are built, pushed or given by their digest.\n',
+  );
+  if (flags.check === true && open.length > 0)
+    throw new CliError('not every image is known to be up to date');
+}
+
+export async function runStackUpdate(
+  context: CommandContext,
+  args: {
+    readonly name: string;
+    readonly services: readonly string[];
+    readonly flags: StackUpdateFlags;
+  },
+  signal: AbortSignal,
+): Promise<void> {
+  const { name, services: Services, flags } = args;
+  const route = 'POST /shoal/stacks/:name/update';
+  const body: UpdateRequest = {
+    Services,
+    TimeoutSeconds: timeoutSeconds(flags),
+    ...(flags.checkpoint !== undefined && { Checkpoint: flags.checkpoint ? 'required' : 'off' }),
+  };
+  const { Plan: plan } = await callRoute(
+    context,
+    route,
+    { name, body: { ...body, PlanOnly: true } },
+    signal,
+  );
+  if (flags.plan !== true && (await awaitSchedule(context, plan, signal)))
+    return await runStackUpdate(context, args, signal);
+  if (flags.json === true && flags.plan === true)
+    printJson(context, { ...plan, Lookups: undefined });
+  else if (plan.Unchanged)
+    return await followRelease(context, { plan, number: undefined }, flags, signal);
+  else
+    (flags.json === true ? context.err : context.out)(
+      renderPlan(plan, 'not in the project; it does not run again'),
+    );
+  const Answers = await acceptPlan(context, { plan, flags }, signal);
+  if (Answers === undefined) return;
+  const { Basis, HostPaths, Lookups } = plan;
+  const started = await callRoute(
+    context,
+    route,
+    { name, body: { ...body, Answers, Basis, HostPaths, Lookups } },
+    signal,
+  ).catch(adviseOnOutage(`The release may have started: see "shoal stack history ${name}".`));
+  await followRelease(context, { plan: started.Plan, number: started.Release }, flags, signal);
+}

@@ -1,0 +1,43 @@
+import { canonicalTag, digestOf } from '../../../common/pure/image-reference.ts';
+import { parseUpdateSchedule } from '../../../common/pure/update-schedule.ts';
+import type { ComposeModel } from '../model.ts';
+import type { Place } from './findings.ts';
+
+/** Reads `x-shoal.updates`. A service without the key follows another with the same image, or else the project. */
+export function updateSchedules(model: ComposeModel, root: Place): Record<string, string> {
+  const ofProject = readKey(model['x-shoal'], root);
+  const services = Object.entries(model.services).map(([name, service]) => {
+    const place = root.at('services', name);
+    const { image = '', build } = service;
+    const tag = build || digestOf(image) !== '' ? '' : canonicalTag(image);
+    return {
+      name,
+      tag,
+      own: readKey(service['x-shoal'], place),
+      place: place.at('x-shoal', 'updates'),
+    };
+  });
+  const entries = services.flatMap(({ name, tag, own, place }) => {
+    if (tag === '' && own && own !== 'off')
+      place.ignored('only a deploy changes an image that is built or given by its digest');
+    if (tag === '') return [];
+    const first = services.find((one) => one.tag === tag && one.own);
+    if (own && own !== first?.own)
+      place.refused(
+        `${first?.name} has the same image, so the two move together: give them the same value`,
+      );
+    const text = first?.own ?? ofProject ?? 'off';
+    return text === 'off' ? [] : [[name, text] as const];
+  });
+  return Object.fromEntries(entries);
+}
+
+function readKey(extension: unknown, place: Place): string | undefined {
+  const value = (extension as { readonly updates?: unknown } | null | undefined)?.updates ?? '';
+  if (value === '') return undefined;
+  const text = typeof value === 'string' ? value.trim() : '';
+  const schedule = parseUpdateSchedule(value === false ? 'off' : text);
+  if (typeof schedule !== 'string') return schedule.mode === 'apply' ? text : schedule.mode;
+  place.at('x-shoal', 'updates').refused(schedule);
+  return undefined;
+}

@@ -1,0 +1,140 @@
+// Asks a service's nodes about its running image and the next one. A registry's lookup tells nothing but the digest.
+import { tagFixesMajor } from '../../../common/pure/database-versions.ts';
+import { databaseAtPath, serverOfImage } from '../../../common/pure/databases.ts';
+import type { ImageBuild } from '../../../proto/gen/images.ts';
+import type { PlanQuestion } from '../../../proto/http/stacks.ts';
+import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
+import { imageFetchesClient, imageOriginsClient } from '../../../proto/rpc/images.ts';
+import { deadlines } from '../../deadlines.ts';
+import { imageOf } from '../../releases/needed-fetches.ts';
+import type { TagMember } from '../../releases/updates/tags.ts';
+import { fetchRequestOf } from '../../specs/image-fetch.ts';
+import { pinnedImage } from '../../specs/image-pin.ts';
+import { isDown } from '../../store/node-status.ts';
+import type { ServiceRow, TaskRow } from '../../store/rows.ts';
+import { isUp } from '../../store/task-state.ts';
+import type { StoreView } from '../../store/view.ts';
+import { seenDatabases } from '../../volumes/rules/seen-databases.ts';
+import { unlessFailed } from '../images/unless-failed.ts';
+import type { Move } from './plan-update.ts';
+
+type Nodes = Pick<ClusterApi, 'channelTo'> & {
+  readonly view: StoreView;
+  readonly signal: AbortSignal;
+};
+
+/** Undefined if no node says. */
+export async function runningBuild(
+  nodes: Nodes,
+  { row }: TagMember,
+  task: TaskRow | undefined = sampleTasks(nodes.view, row)[0],
+): Promise<ImageBuild | undefined> {
+  if (task === undefined) return undefined;
+  const request = {
+    image: pinnedImage(nodes.view, row.current.spec),
+    containerId: isUp(task) ? task.containerId : '',
+  };
+  const options = { signal: nodes.signal, deadlineMs: deadlines.formerImageMs };
+  return await unlessFailed(
+    imageOriginsClient(nodes.channelTo(task.nodeId)).readBuild(request, options),
+    nodes.signal,
+  );
+}
+
+/** Pulls the image to the task's node. @throws ShoalError */
+async function nextBuild(
+  nodes: Nodes,
+  task: TaskRow,
+  { group, digest }: Move,
+  deadlineMs: number,
+): Promise<ImageBuild> {
+  const [channel, options] = [nodes.channelTo(task.nodeId), { signal: nodes.signal, deadlineMs }];
+  const image = `${group.tag}@${digest}`;
+  await imageFetchesClient(channel).fetchImage(
+    { ...fetchRequestOf(nodes.view, group.spec), image },
+    options,
+  );
+  return await imageOriginsClient(channel).readBuild({ image, containerId: '' }, options);
+}
+
+/** True if the tag has changed only for platforms on which the services do not run. @throws ShoalError if the pull fails */
+export async function isSameBuild(nodes: Nodes, move: Move): Promise<boolean> {
+  const samples = move.group.members.flatMap((member) =>
+    sampleTasks(nodes.view, member.row).map((task) => ({ member, task })),
+  );
+  for (const { member, task } of samples) {
+    const old = await runningBuild(nodes, member, task);
+    if (
+      !old ||
+      old.fingerprint !== (await nextBuild(nodes, task, move, deadlines.imageFetchMs)).fingerprint
+    )
+      return false;
+  }
+  return samples.length > 0 && new Set(move.group.members.map(({ digest }) => digest)).size === 1;
+}
+
+/** Asks about each database whose major version changes, or may change. */
+export async function versionQuestions(
+  nodes: Nodes,
+  move: Move,
+  pullMs: number,
+): Promise<readonly PlanQuestion[]> {
+  const ask = async (member: TagMember): Promise<readonly PlanQuestion[]> => {
+    const { name, row } = member;
+    const [task] = sampleTasks(nodes.view, row);
+    const old = (await runningBuild(nodes, member))?.database;
+    const database = old || databaseOf(nodes.view, row);
+    if (!database) return [];
+    const next =
+      old && task
+        ? await unlessFailed(nextBuild(nodes, task, move, pullMs), nodes.signal)
+        : undefined;
+    if (old && old === next?.database) return [];
+    const why =
+      old && !next
+        ? 'its node has not pulled the new image yet'
+        : 'the version of an image is not known';
+    const question = next?.database
+      ? {
+          ID: `major/${name}`,
+          Text: `${name} changes from ${old} to ${next.database}, which may refuse its data or convert it for good.`,
+        }
+      : {
+          ID: `version/${name}`,
+          Text: `${name} runs ${database}, and may get another major version: ${why}.`,
+        };
+    return [{ ...question, Consent: 'explicit' }];
+  };
+  if (tagFixesMajor(move.group.tag)) return [];
+  const servers = move.group.members.filter(
+    ({ row, digest }) => !row.job && digest !== move.digest,
+  );
+  return (await Promise.all(servers.map(ask))).flat();
+}
+
+/** Names the database server that a service runs. */
+function databaseOf(view: StoreView, { id, current: { spec } }: ServiceRow): string | undefined {
+  const { command = [], args = [], env = [], mounts = [] } = spec.task?.container ?? {};
+  return [
+    serverOfImage(imageOf(spec), [...command, ...args]),
+    ...seenDatabases(view, id).map(({ database }) => database),
+    ...mounts.filter(({ readOnly }) => !readOnly).map(({ target }) => databaseAtPath(target, env)),
+  ].find((name) => name && name !== 'SQLite' && name !== 'RocksDB');
+}
+
+/** One task with the service's image for each architecture, running ones first. */
+function sampleTasks(view: StoreView, { id, current }: ServiceRow): readonly TaskRow[] {
+  const tasks = view
+    .tasksOfService(id)
+    .filter(({ revision }) => imageOf(revision.spec) === imageOf(current.spec))
+    .filter(({ nodeId }) => view.nodes().some((node) => node.id === nodeId && !isDown(node)))
+    .toSorted(
+      (left, right) =>
+        Number(isUp(right)) - Number(isUp(left)) || right.createdAtMs - left.createdAtMs,
+    );
+  const byKind = Map.groupBy(
+    tasks,
+    ({ nodeId }) => view.node(nodeId)?.status.description?.platform?.architecture,
+  );
+  return [...byKind.values()].flatMap((all) => all.slice(0, 1));
+}

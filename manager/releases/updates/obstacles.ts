@@ -1,0 +1,107 @@
+// When a schedule may not start a release.
+import { clusterLockMs, clusterLockName } from '../../../common/pure/cluster-lock.ts';
+import { Table } from '../../../proto/gen/objects.ts';
+import type { Problem, ProblemKind } from '../../../proto/http/problems.ts';
+import { isScheduled } from '../../specs/cron-labels.ts';
+import { isStopped } from '../../store/replicas.ts';
+import type { ServiceRow } from '../../store/rows.ts';
+import type { StackRow } from '../../store/tables/stacks.ts';
+import type { StoreView } from '../../store/view.ts';
+import { activeOperation } from '../../volumes/rules/changes.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
+import { unrepairedFailure } from '../checkpoints/retention.ts';
+import { serviceCondition } from '../current-condition.ts';
+import { imageOf } from '../needed-fetches.ts';
+import { volumesOfStack } from '../stack-volumes.ts';
+import {
+  activeRelease,
+  currentRelease,
+  oneOffsOfStack,
+  servicesOfStack,
+  stackOf,
+} from '../stack.ts';
+import { releasedPart, type TagGroup } from './tags.ts';
+
+const maintenanceKinds: ReadonlySet<ProblemKind> = new Set(['node-draining', 'node-recovering']);
+const illKinds: ReadonlySet<ProblemKind> = new Set([
+  'service-degraded',
+  'service-crashing',
+  'update-paused',
+  'job-undone',
+  'job-stuck',
+  'command-unfinished',
+]);
+
+/** True while any release or maintenance is in progress. That passes, so it needs no notification. */
+export function isClusterBusy(
+  view: StoreView,
+  problems: readonly Problem[],
+  nowMs: number,
+): boolean {
+  const [lock] = view.named(Table.configs, clusterLockName);
+  return (
+    (lock !== undefined &&
+      stackOf(lock.spec) === '' &&
+      nowMs - lock.updatedAtMs <= clusterLockMs) ||
+    problems.some(({ Kind }) => maintenanceKinds.has(Kind)) ||
+    view.rows(Table.stacks).some((stack) => activeRelease(stack))
+  );
+}
+
+/** Says why the stack is not healthy. The text is empty while it is only changing, and undefined if it is healthy. */
+export function whyUnhealthy(
+  view: StoreView,
+  stack: StackRow,
+  problems: readonly Problem[],
+  nowMs: number,
+): string | undefined {
+  const { id, releases } = stack;
+  if (currentRelease(stack) === undefined || releases.hold)
+    return "the stack's last release has failed";
+  const failed = unrepairedFailure(releases);
+  if (failed)
+    return `the failed release ${failed.number} may have damaged the data: roll that back, or deploy`;
+  const [services, volumes] = [servicesOfStack(view, id), volumesOfStack(view, id)];
+  const own = { stack: [id], volume: volumes, service: services.map((one): string => one.id) };
+  const problem = problems
+    .filter(({ Kind, Severity }) => Severity === 'critical' || illKinds.has(Kind))
+    .find(({ Subject }) =>
+      Object.entries(own).some(([type, ids]) => type === Subject.Type && ids.includes(Subject.ID)),
+    );
+  if (problem) return `"shoal status" reports ${problem.Kind} for ${problem.Subject.Name}`;
+  const stateOf = (row: ServiceRow): string => serviceCondition(view, row, nowMs).State;
+  const down = services.find((row) => row.job === undefined && stateOf(row) === 'failed');
+  if (down) return `${down.current.spec.name} has failed`;
+  if (oneOffsOfStack(view, id).some((row) => stateOf(row) === 'starting'))
+    return 'a "compose run" is in progress';
+  const isChanging =
+    services.some((row) => !isScheduled(row.current.spec) && stateOf(row) === 'starting') ||
+    releases.commands.some(({ steps }) => steps.length > 0) ||
+    volumes.some((name) => activeOperation(volumeRow(view, name)));
+  return isChanging ? '' : undefined;
+}
+
+/** Says why only a person may update these services. */
+export function whyManual(view: StoreView, { members }: TagGroup): string | undefined {
+  const changed = members.find(({ row }) => {
+    const released = releasedPart(view, row)?.spec.service;
+    return released === undefined || imageOf(released) !== imageOf(row.current.spec);
+  });
+  if (changed) return `the image of ${changed.name} was set outside a release`;
+  const servers = members.filter(({ row }) => row.job === undefined);
+  if (servers.length > 0 && servers.every(({ row }) => isStopped(row.current.spec)))
+    return 'its services are stopped, so no verdict is possible';
+  return undefined;
+}
+
+/** Says why the schedules of a stack have no rights. */
+export function whyUnauthorized(
+  view: StoreView,
+  { memory }: StackRow,
+  nowMs: number,
+): string | undefined {
+  const { tokenName = '', tokenId = '' } = memory.updates ?? {};
+  const token = view.row(Table.apiTokens, tokenId);
+  if (tokenName === '' || (token && nowMs < (token.spec.expiresAtMs || Infinity))) return undefined;
+  return `the token ${tokenName}, which has deployed the stack, ${token ? 'has expired' : 'was removed'}`;
+}

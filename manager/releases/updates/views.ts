@@ -1,0 +1,68 @@
+// What users are told about outdated images and a schedule's releases.
+import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import {
+  CheckpointState,
+  ReleaseState,
+  type Release,
+  type SeenImage,
+} from '../../../proto/gen/objects.ts';
+import type { ImageNotice, ServiceImage } from '../../../proto/http/updates.ts';
+import type { StackRow } from '../../store/tables/stacks.ts';
+import type { StoreView } from '../../store/view.ts';
+import { dataRollbackAdvice, failureAdvice } from '../checkpoints/advice.ts';
+import { keptReleases } from '../stack.ts';
+import { hasImage, isChecked, isTried, laterImages, triedText } from './checks.ts';
+import type { TagGroup, TagMember } from './tags.ts';
+
+export function serviceImage(view: StoreView, group: TagGroup, member: TagMember): ServiceImage {
+  const { stack: Stack, tag: Tag, check, setting, schedule } = group;
+  const common = {
+    Stack,
+    Service: member.name,
+    Tag,
+    Running: member.digest,
+    CheckedAt: check && formatRfc3339(check.atMs),
+    Schedule: setting || undefined,
+  };
+  const latest = isChecked(group) ? check?.images.at(-1) : undefined;
+  const error = check?.error || (member.digest === '' && 'the running image has no digest');
+  if (error || !latest)
+    return {
+      ...common,
+      State: 'unknown',
+      Reason: error || 'the tag was not looked up since its last deploy',
+    };
+  if (hasImage(member, latest)) return { ...common, State: 'up-to-date', Latest: latest.digest };
+  const obstacle = isTried(view, group, latest.digest)
+    ? triedText
+    : laterImages(group).findLast((one) => one.obstacle && schedule.mode === 'apply')?.obstacle;
+  return { ...common, State: 'outdated', Latest: latest.digest, Reason: obstacle };
+}
+
+export function imageNotice(
+  Stack: string,
+  Tag: string,
+  { digest: Digest, obstacle }: SeenImage,
+): ImageNotice {
+  const held = obstacle && `. The schedule has not applied it: ${obstacle}`;
+  return {
+    Stack,
+    Tag,
+    Digest,
+    Text: `${Tag} has a new image, which "shoal stack update ${Stack}" releases${held}`,
+  };
+}
+
+/** The commands that undo a schedule's release. Empty if it has left nothing to undo. */
+export function undoAdvice(stack: StackRow, release: Release): string {
+  const before = keptReleases(stack.releases).findLast(({ number }) => number < release.number);
+  const isInPlace = before && release.state !== ReleaseState.releaseRolledBack;
+  const hasCopy = !release.failure && release.checkpoint?.state === CheckpointState.checkpointKept;
+  const advice = [
+    isInPlace &&
+      `to return to the old images, run "shoal stack rollback ${stack.id} ${before.number}"`,
+    hasCopy && `to return to the old data too, ${dataRollbackAdvice(stack.id, release)}`,
+    failureAdvice(stack, release),
+  ];
+  return advice.filter(Boolean).join('; ');
+}

@@ -1,0 +1,500 @@
+// `shoal outdated`, `shoal stack update` and the schedules of `x-shoal.updates`.
+import { beforeEach, describe, expect, test } from 'vitest';
+import { systemCalendar as calendar } from '../../../../common/platform/calendar.ts';
+import { ShoalError } from '../../../../common/pure/errors.ts';
+import { admitService } from '../../../../manager/controlapi/services/admission.ts';
+import { UpdateScheduler } from '../../../../manager/controlapi/updates/schedule-job.ts';
+import { expendableOn } from '../../../../manager/releases/checkpoints/retention.ts';
+import { keptCheckpoints } from '../../../../manager/releases/stack.ts';
+import { newVerdicts } from '../../../../manager/reports/notify/verdicts.ts';
+import { imageUpdateFindings } from '../../../../manager/reports/problems/image-updates.ts';
+import { CheckpointState, newNotifierState, Table } from '../../../../proto/gen/objects.ts';
+import { newPlatform } from '../../../../proto/gen/specs.ts';
+import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+
+const hourMs = 3_600_000;
+const digestOf = (letter) => `sha256:${letter.repeat(64)}`;
+const volumes = { data: { name: 'shop_data' } };
+const after = (name, condition) => ({ [name]: { condition, required: true } });
+const app = {
+  db: { volumes: [{ type: 'volume', source: 'data', target: '/data' }] },
+  migrate: { image: 'app:1', depends_on: after('db', 'service_started') },
+  web: { image: 'app:1', depends_on: after('migrate', 'service_completed_successfully') },
+};
+const atOnce = 'apply 00:00-24:00 after 0s';
+const keyed = (updates, more = {}) => ({ volumes, 'x-shoal': { updates, ...more } });
+
+class Rig extends ReleasesRig {
+  /** A letter for each tag's digest, or the registry's error. The default is `a`. */
+  tags = {};
+  architectures = ['amd64'];
+  /** What a node finds in an image, by `tag@letter`. */
+  builds = {};
+  problems = [];
+  messages = [];
+  /** The hour of each background lookup, by tag. */
+  asked = {};
+  #notifier = newNotifierState();
+
+  constructor(options?) {
+    super(options);
+    this.advance(Date.UTC(2030, 0, 1) - this.fixture.wallMs);
+    this.nowMs = 0;
+    this.caller.context.actor = { kind: 'user', name: 'local' };
+    this.caller.lookUpImage = async (tag) => {
+      this.lookups.push(tag);
+      const { digest, refusal: message } = this.#registry(tag);
+      const platforms = this.architectures.map((architecture) => newPlatform({ architecture }));
+      return digest ? { kind: 'found', digest, platforms } : { kind: 'unpinned', message };
+    };
+  }
+
+  override answerCall = (_, { image }) => {
+    if (image === undefined) return undefined;
+    if (!image.includes('@')) {
+      (this.asked[image] ??= []).push(new Date(this.fixture.wallMs).getUTCHours());
+      return this.#registry(image);
+    }
+    const build = this.builds[image.replace(/sha256:(.).*/, '$1')];
+    if (build instanceof Error) throw build;
+    return { created: '2029-06-01T00:00:00Z', database: '', fingerprint: image, ...build };
+  };
+
+  #registry(tag) {
+    const [value = 'a', { architectures }] = [this.tags[tag], this];
+    return { digest: value.length === 1 ? digestOf(value) : '', refusal: value, architectures };
+  }
+
+  get releases() {
+    return this.view.row(Table.stacks, 'shop').releases;
+  }
+
+  override async finish({ Plan, Release }) {
+    for (
+      let left = 1000;
+      Release && left > 0 && !(await this.status(Release, Plan.Stack)).EndedAt;
+      left -= 1
+    )
+      this.run(1000);
+    return { Plan, ...(Release && (await this.status(Release, Plan.Stack))) };
+  }
+
+  /** One pass of a leader that remembers nothing. */
+  pass() {
+    const { proposer, api } = this;
+    const log = { at: (_, text, { error }) => expect.fail(`${text}: ${error.message}`) };
+    const clock = { wallMs: () => this.fixture.wallMs };
+    const parts = { proposer, newSetId: proposer.newSetId, api, calendar, clock, log };
+    const calls = { channelTo: (id) => api.channelTo(id), problems: async () => this.problems };
+    return new UpdateScheduler({ ...parts, ...calls }, 0).pass(new AbortController().signal);
+  }
+
+  async live(hours) {
+    for (let left = hours; left > 0; left -= 1) {
+      await this.pass();
+      await this.finish({ Plan: { Stack: 'shop' }, Release: this.releases.history.at(-1).number });
+      const { verdicts, images, stored } = newVerdicts(this.view, this.#notifier);
+      this.#notifier = { ...this.#notifier, ...stored };
+      const all = [...verdicts.filter(({ Text }) => Text.startsWith('scheduled')), ...images];
+      this.messages.push(...all.map(({ Text, Undo }) => (Undo ? `${Text} | ${Undo}` : Text)));
+      this.advance(hourMs - (this.fixture.wallMs % hourMs));
+      this.run();
+    }
+  }
+
+  /** Deploys, moves a tag, and sets the key. */
+  async schedule(services, more = keyed(atOnce), tags = { 'app:1': 'b' }) {
+    await this.deploy(services, { volumes });
+    this.tags = tags;
+    this.started.length = 0;
+    return await this.deploy(services, more);
+  }
+
+  letters(...names) {
+    return names.map((name) => this.named(name).current.spec.task.container.image.at(-1)).join('');
+  }
+
+  async update(request = {}) {
+    this.started.length = 0;
+    return await this.finish(await this.api.updates.update(this.caller, 'shop', request));
+  }
+
+  async outdated() {
+    const all = await this.api.updates.check(this.caller, 'shop');
+    return all.map(({ Service, State, Reason }) => [Service, State, Reason ?? []].flat().join(' '));
+  }
+
+  async stop(name) {
+    await this.api.stacks.command(this.caller, 'shop', {
+      Verb: 'stop',
+      Waves: [[this.named(name).id]],
+    });
+    this.run(2000);
+  }
+
+  findings() {
+    return imageUpdateFindings({ view: this.view, nowMs: this.fixture.wallMs }).map(
+      ({ cause }) => cause,
+    );
+  }
+}
+
+let rig;
+beforeEach(() => void (rig = new Rig()));
+
+describe('outdated', () => {
+  test('asks once for each tag, and never for a written digest', async () => {
+    await rig.schedule({ ...app, fixed: { image: `app:1@${digestOf('a')}` } }, { volumes });
+    rig.lookups.length = 0;
+    expect(await rig.outdated()).toEqual(['db up-to-date', 'migrate outdated', 'web outdated']);
+    const [, , web] = await rig.api.updates.list(rig.caller.context, 'shop');
+    expect(web).toMatchObject({
+      Latest: digestOf('b'),
+      BuiltAt: expect.stringContaining('2029-06-01'),
+    });
+    expect(rig.lookups).toEqual(['db:1', 'app:1']);
+    await expect(rig.update({ Services: ['fixed'] })).rejects.toThrow('given by its digest');
+  });
+
+  test.each([
+    ['toomanyrequests: slow down', 'rate limit'],
+    ['unauthorized: authentication required', 'login is missing or has expired'],
+    ['manifest unknown', 'no longer has the tag'],
+    ['no answer', 'lookup failed: no answer'],
+    ['b', 'no image for amd64, the platform of node'],
+  ])('names "%s", and nothing changes', async (answer, cause) => {
+    await rig.schedule({ web: {} }, keyed(atOnce), { 'web:1': answer });
+    rig.architectures = ['arm64'];
+    await rig.live(71);
+    expect(rig.findings()).toEqual([]);
+    await rig.live(2);
+    expect(rig.findings()).toEqual([expect.stringContaining(cause)]);
+    expect(await rig.outdated()).toEqual([expect.stringMatching(`^web unknown .*${cause}`)]);
+    await expect(rig.update()).rejects.toThrow(cause);
+    rig.tags = {};
+    expect([await rig.outdated(), rig.findings()]).toEqual([['web up-to-date'], []]);
+  });
+});
+
+describe('stack update', () => {
+  test('moves one tag with its migration after a checkpoint, and a deploy keeps that', async () => {
+    await rig.schedule(app, { volumes }, { 'app:1': 'b', 'db:1': 'c' });
+    const { Plan } = await rig.update({ Services: ['web'], PlanOnly: true });
+    rig.tags['app:1'] = 'd';
+    const done = await rig.update({ Services: ['web'], Lookups: Plan.Lookups });
+    expect(done).toMatchObject({ State: 'succeeded', Checkpoint: { State: 'kept' } });
+    expect([rig.started, rig.letters('db', 'migrate', 'web')]).toEqual([
+      ['migrate app:1', 'web app:1'],
+      'abb',
+    ]);
+    expect((await rig.plan(app, { volumes })).Unchanged).toBe(true);
+  });
+
+  test("follows the project's checkpoint setting, not a flag of the last deploy", async () => {
+    await rig.schedule(app, {
+      ...keyed(undefined, { checkpoint: 'required' }),
+      options: { Checkpoint: 'off' },
+    });
+    expect((await rig.update()).Checkpoint.Required).toBe(true);
+    expect((await rig.update()).Plan.Unchanged).toBe(true);
+  });
+
+  test('leaves a stopped service stopped, and runs no migration without its database', async () => {
+    await rig.schedule(app, { volumes });
+    await rig.stop('web');
+    await rig.update();
+    expect([rig.letters('web'), rig.named('web').current.spec.labels.get('shoal.stopped')]).toEqual(
+      ['b', 'true'],
+    );
+    await rig.deploy(app, { volumes });
+    await rig.rollBack({ To: 2 });
+    expect(rig.named('web').current.spec.labels.has('shoal.stopped')).toBe(false);
+    await rig.stop('db');
+    rig.tags['app:1'] = 'c';
+    await expect(rig.update()).rejects.toThrow('migrate: it needs db, which is stopped');
+  });
+
+  test('does not run a job that has left the project', async () => {
+    await rig.deploy(app, { volumes });
+    await rig.schedule({ db: app.db, web: { image: 'app:1' } }, { volumes });
+    await rig.update();
+    expect(rig.started).toEqual(['web app:1']);
+  });
+
+  test('covers the services that a partial deploy has left out, and so does its rollback', async () => {
+    await rig.schedule(app, { volumes });
+    await rig.deploy(
+      { db: { ...app.db, environment: { A: '1' } } },
+      { volumes, options: { Updates: { Services: Object.keys(app) } } },
+    );
+    await rig.update();
+    expect(rig.started).toEqual(['migrate app:1', 'web app:1']);
+    await rig.rollBack();
+    expect(rig.letters('migrate', 'web')).toBe('aa');
+  });
+
+  test.each([
+    ['postgres:latest', 'PostgreSQL 17', 'PostgreSQL 18', ['major/db']],
+    ['postgres:latest', 'PostgreSQL 17', 'PostgreSQL 17', []],
+    ['acme/store:1', 'PostgreSQL 17', '', ['version/db']],
+    ['acme/postgres:1', '', '', ['version/db']],
+    ['redis:8', '', '', []],
+  ])(
+    '%s from "%s" to "%s" asks %j, which a schedule does not answer',
+    async (image, old, next, ids) => {
+      rig.builds = { [`${image}@a`]: { database: old }, [`${image}@b`]: { database: next } };
+      await rig.schedule(
+        { ...app, db: { ...app.db, image, environment: { PGDATA: '/data' } } },
+        keyed(atOnce),
+        { [image]: 'b', 'app:1': 'c' },
+      );
+      expect((await rig.update({ PlanOnly: true })).Plan.Questions.map(({ ID }) => ID)).toEqual(
+        ids,
+      );
+      await rig.live(1);
+      expect(rig.letters('db', 'web')).toBe(ids.length === 0 ? 'bc' : 'ac');
+      await rig.update({ Answers: ids });
+      expect(rig.letters('db')).toBe('b');
+    },
+  );
+});
+
+describe('a schedule', () => {
+  test('is set and ended without a release, and no registry is asked without it', async () => {
+    const { Plan } = await rig.schedule(app);
+    expect([Plan.Unchanged, Plan.Schedules[0]]).toEqual([
+      true,
+      `image updates of db, migrate, web: ${atOnce}`,
+    ]);
+    await rig.deploy(app, { volumes });
+    await rig.live(48);
+    expect([rig.asked, rig.started]).toEqual([{}, []]);
+  });
+
+  test('is refused with an unknown time zone, or beside an older manager', async () => {
+    await expect(rig.start(app, keyed('apply 3:00-4:00 Berlin'))).rejects.toThrow(
+      'Berlin is no time zone',
+    );
+    await expect(new Rig({ level: 5 }).start(app, keyed('notify'))).rejects.toThrow(
+      '0.6.0 or later',
+    );
+  });
+
+  test('looks each tag up once a day at its own time, and notifies once for each image', async () => {
+    await rig.deploy({ db: {} }, { ...keyed('notify'), name: 'blog' });
+    await rig.schedule(app, keyed('notify'));
+    await rig.live(48);
+    [rig.asked, rig.tags['app:1']] = [{}, 'c'];
+    await rig.live(72);
+    expect(Object.values(rig.asked).map((hours) => hours.length)).toEqual([3, 3]);
+    expect(new Set(Object.values(rig.asked).flat()).size).toBe(2);
+    const text = 'app:1 has a new image, which "shoal stack update shop" releases';
+    expect([rig.messages, rig.started]).toEqual([[text, text], []]);
+  });
+
+  test('applies the digest that it has known for a day, in its window, although the tag moves daily', async () => {
+    await rig.schedule(app, keyed('apply 03:00-04:00 Europe/Berlin'));
+    const seen = [];
+    for (const letter of 'bcdef') {
+      rig.tags['app:1'] = letter;
+      await rig.outdated();
+      await rig.live(24);
+      seen.push(rig.letters('web'));
+    }
+    expect(seen.join('')).toBe('abcde');
+    const runs = rig.releases.history
+      .slice(1)
+      .map(({ actor, startedAtMs }) => `${actor} ${new Date(startedAtMs).getUTCHours()}`);
+    expect(runs).toEqual(Array.from({ length: 4 }, () => 'controller:schedule 2'));
+    expect(rig.messages[0]).toMatch(
+      /succeeded \| .*"shoal stack rollback shop 1".*shop --data --before 2"/,
+    );
+  });
+
+  test.each([
+    ['a', false],
+    ['c', true],
+  ])('drops a waiting image when the service and the tag have %s', async (letter, pulls) => {
+    await rig.schedule(app, keyed('apply 00:00-24:00 after 2h'));
+    await rig.live(1);
+    rig.tags['app:1'] = letter;
+    const pulled = {
+      ...app,
+      web: { ...app.web, pull_policy: 'always' },
+      migrate: { ...app.migrate, pull_policy: 'always' },
+    };
+    await (pulls ? rig.deploy(pulled, keyed('apply 00:00-24:00 after 2h')) : rig.outdated());
+    await rig.live(48);
+    expect([rig.letters('web'), rig.messages]).toEqual([letter, []]);
+  });
+
+  test('restarts nothing for an image that has changed only for other platforms', async () => {
+    rig.builds = { 'app:1@a': { fingerprint: 'x' }, 'app:1@b': { fingerprint: 'x' } };
+    await rig.schedule(app);
+    await rig.live(48);
+    expect([rig.started, (await rig.outdated())[2]]).toEqual([[], 'web up-to-date']);
+  });
+
+  test('does not repeat a failed image, and holds the next one while the damage can be undone', async () => {
+    await rig.schedule(app);
+    rig.crashes = (image) => image.endsWith('b');
+    await rig.live(72);
+    expect(rig.messages).toEqual([
+      expect.stringMatching(/rolled back.*\| .*shop --data --before 2"$/),
+    ]);
+    rig.tags['app:1'] = 'c';
+    await rig.live(48);
+    expect(rig.messages.slice(1)).toEqual([expect.stringContaining('release 2 may have damaged')]);
+    await rig.live(60);
+    expect([rig.letters('web'), rig.releases.history.length]).toEqual(['c', 3]);
+  });
+
+  test.each(['live', 'pass'])(
+    'does not repeat what a person has rolled back after %s',
+    async (step) => {
+      await rig.schedule(app);
+      await rig[step](1);
+      await rig.rollBack();
+      await rig.live(72);
+      expect((await rig.outdated())[2]).toBe(
+        'web outdated this image has failed or was replaced before',
+      );
+      expect(rig.messages).toHaveLength(1);
+    },
+  );
+
+  test('keeps a digest that a person has set on the service', async () => {
+    await rig.schedule({ web: { image: 'app:1' } });
+    const { id: ref, current } = rig.named('web');
+    const { task } = current.spec;
+    const spec = {
+      ...current.spec,
+      task: { ...task, container: { ...task.container, image: `app:1@${digestOf('e')}` } },
+    };
+    rig.fixture.change(admitService(rig.view, { ...current, kind: 'update', ref, spec }, {}));
+    rig.run(30_000);
+    await rig.live(2);
+    expect([rig.letters('web'), rig.messages]).toEqual([
+      'e',
+      [expect.stringContaining('set outside a release')],
+    ]);
+  });
+
+  const hostPath = { volumes: [{ type: 'bind', source: '/srv/x', target: '/x' }] };
+  const down = {
+    Kind: 'service-down',
+    Severity: 'critical',
+    Subject: { Type: 'stack', ID: 'shop', Name: 'shop' },
+  };
+  test.each([
+    ['leaves out /srv/x', { ...app, files: hostPath }, {}, {}],
+    ['migrate would run without a checkpoint', { ...app, db: {} }, {}, {}],
+    ['it is turned off', app, { checkpoint: 'off' }, {}],
+    ['the pause is too long', app, {}, { checkpointObstacle: 'the pause is too long' }],
+    ['reports service-down', app, {}, { problems: [down] }],
+    [
+      'cannot be pulled: toomanyrequests',
+      app,
+      {},
+      { builds: { 'app:1@b': new ShoalError('notFound', 'toomanyrequests') } },
+    ],
+  ])('only notifies: %s', async (text, services, keys, state) => {
+    await rig.schedule(services, keyed(atOnce, keys));
+    Object.assign(rig, state);
+    await rig.live(30);
+    expect([rig.started, rig.messages]).toEqual([[], [expect.stringContaining(text)]]);
+  });
+
+  test('changes nothing if its checkpoint fails, and tries again the next day', async () => {
+    await rig.schedule(app, keyed(atOnce, { checkpoint: 'required', 'checkpoint-pause': '1m' }));
+    rig.checkpointOutcome = { state: CheckpointState.checkpointSkipped, reason: 'too slow' };
+    await rig.live(12);
+    expect([rig.started, rig.messages]).toEqual([[], [expect.stringContaining('too slow')]]);
+    expect(rig.releases.history[1].checkpoint).toMatchObject({
+      isDemanded: false,
+      pauseLimitMs: 10_000,
+    });
+    rig.checkpointOutcome = { state: CheckpointState.checkpointKept };
+    await rig.live(12);
+    expect(rig.letters('web')).toBe('b');
+  });
+
+  test("displaces no person's checkpoint, by count or for disk space", async () => {
+    await rig.schedule(app);
+    for (const letter of 'bcdef') {
+      rig.tags['app:1'] = letter;
+      await rig.outdated();
+      await (letter < 'd' ? rig.update() : rig.live(1));
+    }
+    const kept = keptCheckpoints(rig.releases);
+    expect(kept.map(({ number }) => number)).toEqual([2, 3, 5, 6]);
+    const spare = expendableOn(rig.view, kept[0].checkpoint.volumes[0].nodeId);
+    expect([...spare.keys()]).toEqual(kept.slice(2).map(({ id }) => id));
+  });
+
+  test('takes one stack at a time, and none during maintenance', async () => {
+    await rig.deploy({ web: { image: 'app:1' } }, { ...keyed(atOnce), name: 'blog' });
+    await rig.schedule(app);
+    const counts = () => rig.view.rows(Table.stacks).map(({ releases }) => releases.history.length);
+    rig.problems = [{ Kind: 'node-draining' }];
+    await rig.pass();
+    expect(counts()).toEqual([1, 1]);
+    rig.problems = [];
+    await rig.pass();
+    expect(counts()).toEqual([2, 1]);
+  });
+
+  test("gives way to a person's deploy until it has changed a service", async () => {
+    await rig.schedule(app);
+    const edited = { ...app, more: {} };
+    const { Basis } = await rig.plan(edited, keyed(atOnce));
+    await rig.pass();
+    expect((await rig.deploy(edited, { ...keyed(atOnce), options: { Basis } })).State).toBe(
+      'succeeded',
+    );
+    expect([rig.started, (await rig.status(2)).Failure.Cause]).toEqual([
+      ['more more:1'],
+      expect.stringContaining('gave way'),
+    ]);
+    rig.advance(24 * hourMs);
+    await rig.pass();
+    rig.run();
+    expect((await rig.plan(app, keyed(atOnce))).AwaitedRelease).toBe(4);
+  });
+
+  describe('of a token', () => {
+    const create = (more = {}) =>
+      rig.api.tokens.create(rig.caller.context, {
+        name: 'ci',
+        role: 'operator',
+        kind: 'bearer',
+        ttlMs: 0,
+        ...more,
+      });
+    beforeEach(() => void (rig.caller.context.actor = { kind: 'user', name: 'ci' }));
+
+    test('ends with the token, although another takes its name', async () => {
+      await create({ scope: { stacks: ['shop'], grants: [] } });
+      await rig.schedule({ web: { image: 'app:1' } });
+      await rig.live(1);
+      await rig.api.tokens.remove(rig.caller.context, 'ci');
+      await create();
+      rig.tags['app:1'] = 'c';
+      await rig.live(48);
+      expect([rig.letters('web'), rig.findings()]).toEqual([
+        'b',
+        [expect.stringContaining('token ci, which has deployed the stack, was removed')],
+      ]);
+    });
+
+    test('changes no service that the token may not run', async () => {
+      await create();
+      await rig.schedule({ web: { image: 'app:1', cap_add: ['SYS_ADMIN'] } });
+      await rig.live(1);
+      expect([rig.started, rig.messages]).toEqual([
+        [],
+        [expect.stringContaining('needs the admin role')],
+      ]);
+    });
+  });
+});
