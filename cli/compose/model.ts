@@ -27,6 +27,7 @@ export interface ComposeService {
   readonly build?: ComposeBuild;
   readonly platform?: string;
   readonly pull_policy?: string;
+  readonly profiles?: readonly string[];
   readonly entrypoint?: readonly string[] | null;
   readonly command?: readonly string[] | null;
   /** A null value is a variable that was not set. */

@@ -84,6 +84,7 @@ export function progressOf(view: StoreView, release: Release, nowMs: number): Pa
       isFailedOneShot(view, part, release.startedAtMs);
     const isNeeded =
       ofStandbys !== undefined ||
+      (release.isScheduled && !isUnchanged) ||
       (!isExempt && isNeededBy(demands.get(name) ?? [], service, condition));
     judged.set(name, { part, service, condition, awaits, isNeeded, isExempt });
   }

@@ -14902,7 +14902,7 @@ export interface UpdateSettings {
   readonly checkpoint: string;
   readonly copyLimitMs: number;
   readonly pauseLimitMs: number;
-  /** The names of the project's services. */
+  /** The names of the project's services. Empty after the deploy of an older client. */
   readonly services: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -14992,8 +14992,10 @@ export function readUpdateSettings(reader: Reader): UpdateSettings {
 
 export interface StackTags {
   readonly checks: readonly TagCheck[];
-  /** The digests from or to which a release has moved a tag, oldest first. A schedule applies none of them. */
+  /** The digests from or to which a release has moved a tag, and their known fingerprints, oldest first. A schedule applies none of them. */
   readonly tried: readonly string[];
+  /** The running images that were set outside a release, and that later releases have kept. A schedule replaces none of them. */
+  readonly setByHand: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -15003,6 +15005,7 @@ export function newStackTags(fields: Partial<StackTags> = {}): StackTags {
   const value: StackTags = {
     checks: fields.checks ?? noItems,
     tried: fields.tried ?? noItems,
+    setByHand: fields.setByHand ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -15026,15 +15029,17 @@ export function writeStackTags(writer: Writer, value: StackTags): void {
     writer.finish(mark);
   }
   for (const item of value.tried) writer.string(18, item);
+  for (const item of value.setByHand) writer.string(26, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const stackTagsFields: readonly number[] = [1, 2];
+const stackTagsFields: readonly number[] = [1, 2, 3];
 
 export function readStackTags(reader: Reader): StackTags {
   const value: Draft<StackTags> = {
     checks: noItems,
     tried: noItems,
+    setByHand: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -15048,6 +15053,9 @@ export function readStackTags(reader: Reader): StackTags {
       }
       case 18:
         value.tried = reader.added('tried', value.tried, reader.string('tried'));
+        break;
+      case 26:
+        value.setByHand = reader.added('setByHand', value.setByHand, reader.string('setByHand'));
         break;
       default:
         unknown = reader.skip(tag, stackTagsFields, unknown);
@@ -15157,6 +15165,8 @@ export interface SeenImage {
   readonly changedAtMs: number;
   /** A digest from which it differs only for other platforms. */
   readonly sameAs: string;
+  /** See `ImageBuild`. Empty until a schedule has pulled it. */
+  readonly fingerprint: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -15169,6 +15179,7 @@ export function newSeenImage(fields: Partial<SeenImage> = {}): SeenImage {
     obstacle: fields.obstacle ?? '',
     changedAtMs: fields.changedAtMs ?? 0,
     sameAs: fields.sameAs ?? '',
+    fingerprint: fields.fingerprint ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -15191,10 +15202,11 @@ export function writeSeenImage(writer: Writer, value: SeenImage): void {
   if (value.obstacle !== '') writer.string(26, value.obstacle);
   if (value.changedAtMs !== 0) writer.uint64(32, value.changedAtMs, 'SeenImage.changedAtMs');
   if (value.sameAs !== '') writer.string(42, value.sameAs);
+  if (value.fingerprint !== '') writer.string(50, value.fingerprint);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const seenImageFields: readonly number[] = [1, 2, 3, 4, 5];
+const seenImageFields: readonly number[] = [1, 2, 3, 4, 5, 6];
 
 export function readSeenImage(reader: Reader): SeenImage {
   const value: Draft<SeenImage> = {
@@ -15203,6 +15215,7 @@ export function readSeenImage(reader: Reader): SeenImage {
     obstacle: '',
     changedAtMs: 0,
     sameAs: '',
+    fingerprint: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -15222,6 +15235,9 @@ export function readSeenImage(reader: Reader): SeenImage {
         break;
       case 42:
         value.sameAs = reader.string('sameAs');
+        break;
+      case 50:
+        value.fingerprint = reader.string('fingerprint');
         break;
       default:
         unknown = reader.skip(tag, seenImageFields, unknown);

@@ -24,6 +24,7 @@ export interface ReleaseRequest {
 
 /** What a stack stores for its image updates. It describes the whole project, also in a release of some services. */
 export interface ProjectUpdates {
+  /** An update runs no job that this list lacks. */
   readonly Services: readonly string[];
   /** The value of `x-shoal.updates` for each service that has or inherits one. */
   readonly Schedules: Readonly<Record<string, string>>;

@@ -46,7 +46,7 @@ export async function runOutdated(
   if (flags.json === true) printJson(context, all);
   else context.out(`${rows.length > 0 ? renderList(fields, rows, undefined) : ''}${summary}\n`);
   context.err(
-    'Shoal looks for no newer tags, and skips images that are built, pushed or given by their digest.\n',
+    'Shoal looks for no newer tags, and skips built and pushed images and written digests. A rebuild for another platform also counts as new.\n',
   );
   if (flags.check === true && open.length > 0)
     throw new CliError('not every image is known to be up to date');

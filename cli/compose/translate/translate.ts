@@ -11,7 +11,7 @@ import type { ProjectFacts } from './scope.ts';
 import { imageOf, translateService } from './service.ts';
 import { findGroups } from './groups.ts';
 import { standbyLabel } from '../../../common/pure/labels.ts';
-import { updateSchedules } from './updates.ts';
+import { regularServices, updateSchedules } from './updates.ts';
 
 /** An image that must be built before the release. */
 export interface ImageBuild {
@@ -58,7 +58,7 @@ export function translateProject(model: ComposeModel, facts: ProjectFacts): Tran
   const request: ReleaseRequest = {
     ...settings,
     Updates: {
-      Services: Object.keys(model.services),
+      Services: regularServices(model),
       Schedules: updateSchedules(model, root),
       Checkpoint: settings.Checkpoint,
     },

@@ -32,6 +32,16 @@ export function updateSchedules(model: ComposeModel, root: Place): Record<string
   return Object.fromEntries(entries);
 }
 
+/** Leaves out the tools of a profile, such as a job that seeds the database, unless a service depends on them. */
+export function regularServices({ services }: ComposeModel): readonly string[] {
+  const needed = new Set(
+    Object.values(services).flatMap(({ depends_on: on = {} }) => Object.keys(on)),
+  );
+  return Object.keys(services).filter(
+    (name) => !services[name]?.profiles?.length || needed.has(name),
+  );
+}
+
 function readKey(extension: unknown, place: Place): string | undefined {
   const value = (extension as { readonly updates?: unknown } | null | undefined)?.updates ?? '';
   if (value === '') return undefined;

@@ -19,14 +19,14 @@ export async function expectCheckpoint(
   if (!streams || !checkpoint || !plan.Checkpoint || plan.Errors.length > 0) return planned;
   const error = (): Error => new ShoalError('timeout', 'the node gave no estimate');
   const limit = { ...nodes, durationMs: deadlines.checkpointEstimateMs, error };
-  const Warnings = [...plan.Warnings];
+  const notSaved: string[] = [];
   const asked = jobsByNode(streams, checkpoint).map(async ({ nodeId, client, job }) => {
     try {
       const { obstacle, copied } = await withDeadline(limit, (timed) =>
         client.estimateCheckpoint(job, timed),
       );
       for (const { name, unsaved } of copied)
-        if (unsaved) Warnings.push({ Message: unsavedAdvice(name, unsaved) });
+        if (unsaved) notSaved.push(unsavedAdvice(name, unsaved));
       return obstacle && `node ${nodeNameOf(view, nodeId)}: ${obstacle}`;
     } catch (cause) {
       if (signal.aborted || !isShoalError(cause)) throw cause;
@@ -37,6 +37,7 @@ export async function expectCheckpoint(
   const Reason = answers.find(Boolean);
   const Expected = Reason === undefined && (answers.includes(undefined) ? undefined : true);
   const Checkpoint = { ...plan.Checkpoint, Expected, Reason };
-  const told = { ...planned, plan: { ...plan, Checkpoint, Warnings } };
+  const Warnings = [...plan.Warnings, ...notSaved.map((Message) => ({ Message }))];
+  const told = { ...planned, notSaved, plan: { ...plan, Checkpoint, Warnings } };
   return Expected || checkpoint.isDemanded ? told : withJobWarnings(view, told, 'may run');
 }

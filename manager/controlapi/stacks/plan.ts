@@ -93,6 +93,8 @@ export interface Planned {
   readonly services: readonly ServicePlan[];
   readonly creations: PlanDraft['creations'];
   readonly checkpoint?: Checkpoint | undefined;
+  /** A sentence for each database that cannot save before the checkpoint. */
+  readonly notSaved?: readonly string[];
   readonly copy?: PlanDraft['copy'];
   /** Present if the deploy changes them. */
   readonly updates?: UpdateSettings | undefined;

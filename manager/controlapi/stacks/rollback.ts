@@ -66,24 +66,32 @@ export function goalOfRelease(
   release: Release,
   members?: readonly PartRow[],
 ): Goal {
-  const parts = partsOf(context.stored, release);
-  const services = (
-    members ?? [...parts.filter(isMember), ...updatedOrphans(context, release)]
-  ).flatMap(({ spec: { name, service, dependsOn }, variables }) => {
-    if (service === undefined) return [];
-    const spec =
-      members || release.isRemoved ? withKeptObjects(context.draft, service, context) : service;
-    const labels = new Map(spec.labels);
-    // Only an image update stores these marks, which were no part of that version.
-    if (release.isUpdate) for (const mark of Object.values(VerbLabel)) labels.delete(mark);
-    return {
-      name,
-      spec: { ...spec, labels },
-      dependsOn: dependsOn.map(dependencyOf),
-      pull: false,
-      variables,
-    };
-  });
+  const found = beforeUpdate(context, release);
+  const parts = found.length > 0 ? found : partsOf(context.stored, release);
+  const asFound = (part: PartRow): PartRow => {
+    const { service } = (
+      found.find((one) => isMember(one) && one.spec.name === part.spec.name) ?? part
+    ).spec;
+    return { ...part, spec: { ...part.spec, service } };
+  };
+  const services = (members?.map(asFound) ?? parts.filter(isMember)).flatMap(
+    ({ spec: { name, service, dependsOn }, variables }) => {
+      if (service === undefined) return [];
+      const spec =
+        members || release.isRemoved ? withKeptObjects(context.draft, service, context) : service;
+      const labels = new Map(spec.labels);
+      // Only an image update stores these marks, which were no part of that version.
+      if (release.isUpdate || found.length > 0)
+        for (const mark of Object.values(VerbLabel)) labels.delete(mark);
+      return {
+        name,
+        spec: { ...spec, labels },
+        dependsOn: dependsOn.map(dependencyOf),
+        pull: false,
+        variables,
+      };
+    },
+  );
   const orphans = parts.filter(({ spec }) => spec.action === PartAction.partOrphan);
   return { services, spared: orphans.flatMap(({ spec }) => spec.service?.name ?? []), prune: true };
 }
@@ -98,28 +106,14 @@ export function dependencyOf({
   return { Service: name, Condition, Required: required, Restart: restart };
 }
 
-/** The services that a partial release has left out, as they were before the image update that followed it. */
-function updatedOrphans({ stored, draft }: PlanContext, release: Release): readonly PartRow[] {
+/** The services as an image update after the release has found them: with changes by hand, and with those that a partial deploy left out. */
+function beforeUpdate({ stored, draft }: PlanContext, release: Release): readonly PartRow[] {
   const next = appliedReleases(stored.row(Table.stacks, draft.stack)).findLast(
     (one) => one.number > release.number && !one.isCheckpointOnly,
   );
-  const own = new Set(
-    partsOf(stored, release)
-      .filter(isMember)
-      .map(({ spec }) => spec.name),
-  );
-  const parts = next?.isUpdate
-    ? partsOf(stored, next).filter((one) => one.before && !own.has(one.spec.name))
-    : [];
-  return parts.map((one) => ({
+  return (next?.isUpdate && !release.isRemoved ? partsOf(stored, next) : []).map((one) => ({
     ...one,
-    spec: {
-      ...one.spec,
-      service: one.before,
-      dependsOn: one.spec.dependsOn.filter(
-        ({ name }) => own.has(name) || parts.some(({ spec }) => spec.name === name),
-      ),
-    },
+    spec: { ...one.spec, service: one.before ?? one.spec.service },
   }));
 }
 

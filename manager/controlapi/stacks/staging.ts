@@ -36,6 +36,7 @@ import {
   servicesOfStack,
   allReleases,
 } from '../../releases/stack.ts';
+import { withSetByHand } from '../../releases/updates/checks.ts';
 import { awaitedText } from '../../releases/waiting.ts';
 import { readServiceSpec } from '../../orchestrator/slot/drafts.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
@@ -277,7 +278,8 @@ export function startRelease(
         role: context.role ?? '',
         startedAtMs: parts.nowMs(),
       });
-      const start = startChange(view, stack, { ...staged, key: parts.key }, release);
+      const begun = startChange(view, stack, { ...staged, key: parts.key }, release);
+      const start = withSetByHand(view, stack, begun);
       if (staged.rollbackTo !== 0) return start;
       const unpins = services.flatMap(({ spec, before }) =>
         unpinOps(view, spec, before?.current.spec),

@@ -2,6 +2,7 @@
 import { tagFixesMajor } from '../../../common/pure/database-versions.ts';
 import { databaseAtPath, serverOfImage } from '../../../common/pure/databases.ts';
 import type { ImageBuild } from '../../../proto/gen/images.ts';
+import type { SeenImage } from '../../../proto/gen/objects.ts';
 import type { PlanQuestion } from '../../../proto/http/stacks.ts';
 import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import { imageFetchesClient, imageOriginsClient } from '../../../proto/rpc/images.ts';
@@ -57,20 +58,24 @@ async function nextBuild(
   return await imageOriginsClient(channel).readBuild({ image, containerId: '' }, options);
 }
 
-/** True if the tag has changed only for platforms on which the services do not run. @throws ShoalError if the pull fails */
-export async function isSameBuild(nodes: Nodes, move: Move): Promise<boolean> {
+/** Returns the new image's fingerprint, and whether the tag has changed only for platforms on which the services do not run. @throws ShoalError if the pull fails */
+export async function compareBuilds(
+  nodes: Nodes,
+  move: Move,
+): Promise<Partial<Pick<SeenImage, 'fingerprint' | 'sameAs'>>> {
   const samples = move.group.members.flatMap((member) =>
     sampleTasks(nodes.view, member.row).map((task) => ({ member, task })),
   );
+  let same = 0;
   for (const { member, task } of samples) {
     const old = await runningBuild(nodes, member, task);
-    if (
-      !old ||
-      old.fingerprint !== (await nextBuild(nodes, task, move, deadlines.imageFetchMs)).fingerprint
-    )
-      return false;
+    if (old === undefined) continue;
+    const { fingerprint } = await nextBuild(nodes, task, move, deadlines.imageFetchMs);
+    if (fingerprint !== old.fingerprint) return { fingerprint };
+    same += 1;
   }
-  return samples.length > 0 && new Set(move.group.members.map(({ digest }) => digest)).size === 1;
+  const [sameAs, other] = new Set(move.group.members.map(({ digest }) => digest));
+  return sameAs && !other && same > 0 && same === samples.length ? { sameAs } : {};
 }
 
 /** Asks about each database whose major version changes, or may change. */

@@ -22,17 +22,20 @@ export function planSettings(
   planned: Planned,
   project: Project,
 ): Planned {
-  if (!project.updates || project.oneOff || project.isForOneOff) return planned;
+  if (project.oneOff || project.isForOneOff) return planned;
   const stack = view.row(Table.stacks, planned.plan.Stack);
   const known = stack?.memory.updates ?? newUpdateSettings();
-  const schedules = new Map(Object.entries(project.updates.Schedules));
+  // An older client keeps the schedules, which then have its rights.
+  const schedules = project.updates
+    ? new Map(Object.entries(project.updates.Schedules))
+    : known.schedules;
   // No token is named `local` or has a colon in its name.
   const isToken = schedules.size > 0 && actor.kind === 'user' && !/^local$|:/.test(actor.name);
   const next = newUpdateSettings({
     ...project.checkpointLimits,
-    checkpoint: project.updates.Checkpoint ?? '',
+    checkpoint: project.updates ? (project.updates.Checkpoint ?? '') : known.checkpoint,
     schedules,
-    services: project.updates.Services,
+    services: project.updates?.Services ?? [],
     ...(isToken && {
       tokenName: actor.name,
       tokenId: view.named(Table.apiTokens, actor.name)[0]?.id ?? '',

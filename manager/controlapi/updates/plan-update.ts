@@ -113,7 +113,8 @@ export function whyUnattended(view: StoreView, planned: Planned): string | undef
   const loose = servicesOfStack(view, plan.Stack).flatMap((row) =>
     containerDatabases(view, row).map((one) => `${row.current.spec.name} ${containerCause(one)}`),
   );
-  if (loose.length > 0) return loose[0];
+  const [lacking] = [...loose, ...(planned.notSaved ?? [])];
+  if (lacking) return lacking;
   if (scope.volumes.length === 0) return job && `${job.name} would run without a checkpoint`;
   return checkpoint && plan.Checkpoint?.Expected !== false
     ? undefined

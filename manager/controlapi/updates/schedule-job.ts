@@ -1,9 +1,10 @@
 import type { Log } from '../../../common/ports/log.ts';
 import type { Calendar } from '../../../common/pure/calendar.ts';
+import { tagFixesMajor } from '../../../common/pure/database-versions.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import type { NodeId } from '../../../common/pure/ids.ts';
 import { invariant } from '../../../common/pure/invariant.ts';
-import { isWindowOpen } from '../../../common/pure/update-schedule.ts';
+import { dayMs, isWindowOpen } from '../../../common/pure/update-schedule.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { newRegistryImage } from '../../../proto/gen/images.ts';
 import {
@@ -25,10 +26,12 @@ import {
   dueImage,
   failedLookup,
   foundLookup,
+  isTried,
   laterImages,
   lookupsDraft,
   nextLookupMs,
   reasonLengthMax,
+  triedText,
 } from '../../releases/updates/checks.ts';
 import {
   isClusterBusy,
@@ -42,7 +45,7 @@ import type { StackRow } from '../../store/tables/stacks.ts';
 import { authorizeRemoval, authorizeSpec } from '../access/operator-services.ts';
 import { stalePlan } from '../stacks/staging.ts';
 import { tokenView } from '../tokens/api-token.ts';
-import { isSameBuild, versionQuestions } from './compare-images.ts';
+import { compareBuilds, versionQuestions } from './compare-images.ts';
 import type { Move } from './plan-update.ts';
 import type { UpdateControl } from './update-control.ts';
 
@@ -50,6 +53,14 @@ import type { UpdateControl } from './update-control.ts';
 const pauseMs = { min: 2000, max: 60_000 };
 /** A release that has failed, or a plan that was refused, is tried again in the next day's window. */
 const retryMs = 72_000_000;
+
+const busyText =
+  'a release, a start or maintenance has lasted through its window: see "shoal status"';
+
+interface DueMove extends Move {
+  /** Its window is about to close, or has been open for a day. */
+  readonly isLate: boolean;
+}
 
 interface SchedulerParts extends LeaderWriterParts, Pick<ClusterApi, 'channelTo'> {
   readonly nodeId: NodeId;
@@ -138,7 +149,7 @@ export class UpdateScheduler {
     }
   }
 
-  #dueMoves(): readonly Move[] {
+  #dueMoves(): readonly DueMove[] {
     const [
       {
         proposer: { view },
@@ -158,10 +169,14 @@ export class UpdateScheduler {
       const last = stack.releases.history.findLast(({ isScheduled }) => isScheduled);
       if (last?.failure && last.startedAtMs >= image.sinceMs && nowMs < last.startedAtMs + retryMs)
         return [];
+      const isLate =
+        !isWindowOpen(calendar, group.schedule, nowMs + 3 * pauseMs.max) ||
+        (nowMs > image.sinceMs + group.schedule.delayMs + dayMs &&
+          group.schedule.windowMs === dayMs);
       const refused = this.#refused.get(stack.memory)?.get(group.tag);
       return refused?.digest === image.digest && nowMs < refused.untilMs
         ? []
-        : { group, digest: image.digest };
+        : { group, digest: image.digest, isLate };
     });
   }
 
@@ -171,17 +186,27 @@ export class UpdateScheduler {
       api,
     } = this.#parts;
     let problems = await this.#parts.problems();
-    const due = (): readonly Move[] => this.#dueMoves().filter(({ group }) => group.stack === name);
+    const due = (): readonly DueMove[] =>
+      this.#dueMoves().filter(({ group }) => group.stack === name);
     const whyNotNow = (): string | undefined => {
       const [row, { nowMs }] = [view.row(Table.stacks, name), this.#writer];
       if (!row || isClusterBusy(view, problems, nowMs)) return '';
       return whyUnauthorized(view, row, nowMs) ?? whyUnhealthy(view, row, problems, nowMs);
     };
     const [stack, wait] = [view.row(Table.stacks, name), whyNotNow()];
-    if (wait) for (const move of due()) await this.#announce(move, wait, signal);
-    if (wait !== undefined || !stack || stack.releases.lock) return;
-    const moves: Move[] = [];
-    for (const move of due()) if (await this.#examine(stack, move, signal)) moves.push(move);
+    if (!stack || stack.releases.lock || activeRelease(stack)) return;
+    const fit: Move[] = [];
+    for (const move of due()) {
+      // An obstacle of one tag holds up no other.
+      const why = wait ?? (await this.#examine(move, signal));
+      if (why === undefined) fit.push(move);
+      else if (wait === undefined && why) await this.#refuse(stack, move, why, signal);
+      else if (wait || (wait === '' && move.isLate))
+        await this.#announce(move, wait || busyText, signal);
+    }
+    // A database goes alone, so that an application's bad image does not take its fix back.
+    const database = fit.find(({ group }) => tagFixesMajor(group.tag));
+    const moves = database ? [database] : fit;
     if (moves.length === 0) return;
     // The pulls may have taken long.
     problems = await this.#parts.problems();
@@ -197,22 +222,21 @@ export class UpdateScheduler {
       for (const move of moves) await this.#refuse(stack, move, obstacle, signal);
   }
 
-  /** True if the image may be applied. An obstacle of one tag holds up no other. */
-  async #examine(stack: StackRow, move: Move, signal: AbortSignal): Promise<boolean> {
+  /** Says why the image may not be applied. The text is empty if it need not be. */
+  async #examine(move: Move, signal: AbortSignal): Promise<string | undefined> {
     const nodes = { ...this.#parts, view: this.#parts.proposer.view, signal };
-    const outcome =
+    const build =
       whyManual(nodes.view, move.group) ??
-      (await isSameBuild(nodes, move).catch(
+      (await compareBuilds(nodes, move).catch(
         (error: unknown) => `it cannot be pulled: ${failureText(error, signal)}`,
       ));
-    if (outcome === true) {
-      await this.#change(move, { sameAs: move.group.members[0]?.digest ?? '' }, signal);
-      return false;
-    }
-    const obstacle =
-      outcome || (await versionQuestions(nodes, move, deadlines.imageFetchMs))[0]?.Text;
-    if (obstacle) await this.#refuse(stack, move, obstacle, signal);
-    return !obstacle;
+    if (typeof build === 'string') return build;
+    const known = move.group.check?.images.find(({ digest }) => digest === move.digest);
+    if (build.sameAs || (build.fingerprint && build.fingerprint !== known?.fingerprint))
+      await this.#change(move, build, signal);
+    if (build.sameAs) return '';
+    if (build.fingerprint && isTried(nodes.view, move.group, build.fingerprint)) return triedText;
+    return (await versionQuestions(nodes, move, deadlines.imageFetchMs))[0]?.Text;
   }
 
   /** The deployer with the rights that it has now. */

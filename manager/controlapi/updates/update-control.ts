@@ -1,7 +1,7 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { formatRfc3339, parseRfc3339 } from '../../../common/pure/rfc3339.ts';
-import { Table } from '../../../proto/gen/objects.ts';
+import { newSeenImage, Table } from '../../../proto/gen/objects.ts';
 import type { ReleaseStart } from '../../../proto/http/stacks.ts';
 import type { ServiceImage, UpdateRequest } from '../../../proto/http/updates.ts';
 import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
@@ -13,6 +13,7 @@ import { currentRelease } from '../../releases/stack.ts';
 import {
   failedLookup,
   foundLookup,
+  hasImage,
   isTried,
   lookupsDraft,
   nextCheck,
@@ -30,6 +31,7 @@ import { stackDetails } from '../../releases/views.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
+import { foreignNameMask } from '../limits/masks.ts';
 import { requireStack } from '../limits/refusal.ts';
 import { withErrors } from '../stacks/checked-plan.ts';
 import { expectCheckpoint } from '../stacks/expect-checkpoint.ts';
@@ -87,9 +89,10 @@ export class UpdateControl implements UpdateApi {
       lookups.ask(caller, image, auth, true),
     );
     if (!request.Lookups) await this.#record(context, name, found);
-    const moves = found.filter(
-      ({ group, digest }) => digest && group.members.some((one) => one.digest !== digest),
-    );
+    const moves = found.filter(({ group: { check, members }, digest }) => {
+      const image = check?.images.find((one) => one.digest === digest) ?? newSeenImage({ digest });
+      return digest !== '' && !members.every((one) => hasImage(one, image));
+    });
     const errors = found
       .filter(({ error }) => error)
       .map(({ group, error }) => ({ Service: group.members[0]?.name, Message: error }));
@@ -215,11 +218,13 @@ export class UpdateControl implements UpdateApi {
 
   #images(context: RequestContext, groups: readonly TagGroup[]): Promise<readonly ServiceImage[]> {
     const nodes = this.#planner.nodes(context);
+    const mask = context.scope && foreignNameMask({ view: nodes.view, scope: context.scope });
     const describe = async (group: TagGroup, member: TagMember): Promise<ServiceImage> => {
       const builtMs = parseRfc3339((await runningBuild(nodes, member))?.created ?? '') ?? 0;
       // A reproducible build has a fixed date, such as 1970 or 1980.
       const BuiltAt = builtMs > 1e12 ? formatRfc3339(builtMs) : undefined;
-      return { ...serviceImage(nodes.view, group, member), BuiltAt };
+      const { Reason, ...image } = serviceImage(nodes.view, group, member);
+      return { ...image, BuiltAt, Reason: Reason && (mask?.(Reason) ?? Reason) };
     };
     return Promise.all(
       groups.flatMap((group) => group.members.map((member) => describe(group, member))),

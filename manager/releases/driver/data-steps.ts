@@ -20,7 +20,8 @@ import type { Finding } from '../../volumes/transition/transition.ts';
 import { currentData, knownImages } from '../data-record.ts';
 import { imageOf, needsOfRelease } from '../needed-fetches.ts';
 import { afterFailure, faultWith } from '../progress.ts';
-import { putRelease, readReleases } from '../stack.ts';
+import { partsOf, putRelease, readReleases } from '../stack.ts';
+import { withTried } from '../updates/checks.ts';
 import { verdictDraft } from '../verdict.ts';
 import type { Scope } from './steps.ts';
 import { isEnforced } from '../../../proto/http/stacks.ts';
@@ -70,7 +71,10 @@ export function checkFetched(scope: Scope, fetches: ImageFetches | undefined): D
       ? `${open.text} To continue without it, repeat the command with --accept ${shellQuote(open.id)}`
       : `${open.service} cannot be released: ${open.text}`;
   const fault = faultWith(open.service, unchangedBecause(cause));
-  return verdictDraft(stack, afterFailure(release, fault, nowMs));
+  const refused = partsOf(view, release).filter(
+    ({ spec }) => release.isScheduled && spec.name === open.service,
+  );
+  return withTried(view, stack, refused, verdictDraft(stack, afterFailure(release, fault, nowMs)));
 }
 
 function blocks(finding: Finding, answers: readonly string[]): boolean {

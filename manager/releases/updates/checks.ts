@@ -23,7 +23,9 @@ import type { PartRow, StackRow } from '../../store/tables/stacks.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
-import { tagGroups, type TagGroup, type TagMember } from './tags.ts';
+import { imageOf } from '../needed-fetches.ts';
+import { currentRelease, servicesOfStack } from '../stack.ts';
+import { isSetByHand, tagGroups, type TagGroup, type TagMember } from './tags.ts';
 
 /** Bounds of a stack's record. */
 const waitingMax = 5;
@@ -57,6 +59,12 @@ export function foundLookup(
   digest: string,
   architectures: readonly string[],
 ): Lookup {
+  // The nodes may have built an image of that name.
+  if (members.some((one) => one.digest === ''))
+    return {
+      digest: '',
+      error: 'the running image has no digest: "shoal deploy --pull" gives it one',
+    };
   const offered = architectures.map(architectureName);
   const mayRun = (node: NodeRow, { id, current }: ServiceRow): boolean =>
     view.tasksOfService(id).some((task) => task.nodeId === node.id && isLive(task)) ||
@@ -116,7 +124,7 @@ export function isChecked({ check, members }: TagGroup): boolean {
 }
 
 export function hasImage({ digest }: TagMember, image: SeenImage): boolean {
-  return digest !== '' && (digest === image.digest || digest === image.sameAs);
+  return digest === image.digest || digest === image.sameAs;
 }
 
 /** The images that some member lacks, and that would take no member back. Oldest first. */
@@ -127,7 +135,7 @@ export function laterImages(group: TagGroup): readonly SeenImage[] {
   // The order of two running images is unknown, unless the tag names one of them now.
   return images
     .slice(Math.min(running + 1, images.length - 1))
-    .filter((image) => image.digest !== '' && !members.every((one) => hasImage(one, image)));
+    .filter((image) => !members.every((one) => hasImage(one, image)));
 }
 
 /** The image that the group's schedule is to apply in its window. */
@@ -195,12 +203,33 @@ export function withTried(
       : [];
   });
   if (digests.length === 0 || !hasFeature(view, 'imageUpdates')) return draft;
-  const seen = stack.tags?.checks.flatMap(({ images }) => images.map(({ digest }) => digest));
-  const tried = [...new Set([...(stack.tags?.tried ?? []), ...digests])].filter(
-    (one, at, { length }) => at >= length - triedMax || seen?.includes(one),
+  const seen = (stack.tags?.checks ?? []).flatMap(({ images }) => images);
+  const builds = seen
+    .filter(({ digest }) => digests.includes(digest))
+    .flatMap((one) => one.fingerprint || []);
+  const tried = [...new Set([...(stack.tags?.tried ?? []), ...digests, ...builds])].filter(
+    (one, at, { length }) => at >= length - triedMax || seen.some(({ digest }) => digest === one),
   );
-  const { reads, ops } = tagsDraft(stack, { tried });
-  return { ...draft, reads: [...draft.reads, ...reads], ops: [...draft.ops, ...ops] };
+  return joined(draft, tagsDraft(stack, { tried }));
+}
+
+/** Adds to the start of a release which images a person has set, because its parts will no longer tell. */
+export function withSetByHand<Start extends Draft>(
+  view: StoreView,
+  stack: StackRow,
+  start: Start,
+): Start {
+  if (!hasFeature(view, 'imageUpdates') || currentRelease(stack) === undefined) return start;
+  const setByHand = servicesOfStack(view, stack.id)
+    .filter((row) => isSetByHand(view, row))
+    .map(({ current }) => imageOf(current.spec));
+  return setByHand.join() === (stack.tags?.setByHand.join() ?? '')
+    ? start
+    : joined(start, tagsDraft(stack, { setByHand }));
+}
+
+function joined<First extends Draft>(first: First, { reads, ops }: Draft): First {
+  return { ...first, reads: [...first.reads, ...reads], ops: [...first.ops, ...ops] };
 }
 
 function tagsDraft({ id, tags, statusVersion }: StackRow, change: Partial<StackTags>): Draft {

@@ -3,7 +3,8 @@ import { clusterLockMs, clusterLockName } from '../../../common/pure/cluster-loc
 import { Table } from '../../../proto/gen/objects.ts';
 import type { Problem, ProblemKind } from '../../../proto/http/problems.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
-import { isStopped } from '../../store/replicas.ts';
+import { isJobSpec } from '../../store/job.ts';
+import { replicasUnder } from '../../store/replicas.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -11,7 +12,6 @@ import { activeOperation } from '../../volumes/rules/changes.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { unrepairedFailure } from '../checkpoints/retention.ts';
 import { serviceCondition } from '../current-condition.ts';
-import { imageOf } from '../needed-fetches.ts';
 import { volumesOfStack } from '../stack-volumes.ts';
 import {
   activeRelease,
@@ -20,7 +20,7 @@ import {
   servicesOfStack,
   stackOf,
 } from '../stack.ts';
-import { releasedPart, type TagGroup } from './tags.ts';
+import { isSetByHand, type TagGroup } from './tags.ts';
 
 const maintenanceKinds: ReadonlySet<ProblemKind> = new Set(['node-draining', 'node-recovering']);
 const illKinds: ReadonlySet<ProblemKind> = new Set([
@@ -32,7 +32,7 @@ const illKinds: ReadonlySet<ProblemKind> = new Set([
   'command-unfinished',
 ]);
 
-/** True while any release or maintenance is in progress. That passes, so it needs no notification. */
+/** True while any release or maintenance is in progress. */
 export function isClusterBusy(
   view: StoreView,
   problems: readonly Problem[],
@@ -83,14 +83,14 @@ export function whyUnhealthy(
 
 /** Says why only a person may update these services. */
 export function whyManual(view: StoreView, { members }: TagGroup): string | undefined {
-  const changed = members.find(({ row }) => {
-    const released = releasedPart(view, row)?.spec.service;
-    return released === undefined || imageOf(released) !== imageOf(row.current.spec);
-  });
+  const changed = members.find(({ row }) => isSetByHand(view, row));
   if (changed) return `the image of ${changed.name} was set outside a release`;
-  const servers = members.filter(({ row }) => row.job === undefined);
-  if (servers.length > 0 && servers.every(({ row }) => isStopped(row.current.spec)))
-    return 'its services are stopped, so no verdict is possible';
+  const specs = members.map(({ row }) => row.current.spec);
+  const judged = specs.some((spec) => !isJobSpec(spec))
+    ? specs.filter((spec) => !isJobSpec(spec))
+    : specs;
+  if (judged.every((spec) => isScheduled(spec) || replicasUnder(spec, undefined) === 0))
+    return 'its services are stopped or cron jobs, so no verdict is possible';
   return undefined;
 }
 

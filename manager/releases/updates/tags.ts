@@ -90,7 +90,11 @@ export function updatedServices(view: StoreView, stack: string): readonly TagMem
 
 function isInProject(view: StoreView, stack: StackRow, { name, row }: TagMember): boolean {
   const last = stack.releases.history.findLast((one) => !one.isUpdate && !one.isCheckpointOnly);
-  if (stack.memory.updates && !last?.rollbackTo && (!last?.failure || last.isWithdrawn))
+  if (
+    stack.memory.updates?.services.length &&
+    !last?.rollbackTo &&
+    (!last?.failure || last.isWithdrawn)
+  )
     return stack.memory.updates.services.includes(name);
   // The stored names are not those of the running version, so its release or a dependent decides.
   return (
@@ -102,13 +106,17 @@ function isInProject(view: StoreView, stack: StackRow, { name, row }: TagMember)
 }
 
 /** The service's part in the last release that has had it. */
-export function releasedPart(
-  view: StoreView,
-  { current: { spec } }: ServiceRow,
-): PartRow | undefined {
+function releasedPart(view: StoreView, { current: { spec } }: ServiceRow): PartRow | undefined {
   return appliedReleases(view.row(Table.stacks, stackOf(spec)))
     .flatMap((release) => partsOf(view, release))
     .find((part) => isMember(part) && part.spec.service?.name === spec.name);
+}
+
+/** True if a person has set the service's image with `service update` or `service rollback`. */
+export function isSetByHand(view: StoreView, row: ServiceRow): boolean {
+  const [{ spec }, released] = [row.current, releasedPart(view, row)?.spec.service];
+  const known = view.row(Table.stacks, stackOf(spec))?.tags?.setByHand ?? [];
+  return known.includes(imageOf(spec)) || imageOf(released ?? spec) !== imageOf(spec);
 }
 
 /** False for a built, pushed or local image, and for a digest that the user has written. */

@@ -25,7 +25,7 @@ export function serviceImage(view: StoreView, group: TagGroup, member: TagMember
     Schedule: setting || undefined,
   };
   const latest = isChecked(group) ? check?.images.at(-1) : undefined;
-  const error = check?.error || (member.digest === '' && 'the running image has no digest');
+  const error = check?.error;
   if (error || !latest)
     return {
       ...common,

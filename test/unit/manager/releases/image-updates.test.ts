@@ -251,7 +251,7 @@ describe('stack update', () => {
       expect((await rig.update({ PlanOnly: true })).Plan.Questions.map(({ ID }) => ID)).toEqual(
         ids,
       );
-      await rig.live(1);
+      await rig.live(2);
       expect(rig.letters('db', 'web')).toBe(ids.length === 0 ? 'bc' : 'ac');
       await rig.update({ Answers: ids });
       expect(rig.letters('db')).toBe('b');
@@ -363,8 +363,11 @@ describe('a schedule', () => {
     },
   );
 
-  test('keeps a digest that a person has set on the service', async () => {
-    await rig.schedule({ web: { image: 'app:1' } });
+  test('keeps a digest that a person has set on the service, also after a release of another tag', async () => {
+    await rig.schedule({ web: { image: 'app:1' }, cache: {} }, keyed(atOnce), {
+      'app:1': 'b',
+      'cache:1': 'c',
+    });
     const { id: ref, current } = rig.named('web');
     const { task } = current.spec;
     const spec = {
@@ -376,8 +379,34 @@ describe('a schedule', () => {
     await rig.live(2);
     expect([rig.letters('web'), rig.messages]).toEqual([
       'e',
-      [expect.stringContaining('set outside a release')],
+      [
+        expect.stringContaining('images of cache'),
+        expect.stringContaining('set outside a release'),
+      ],
     ]);
+    await rig.rollBack();
+    expect(rig.letters('web', 'cache')).toBe('ea');
+  });
+
+  test('does not repeat a failed build under a new digest, and keeps the fix of its database', async () => {
+    rig.builds = { 'app:1@b': { fingerprint: 'x' }, 'app:1@c': { fingerprint: 'x' } };
+    const services = { ...app, db: { ...app.db, image: 'redis:8' } };
+    await rig.schedule(services, keyed(atOnce), { 'app:1': 'b', 'redis:8': 'd' });
+    rig.crashes = (image) => image.endsWith('b');
+    await rig.live(2);
+    rig.tags['app:1'] = 'c';
+    await rig.live(200);
+    expect([rig.letters('db', 'web'), rig.releases.history.length]).toEqual(['da', 3]);
+  });
+
+  test('fails with a job for which nothing waits', async () => {
+    await rig.schedule({
+      db: app.db,
+      migrate: { image: 'app:1', deploy: { mode: 'replicated-job' } },
+    });
+    rig.crashes = (image) => image.endsWith('b');
+    await rig.live(1);
+    expect(rig.messages).toEqual([expect.stringContaining('rolled back: migrate failed')]);
   });
 
   const hostPath = { volumes: [{ type: 'bind', source: '/srv/x', target: '/x' }] };
@@ -389,6 +418,13 @@ describe('a schedule', () => {
   test.each([
     ['leaves out /srv/x', { ...app, files: hostPath }, {}, {}],
     ['migrate would run without a checkpoint', { ...app, db: {} }, {}, {}],
+    [
+      'no verdict is possible',
+      { dump: { image: 'app:1', 'x-shoal': { cron: { schedule: '@yearly' } } } },
+      {},
+      {},
+    ],
+    ['has lasted through its window', app, {}, { problems: [{ Kind: 'node-draining' }] }],
     ['it is turned off', app, { checkpoint: 'off' }, {}],
     ['the pause is too long', app, {}, { checkpointObstacle: 'the pause is too long' }],
     ['reports service-down', app, {}, { problems: [down] }],
@@ -485,6 +521,14 @@ describe('a schedule', () => {
         'b',
         [expect.stringContaining('token ci, which has deployed the stack, was removed')],
       ]);
+    });
+
+    test('passes to a token that deploys with an older client', async () => {
+      await create();
+      await rig.schedule(app);
+      rig.caller.context.actor = { kind: 'user', name: 'other' };
+      await rig.deploy(app, { volumes, options: { Updates: undefined } });
+      expect(rig.findings()[0]).toContain('the token other');
     });
 
     test('changes no service that the token may not run', async () => {

@@ -1,0 +1,65 @@
+// `x-shoal.updates`, and the versions that an update compares.
+import { expect, test } from 'vitest';
+import { translateProject } from '../../../../cli/compose/translate/translate.ts';
+import { systemCalendar } from '../../../../common/platform/calendar.ts';
+import { majorVersionIn, tagFixesMajor } from '../../../../common/pure/database-versions.ts';
+import { isWindowOpen, parseUpdateSchedule } from '../../../../common/pure/update-schedule.ts';
+
+const keyed = (updates) => ({ 'x-shoal': { updates } });
+const translate = (services, updates?) =>
+  translateProject({ name: 'shop', services, ...keyed(updates) }, {});
+
+test('a service follows its own key, then one with its image, then the project', () => {
+  const services = {
+    web: { image: 'app', ...keyed(' apply 03:00-05:00 ') },
+    seed: { image: 'app:latest', profiles: ['tools'] },
+    db: { image: 'db', ...keyed(false) },
+    cache: { image: 'cache' },
+    built: { build: { context: '.' } },
+  };
+  expect(translate(services, 'Notify').request.Updates).toEqual({
+    Services: ['web', 'db', 'cache', 'built'],
+    Schedules: { web: 'apply 03:00-05:00', seed: 'apply 03:00-05:00', cache: 'notify' },
+  });
+});
+
+test.each([
+  ['apply', 'with a window'],
+  [true, 'with a window'],
+  [{ mode: 'apply' }, 'with a window'],
+  ['apply 03:00-03:00', 'at least 10 minutes'],
+  ['apply 03:00-05:00 after 31d', 'from 0s to 30d'],
+  ['off', 'web has the same image'],
+])('%j is refused', (value, text) => {
+  const { findings } = translate({
+    web: { image: 'app', ...keyed('notify') },
+    job: { image: 'app', ...keyed(value) },
+  });
+  expect(JSON.stringify(findings)).toContain(text);
+});
+
+// 2030-01-05 is a Saturday.
+test.each([
+  ['apply Sat 23:00 - 1:00', '2030-01-06T00:59Z', true],
+  ['apply Sat 23:00-01:00', '2030-01-06T01:00Z', false],
+  ['apply Sat 23:00-01:00', '2030-01-05T00:30Z', false],
+  ['apply Sat-Sun 03:00-05:00', '2030-01-06T03:00Z', true],
+  ['apply mon-fri 03:00-05:00', '2030-01-05T04:00Z', false],
+  ['apply 02:00-03:00 Europe/Berlin', '2030-03-31T01:30Z', true],
+])('"%s" at %s is open: %s', (text, time, isOpen) => {
+  expect(isWindowOpen(systemCalendar, parseUpdateSchedule(text), Date.parse(time))).toBe(isOpen);
+});
+
+test.each([
+  ['PG_MAJOR=17 PG_VERSION=17.2-1.pgdg120+1', 'PostgreSQL 17'],
+  ['MARIADB_VERSION=1:11.4.2+maria~ubu2404', 'MariaDB 11.4'],
+  ['MYSQL_MAJOR=innovation MYSQL_VERSION=9.1.0-1.el9', 'MySQL 9.1'],
+  ['GOSU_VERSION=1.17', ''],
+])('an image with %s has the version "%s"', (variables, version) => {
+  expect(majorVersionIn(variables.split(' '))).toBe(version);
+});
+
+test('only an official tag with the whole major version fixes it', () => {
+  const tags = ['postgres:17-alpine', 'postgres:alpine', 'acme/postgres:1', 'mysql:8', 'mysql:8.4'];
+  expect(tags.filter(tagFixesMajor)).toEqual(['postgres:17-alpine', 'mysql:8.4']);
+});
