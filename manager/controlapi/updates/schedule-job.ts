@@ -89,7 +89,7 @@ export class UpdateScheduler {
     using _watch = watchTables(subscribe, [Table.stacks], () => wakeup.notify());
     while (!signal.aborted) {
       while (!proposer.view.rows(Table.stacks).some(({ memory }) => memory.updates?.schedules.size))
-        await wakeup.wait(signal);
+        await wakeup.next(signal);
       await clock.sleep(pauseMs.min, signal);
       await catchUp(this.#parts, signal);
       await this.pass(signal);
