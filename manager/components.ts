@@ -461,7 +461,7 @@ export class Components {
   /** What the leader of `term` runs outside the control loop. A job that throws stops the manager. */
   leaderJobs(term: number): Jobs {
     const parts = { ...this.#jobParts(), streams: this.#locationGuard, trees: this.trees };
-    const { sendWebhook: send } = parts;
+    const { notify } = parts;
     const problems: NotificationParts['problems'] = () => this.api.problems.ofLeader();
     const restore = new RestoreDriver(
       { ...parts, restoreContents: (signal) => restoreContents(parts, signal) },
@@ -485,7 +485,7 @@ export class Components {
       location: (signal) => this.#locationGuard.claimAfterRestore(signal),
       'location owner': (signal) => this.#locationGuard.checkOwner(signal),
       notifications: (signal) =>
-        send && new Notifications({ ...parts, send, problems }, term).run(signal),
+        notify && new Notifications({ ...parts, ...notify, problems }, term).run(signal),
     };
   }
 

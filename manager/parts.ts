@@ -17,7 +17,7 @@ import type { DaemonFacts } from './controlapi/cluster/problem-control.ts';
 import type { EventBroker } from './reports/events/port.ts';
 import type { HttpsPlatform } from './https/port.ts';
 import type { LoopOptions } from './loop/ports.ts';
-import type { SendWebhook } from './reports/notify/port.ts';
+import type { Transports } from './reports/notify/port.ts';
 import type { ImageFetches } from './orchestrator/update/image-needs.ts';
 import type { TrafficSource } from './orchestrator/update/update-watch.ts';
 import type { Decider } from './store/decider.ts';
@@ -36,7 +36,7 @@ export interface ManagerParts extends DaemonFacts {
   /** Without it, HTTP routes get no certificates. */
   readonly https?: HttpsPlatform;
   /** Without it, notifiers get no messages. */
-  readonly sendWebhook?: SendWebhook;
+  readonly notify?: Transports;
   /** Without it, the manager refuses uploads of file trees. */
   readonly archives?: TreeArchives;
   readonly calendar: Calendar;

@@ -10,7 +10,7 @@ hosts_needs="$quick_needs zsh=zsh fish=fish haproxy=haproxy chromium=chromium na
   debootstrap=debootstrap systemd-nspawn=systemd-container dpkg-scanpackages=dpkg-dev ssh=openssh-client"
 long_needs="$hosts_needs wrk=wrk etcd=etcd-server dig=bind9-dnsutils dnsmasq=dnsmasq-base
   systemd-analyze=systemd man=man-db tcpdump=tcpdump patchelf=patchelf /usr/sbin/mariadbd=mariadb-server-core mariadb=mariadb-client-core
-  /usr/lib/python3/dist-packages/psycopg=python3-psycopg keepalived=keepalived arping=iputils-arping lego=lego named=bind9 iperf3=iperf3
+  /usr/lib/python3/dist-packages/psycopg=python3-psycopg keepalived=keepalived arping=iputils-arping lego=lego named=bind9 iperf3=iperf3 smtpctl=opensmtpd
   qemu-system-x86_64=qemu-system-x86 qemu-img=qemu-utils qemu-aarch64=qemu-user /usr/aarch64-linux-gnu/lib/libstdc++.so.6=libstdc++6-arm64-cross bsdtar=libarchive-tools"
 
 missing_packages() {

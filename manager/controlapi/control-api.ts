@@ -213,9 +213,7 @@ export class ControlApi implements ClusterApi {
     this.trees = new TreeControl(parts);
     this.tokens = new TokenControl(parts, parts.newServiceId);
     this.logins = new LoginControl(parts, parts.newServiceId);
-    this.variables = new VariableControl(parts, {
-      sha256: (bytes) => parts.ca.signer.sha256(bytes),
-    });
+    this.variables = new VariableControl(parts);
     this.notifiers = new NotifierControl(parts);
     this.images = new ImageControl(parts, this);
   }

@@ -223,6 +223,8 @@ export const featureLevel = {
   frozenContainers: 6,
   /** An image that a release left without a digest is pinned after its tasks have started. */
   latePins: 6,
+  /** Notifiers of the type `email`. */
+  mailNotifiers: 6,
   /** A backup or checkpoint records whether Redis has saved first. */
   memorySaves: 6,
   /** The specs, networks and files that a data rollback needs outlast the removal of their stack. */

@@ -15,6 +15,7 @@ import type { TransportConfig } from '../../manager/consensus/transport/config.t
 import type { EventBroker } from '../../manager/reports/events/port.ts';
 import { nodeHttpsPlatform } from '../../manager/https/platform/node-https-platform.ts';
 import { Manager } from '../../manager/manager.ts';
+import { sendMail } from '../../manager/reports/notify/platform/send-mail.ts';
 import { sendWebhook } from '../../manager/reports/notify/platform/send-webhook.ts';
 import type { Identity } from '../roles/identity.ts';
 import { issuingRoot } from '../identity/certificate.ts';
@@ -198,7 +199,7 @@ function newManager(parts: ManagerRoleParts, consensus: ThreadConsensusPort): Ma
     entropy,
     signer,
     https: nodeHttpsPlatform(signer),
-    sendWebhook,
+    notify: { sendWebhook, sendMail },
     // The archives have the log's key, so they live in its directory and are removed with it.
     archives: new TreeArchives({
       disk: parts.disk,

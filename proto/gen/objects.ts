@@ -13496,7 +13496,7 @@ export function readNotifier(reader: Reader): Notifier {
 }
 
 export interface NotifierSpec {
-  /** `json`, `slack`, `ntfy` or `heartbeat`. */
+  /** `json`, `slack`, `ntfy`, `heartbeat` or `email`. */
   readonly type: string;
   /** No API returns more than its scheme and host. */
   readonly url: string;
@@ -13504,6 +13504,9 @@ export interface NotifierSpec {
   readonly signingKey: Uint8Array;
   /** How long a problem must last, or stay away, before a message says so. */
   readonly holdMs: number;
+  /** The addresses of the type `email`. Level 6. */
+  readonly mailFrom: string;
+  readonly mailTo: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -13515,6 +13518,8 @@ export function newNotifierSpec(fields: Partial<NotifierSpec> = {}): NotifierSpe
     url: fields.url ?? '',
     signingKey: fields.signingKey ?? noBytes,
     holdMs: fields.holdMs ?? 0,
+    mailFrom: fields.mailFrom ?? '',
+    mailTo: fields.mailTo ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -13536,10 +13541,12 @@ export function writeNotifierSpec(writer: Writer, value: NotifierSpec): void {
   if (value.url !== '') writer.string(18, value.url);
   if (value.signingKey.length > 0) writer.bytes(26, value.signingKey);
   if (value.holdMs !== 0) writer.uint64(32, value.holdMs, 'NotifierSpec.holdMs');
+  if (value.mailFrom !== '') writer.string(42, value.mailFrom);
+  for (const item of value.mailTo) writer.string(50, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const notifierSpecFields: readonly number[] = [1, 2, 3, 4];
+const notifierSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6];
 
 export function readNotifierSpec(reader: Reader): NotifierSpec {
   const value: Draft<NotifierSpec> = {
@@ -13547,6 +13554,8 @@ export function readNotifierSpec(reader: Reader): NotifierSpec {
     url: '',
     signingKey: noBytes,
     holdMs: 0,
+    mailFrom: '',
+    mailTo: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -13563,6 +13572,12 @@ export function readNotifierSpec(reader: Reader): NotifierSpec {
         break;
       case 32:
         value.holdMs = reader.uint64('holdMs');
+        break;
+      case 42:
+        value.mailFrom = reader.string('mailFrom');
+        break;
+      case 50:
+        value.mailTo = reader.added('mailTo', value.mailTo, reader.string('mailTo'));
         break;
       default:
         unknown = reader.skip(tag, notifierSpecFields, unknown);

@@ -1,16 +1,20 @@
 import type { Problem } from './problems.ts';
 import type { ImageNotice } from './updates.ts';
 
-export const notifierTypes = ['json', 'slack', 'ntfy', 'heartbeat'] as const;
+export const notifierTypes = ['json', 'slack', 'ntfy', 'heartbeat', 'email'] as const;
 
 /** The body of `POST /shoal/notifiers`. */
 export interface NotifierRequest {
   readonly Name: string;
-  /** `json`, `slack`, `ntfy` or `heartbeat`. */
+  /** `json`, `slack`, `ntfy`, `heartbeat` or `email`. */
   readonly Type: string;
   readonly URL: string;
   /** How long a problem must last, or stay away, before a message says so, such as `30s`. The default is `1m`. */
   readonly Hold?: string | undefined;
+  /** The sender's address, which the type `email` needs. */
+  readonly From?: string | undefined;
+  /** The recipients' addresses, of which the type `email` needs 1 to 20. */
+  readonly To?: readonly string[] | undefined;
 }
 
 export interface NewNotifier {
@@ -25,6 +29,9 @@ export interface NotifierInfo {
   readonly Type: string;
   /** The scheme and the host of the URL. */
   readonly Origin: string;
+  /** The addresses of the type `email`. */
+  readonly From?: string | undefined;
+  readonly To?: readonly string[] | undefined;
   readonly HoldSeconds: number;
   /** Messages that wait for delivery. */
   readonly Queued: number;

@@ -219,6 +219,11 @@ export const shoalRoutes = {
   'POST /shoal/stacks/:name/outdated': operator as Route<readonly ServiceImage[]>,
   /** Plans or starts a release of the images that the stack's tags name now. */
   'POST /shoal/stacks/:name/update': operator as Post<UpdateRequest, stacks.ReleaseStart>,
+  /** Stores a random value for each name. If the stack stores or remembers one of them, it stores none and answers 409. */
+  'POST /shoal/stacks/:name/variables/generate': operator as Post<
+    variables.VariableGeneration,
+    { Changed: readonly string[] }
+  >,
   /** Deletes the checkpoint from before a release; 409 while the stack is busy, or an unfinished rollback needs it. */
   'DELETE /shoal/stacks/:name/checkpoints/:number': { ...admin, status: 204 } as Route<void>,
   /** Makes a preview an ordinary stack; 409 once its removal has begun. It is idempotent. */

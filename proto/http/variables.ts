@@ -18,6 +18,15 @@ export interface VariableChange {
   readonly Unset?: readonly string[] | undefined;
 }
 
+/** The body of `POST /shoal/stacks/:name/variables/generate`. */
+export interface VariableGeneration {
+  readonly Names: readonly string[];
+  /** The characters of each value, from 16 to 1024. The default is 32. */
+  readonly Length?: number | undefined;
+  /** `hex`, which is the default, `alphanumeric` or `base64url`. */
+  readonly Encoding?: string | undefined;
+}
+
 /** The variables that the client has filled into a service. */
 export interface ServiceVariables {
   /** The first 16 hexadecimal digits of each value's SHA-256, or an empty text for an unset variable. */

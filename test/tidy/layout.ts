@@ -287,6 +287,7 @@ const edgePackages: Readonly<Record<string, readonly string[]>> = {
   'manager/consensus/transport': ['@grpc/grpc-js'],
   'manager/ca/signer': ['@peculiar/x509', 'reflect-metadata'],
   'manager/reports/events/nats': ['nats'],
+  'manager/reports/notify/platform': ['nodemailer'],
   'node/metrics': ['prom-client'],
   'node/remoteapi': ['ws'],
   'worker/proxy/process': ['apache-md5', 'bcryptjs', 'dns-packet'],

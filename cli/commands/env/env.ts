@@ -6,7 +6,7 @@ import {
 } from '../../../common/pure/variables.ts';
 import type { StackVariables, VariableChange } from '../../../proto/http/variables.ts';
 import { dotenvLine } from '../../compose/load/dotenv.ts';
-import { loadDotenv, loadName } from '../../compose/load/load.ts';
+import { loadDotenv, loadName, localVariables } from '../../compose/load/load.ts';
 import { resolvePath } from '../../compose/load/posix-path.ts';
 import { renderList } from '../../render/format.ts';
 import { printable } from '../../render/text.ts';
@@ -25,7 +25,11 @@ import { callRoute } from '../shoal-api.ts';
 
 export interface EnvArgs extends Omit<ChangeArgs, 'services'> {
   readonly words: readonly string[];
-  readonly flags: OutputFlags & { readonly all?: boolean };
+  readonly flags: OutputFlags & {
+    readonly all?: boolean;
+    readonly length?: string;
+    readonly encoding?: string;
+  };
 }
 
 export async function runEnvSet(
@@ -58,6 +62,34 @@ async function readValue(
     : (await readText(context, input, signal)).replace(/\n$/, '');
   if (value === '') throw usageError(`the input is empty: to store an empty value, write ${name}=`);
   return value;
+}
+
+export async function runEnvGenerate(
+  context: CommandContext,
+  args: EnvArgs,
+  signal: AbortSignal,
+): Promise<void> {
+  const { words: Names, flags } = args;
+  for (const name of Names) decoded(() => checkVariableName(name));
+  if (!/^\d{1,9}$/.test(flags.length ?? '0')) throw usageError('--length must be a whole number');
+  const { has, errors } = localVariables(args.options, args.host);
+  if (errors.length > 0)
+    throw usageError([...errors.map((line) => printable(line)), 'nothing was stored'].join('\n'));
+  const taken = Names.filter(has).join(', ');
+  if (taken !== '')
+    throw new CliError(
+      `nothing was stored: .env or the shell already sets ${taken}; store that value with "shoal env import" or "shoal env set", or remove it there`,
+    );
+  const name = await nameOf(context, args, signal);
+  const Length = flags.length === undefined ? undefined : Number(flags.length);
+  const input = { name, body: { Names, Length, Encoding: flags.encoding } };
+  // The route is separate, because an older manager would ignore a condition in the body of `set`.
+  const route = 'POST /shoal/stacks/:name/variables/generate';
+  const { Changed } = await callRoute(context, route, input, signal).catch((error: unknown) => {
+    if (!isRefusal(error, 'unknownRoute')) throw error;
+    throw new CliError('this manager cannot generate variables: upgrade it to 0.6.0 or later');
+  });
+  context.out(`Generated ${Changed.join(', ')} for ${name}. The next deploy applies the change.\n`);
 }
 
 export async function runEnvUnset(

@@ -30,6 +30,10 @@ export function addEnvVerbs(program: Command, { run, lazy }: VerbPorts): void {
       '<variable...>',
       'NAME=VALUE, or a single NAME whose value is on standard input',
     );
+    add('generate', 'runEnvGenerate', 'store random values, and never replace one')
+      .argument('<variable...>', 'names')
+      .option('--length <characters>', 'from 16 to 1024; 32 by default')
+      .option('--encoding <name>', 'hex (the default), alphanumeric or base64url');
     add('unset', 'runEnvUnset', 'remove stored variables').argument('<variable...>', 'names');
     add('ls', 'runEnvLs', 'list the stored variables, and which of them wait for a deploy')
       .alias('list')

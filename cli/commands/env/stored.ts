@@ -1,8 +1,8 @@
 // Gives the Compose loader the variables that the cluster stores.
 import { isSetName } from '../../../common/pure/variables.ts';
-import { loadName } from '../../compose/load/load.ts';
+import { loadName, missingVariables } from '../../compose/load/load.ts';
 import type { ComposeHost } from '../../compose/load/sources.ts';
-import type { ProjectArgs } from '../compose/find-stack.ts';
+import { getStack, type ProjectArgs } from '../compose/find-stack.ts';
 import { CliError, type CommandContext, DaemonError, exitCodes } from '../context.ts';
 import { callRoute } from '../shoal-api.ts';
 
@@ -62,6 +62,22 @@ export function nameWaitingVariables(
     const note = `The services have their earlier values of ${names.join(', ')}. The next deploy applies the stored ones again.`;
     throw new CliError(`${error.message}\n${note}`.trim(), error.exitCode);
   };
+}
+
+/** Adds to the error of a first deploy how to store the variables that its project requires. */
+export async function withGenerateHint(
+  context: CommandContext,
+  { options, host }: ProjectArgs,
+  error: unknown,
+  signal: AbortSignal,
+): Promise<unknown> {
+  const stack = host.stored?.stack;
+  if (!(error instanceof CliError) || stack === undefined) return error;
+  const [first, second] = missingVariables(options, host);
+  if (first === undefined || (await getStack(context, stack, signal)) !== undefined) return error;
+  const words = `-p ${stack} ${second === undefined ? first : 'NAME'}`;
+  const hint = `For a new password or key, run "shoal env generate ${words}". For another value, run "shoal env set ${words}".`;
+  return new CliError(`${error.message}\n${hint}`, error.exitCode);
 }
 
 /** A token that may not read the variables may not deploy either, and needs none for `ps` or `logs`. */

@@ -9,6 +9,8 @@ export interface NotifyFlags {
   readonly type: string;
   readonly urlFile?: string;
   readonly hold?: string;
+  readonly from?: string;
+  readonly to?: readonly string[];
 }
 
 interface Addition {
@@ -28,7 +30,14 @@ export async function runNotifyAdd(
     throw usageError('the first argument is a name for the notifier, and the URL comes after it');
   const text = await readUrl(context, addition, signal);
   const URL = decoded(() => decodeSetting('the URL', text));
-  const body = { Name: name, Type: flags.type, URL, Hold: flags.hold };
+  const body = {
+    Name: name,
+    Type: flags.type,
+    URL,
+    Hold: flags.hold,
+    From: flags.from,
+    To: flags.to,
+  };
   const { SigningSecret } = await callRoute(context, 'POST /shoal/notifiers', { body }, signal);
   context.out(`Added notifier ${name}. Try it with "shoal notify test ${name}".\n`);
   if (SigningSecret !== undefined)

@@ -3,11 +3,19 @@ import { Option, type Command } from 'commander';
 import { notifierTypes } from '../../../proto/http/notifiers.ts';
 import type { OutputFlags } from '../context.ts';
 import type { NotifyFlags } from './notifiers.ts';
-import { jsonOption, listFormatOption, type RunBody, type VerbPorts } from '../../verbs.ts';
+import {
+  collect,
+  jsonOption,
+  listFormatOption,
+  type RunBody,
+  type VerbPorts,
+} from '../../verbs.ts';
 
 /** Adds `notify`. */
 export function addNotifyVerbs(program: Command, { run, lazy }: VerbPorts): void {
-  const group = program.command('notify').description('send problems and releases to webhooks');
+  const group = program
+    .command('notify')
+    .description('send problems and releases by webhook or e-mail');
   lazy.add(program, group, () => {
     addVerbs(group, run);
   });
@@ -16,13 +24,15 @@ export function addNotifyVerbs(program: Command, { run, lazy }: VerbPorts): void
 function addVerbs(group: Command, run: RunBody): void {
   group
     .command('add')
-    .description('add a webhook, or a heartbeat URL that is called every minute')
+    .description('add a webhook, a mail server, or a heartbeat URL that is called every minute')
     .argument('<name>', 'name of the notifier')
     .argument('[url]', 'without it and --url-file, a prompt asks for the URL')
     .addOption(
       new Option('--type <type>', 'what the URL expects').choices(notifierTypes).default('json'),
     )
     .option('--url-file <file>', 'read the URL from a file, or from standard input for -')
+    .option('--from <address>', 'sender, for the type email')
+    .option('--to <address>', 'recipient, for the type email', collect)
     .option('--hold <duration>', 'how long a problem must last, or stay away; 1m by default')
     .action(async (name: string, url: string | undefined, flags: NotifyFlags) => {
       const { runNotifyAdd } = await import('./notifiers.ts');

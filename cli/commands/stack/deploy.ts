@@ -31,7 +31,7 @@ import { buildAndPlan } from './build-and-plan.ts';
 import { withLogins } from './registry-auth.ts';
 import { preferredNodes } from './preferred-nodes.ts';
 import { checkNotExpired, expiresSeconds } from './previews.ts';
-import { nameWaitingVariables, withStoredVariables } from '../env/stored.ts';
+import { nameWaitingVariables, withGenerateHint, withStoredVariables } from '../env/stored.ts';
 import { projectNotes } from './notes.ts';
 
 export interface DeployFlags extends ComposeOptions, OfferFlags {
@@ -159,7 +159,12 @@ async function load(
   const options = { ...flags, projectName };
   const lookup = { options, host: args.host, preview: flags.expires !== undefined };
   const host = await withStoredVariables(context, lookup, signal);
-  const project = loadProject(context, options, host, { hasPlan: true });
+  let project: ComposeProject;
+  try {
+    project = loadProject(context, options, host, { hasPlan: true });
+  } catch (error) {
+    throw await withGenerateHint(context, { options, host }, error, signal);
+  }
   if (stack !== undefined && stack in project.model.services && flags.file?.includes('-') !== true)
     await checkMeantAsStack(context, { stack, flags, host }, signal);
   return { project, host };

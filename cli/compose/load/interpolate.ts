@@ -65,6 +65,7 @@ export function interpolate(
     if (operator === '+') return isSet ? substitute(operand, depth + 1) : '';
     if (isSet) return value;
     if (operator === '-') return substitute(operand, depth + 1);
+    problems.missing.add(name);
     return refuse(`the variable ${name} needs a value${operand === '' ? '' : `: ${operand}`}`);
   };
   const substitute = (template: string, depth: number): string => {

@@ -78,6 +78,26 @@ export function loadDotenv(
   return { values, ...report(sources) };
 }
 
+/** Finds the names that the shell or the project's `.env` sets. The Compose file need not exist. */
+export function localVariables(
+  options: ComposeOptions,
+  host: ComposeHost,
+): { readonly has: (name: string) => boolean; readonly errors: readonly string[] } {
+  const [searched, sources] = [new Sources(host), new Sources(host)];
+  const variables = discover(options, searched)?.variables ?? host.variable;
+  const files = [...searched.dotenvs.keys()].flatMap((path) => (host.isFile(path) ? { path } : []));
+  // A line may require a variable that is stored, or about to be.
+  const values = sources.variables(files, () => 'set');
+  return { has: (name) => values.has(name) || variables(name) !== undefined, ...report(sources) };
+}
+
+/** The variables that the project requires with `${NAME:?}`, and that have no value. */
+export function missingVariables(options: ComposeOptions, host: ComposeHost): readonly string[] {
+  const sources = new Sources(host);
+  loadProject(options, sources);
+  return [...sources.problems.missing];
+}
+
 /** All unset variables share one warning. */
 function report({
   problems: { errors, warnings, unset },

@@ -133,6 +133,8 @@ export class Problems {
   readonly warnings: Problem[] = [];
   /** The variables that are unset and have no default, each with its first use. */
   readonly unset: Map<string, Origin> = new Map();
+  /** The variables whose `${NAME:?}` has failed. */
+  readonly missing: Set<string> = new Set();
   readonly #seen = new Set<string>();
 
   error(origin: Origin | undefined, message: string): void {

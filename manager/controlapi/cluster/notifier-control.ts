@@ -31,7 +31,11 @@ const urlLengthMax = 2048;
 const holdMsMax = 86_400_000;
 /** Captures the scheme, the host and the port. Everything else in a URL may be a credential. */
 const urlPattern =
-  /^(https?:\/\/)(?:[^/?#\\]*@)?([\w.-]+|\[[\da-f:.]+\])(?::(\d{1,5}))?(?:[/?#].*)?$/i;
+  /^((?:http|smtp)s?:\/\/)(?:[^/?#\\]*@)?([\w.-]+|\[[\da-f:.]+\])(?::(\d{1,5}))?(?:[/?#].*)?$/i;
+/** An unencoded `/`, `?` or `#` in a password would make the login pass for the host, so a path is refused. */
+const mailUrlPattern = /^smtps?:\/\/(?:[^:/?#]+:[^/?#]+@)?[^@/?#]+\/?$/i;
+const addressPattern = /^[\w.!#$%&'*+/=?^`{|}~-]{1,64}@[a-z\d][a-z\d.-]{0,188}$/i;
+const recipientsMax = 20;
 
 interface NotifierParts extends SubmitParts {
   readonly ca: Pick<CaParts, 'clock' | 'entropy'>;
@@ -46,13 +50,17 @@ export class NotifierControl implements NotifierApi {
   }
 
   async add(context: RequestContext, request: NotifierRequest): Promise<NewNotifier> {
-    const { Name: id, Type: type, URL: url } = request;
+    const { Name: id, Type: type, URL: url, From: mailFrom = '', To: mailTo = [] } = request;
     checkName(id);
     if (!notifierTypes.some((known) => known === type))
       throw invalid(`the type must be one of ${notifierTypes.join(', ')}`);
+    if (type === 'email') checkMail(url, mailFrom, mailTo);
+    else if (/^smtp/i.test(url) || mailFrom !== '' || mailTo.length > 0)
+      throw invalid('a mail server, --from and --to need --type email');
     checkUrl(url);
     const signingKey = type === 'json' ? this.#parts.ca.entropy.bytes(32) : new Uint8Array();
-    const spec = newNotifierSpec({ type, url, signingKey, holdMs: holdMsOf(request) });
+    const holdMs = holdMsOf(request);
+    const spec = newNotifierSpec({ type, url, signingKey, holdMs, mailFrom, mailTo });
     await submitChange(this.#parts, context, (view) => {
       if (view.row(Table.notifiers, id) !== undefined)
         throw new ShoalError(
@@ -88,6 +96,7 @@ export class NotifierControl implements NotifierApi {
         Name: id,
         Type: spec.type,
         Origin: `${scheme}${host}${port === undefined ? '' : `:${port}`}`,
+        ...(spec.type === 'email' && { From: spec.mailFrom, To: spec.mailTo }),
         HoldSeconds: spec.holdMs / 1000,
         Queued: state.queue.length,
         Error: state.error,
@@ -161,6 +170,22 @@ function checkUrl(url: string): void {
   if (scheme === undefined) throw invalid('the URL must start with https:// or http:// and a host');
   if (Number(port) < 1 || Number(port) > 65_535)
     throw invalid('the port of the URL must be from 1 to 65535');
+}
+
+function checkMail(url: string, from: string, to: readonly string[]): void {
+  if (!mailUrlPattern.test(url) || !urlPattern.test(url))
+    throw invalid(
+      'the URL must be smtp://[USER:PASSWORD@]HOST[:PORT], or the same with smtps://; percent-encode special characters of the login',
+    );
+  try {
+    decodeURIComponent(url);
+  } catch {
+    throw invalid('the URL has an invalid percent-encoding: write %25 for a percent sign');
+  }
+  if (from === '' || to.length === 0 || to.length > recipientsMax)
+    throw invalid(`the type email needs --from, and --to for 1 to ${recipientsMax} recipients`);
+  if (![from, ...to].every((address) => addressPattern.test(address)))
+    throw invalid('--from and each --to take one plain ASCII address, such as ops@example.com');
 }
 
 function holdMsOf({ Type, Hold = '' }: NotifierRequest): number {

@@ -18,7 +18,7 @@ export function digestOf(hasher: Hasher, value: string): string {
   return hashOfText(hasher, value).slice(0, digestLength);
 }
 
-function ownValues(view: StoreView, name: string): ReadonlyMap<string, string> {
+export function ownValues(view: StoreView, name: string): ReadonlyMap<string, string> {
   return view.row(Table.variableSets, name)?.spec.values ?? new Map();
 }
 

@@ -8,6 +8,7 @@ import { shortList } from '../../../proto/http/doctor-report.ts';
 import type {
   StackVariables,
   VariableChange,
+  VariableGeneration,
   VariableInfo,
 } from '../../../proto/http/variables.ts';
 import type { VariableApi } from '../../../proto/ports/variable-api.ts';
@@ -15,17 +16,21 @@ import { submitChange, type Change, type SubmitParts } from '../../proposer/subm
 import { hasFeature } from '../../store/levels.ts';
 import { createOp, deleteOp, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { StoreView } from '../../store/view.ts';
+import type { CaParts } from '../cluster/ca-update.ts';
 import { requireStack } from '../limits/refusal.ts';
+import { randomValues, requireUnused } from './generate.ts';
 import { storedFor, variableStates, type Hasher } from './stored.ts';
+
+type VariableParts = SubmitParts & { readonly ca: CaParts };
 
 /** The use cases of `shoal env` on one manager. */
 export class VariableControl implements VariableApi {
-  readonly #parts: SubmitParts;
+  readonly #parts: VariableParts;
   readonly #hasher: Hasher;
 
-  constructor(parts: SubmitParts, hasher: Hasher) {
+  constructor(parts: VariableParts) {
     this.#parts = parts;
-    this.#hasher = hasher;
+    this.#hasher = { sha256: (bytes) => parts.ca.signer.sha256(bytes) };
   }
 
   async list({ scope, signal }: RequestContext): Promise<readonly VariableInfo[]> {
@@ -61,6 +66,20 @@ export class VariableControl implements VariableApi {
       );
     if (setChange(view, name, change).result.length === 0) return [];
     return await submitChange(this.#parts, context, (now) => setChange(now, name, change));
+  }
+
+  async generate(
+    context: RequestContext,
+    name: string,
+    request: VariableGeneration,
+  ): Promise<readonly string[]> {
+    await this.#open(context, name);
+    const change = { Set: randomValues(this.#parts.ca.entropy, request) };
+    // A concurrent write fails the change set's read, and the check then runs again.
+    return await submitChange(this.#parts, context, (view) => {
+      requireUnused(view, name, request.Names);
+      return setChange(view, name, change);
+    });
   }
 
   /** A pattern is in a token's scope only if every stack that it matches is. */

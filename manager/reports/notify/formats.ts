@@ -4,7 +4,7 @@ import { encodeUtf8, utf8Length } from '../../../common/pure/utf8.ts';
 import type { NotifierSpec, QueuedNotification } from '../../../proto/gen/objects.ts';
 import type { Notification, NotificationData } from '../../../proto/http/notifiers.ts';
 import { counted } from '../timeline/names.ts';
-import type { WebhookRequest } from './port.ts';
+import type { Mail, WebhookRequest } from './port.ts';
 import { clipped } from './text.ts';
 import { effectLines, groupProblems } from '../../../proto/http/problem-groups.ts';
 
@@ -30,8 +30,7 @@ export function webhookRequest(
     body,
   });
   const { data } = JSON.parse(json) as Notification;
-  // A title consists of counts and the notifier's name, so it is ASCII and safe in a header.
-  const title = `Shoal (${data.Notifier}): ${data.Title}`;
+  const title = titleOf(data);
   if (type === 'slack') {
     const escape = markdownHooks.test(url) ? inertInMarkdown : inertInSlack;
     const text = [escape(title), ...linesOf(data, slackBytesMax, escape)].join('\n');
@@ -48,6 +47,22 @@ export function webhookRequest(
     'webhook-timestamp': seconds,
     'webhook-signature': `v1,${encodeBase64(signature)}`,
   });
+}
+
+/** Builds the mail of a message. Every attempt has the same `Message-ID`, so that a mailbox can drop a duplicate. */
+export function mailOf(
+  { url, mailFrom: from, mailTo: to }: NotifierSpec,
+  { id, json }: Pick<QueuedNotification, 'id' | 'json'>,
+): Mail {
+  const { data } = JSON.parse(json) as Notification;
+  const messageId = `<${id}${from.slice(from.indexOf('@'))}>`;
+  const text = `${linesOf(data, Infinity, withoutLinks).join('\n')}\n`;
+  return { url, from, to, messageId, subject: titleOf(data), text };
+}
+
+/** A title consists of counts and the notifier's name, so it is ASCII and safe in a header. */
+function titleOf({ Notifier, Title }: NotificationData): string {
+  return `Shoal (${Notifier}): ${Title}`;
 }
 
 function linesOf(
@@ -101,7 +116,7 @@ function withoutMentions(line: string): string {
   return withoutLinks(line).replaceAll(/@(?!sha256:)|<|\](?=[(:[])/gi, '$&\u200B');
 }
 
-/** Breaks the URLs that chats and ntfy's apps would turn into links. */
+/** Breaks the URLs that chats, mail clients and ntfy's apps would turn into links. */
 function withoutLinks(line: string): string {
   return line.replaceAll(/:(?=\/\/)|\bwww(?=\.)/gi, '$&\u200B');
 }

@@ -9,4 +9,32 @@ export interface WebhookRequest {
 export type WebhookResult = { readonly status: number } | { readonly error: string };
 
 /** Sends one request. It follows no redirect, reads no body, and returns an `error` when `signal` aborts. */
-export type SendWebhook = (request: WebhookRequest, signal: AbortSignal) => Promise<WebhookResult>;
+type SendWebhook = (request: WebhookRequest, signal: AbortSignal) => Promise<WebhookResult>;
+
+/** A message in plain text, with the URL of its SMTP server. */
+export interface Mail {
+  readonly url: string;
+  readonly from: string;
+  readonly to: readonly string[];
+  readonly messageId: string;
+  readonly subject: string;
+  readonly text: string;
+}
+
+/** The result of one attempt to deliver a message. */
+export interface Outcome {
+  /** Empty after a success. It contains no part of the URL. */
+  readonly error: string;
+  /** The receiver refuses this message, but may accept others. */
+  readonly isRefused?: boolean;
+  /** Some recipients have the message, and a retry would repeat it. */
+  readonly isPartial?: boolean;
+}
+
+/** Sends one mail, and returns an `error` when `signal` aborts. */
+type SendMail = (mail: Mail, signal: AbortSignal) => Promise<Outcome>;
+
+export interface Transports {
+  readonly sendWebhook: SendWebhook;
+  readonly sendMail: SendMail;
+}

@@ -12,13 +12,15 @@ import type {
 import { hasQuorum } from '../../leader/jobs.ts';
 import type { NotifierRow } from '../../store/tables/notifiers.ts';
 import type { LeaderWriter, LeaderWriterParts } from '../../leader/leader-writer.ts';
-import { webhookRequest } from './formats.ts';
+import { mailOf, webhookRequest } from './formats.ts';
 import { testMessage } from './message.ts';
-import type { SendWebhook } from './port.ts';
+import type { Outcome, Transports } from './port.ts';
 import { openProblems, settleMs } from './problem-tracker.ts';
 import { currentRow, stateWrite } from './state.ts';
 
 const requestMs = 10_000;
+/** Mail servers look the client up before they greet, and scan a message before they accept it. */
+const mailMs = 30_000;
 const heartbeatMs = 60_000;
 const retry = { firstMs: 5000, maxMs: 300_000 };
 /** This many failures in a row are a problem. */
@@ -30,15 +32,8 @@ const refusals: ReadonlySet<number> = new Set([400, 413, 422]);
 
 const healthy = { error: '', failingSinceMs: 0 };
 
-export interface SenderParts extends LeaderWriterParts {
-  readonly send: SendWebhook;
+export interface SenderParts extends LeaderWriterParts, Transports {
   readonly sha256: Sha256;
-}
-
-interface Outcome {
-  /** Empty after a success. */
-  readonly error: string;
-  readonly isRefused: boolean;
 }
 
 /** Delivers the messages of one notifier in order, or calls its heartbeat URL, during one leader term. */
@@ -89,15 +84,17 @@ export class Sender {
     if (outcome === undefined) return;
     const dequeue = (state: NotifierState, change: Partial<NotifierState>): Change =>
       state.queue[0]?.id === message.id ? { ...change, queue: state.queue.slice(1) } : undefined;
-    if (outcome.error === '') {
+    if (outcome.error === '' || outcome.isPartial === true) {
       this.#failures = 0;
-      await this.#update('was sent a message', (state) => dequeue(state, healthy), signal);
+      const sent = (state: NotifierState): Change =>
+        dequeue(state, this.#health(state, outcome.error));
+      await this.#update('was sent a message', sent, signal);
       return;
     }
     this.#nextMs = this.#parts.clock.nowMs() + backoffMs(retry, this.#failures);
     await this.#noteFailure(outcome.error, signal);
     const isOld = this.#writer.nowMs - message.queuedAtMs >= giveUpMs;
-    if (this.#failures < failuresMin || !(isOld || outcome.isRefused)) return;
+    if (this.#failures < failuresMin || !(isOld || outcome.isRefused === true)) return;
     const giveUp = (state: NotifierState): Change => dequeue(state, { lost: state.lost + 1 });
     await this.#update('lost a message', giveUp, signal);
   }
@@ -134,10 +131,12 @@ export class Sender {
     this.#failures += 1;
     if (this.#failures < failuresMin) return;
     const fail = (state: NotifierState): Change =>
-      state.error === error
-        ? undefined
-        : { error, failingSinceMs: state.failingSinceMs || this.#writer.nowMs };
+      state.error === error ? undefined : this.#health(state, error);
     await this.#update(`fails: ${error}`, fail, signal);
+  }
+
+  #health({ failingSinceMs }: NotifierState, error: string): Partial<NotifierState> {
+    return error === '' ? healthy : { error, failingSinceMs: failingSinceMs || this.#writer.nowMs };
   }
 
   /** Sends one request. Returns undefined without sending if this leader has no quorum. */
@@ -145,21 +144,21 @@ export class Sender {
     message: Pick<QueuedNotification, 'id' | 'json'>,
     signal: AbortSignal,
   ): Promise<Outcome | undefined> {
-    const { clock, send, sha256 } = this.#parts;
+    const { clock, sendWebhook, sendMail, sha256 } = this.#parts;
     if (!(await hasQuorum(this.#parts, signal)) || this.#row === undefined) return undefined;
     // This also covers the messages that an older leader has queued.
     const shown = { ...message, json: withoutOutput(message.json) };
-    const request = webhookRequest(this.#notifier.spec, shown, {
-      wallMs: clock.wallMs(),
-      sha256,
-    });
-    const result = await withDeadline({ clock, durationMs: requestMs, signal }, async (inner) => {
-      const sent = await send(request, inner);
-      const isLate = inner.aborted && 'error' in sent;
-      return isLate ? { error: `no response came within ${requestMs / 1000} s` } : sent;
+    const { spec } = this.#notifier;
+    const durationMs = spec.type === 'email' ? mailMs : requestMs;
+    const result = await withDeadline({ clock, durationMs, signal }, async (inner) => {
+      const sent = await (spec.type === 'email'
+        ? sendMail(mailOf(spec, shown), inner)
+        : sendWebhook(webhookRequest(spec, shown, { wallMs: clock.wallMs(), sha256 }), inner));
+      const isLate = inner.aborted && 'error' in sent && sent.error !== '';
+      return isLate ? { error: `no response came within ${durationMs / 1000} s` } : sent;
     });
     signal.throwIfAborted();
-    if ('error' in result) return { error: result.error, isRefused: false };
+    if ('error' in result) return result;
     return { error: statusError(result.status), isRefused: refusals.has(result.status) };
   }
 

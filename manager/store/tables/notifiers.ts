@@ -10,7 +10,7 @@ import { featureLevel } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { BaseRow, TableDescription } from '../table-description.ts';
 
-/** A webhook with what it has been told. Its id is its name. */
+/** A webhook or mail server with what it has been told. Its id is its name. */
 export interface NotifierRow extends BaseRow {
   readonly spec: NotifierSpec;
   readonly state: NotifierState;
@@ -29,6 +29,7 @@ export const notifiers: TableDescription<NotifierRow, Notifier> = plainTable({
       property: 'spec',
       versionProperty: 'specVersion',
       empty: newNotifierSpec,
+      levelOf: ({ type }: NotifierSpec) => (type === 'email' ? featureLevel.mailNotifiers : 0),
     },
     {
       facet: Facet.status,

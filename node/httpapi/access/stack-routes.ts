@@ -105,6 +105,7 @@ export const stackRules: Readonly<Record<string, StackRule>> = {
   'POST /shoal/stacks/:name/keep': ofStack,
   'POST /shoal/stacks/:name/commands': ofStack,
   'POST /shoal/stacks/:name/variables': ofStack,
+  'POST /shoal/stacks/:name/variables/generate': ofStack,
   'DELETE /shoal/stacks/:name': ofStack,
   'POST /shoal/stacks/:name/plan': ofStack,
   'POST /shoal/stacks/:name/releases': ofStack,

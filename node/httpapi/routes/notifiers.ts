@@ -3,7 +3,7 @@ import { deadlines } from '../../deadlines.ts';
 import type { ApiParts } from '../parts.ts';
 import { shoalRoute } from '../shoal-route.ts';
 
-/** `/shoal/notifiers`: the webhooks that are told of problems. No route returns a URL. */
+/** `/shoal/notifiers`: the receivers that are told of problems. No route returns a URL. */
 export function notifierRoutes({ control }: ApiParts): readonly Route[] {
   return [
     shoalRoute('GET /shoal/notifiers', ({ context }) => control.cluster().notifiers.list(context)),
@@ -14,13 +14,15 @@ export function notifierRoutes({ control }: ApiParts): readonly Route[] {
         Type: fields.text('Type'),
         URL: fields.text('URL'),
         Hold: fields.text('Hold'),
+        From: fields.text('From'),
+        To: fields.texts('To'),
       });
     }),
     shoalRoute(
       'POST /shoal/notifiers/:id/test',
       ({ params, context }) => control.cluster().notifiers.test(context, params.id),
-      // The test may have to wait for a delivery that hangs.
-      { deadlineMs: 2 * deadlines.apiRequestMs },
+      // The test may have to wait for a delivery that hangs, and each mail may take 30 s.
+      { deadlineMs: 4 * deadlines.apiRequestMs },
     ),
     shoalRoute('DELETE /shoal/notifiers/:id', ({ params, context }) =>
       control.cluster().notifiers.remove(context, params.id),

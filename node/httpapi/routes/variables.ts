@@ -18,5 +18,14 @@ export function variableRoutes({ control }: ApiParts): readonly Route[] {
       };
       return { Changed: await control.cluster().variables.change(context, params.name, change) };
     }),
+    shoalRoute('POST /shoal/stacks/:name/variables/generate', async ({ context, params, body }) => {
+      const fields = await body();
+      const request = {
+        Names: fields.texts('Names'),
+        Length: fields.optionalCount('Length'),
+        Encoding: fields.text('Encoding') || undefined,
+      };
+      return { Changed: await control.cluster().variables.generate(context, params.name, request) };
+    }),
   ];
 }

@@ -9,6 +9,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { outsideAddress } from '../../integration/testbed/network.ts';
 import type { Swarm } from '../../integration/testbed/swarm.ts';
 import type { Testbed } from '../../integration/testbed/testbed.ts';
+import { startMailServer } from './mail-server.ts';
 
 const patiently = { timeout: 75_000, interval: 250 };
 
@@ -26,7 +27,7 @@ export async function startWebhook(bed: Pick<Testbed, 'outside'>) {
 
 export function notifySteps(cluster: () => { bed: Testbed; swarm: Swarm }): void {
   test(
-    'a webhook gets one message when a node is lost, and one from the next leader when it returns',
+    'a webhook and a mailbox get one message when a node is lost, and one from the next leader when it returns',
     { timeout: 180_000 },
     async () => {
       const { bed, swarm } = cluster();
@@ -43,7 +44,7 @@ export function notifySteps(cluster: () => { bed: Testbed; swarm: Swarm }): void
       );
       onTestFinished(async () => {
         await worker.heal();
-        await shoal('notify rm ops');
+        await shoal('notify rm ops mail');
         await shoal('service rm pinned');
         await swarm.settled();
       }, 60_000);
@@ -53,11 +54,15 @@ export function notifySteps(cluster: () => { bed: Testbed; swarm: Swarm }): void
       expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining('was refused') });
       expect(await shoal(`notify add ops --hold 5s ${origin}/hush`)).toContain('whsec_');
       await shoal('notify test ops');
+      const { url, mails } = await startMailServer(via);
+      await shoal(
+        `notify add mail --type email --hold 5s --from shoal@example.test --to ops@example.test ${url}`,
+      );
 
       await worker.cutOff();
       await expect.poll(() => messages().length, patiently).toBe(2);
       // A message whose delivery is not stored yet would be repeated.
-      await expect.poll(() => shoal('notify ls --format {{.Queued}}'), patiently).toBe('0');
+      await expect.poll(() => shoal('notify ls --format {{.Queued}}'), patiently).toBe('0\n0');
       await leader.kill();
       await expect
         .poll(() => swarm.leader(via), patiently)
@@ -76,6 +81,10 @@ export function notifySteps(cluster: () => { bed: Testbed; swarm: Swarm }): void
         ['this is a test', [], []],
         ['1 problem began', both.toReversed(), []],
         ['1 problem ended', [], both],
+      ]);
+      expect(mails()).toEqual([
+        expect.stringMatching(/^Subject: Shoal \(mail\): 1 problem began$.*node n4 is down/ms),
+        expect.stringContaining('Subject: Shoal (mail): 1 problem ended'),
       ]);
       const list = await shoal('notify ls');
       expect(list).toContain(origin);

@@ -83,6 +83,14 @@ export function variableSteps(cluster: Cluster): void {
     for (const { node } of cluster.bed.hosts)
       expect(await readFile(node.logPath, 'utf8')).not.toContain('hunter');
   }, 240_000);
+
+  test('of two commands that generate one variable, one wins', async () => {
+    const line = 'shoal env generate KEY';
+    const results = await Promise.all([line, inCi(line)].map((one) => cluster.run(one, 'clone')));
+    expect(results.filter(({ code }) => code === 0)).toHaveLength(1);
+    await cluster.must('shoal deploy', 'clone');
+    expect(await cluster.exec('visits_web', 'echo "$KEY"')).toMatch(/^[\da-f]{32}$/);
+  }, 120_000);
 }
 
 async function prepare(cluster: Cluster, address: string): Promise<void> {

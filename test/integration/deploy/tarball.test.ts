@@ -89,6 +89,9 @@ test('the tarball holds the built programs, which load without any other package
   expect(readFileSync(join(folder.path, 'build/sbom.cdx.json'), 'utf8')).toContain(
     '"purl": "pkg:npm/%40grpc/grpc-js@',
   );
+  expect(readFileSync(join(folder.path, 'build/sbom.cdx.json'), 'utf8')).toContain(
+    'pkg:npm/nodemailer@',
+  );
 
   const address = '127.0.0.74:24906';
   const launcher = join(folder.path, 'cli/shoal');

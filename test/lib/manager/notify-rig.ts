@@ -41,7 +41,7 @@ export class NotifyRig {
   polls = 0;
   /** Every request, with its time and the name of its notifier. */
   requests = [];
-  /** The status or `hang`, by the notifier's name. The default is 200. */
+  /** The status, a mail's outcome or `hang`, by the notifier's name. The default is 200. */
   answers = {};
   #term;
 
@@ -135,7 +135,11 @@ export class NotifyRig {
       subscribe,
       newSetId,
       problems,
-      send,
+      sendWebhook: send,
+      sendMail: async (mail, signal) => {
+        const result = await send(mail, signal);
+        return result.status === 200 ? { error: '' } : (result.status ?? result);
+      },
       sha256,
       log: new KeptLog(),
     };

@@ -1,5 +1,5 @@
 // The commands of the CLI against the HTTP API of a cluster in one process.
-import { hash } from 'node:crypto';
+import { hash, randomBytes } from 'node:crypto';
 import { beforeEach, describe, expect, test } from 'vitest';
 
 import { runComposeConfig } from '../../../../cli/commands/compose/project.ts';
@@ -7,6 +7,7 @@ import { CliError, DaemonError } from '../../../../cli/commands/context.ts';
 import * as env from '../../../../cli/commands/env/env.ts';
 import { runDeploy } from '../../../../cli/commands/stack/deploy.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
+import { randomValues } from '../../../../manager/controlapi/variables/generate.ts';
 import { newVolumeCopy, newVolumeInventory } from '../../../../proto/gen/objects.ts';
 import { hardValues } from '../../../lib/cli/hard-values.ts';
 import { StacksRig } from '../../../lib/stacks-rig.ts';
@@ -83,6 +84,7 @@ async function shoal(
 
 const deploy = (more?) => shoal(runDeploy, { yes: true, ...more });
 const set = (line, more?) => shoal(env.runEnvSet, { words: line.split(' '), ...more });
+const generate = (line, more?) => shoal(env.runEnvGenerate, { words: line.split(' '), ...more });
 const states = async (more?) =>
   (await shoal(env.runEnvLs, { format: '{{.Name}} {{.State}}', ...more })).trim().split('\n');
 const stored = async (more?) => JSON.parse(await shoal(env.runEnvExport, { json: true, ...more }));
@@ -315,9 +317,99 @@ test.each([{ environment: ['URL=db://$PW@db'] }, { env_file: '.env' }])(
       volumes: newVolumeInventory({ copies }),
     });
     await down();
+    expect(await generate('PW')).toContain('shop was deployed with a value of PW');
+    const files = { 'compose.yaml': 'services: { web: { image: "${PW:?}" } }' };
+    expect(await deploy({ files })).toMatch(/PW needs a value\nexit 1$/);
     expect(await deploy(dotenv('K=1'))).toMatch(/confirm with --accept unset\/PW\nexit 1$/);
     expect(await deploy({ ...dotenv('K=1'), accept: ['unset/PW'] })).toContain('succeeded');
     await down();
     expect(await deploy(dotenv('K=1'))).toContain('succeeded');
   },
 );
+
+describe('env generate', () => {
+  test('is named by a first deploy, and prints no value', async () => {
+    web = { environment: { A: '${PW:?}' } };
+    expect(await deploy()).toMatch(/needs a value\n.*"shoal env generate -p shop PW".*\nexit 1$/);
+    expect(await generate('PW KEY', { token: tokenOf('shop') })).toBe(
+      'Generated KEY, PW for shop. The next deploy applies the change.\n',
+    );
+    await deploy();
+    expect(await running()).toEqual([expect.stringMatching(/^A=[\da-f]{32}$/)]);
+    web.environment.B = '${NEW:?}';
+    expect(await deploy()).not.toContain('generate');
+    expect(await generate('NEW', { ...dotenv('URL=${NEW:?}'), projectName: 'shop' })).toContain(
+      'Generated',
+    );
+  });
+
+  test.each([
+    ['hex', /^[\da-f]{1023}$/, 16],
+    ['alphanumeric', /^[\da-z]{1023}$/i, 62],
+    ['base64url', /^[\w-]{1023}$/, 64],
+  ])('uses all characters of %s', (Encoding, pattern, count) => {
+    const { A, B, C } = randomValues(
+      { bytes: randomBytes },
+      { Names: ['A', 'B', 'C'], Length: 1023, Encoding },
+    );
+    expect(A).toMatch(pattern);
+    expect(A).not.toBe(B);
+    expect(new Set(A + B + C).size).toBe(count);
+  });
+
+  test('refuses data whose variables an older client has not recorded', async () => {
+    web.volumes = ['data:/data'];
+    await deploy({ ...dotenv('PW=hunter2'), isOld: true });
+    const volumes = newVolumeInventory({ copies: [newVolumeCopy({ name: 'shop_data' })] });
+    rig.cluster.nodeDescription([...rig.view.tasks()][0].nodeId, { volumes });
+    await rig.must('DELETE', '/shoal/stacks/shop');
+    rig.settle(1000);
+    expect(await generate('PW')).toContain('did not record');
+  });
+
+  test('lets one of two concurrent commands win, also as the first variable', async () => {
+    for (const name of ['A', 'B']) {
+      const lengths = ['32', '64'];
+      // The first change set waits until the other command has ended.
+      const release = rig.cluster.proposer.holdOnce();
+      const said = await Promise.all(
+        lengths.map((length) => generate(name, { length }).finally(release)),
+      );
+      const winners = lengths.filter((_, at) => said[at].startsWith('Generated'));
+      expect(winners).toEqual([String((await stored())[name].length)]);
+      expect(said.join()).toContain('already has a stored value');
+    }
+  });
+
+  test.each(
+    [
+      ['already has a stored value of PW', {}, () => set('PW=hunter2')],
+      ['already sets PW', dotenv('PW=hunter2')],
+      ['already sets PW', { ...dotenv('PW=hunter2'), projectName: 'shop' }],
+      ['already sets PW', { shell: { PW: 'hunter2' } }],
+      ['no closing quote', { ...dotenv('PW="hunter2'), projectName: 'shop' }],
+      ['deployed with a value of PW', {}, () => deploy(dotenv('PW=hunter2'))],
+      ['deployed with a value of PW', {}, () => deploy({ ...dotenv('PW=hunter2'), detach: true })],
+      ['did not record', {}, () => deploy({ ...dotenv('PW=hunter2'), isOld: true })],
+      ['stored value of PW', { projectName: 'pr-*' }, () => set('PW=1', { projectName: '*' })],
+      [
+        'pr-1 was deployed',
+        { projectName: 'pr-*' },
+        () => deploy({ ...dotenv('PW=1'), projectName: 'pr-1', expires: '1d' }),
+      ],
+      ['from 16 to 1024', { length: '0' }],
+      ['from 16 to 1024', { length: '1025' }],
+      ['whole number', { length: '2x' }],
+      ['the encoding must be', { encoding: 'base64' }],
+      ["a variable's name", { words: ['PW=hunter2'] }],
+      ['exit 1', { token: tokenOf('blog'), projectName: 'shop' }],
+    ].map(([message, flags, prepare]) => ({ message, flags, prepare })),
+  )('stores nothing: $message', async ({ message, flags, prepare }) => {
+    await prepare?.();
+    const { revision } = rig.view;
+    const said = await generate('NEW PW', flags);
+    expect(said).toContain(message);
+    expect(said).not.toContain('hunter2');
+    expect(rig.view.revision).toBe(revision);
+  });
+});

@@ -1,0 +1,67 @@
+import { connect } from 'node:net';
+
+import type { NodemailerError, SMTPTransportOptions } from 'nodemailer';
+
+import type { Mail, Outcome } from '../port.ts';
+import { reasons } from './reasons.ts';
+
+/** What a server refuses, by the first word of the SMTP command. */
+const refused: Readonly<Record<string, string>> = {
+  STARTTLS: 'STARTTLS, and a password is sent only over TLS',
+  AUTH: 'the login',
+  MAIL: 'the sender',
+  DATA: 'the message',
+};
+
+/** Implements `SendMail`, with one connection for each mail. */
+export async function sendMail({ url, to, ...mail }: Mail, signal: AbortSignal): Promise<Outcome> {
+  try {
+    const { createTransport } = await import('nodemailer');
+    // The header stops out-of-office replies (RFC 3834).
+    const message = {
+      ...mail,
+      to: [...to],
+      headers: { 'Auto-Submitted': 'auto-generated' },
+      signal,
+    };
+    const { rejected, rejectedErrors } = await createTransport(optionsOf(url)).sendMail(message);
+    const [first] = rejectedErrors ?? [];
+    return first ? { error: reasonOf(first, rejected), isPartial: true } : { error: '' };
+  } catch (thrown) {
+    const error = thrown as NodemailerError;
+    const isRefused = error.command === 'DATA' && error.permanent === true;
+    return { error: reasonOf(error, error.rejected), isRefused };
+  }
+}
+
+function optionsOf(text: string): SMTPTransportOptions {
+  const url = new URL(text);
+  const host = url.hostname.replaceAll(/[[\]]/g, '');
+  const secure = url.protocol === 'smtps:' || url.port === '465';
+  const port = Number(url.port) || (secure ? 465 : 587);
+  const auth = { user: decodeURIComponent(url.username), pass: decodeURIComponent(url.password) };
+  const hasLogin = auth.user !== '';
+  return {
+    host,
+    port,
+    secure,
+    ...(hasLogin ? { auth, requireTLS: true } : { opportunisticTLS: true }),
+    // Where plain text would do, so does the self-signed certificate of a typical relay (RFC 7435).
+    tls: { rejectUnauthorized: secure || hasLogin },
+    // The library's own resolver would prefer DNS to /etc/hosts.
+    getSocket: (_, done) => done(null, { connection: connect({ host, port }) }),
+  };
+}
+
+/** Uses only codes, because a server's text may repeat the login. */
+function reasonOf(error: NodemailerError, recipients: readonly string[] = []): string {
+  const {
+    command = '',
+    response = '',
+    originalCode: code = error.code ?? 'no valid response',
+  } = error;
+  const status = /^[45]\d\d(?:[ -]\d\.\d{1,3}\.\d{1,3})?/.exec(response)?.[0].replace('-', ' ');
+  if (status === undefined) return reasons[code] ?? `the SMTP session failed (${code})`;
+  const what = recipients.join(', ') || (refused[command.replace(/ .*/, '')] ?? 'the session');
+  return `the mail server refused ${what} (${status})`;
+}
