@@ -109,6 +109,7 @@ const capabilities = [
   Capability.traffic,
   Capability.routeGuards,
   Capability.defaultRoute,
+  Capability.namedRoutes,
   Capability.heldRequests,
   Capability.oneOffs,
   Capability.floating,

@@ -75,6 +75,8 @@ export const Capability = {
   routeGuards: 'route-guards',
   /** The node serves the default route and the health path. No task needs it: any other node answers 404. */
   defaultRoute: 'default-route',
+  /** The node serves several routes of one service, and applies a route's timeout. Both are refused while a node lacks it. */
+  namedRoutes: 'named-routes',
   /** The node holds the requests for a sleeping service. No service sleeps while a node that serves routes lacks it. */
   heldRequests: 'held-requests',
   /** The node attaches a client to a task's container, and closes the container's input with the client's. */

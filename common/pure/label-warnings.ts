@@ -1,5 +1,6 @@
 import { editDistance } from './edit-distance.ts';
 import { serviceLabels } from './labels.ts';
+import { routeLabel, plainLabel, isRouteLabel } from './route-names.ts';
 
 /** Explains why `docker service create` does not return. */
 export const scheduledJobWarning =
@@ -16,7 +17,7 @@ export function labelWarnings(
 ): string[] {
   const ofContainer = [...containerLabels];
   const unknown = [...new Set([...ofService, ...ofContainer])]
-    .filter((name) => /^\s*shoal\./i.test(name) && !serviceLabels.has(name))
+    .filter((name) => /^\s*shoal\./i.test(name) && !serviceLabels.has(plainLabel(name)))
     .slice(0, warningsMax)
     .map((name) => name.slice(0, nameLengthMax))
     .map(
@@ -24,7 +25,9 @@ export function labelWarnings(
         `unknown label ${JSON.stringify(name)} has no effect: did you mean ${nearestLabel(name)}?`,
     );
   const misplaced = ofContainer
-    .filter((name) => serviceLabels.has(name) && serviceLabels.get(name)?.on === undefined)
+    .filter(
+      (name) => serviceLabels.has(plainLabel(name)) && serviceLabels.get(name)?.on === undefined,
+    )
     .map(
       (name) =>
         `container label ${name} has no effect: set it on the service (--label, or deploy.labels in a stack file)`,
@@ -38,7 +41,11 @@ export function labelWarnings(
  */
 function nearestLabel(name: string): string {
   const given = name.toLowerCase();
-  const distances = [...serviceLabels.keys()].map((known) => ({
+  const route = /^shoal\.http\.([^.]+)\./.exec(given)?.[1];
+  const labels = [...serviceLabels.keys()].map((one) =>
+    isRouteLabel(one) ? routeLabel(one, route) : one,
+  );
+  const distances = labels.map((known) => ({
     known,
     distance: editDistance(given, known) + 3 * editDistance(lastPart(given), lastPart(known)),
   }));

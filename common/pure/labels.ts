@@ -87,6 +87,14 @@ const groups = {
       tls: { name: 'shoal.http.tls', values: 'off, auto, internal or secret:NAME', default: 'off' },
     },
   },
+  timeouts: {
+    page: 'http-routes.md#slow-responses',
+    feature: 'routeTimeouts',
+    hasParser: true,
+    labels: {
+      limit: { name: 'shoal.http.timeout', values: 'a duration from 1s to 1h', default: '120s' },
+    },
+  },
   probes: {
     page: 'rollouts.md#a-site-without-visitors',
     feature: 'routeProbes',
@@ -433,6 +441,7 @@ export const ShareLabel: Names<'shares'> = namesOf('shares');
 export const HookLabel: Names<'hooks'> = namesOf('hooks');
 export const ComposeLabel: Names<'compose'> = namesOf('compose');
 export const VerbLabel: Names<'verbs'> = namesOf('verbs');
+export const timeoutLabel: string = groups.timeouts.labels.limit.name;
 export const disposableLabel: string = groups.imageVolumes.labels.disposable.name;
 export const dumpPathsLabel: string = groups.dumps.labels.paths.name;
 export const standbyLabel: string = groups.standbys.labels.size.name;

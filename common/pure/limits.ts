@@ -251,7 +251,7 @@ export const limits = {
   httpHeadBytes: 32_768,
   /** Header fields in one message. */
   httpHeaderFields: 200,
-  /** Timeout for a task's response headers, counted from the last byte of the request. */
+  /** Default timeout for a task's response headers, counted from the last byte of the request. */
   httpResponseMs: 120_000,
   /** The connections, and the requests in flight, that one client may have on a node whose proxy nears its capacity. */
   httpClientConnections: 512,

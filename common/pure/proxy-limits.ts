@@ -6,6 +6,7 @@ export const proxyLimits = [
   'client-requests',
   'connection-limit',
   'rate-limit',
+  'timeout',
   'untrusted-proxy',
 ] as const;
 

@@ -51,7 +51,7 @@ export function RoutesPage({ filter }: { readonly filter: string }): VNode {
             <th class="wide">Certificates</th>
           </>
         }
-        row={(route) => <RouteRow key={route.ServiceID} route={route} />}
+        row={(route) => <RouteRow key={`${route.ServiceID} ${route.Name}`} route={route} />}
       />
     </Page>
   );

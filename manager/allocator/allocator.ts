@@ -26,6 +26,7 @@ import { planTasks } from './plan-tasks.ts';
 import { lacksTunnel, planTunnels } from './plan-tunnels.ts';
 import { portName } from './spaces.ts';
 import { commonHosts } from '../specs/routes.ts';
+import { routesOf } from '../../common/pure/service-routes.ts';
 
 /** The single work-queue key for allocating the tunnel addresses of all nodes. */
 const tunnelsKey = 'cluster';
@@ -112,9 +113,9 @@ export class Allocator implements Decider {
 
 /** Returns the keys of the services that name a host of a removed service. */
 function awaitingHosts(view: StoreView, removed: ServiceRow | undefined): readonly string[] {
-  const route = removed?.current.spec.route;
-  return (route ? view.servicesWithRoutes() : [])
-    .filter(({ current }) => commonHosts(route, current.spec.route).length > 0)
+  const routes = routesOf(removed?.current.spec);
+  return (routes.length > 0 ? view.servicesWithRoutes() : [])
+    .filter(({ current }) => commonHosts(routes, routesOf(current.spec)).length > 0)
     .map(({ id }) => `service/${id}`);
 }
 

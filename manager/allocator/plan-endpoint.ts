@@ -10,6 +10,7 @@ import { attachmentsOf } from './attachments.ts';
 import type { HostPorts } from './host-ports.ts';
 import { isIngress, planPorts } from './ports.ts';
 import { addressSpace, isAllocatorSpace, portSpace } from './spaces.ts';
+import { routesOf } from '../../common/pure/service-routes.ts';
 
 /** The planned endpoint of a service, with the claims to take and release for it. */
 export interface EndpointPlan {
@@ -45,7 +46,7 @@ export function planEndpoint({ view, service, pool, hostPorts }: EndpointInput):
   const claims = [
     ...changesOf(view, service, keysOf(ports.ports, virtualIps)),
     // The control API claims a route's hosts with the spec, but an automatic rollback does not.
-    ...routeClaims(view, service.id, spec.route),
+    ...routeClaims(view, service.id, routesOf(spec)),
   ];
   const isSettled = isSame(endpoint, service.endpoint) || isNothing(endpoint, service);
   return { endpoint, claims, isChanged: claims.length > 0 || !isSettled };

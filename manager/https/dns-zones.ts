@@ -44,9 +44,13 @@ export function missingProvider(view: StoreView, host: string): string | undefin
  *
  * @throws ShoalError `invalidSpec {field}`
  */
-export function checkWildcards(view: StoreView, route: HttpRoute, before?: HttpRoute): void {
+export function checkWildcards(
+  view: StoreView,
+  route: HttpRoute,
+  before: readonly HttpRoute[],
+): void {
   if (route.tls !== RouteTls.auto) return;
-  const known = before?.tls === RouteTls.auto ? before.hosts : [];
+  const known = before.flatMap(({ tls, hosts }) => (tls === RouteTls.auto ? hosts : []));
   for (const host of route.hosts) {
     const missing = missingProvider(view, host);
     if (missing === undefined || known.includes(host)) continue;

@@ -19,6 +19,7 @@ import { keyPemOf } from './pem-blocks.ts';
 import { hostId, stateOf } from './records.ts';
 import type { SecretCertificates } from './secret-certificate.ts';
 import { certificateSources } from './sources.ts';
+import { routesOf } from '../../common/pure/service-routes.ts';
 
 interface FeedParts {
   readonly proposer: Pick<ProposerPort, 'view' | 'barrier'>;
@@ -81,8 +82,8 @@ function servedCertificates(view: StoreView, secrets: SecretCertificates): Entri
     if (entry === undefined) continue;
     entries.set(entry.id, { ...entry, hosts: [...(entries.get(entry.id)?.hosts ?? []), host] });
   }
-  for (const { current } of view.servicesWithRoutes()) {
-    const id = current.spec.route?.guards?.authSecretId ?? '';
+  for (const { guards } of view.servicesWithRoutes().flatMap((row) => routesOf(row.current.spec))) {
+    const id = guards?.authSecretId ?? '';
     const secret = entries.has(id) ? undefined : view.row(Table.secrets, id);
     const users = secret && parseUserList(secret.content.data);
     if (Array.isArray(users)) entries.set(id, newServedCertificate({ id, users }));

@@ -3,6 +3,7 @@ import { keptSpecs } from '../releases/stack.ts';
 import type { StoreView } from '../store/view.ts';
 import { hostId, stateOf } from './records.ts';
 import type { SecretCertificate, SecretCertificates } from './secret-certificate.ts';
+import { routesOf, hostsOf } from '../../common/pure/service-routes.ts';
 
 /**
  * The certificate that a host keeps after a change from `secret:NAME`, until one is issued: the longest valid one among the secrets
@@ -16,15 +17,16 @@ export function formerSecret(
   if (stateOf(view, hostId(host)).notAfterMs > view.clusterMs) return undefined;
   const earlier = view
     .servicesWithRoutes()
-    .filter(({ current }) => current.spec.route?.hosts.includes(host))
+    .filter(({ current }) => hostsOf(current.spec).includes(host))
     .flatMap(({ id, previous }) => [
       previous,
       ...view.tasksOfService(id).map(({ revision }) => revision),
     ])
     .flatMap((revision) => revision?.spec ?? []);
   return [...earlier, ...keptSpecs(view)]
-    .flatMap(({ route }) =>
-      route?.tls === RouteTls.secret && route.hosts.includes(host) ? route.tlsSecret : [],
+    .flatMap(routesOf)
+    .flatMap((route) =>
+      route.tls === RouteTls.secret && route.hosts.includes(host) ? route.tlsSecret : [],
     )
     .map((name) => secrets.read(view, name))
     .filter((read) => typeof read !== 'string')

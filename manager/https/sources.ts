@@ -2,7 +2,7 @@ import { defaultHost } from '../../common/pure/default-host.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import { RouteTls, type HttpRoute } from '../../proto/gen/specs.ts';
 import type { StoreEvent } from '../store/events.ts';
-import { servedRoute } from '../specs/routes.ts';
+import { servedRoutes } from '../specs/routes.ts';
 import type { StoreView } from '../store/view.ts';
 import { affectsRoutes, reservedRoutes } from '../releases/reserved-routes.ts';
 
@@ -17,7 +17,7 @@ const precedence: readonly RouteTls[] = [RouteTls.secret, RouteTls.auto, RouteTl
  */
 export function certificateSources(view: StoreView): ReadonlyMap<string, CertificateSource> {
   const routes = [
-    ...view.servicesWithRoutes().flatMap((row) => servedRoute(view, row) ?? []),
+    ...view.servicesWithRoutes().flatMap((row) => servedRoutes(view, row)),
     ...reservedRoutes(view).values(),
   ];
   const sources = new Map<string, CertificateSource>();

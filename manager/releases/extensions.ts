@@ -16,6 +16,7 @@ import type { StoreView } from '../store/view.ts';
 import { putRelease, readReleases, serviceOfPart, tasksOfRemoved } from './stack.ts';
 import { isUp } from '../store/task-state.ts';
 import { copiedVolumes } from './checkpoints/scope.ts';
+import { longestTimeoutMs } from '../specs/routes.ts';
 
 /** A shorter wait moves no deadline. A longer one is stored this often, so that a new leader knows it. */
 export const extensionStepMs = 30_000;
@@ -91,7 +92,7 @@ function awaitsStop({ view, stack, nowMs }: Moment, part: PartRow): boolean {
     (task) =>
       isStillStopping(view, task) &&
       !isStalled(view.node(task.nodeId)) &&
-      nowMs < task.updatedAtMs + stopMsMax(task),
+      nowMs < task.updatedAtMs + stopMsMax(task) + longestTimeoutMs(view, task),
   );
 }
 

@@ -13,6 +13,7 @@ import type { FailingRoute } from '../traffic/failing-routes.ts';
 import { progressOf, type PartProgress } from './progress.ts';
 import { probedOf } from './route-probes.ts';
 import { activeRelease, partsOf, predecessorsOf, releaseTitle } from './stack.ts';
+import { routesOf } from '../../common/pure/service-routes.ts';
 
 /** An ordinary stop-first update is over sooner. */
 export const noticeMs = 30_000;
@@ -53,14 +54,23 @@ export function outagesOf(sources: OutageSources, stack: StackRow): readonly Out
     if (service === undefined || service.job !== undefined || isNew) return [];
     const tasks = view.tasksOfService(service.id).filter((task) => !isDead(view, task));
     const lacksTasks = !tasks.some((task) => isServing(view, task));
-    const probedMs = probedOf(release, part)?.after ? noticeMs : -Infinity;
-    const { forMs = -Infinity } = failingRoutes.find((one) => one.serviceId === service.id) ?? {};
+    const failing = [
+      ...probedOf(release, part).flatMap(({ route, after }) =>
+        after ? { route, forMs: noticeMs } : [],
+      ),
+      ...failingRoutes.filter((one) => one.serviceId === service.id),
+    ];
     const sinceMs = lacksTasks
       ? downSinceMs(sources, progress, tasks)
-      : nowMs - Math.max(forMs, probedMs);
+      : nowMs - Math.max(...failing.map(({ forMs }) => forMs));
     // A route that failed before the first change has another cause.
     if (sinceMs < release.startedAtMs || nowMs < sinceMs + noticeMs) return [];
-    const cause = causeOf(stack, release, service, lacksTasks);
+    const hosts = routesOf(service.current.spec)
+      .filter(({ name }) => lacksTasks || failing.some(({ route = '' }) => route === name))
+      .flatMap((route) => route.hosts);
+    const subject =
+      hosts.length > 0 ? `the site ${shortList([...new Set(hosts)])}` : service.current.spec.name;
+    const cause = `${subject} ${lacksTasks ? 'is down' : 'fails requests'} during ${releaseTitle(stack.id, release)}`;
     const taskId = tasks.findLast((task) => isWanted(task) && hasContainer(task))?.id;
     return { progress, service, lacksTasks, sinceMs, cause, remedy, taskId };
   });
@@ -68,10 +78,10 @@ export function outagesOf(sources: OutageSources, stack: StackRow): readonly Out
 
 /** True if a new service gets the data, a port or a host that another has already given up. */
 function takesOver(written: readonly PartRow[], part: PartRow): boolean {
-  const { route } = part.spec.service ?? {};
+  const routes = routesOf(part.spec.service);
   return (
     predecessorsOf(written, part).length > 0 ||
-    written.some(({ before }) => commonHosts(before?.route, route).length > 0)
+    written.some(({ before }) => commonHosts(routesOf(before), routes).length > 0)
   );
 }
 
@@ -94,17 +104,6 @@ function downSinceMs(
     .filter(({ runningSinceMs }) => runningSinceMs > 0)
     .map((task) => (isWanted(task) || task.error !== '' ? task.appliedAtMs : replacedAtMs));
   return Math.max(part.updatedAtMs, ...ends);
-}
-
-function causeOf(
-  stack: StackRow,
-  release: Release,
-  service: ServiceRow,
-  lacksTasks: boolean,
-): string {
-  const { name, route } = service.current.spec;
-  const subject = route?.hosts.length ? `the site ${shortList(route.hosts)}` : name;
-  return `${subject} ${lacksTasks ? 'is down' : 'fails requests'} during ${releaseTitle(stack.id, release)}`;
 }
 
 function remedyOf(

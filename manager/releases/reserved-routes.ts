@@ -5,20 +5,22 @@ import { commonHosts, routeOwner } from '../specs/routes.ts';
 import type { StoreEvent } from '../store/events.ts';
 import type { StoreView } from '../store/view.ts';
 import { activeRelease, partsOf } from './stack.ts';
+import { routesOf } from '../../common/pure/service-routes.ts';
 
-/** The reserved hosts with their former route, by the name of the service that had them. */
+/** The reserved hosts with their former route, by the names of its service and of itself. */
 export function reservedRoutes(view: StoreView): ReadonlyMap<string, HttpRoute> {
   const reserved = new Map<string, HttpRoute>();
   for (const release of view.rows(Table.stacks).flatMap((stack) => activeRelease(stack) ?? [])) {
     const parts = partsOf(view, release);
-    for (const { name, route } of parts.flatMap(({ before }) => before ?? [])) {
-      const hosts = route?.hosts.filter(
-        (host) =>
-          routeOwner(view, host, route.path) === undefined &&
-          parts.some(({ spec }) => commonHosts(route, spec.service?.route).includes(host)),
-      );
-      if (route && hosts?.length) reserved.set(name, { ...route, hosts, guards: undefined });
-    }
+    const wanted = parts.flatMap(({ spec }) => routesOf(spec.service));
+    for (const spec of parts.flatMap(({ before }) => before ?? []))
+      for (const route of routesOf(spec)) {
+        const hosts = commonHosts([route], wanted).filter(
+          (host) => routeOwner(view, host, route.path) === undefined,
+        );
+        const key = spec.name + (route.name && `/${route.name}`);
+        if (hosts.length > 0) reserved.set(key, { ...route, hosts, guards: undefined });
+      }
   }
   return reserved;
 }

@@ -248,8 +248,8 @@ function untriedWarning(release: Release, { part, service }: PartProgress): { Wa
   const { served = 0, failed = 0, unanswered = 0 } = traffic.tally ?? {};
   const isUntried =
     traffic.startedAtMs >= release.startedAtMs && served + failed + unanswered === 0;
-  if (!isUntried || probedOf(release, part)?.after || hasHealthCheck(service.current.spec))
-    return {};
+  const isProbed = probedOf(release, part).some(({ after }) => after > 0);
+  if (!isUntried || isProbed || hasHealthCheck(service.current.spec)) return {};
   return {
     Warning: `${part.spec.name} had no request during its update and has no health check, so only its port was checked`,
   };
@@ -278,7 +278,7 @@ function restoring(progress: PartProgress): http.ServiceProgress {
     done: 'restored',
     failed: 'failed',
   } as const;
-  const undone = undoneGuardsText(progress.part.spec.service?.route, progress.part.before?.route);
+  const undone = undoneGuardsText(progress.part.spec.service, progress.part.before);
   const Message = [messageOf(progress), undone].filter(Boolean).join('; ');
   return {
     ...advancing(progress),

@@ -1,4 +1,7 @@
-import { RouteTls, type HttpRoute } from '../../proto/gen/specs.ts';
+import { RouteTls, type HttpRoute, type ServiceSpec } from '../../proto/gen/specs.ts';
+import { defaultHost } from '../../common/pure/default-host.ts';
+import { routesOf } from '../../common/pure/service-routes.ts';
+import { formerRoute } from './routes.ts';
 
 const protections: readonly (readonly [words: string, has: (route: HttpRoute) => boolean])[] = [
   ['the password', ({ guards }) => Boolean(guards?.authSecret)],
@@ -9,12 +12,42 @@ const protections: readonly (readonly [words: string, has: (route: HttpRoute) =>
   ['HTTPS', ({ tls }) => tls !== RouteTls.off],
 ];
 
+type Routes = readonly HttpRoute[];
+type Succession = readonly [before: HttpRoute, after: HttpRoute];
+
+/** Pairs each route of a service with the one that it continues. */
+export function continuedRoutes(before: Routes, after: Routes): Succession[] {
+  return after.flatMap((route) => {
+    const former = formerRoute(route, before, after);
+    return former ? [[former, route] as const] : [];
+  });
+}
+
+/** Pairs the routes that serve each address before and after. A rename or a removed path hands requests to another route. */
+export function successionsByAddress(before: Routes, after: Routes): Succession[] {
+  const tables = [before, after].map((routes) => {
+    const served = routes.flatMap((route) => route.hosts.map((host) => ({ host, route })));
+    return Map.groupBy(served, ({ host }) => host);
+  });
+  return [...before, ...after].flatMap(({ hosts, path }) =>
+    hosts.flatMap((host) => {
+      const [was, is] = tables.map((all) => serverOf(path, all.get(host) ?? all.get(defaultHost)));
+      return was && is ? [[was, is] as const] : [];
+    }),
+  );
+}
+
+/** The route with the longest prefix of `path`. */
+function serverOf(path: string, all: readonly { route: HttpRoute }[] = []): HttpRoute | undefined {
+  return all
+    .map(({ route }) => route)
+    .filter((route) => route.path === '/' || `${path}/`.startsWith(`${route.path}/`))
+    .toSorted((left, right) => left.path.length - right.path.length)
+    .at(-1);
+}
+
 /** Says what no longer protects the requests that `after` takes over from `before`; undefined if nothing is lost. */
-export function lostGuardsText(
-  before: HttpRoute | undefined,
-  after: HttpRoute | undefined,
-): string | undefined {
-  if (before === undefined || after === undefined) return undefined;
+export function lostGuardsText(before: HttpRoute, after: HttpRoute): string | undefined {
   const lost = protections.filter(([, has]) => has(before) && !has(after)).map(([words]) => words);
   if (lost.length === 0) return undefined;
   const list = [lost.slice(0, -1).join(', '), lost.at(-1)].filter(Boolean).join(' and ');
@@ -23,21 +56,26 @@ export function lostGuardsText(
 
 /** Says which protection a rollback from `abandoned` to `restored` undoes. Earlier users may include one who was to be locked out. */
 export function undoneGuardsText(
-  abandoned: HttpRoute | undefined,
-  restored: HttpRoute | undefined,
+  abandoned?: ServiceSpec,
+  restored?: ServiceSpec,
 ): string | undefined {
-  if (abandoned === undefined || restored === undefined) return undefined;
+  const [before, after] = [routesOf(abandoned), routesOf(restored)];
+  const pairs = [...continuedRoutes(before, after), ...successionsByAddress(before, after)];
+  const effects = [...new Set(pairs.flatMap(undoneEffects))].filter(Boolean);
+  return effects.length === 0 ? undefined : `the rollback ${effects.join(', and ')}`;
+}
+
+function undoneEffects([abandoned, restored]: Succession): (string | undefined)[] {
   const { authSecretId: users = '', allow = [] } = abandoned.guards ?? {};
   const { authSecretId: oldUsers = '', allow: oldAllow = [] } = restored.guards ?? {};
   const earlier = [
     ...(users !== '' && oldUsers !== '' && users !== oldUsers ? ['users'] : []),
     ...(allow.length > 0 && !new Set(oldAllow).isSubsetOf(new Set(allow)) ? ['allow list'] : []),
   ].join(' and ');
-  const effects = [
+  return [
     lostGuardsText(abandoned, restored),
     earlier && `restores the earlier ${earlier} of ${addressOf(abandoned, restored)}`,
-  ].filter(Boolean);
-  return effects.length === 0 ? undefined : `the rollback ${effects.join(', and ')}`;
+  ];
 }
 
 function addressOf(before: HttpRoute, after: HttpRoute): string {

@@ -198,6 +198,7 @@ const serviceRules: Rules<ServiceSpec> = {
   rollback: true,
   endpoint: true,
   route: true,
+  moreRoutes: true,
   volumes: true,
   operatorVolumes: true,
   operatorShares: true,

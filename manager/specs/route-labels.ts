@@ -7,9 +7,23 @@ import {
   labelValueError,
   labelWord,
   RouteLabel,
+  ProbeLabel,
+  timeoutLabel,
 } from '../../common/pure/labels.ts';
-import { newHttpRoute, RouteTls, type HttpRoute } from '../../proto/gen/specs.ts';
+import { newHttpRoute, RouteTls, type HttpRoute, type ServiceSpec } from '../../proto/gen/specs.ts';
 import { parseGuardLabels } from './guard-labels.ts';
+import { parseDuration } from '../../common/pure/duration.ts';
+import { compareText } from '../store/order.ts';
+import { maxServiceRoutes } from '../../common/pure/service-routes.ts';
+import {
+  routeLabel,
+  plainLabel,
+  labelsByRoute,
+  inRoute,
+  isRouteName,
+  routeNameRule,
+  isRouteLabel,
+} from '../../common/pure/route-names.ts';
 
 /** Host names of one HTTP route. Let's Encrypt puts no more into one certificate. */
 const maxRouteHosts = 100;
@@ -26,15 +40,39 @@ const pathSegment = /^[\w.~!$&'()+=:@-]+$/;
 const secretName = /^[a-z\d](?:[\w.-]{0,62}[a-z\d])?$/i;
 
 /**
- * Parses a service's `shoal.http.*` labels. Returns undefined without `shoal.http.host`. The control API stores the result as
- * `ServiceSpec.route`, which all other code reads.
+ * Parses a service's `shoal.http.*` labels. The control API stores the result in the spec, which all other code reads with `routesOf`.
  *
  * @throws ShoalError `invalidSpec {field}`, with the label named in the message
  */
-export function parseRouteLabels(labels: Labels): HttpRoute | undefined {
-  const hosts = labels.get(RouteLabel.host);
-  if (hosts === undefined) return undefined;
+export function parseRoutes(labels: Labels): readonly HttpRoute[] {
+  const given = [...labelsByRoute(labels)].filter(([, own]) => own.has(RouteLabel.host));
+  if (given.length > maxServiceRoutes)
+    throw labelError(`a service can have at most ${maxServiceRoutes} routes`);
+  const claims = new Map<string, string>();
+  return given
+    .toSorted(([left], [right]) => compareText(left, right))
+    .map(([name, own]) => {
+      const label = routeLabel(RouteLabel.host, name.slice(0, quotedCharsMax));
+      if (name !== '' && !isRouteName(name))
+        throw labelError(`label ${JSON.stringify(label)}: a route's name ${routeNameRule}`);
+      const route = inRoute(name, () => parseRoute(name, own));
+      for (const address of route.hosts.map((host) => host + route.path)) {
+        const other = claims.get(address);
+        if (other !== undefined)
+          throw labelError(
+            `the routes of ${other} and ${label} both claim ${address}: give one of them another host or path`,
+          );
+        claims.set(address, label);
+      }
+      return route;
+    });
+}
+
+function parseRoute(name: string, labels: Labels): HttpRoute {
+  const hosts = labels.get(RouteLabel.host) ?? '';
   const route = newHttpRoute({
+    name,
+    timeoutMs: parseTimeout(labels.get(timeoutLabel)),
     ...withGuards(parseHosts(RouteLabel.host, hosts), labels),
     path: parsePath(labels),
     stripPath: choice(labels, RouteLabel.stripPath) === 'true',
@@ -59,11 +97,11 @@ function checkDefaultRoute(route: HttpRoute): void {
     );
 }
 
-/** The names of all `shoal.http.*` labels. */
-export const routeLabels: readonly string[] = [
-  ...Object.values(RouteLabel),
-  ...Object.values(GuardLabel),
-];
+/** The labels of these specs that `parseRoutes` reads. */
+export function routeLabelsOf(...specs: readonly ServiceSpec[]): readonly string[] {
+  const names = specs.flatMap(({ labels }) => [...labels.keys()]);
+  return names.filter((name) => isRouteLabel(name) && plainLabel(name) !== ProbeLabel.path);
+}
 
 /** Returns a route's TLS mode as the value of `shoal.http.tls`. */
 export function tlsLabelValue({ tls, tlsSecret }: HttpRoute): string {
@@ -141,6 +179,12 @@ function parsePort(labels: Labels): number {
   const port = /^\d{1,5}$/.test(word) ? Number(word) : 0;
   if (port < 1 || port > 65_535) refuse(RouteLabel.port, labels.get(RouteLabel.port));
   return port;
+}
+
+function parseTimeout(value: string | undefined): number {
+  if (value === undefined) return 0;
+  const ms = Math.round((parseDuration(value.trim().toLowerCase()) ?? 0) / 1e6);
+  return ms >= 1000 && ms <= 3_600_000 ? ms : refuse(timeoutLabel, value);
 }
 
 function parseTls(labels: Labels): Pick<HttpRoute, 'tls' | 'tlsSecret'> {

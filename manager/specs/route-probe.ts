@@ -2,7 +2,8 @@
 import { defaultHost } from '../../common/pure/default-host.ts';
 import { labelValueError, ProbeLabel } from '../../common/pure/labels.ts';
 import { newRouteProbe, type RouteProbe } from '../../proto/gen/routes.ts';
-import { RouteTls, type ServiceSpec } from '../../proto/gen/specs.ts';
+import { RouteTls, type ServiceSpec, type HttpRoute } from '../../proto/gen/specs.ts';
+import { routeLabel } from '../../common/pure/route-names.ts';
 
 const probePath = /^\/[!"$-~]{0,255}$/;
 /** A slower route is not judged by probes. */
@@ -14,20 +15,18 @@ export function checkProbeLabel(value: string): void {
     throw labelValueError(ProbeLabel.path, value.slice(0, 100));
 }
 
-/** Undefined for a service without a route, or with probes turned off. */
-export function probeOf({
-  route,
-  labels,
-}: Pick<ServiceSpec, 'route' | 'labels'>): RouteProbe | undefined {
-  const value = labels.get(ProbeLabel.path)?.trim() ?? '';
-  if (route === undefined || isOff(value)) return undefined;
+/** Undefined for a route whose probes are turned off. */
+export function probeOf(route: HttpRoute, { labels }: ServiceSpec): RouteProbe | undefined {
+  const value = labels.get(routeLabel(ProbeLabel.path, route.name))?.trim() ?? '';
+  if (isOff(value)) return undefined;
   // An older release has stored the label unchecked.
   const own = route.stripPath ? '/' : route.path;
   const path = probePath.test(value) ? value : own;
   const name = route.hosts.find((one) => !one.startsWith('*')) ?? route.hosts[0] ?? defaultHost;
   const host = name === defaultHost ? 'localhost' : name.replace('*', 'www');
   const { port, h2c, tls } = route;
-  return newRouteProbe({ host, path, port, h2c, isSecure: tls !== RouteTls.off, timeoutMs });
+  const isSecure = tls !== RouteTls.off;
+  return newRouteProbe({ route: route.name, host, path, port, h2c, isSecure, timeoutMs });
 }
 
 /** True for the status of a probe that got a response, and no server error. */

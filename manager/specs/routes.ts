@@ -6,8 +6,12 @@ import {
 } from '../../proto/gen/specs.ts';
 import type { Claim } from '../../proto/gen/changeset.ts';
 import { giveBack, take } from '../store/ops.ts';
-import type { ServiceRow } from '../store/rows.ts';
+import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
+import { asId } from '../../common/pure/ids.ts';
+import { routesOf } from '../../common/pure/service-routes.ts';
+
+type Routes = readonly HttpRoute[];
 
 /** Claim space of a host with a path prefix, such as `shop.example.com/api`. Services own them. */
 const routeSpace = 'route';
@@ -21,10 +25,10 @@ export function withDefaultPorts(settings: RouteSettings): RouteSettings {
   return { ...settings, httpPort: settings.httpPort || 80, httpsPort: settings.httpsPort || 443 };
 }
 
-/** Returns the TCP ports that every node opens for a route. */
-export function portsOfRoute(route: HttpRoute | undefined, settings: RouteSettings): number[] {
-  if (route === undefined) return [];
-  return route.tls === RouteTls.off ? [settings.httpPort] : [settings.httpPort, settings.httpsPort];
+/** Returns the TCP ports that every node opens for these routes. */
+export function portsOfRoutes(routes: Routes, { httpPort, httpsPort }: RouteSettings): number[] {
+  if (routes.length === 0) return [];
+  return routes.every(({ tls }) => tls === RouteTls.off) ? [httpPort] : [httpPort, httpsPort];
 }
 
 /** Returns the id of the service that has claimed a host with a path prefix. */
@@ -33,37 +37,52 @@ export function routeOwner(view: StoreView, host: string, path: string): string 
 }
 
 /**
- * Returns a service's route with only the hosts that it has claimed; undefined if there are none. An automatic rollback can restore a
+ * Returns a service's routes with only the hosts that it has claimed, and without those that have none. An automatic rollback can restore a
  * host that another service has taken in the meantime, and a renamed service starts before it gets its hosts.
  */
-export function servedRoute(view: StoreView, { id, current }: ServiceRow): HttpRoute | undefined {
-  const { route } = current.spec;
-  if (route === undefined) return undefined;
-  const hosts = route.hosts.filter((host) => routeOwner(view, host, route.path) === id);
-  return hosts.length === 0 ? undefined : { ...route, hosts };
+export function servedRoutes(view: StoreView, { id, current }: ServiceRow): Routes {
+  return routesOf(current.spec).flatMap((route) => {
+    const hosts = route.hosts.filter((host) => routeOwner(view, host, route.path) === id);
+    return hosts.length === 0 ? [] : { ...route, hosts };
+  });
 }
 
-/** Returns the hosts that both routes name with the same path. */
-export function commonHosts(one: HttpRoute | undefined, other: HttpRoute | undefined): string[] {
-  return one && one.path === other?.path
-    ? one.hosts.filter((host) => other.hosts.includes(host))
-    : [];
+export function namedRoute(view: StoreView, id: string, name: string): HttpRoute | undefined {
+  return routesOf(view.service(asId<'service'>(id))?.current.spec).find((one) => one.name === name);
+}
+
+/** Returns the hosts that both lists name with the same path. */
+export function commonHosts(some: Routes, others: Routes): string[] {
+  const named = new Set(others.flatMap(({ hosts, path }) => hosts.map((host) => host + path)));
+  return some.flatMap(({ hosts, path }) => hosts.filter((host) => named.has(host + path)));
+}
+
+/** Returns the route of `before` that `route` of `after` continues. Names count last, because a list's order can change them. */
+export function formerRoute(
+  route: HttpRoute,
+  before: Routes,
+  after: Routes,
+): HttpRoute | undefined {
+  const kept = before.find((old) => commonHosts([old], [route]).length > 0);
+  if (kept !== undefined) return kept;
+  const gone = before.filter((old) => commonHosts(after, [old]).length === 0);
+  return gone.find((one) => one.port === route.port) ?? gone.find((one) => one.name === route.name);
 }
 
 /**
- * Returns the claims that give a service the free hosts of `route`, and release those that `route` does not name.
+ * Returns the claims that give a service the free hosts of `routes`, and release all others.
  *
  * @param removedIds the services that the same change set removes first
  */
 export function routeClaims(
   view: StoreView,
   id: string,
-  route: HttpRoute | undefined,
+  routes: Routes,
   removedIds?: ReadonlySet<string>,
 ): Claim[] {
   const isFree = (owner?: string): boolean =>
     owner === undefined || removedIds?.has(owner) === true;
-  const wanted = route?.hosts.map((host) => host + route.path) ?? [];
+  const wanted = routes.flatMap(({ hosts, path }) => hosts.map((host) => host + path));
   return [
     ...wanted
       .filter((key) => isFree(view.claimOwner(routeSpace, key)))
@@ -73,4 +92,11 @@ export function routeClaims(
       .filter(({ space, key }) => space === routeSpace && !wanted.includes(key))
       .map(({ key }) => giveBack(routeSpace, key, id)),
   ];
+}
+
+/** The longest timeout that a task's routes set, or 0. Its change replaces no task, so the task's own spec may be out of date. */
+export function longestTimeoutMs(view: StoreView, { serviceId, revision }: TaskRow): number {
+  const { previous, current } = view.service(serviceId) ?? {};
+  const routes = [revision.spec, previous?.spec, current?.spec].flatMap(routesOf);
+  return Math.max(0, ...routes.map(({ timeoutMs }) => timeoutMs));
 }

@@ -10,6 +10,7 @@ import {
 } from '../../proto/gen/specs.ts';
 import { compareText } from '../store/order.ts';
 import { standbyLabel } from '../../common/pure/labels.ts';
+import { routesOf } from '../../common/pure/service-routes.ts';
 
 /** True when two task specs define the same container, so that a running task serves for both. */
 export function isSameContainer(one: TaskSpec | undefined, other: TaskSpec | undefined): boolean {
@@ -17,15 +18,20 @@ export function isSameContainer(one: TaskSpec | undefined, other: TaskSpec | und
   return equalBytes(workBytes(one), workBytes(other));
 }
 
-/** True when a task of one spec serves for the other: they have the same container, ports and route port. */
+/** True when a task of one spec serves for the other: they have the same container, ports and route ports. */
 export function isSameVersion(one: ServiceSpec, other: ServiceSpec): boolean {
-  // A task gets its ingress address and the port of its route when it is created.
+  // A task gets its ingress address and the ports of its routes when it is created.
   return (
     one === other ||
-    (one.route?.port === other.route?.port &&
+    (routePorts(one).join() === routePorts(other).join() &&
       equalBytes(endpointBytes(one), endpointBytes(other)) &&
       isSameContainer(one.task, other.task))
   );
+}
+
+/** The container ports to which a service's routes lead, in ascending order. */
+export function routePorts(spec: ServiceSpec): readonly number[] {
+  return [...new Set(routesOf(spec).map(({ port }) => port))].toSorted((one, two) => one - two);
 }
 
 function endpointBytes(spec: ServiceSpec): Uint8Array {

@@ -1,4 +1,5 @@
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
+import { routesOf } from '../../common/pure/service-routes.ts';
 
 /*
  * A bucket is a versioned set of rows. Reading its version lets a change set require that no row
@@ -45,18 +46,20 @@ export function configBucket(id: string): string {
 }
 
 /** The buckets of the networks, secrets and configs that `spec` names. */
-export function referencesOf({ task, route }: ServiceSpec): readonly string[] {
+export function referencesOf(spec: ServiceSpec): readonly string[] {
+  const { task } = spec;
   return [
     ...(task?.networks ?? []).map(({ target }) => networkBucket(target)),
     ...(task?.container?.secrets ?? []).map(({ id }) => secretBucket(id)),
     ...(task?.container?.configs ?? []).map(({ id }) => configBucket(id)),
-    ...routeSecretIds(route).map((id) => secretBucket(id)),
+    ...routeSecretIds(spec).map((id) => secretBucket(id)),
   ];
 }
 
-/** The ids of the secrets that hold a route's certificate and its users. */
-export function routeSecretIds(route: ServiceSpec['route']): string[] {
-  return [route?.tlsSecretId ?? '', route?.guards?.authSecretId ?? ''].filter((id) => id !== '');
+/** The ids of the secrets that hold the certificates and the users of a service's routes. */
+export function routeSecretIds(spec: ServiceSpec | undefined): string[] {
+  const ids = routesOf(spec).flatMap((one) => [one.tlsSecretId, one.guards?.authSecretId ?? '']);
+  return ids.filter((id) => id !== '');
 }
 
 /**

@@ -233,6 +233,10 @@ export const featureLevel = {
   runCheckpoints: 6,
   /** A pruned service keeps its route while its successor starts. */
   routeHandovers: 6,
+  /** A route has a name, and a service has several routes. */
+  namedRoutes: 6,
+  /** A route has its own timeout. */
+  routeTimeouts: 6,
   /** A manager stores a file tree as a patch to another. */
   treePatches: 6,
   /** A manager gives a node the file trees of a task's successor. */

@@ -8,6 +8,8 @@ import {
   type VersionTraffic,
 } from '../../proto/gen/traffic.ts';
 import type { StoreView } from '../store/view.ts';
+import { namedRoute } from '../specs/routes.ts';
+import { isRouteName } from '../../common/pure/route-names.ts';
 
 /** More requests in flight, or WebSockets, than one proxy can have. */
 export const openMax = 50_000;
@@ -21,12 +23,14 @@ export function clampReport(view: StoreView, report: TrafficReport): TrafficRepo
   const versions = new Map<string, VersionTraffic>();
   for (const one of report.versions.slice(0, limits.trafficReportVersions)) {
     const current = view.service(asId<'service'>(one.serviceId))?.current;
+    if (one.route && !isRouteName(one.route)) continue;
     if (current?.spec.route !== undefined && one.specVersion <= current.version)
-      versions.set(`${one.serviceId} ${one.specVersion}`, clampVersion(one));
+      versions.set(`${one.serviceId} ${one.specVersion} ${one.route}`, clampVersion(one));
   }
   const refusals = report.refusals
     .slice(0, limits.trafficReportRefusals)
     .filter(({ limit, client }) => isProxyLimit(limit) && /^[\da-f.:]{0,45}$/i.test(client))
+    .filter(({ serviceId, route }) => !route || namedRoute(view, serviceId, route))
     .filter(({ serviceId }) => serviceId === '' || view.service(asId<'service'>(serviceId)));
   const { first, more } = report;
   const clamped = newTrafficReport({ first, more, versions: [...versions.values()], refusals });
@@ -37,8 +41,8 @@ export function clampReport(view: StoreView, report: TrafficReport): TrafficRepo
 export function asFirst({ more, versions }: TrafficReport): TrafficReport {
   const open = versions
     .filter(({ inFlight, webSockets }) => inFlight + webSockets > 0)
-    .map(({ serviceId, specVersion, inFlight, hanging, webSockets }) =>
-      newVersionTraffic({ serviceId, specVersion, inFlight, hanging, webSockets }),
+    .map(({ serviceId, route, specVersion, inFlight, hanging, webSockets }) =>
+      newVersionTraffic({ serviceId, route, specVersion, inFlight, hanging, webSockets }),
     );
   return newTrafficReport({ first: true, more, versions: open });
 }
@@ -47,6 +51,7 @@ function clampVersion(one: VersionTraffic): VersionTraffic {
   const requests = clamp(one.requests, requestsMax);
   return newVersionTraffic({
     serviceId: one.serviceId,
+    route: one.route,
     specVersion: one.specVersion,
     requests,
     errors: clamp(one.errors, Math.min(requestsMax, requests + openMax)),

@@ -19,6 +19,7 @@ import {
   type TrafficFigures,
   type TrafficView,
 } from './traffic-view.ts';
+import { namedRoute } from '../specs/routes.ts';
 
 /** A streak without a request for this long is forgotten. */
 const keptMs = 86_400_000;
@@ -29,6 +30,8 @@ export type FailingRoute = FailingShare | (Failing & { readonly streak: FailureS
 
 interface Failing {
   readonly serviceId: ServiceId;
+  /** The route's name. */
+  readonly route?: string;
   /** For how long the route has been failing. */
   readonly forMs: number;
 }
@@ -56,6 +59,7 @@ export interface FailureStreak {
 
 interface Watched {
   readonly serviceId: ServiceId;
+  readonly name: string;
   streak?: FailureStreak | undefined;
   judgedMs: number;
   failingSinceMs?: number | undefined;
@@ -66,7 +70,7 @@ interface Watched {
 /** Follows the requests of every route, for `shoal status`. */
 export class FailingRoutes {
   readonly #traffic: TrafficView;
-  readonly #routes = new Map<ServiceId, Watched>();
+  readonly #routes = new Map<string, Watched>();
 
   constructor(traffic: TrafficView) {
     this.#traffic = traffic;
@@ -75,30 +79,34 @@ export class FailingRoutes {
   /** Called with each entry of a report, once the figures include it. */
   note(view: StoreView, traffic: VersionTraffic, nowMs: number): void {
     const serviceId = asId<'service'>(traffic.serviceId);
-    const route: Watched = this.#routes.get(serviceId) ?? {
+    const name = traffic.route;
+    if (namedRoute(view, serviceId, name) === undefined) return;
+    const key = `${serviceId} ${name}`;
+    const route: Watched = this.#routes.get(key) ?? {
       serviceId,
+      name,
       judgedMs: -Infinity,
       recoveredMs: -Infinity,
     };
-    this.#routes.set(serviceId, route);
+    this.#routes.set(key, route);
     route.streak = servedIn(traffic) > 0 ? undefined : extended(route.streak, traffic, nowMs);
     if (nowMs - route.judgedMs >= momentMs) this.#share(view, route, nowMs);
   }
 
   list(view: StoreView, nowMs: number, clusterMs: number): FailingRoute[] {
     this.prune(view, nowMs);
-    return [...this.#routes.values()].flatMap(
-      (route) =>
+    return [...this.#routes.values()].flatMap((route) => {
+      const failing =
         outageOf(view, route, nowMs, clusterMs) ??
         this.#share(view, route, nowMs) ??
-        this.#unready(view, route, nowMs) ??
-        [],
-    );
+        this.#unready(view, route, nowMs);
+      return failing ? { ...failing, route: route.name } : [];
+    });
   }
 
   prune(view: StoreView, nowMs: number): void {
     for (const [id, route] of this.#routes) {
-      if (view.service(id)?.current.spec.route === undefined) this.#routes.delete(id);
+      if (namedRoute(view, route.serviceId, route.name) === undefined) this.#routes.delete(id);
       if (route.streak && nowMs - route.streak.lastMs > keptMs) route.streak = undefined;
     }
   }
@@ -118,7 +126,7 @@ export class FailingRoutes {
     route.judgedMs = nowMs;
     const read = (wantedMs: number): Pick<FailingShare, 'windowMs' | 'figures'> => {
       const windowMs = Math.min(wantedMs, Math.max(1, nowMs - recoveredMs));
-      const query = { serviceId, nowMs, windowMs, versions: isOfTask };
+      const query = { serviceId, route: route.name, nowMs, windowMs, versions: isOfTask };
       return { windowMs, figures: this.#traffic.read(view, query).sum };
     };
     const [short, long] = [read(recentMs), read(trafficWindowMsMax)];

@@ -1,16 +1,27 @@
 import { asId, type ServiceId } from '../../common/pure/ids.ts';
-import { newVersionTraffic, type TrafficReport } from '../../proto/gen/traffic.ts';
+import {
+  newVersionTraffic,
+  type TrafficReport,
+  type VersionTraffic,
+} from '../../proto/gen/traffic.ts';
 import { asFirst } from './clamp.ts';
 import { Series } from './series.ts';
+import { maxServiceRoutes } from '../../common/pure/service-routes.ts';
 
 /** An announced report that has not come after this time is overdue. */
 const lateMs = 3_000;
-/** Spec versions of one service that are kept for a node. A further one evicts the one that has been idle longest. */
+/** Spec versions of one route that are kept for a node. A further one evicts the one that has been idle longest. */
 const versionsMax = 32;
+
+interface Entry {
+  readonly route: string;
+  readonly version: number;
+  readonly series: Series;
+}
 
 /** The traffic that one node has reported. */
 export class NodeFigures {
-  readonly services: Map<ServiceId, Map<number, Series>> = new Map();
+  readonly services: Map<ServiceId, Map<string, Entry>> = new Map();
   /** The last report through each manager, newest last. While a node switches managers, two may relay its reports. */
   readonly #sources = new Map<object, TrafficReport>();
   #last: TrafficReport | undefined;
@@ -62,14 +73,14 @@ export class NodeFigures {
     const changed = new Set<ServiceId>();
     for (const one of report?.versions ?? []) {
       const serviceId = asId<'service'>(one.serviceId);
-      const series = this.#seriesOf(serviceId, one.specVersion);
+      const series = this.#seriesOf(serviceId, one);
       series.add(one, fromMs, nowMs);
       listed.add(series);
       changed.add(serviceId);
     }
     for (const one of this.#last?.versions ?? []) {
       const serviceId = asId<'service'>(one.serviceId);
-      const series = this.services.get(serviceId)?.get(one.specVersion);
+      const series = this.services.get(serviceId)?.get(`${one.specVersion} ${one.route}`)?.series;
       if (series?.isOpen === true && !listed.has(series))
         series.add(newVersionTraffic(), nowMs, nowMs);
       changed.add(serviceId);
@@ -78,14 +89,17 @@ export class NodeFigures {
     return [...changed];
   }
 
-  #seriesOf(serviceId: ServiceId, specVersion: number): Series {
-    const versions = this.services.get(serviceId) ?? new Map<number, Series>();
-    const series = versions.get(specVersion) ?? new Series();
+  #seriesOf(serviceId: ServiceId, { route, specVersion: version }: VersionTraffic): Series {
+    const versions = this.services.get(serviceId) ?? new Map<string, Entry>();
+    const key = `${version} ${route}`;
+    const series = versions.get(key)?.series ?? new Series();
     // The map keeps the order of last use.
-    versions.delete(specVersion);
-    const [idlest] = versions.keys();
-    if (idlest !== undefined && versions.size >= versionsMax) versions.delete(idlest);
-    this.services.set(serviceId, versions.set(specVersion, series));
+    if (!versions.delete(key)) {
+      const isFull = versions.size >= versionsMax * maxServiceRoutes;
+      const rivals = [...versions].filter(([, one]) => isFull || one.route === route);
+      if (rivals[0] && rivals.length >= versionsMax) versions.delete(rivals[0][0]);
+    }
+    this.services.set(serviceId, versions.set(key, { route, version, series }));
     return series;
   }
 }

@@ -7,6 +7,8 @@ const gapMs = 20_000;
 const lastingMs = 45_000;
 /** The problem ends this long after the last refusal. */
 const lingerMs = 60_000;
+/** Slow requests are often rare, so a single timeout is a problem, and stays one for longer. */
+const timeoutLingerMs = 180_000;
 
 /** A limit that has refused clients for long, with its latest refusal. */
 export interface LastingRefusal extends LimitRefusal {
@@ -26,7 +28,7 @@ export class RefusedClients {
   readonly #runs = new Map<string, Run>();
 
   note(nodeId: NodeId, latest: LimitRefusal, nowMs: number): void {
-    const key = latest.limit + latest.serviceId;
+    const key = `${latest.limit} ${latest.serviceId} ${latest.route}`;
     const run = this.#runs.get(key);
     const firstMs = run === undefined || hasEnded(run, nowMs) ? nowMs : run.firstMs;
     this.#runs.set(key, { latest, nodeId, firstMs, lastMs: nowMs });
@@ -44,10 +46,11 @@ export class RefusedClients {
   }
 }
 
-function isLasting({ firstMs, lastMs }: Run): boolean {
-  return lastMs - firstMs >= lastingMs;
+function isLasting({ latest, firstMs, lastMs }: Run): boolean {
+  return latest.limit === 'timeout' || lastMs - firstMs >= lastingMs;
 }
 
 function hasEnded(run: Run, nowMs: number): boolean {
+  if (run.latest.limit === 'timeout') return nowMs - run.lastMs > timeoutLingerMs;
   return nowMs - run.lastMs > (isLasting(run) ? lingerMs : gapMs);
 }

@@ -59,8 +59,8 @@ export class TrafficTable implements TrafficView {
     const byNode = new Map<NodeId, TrafficFigures>();
     let lastActiveMs: number | undefined;
     for (const [nodeId, node] of this.#nodes) {
-      for (const [version, series] of node.services.get(serviceId) ?? []) {
-        if (versions?.(version) === false) continue;
+      for (const { route, version, series } of node.services.get(serviceId)?.values() ?? []) {
+        if (route !== (query.route ?? route) || versions?.(version) === false) continue;
         const figures = series.figures(node.endMs(nowMs), windowMs);
         byVersion.set(version, addFigures(byVersion.get(version) ?? noTraffic, figures));
         byNode.set(nodeId, addFigures(byNode.get(nodeId) ?? noTraffic, figures));

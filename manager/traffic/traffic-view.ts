@@ -49,6 +49,8 @@ export const noTraffic: TrafficFigures = {
 
 export interface TrafficQuery {
   readonly serviceId: ServiceId;
+  /** Selects one route by its name. By default, all routes count together. */
+  readonly route?: string | undefined;
   /** The time on the manager's monotonic clock, as in `DecideTime`. */
   readonly nowMs: number;
   /** Above 0 and at most `trafficWindowMsMax`, or `Infinity` for the totals of all that this manager has heard. */

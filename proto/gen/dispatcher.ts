@@ -1476,6 +1476,10 @@ export interface RequestDrain {
   readonly port: number;
   /** A silent connection on which the task has sent last counts too: a WebSocket, or a response that pauses. */
   readonly includesStreams: boolean;
+  /** The ports of further routes. */
+  readonly morePorts: readonly TcpPort[];
+  /** The longest timeout of the routes. The node waits at least for the default. */
+  readonly timeoutMs: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1486,6 +1490,8 @@ export function newRequestDrain(fields: Partial<RequestDrain> = {}): RequestDrai
     address: fields.address ?? '',
     port: fields.port ?? 0,
     includesStreams: fields.includesStreams ?? false,
+    morePorts: fields.morePorts ?? noItems,
+    timeoutMs: fields.timeoutMs ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1506,16 +1512,24 @@ export function writeRequestDrain(writer: Writer, value: RequestDrain): void {
   if (value.address !== '') writer.string(10, value.address);
   if (value.port !== 0) writer.uint32(16, value.port, 'RequestDrain.port');
   if (value.includesStreams) writer.bool(24, value.includesStreams);
+  for (const item of value.morePorts) {
+    const mark = writer.begin(34);
+    writeTcpPort(writer, item);
+    writer.finish(mark);
+  }
+  if (value.timeoutMs !== 0) writer.uint32(40, value.timeoutMs, 'RequestDrain.timeoutMs');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const requestDrainFields: readonly number[] = [1, 2, 3];
+const requestDrainFields: readonly number[] = [1, 2, 3, 4, 5];
 
 export function readRequestDrain(reader: Reader): RequestDrain {
   const value: Draft<RequestDrain> = {
     address: '',
     port: 0,
     includesStreams: false,
+    morePorts: noItems,
+    timeoutMs: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1529,6 +1543,15 @@ export function readRequestDrain(reader: Reader): RequestDrain {
         break;
       case 24:
         value.includesStreams = reader.bool('includesStreams');
+        break;
+      case 34: {
+        const outerEnd = reader.enter('morePorts');
+        value.morePorts = reader.added('morePorts', value.morePorts, readTcpPort(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 40:
+        value.timeoutMs = reader.uint32('timeoutMs');
         break;
       default:
         unknown = reader.skip(tag, requestDrainFields, unknown);
@@ -1550,6 +1573,8 @@ export interface ReadinessChecks {
   readonly isProven: boolean;
   /** A release's timeout ends the wait for a task that listens nowhere. */
   readonly hasDeadline: boolean;
+  /** Like `probe`, for further routes. */
+  readonly moreProbes: readonly RouteProbe[];
   /** A listener on another port does not show that the program has started: another container shares the network namespace, or the program may be migrating its volume. */
   readonly sharesPorts: boolean;
   /** A task that has not run yet stays STARTING while this request gets a 5xx status. */
@@ -1566,6 +1591,7 @@ export function newReadinessChecks(fields: Partial<ReadinessChecks> = {}): Readi
     findsCheckProgram: fields.findsCheckProgram ?? false,
     isProven: fields.isProven ?? false,
     hasDeadline: fields.hasDeadline ?? false,
+    moreProbes: fields.moreProbes ?? noItems,
     sharesPorts: fields.sharesPorts ?? false,
     probe: fields.probe,
   };
@@ -1598,6 +1624,11 @@ export function writeReadinessChecks(writer: Writer, value: ReadinessChecks): vo
   if (value.findsCheckProgram) writer.bool(24, value.findsCheckProgram);
   if (value.isProven) writer.bool(32, value.isProven);
   if (value.hasDeadline) writer.bool(40, value.hasDeadline);
+  for (const item of value.moreProbes) {
+    const mark = writer.begin(50);
+    writeRouteProbe(writer, item);
+    writer.finish(mark);
+  }
   if (value.sharesPorts) writer.bool(4720, value.sharesPorts);
   if (value.probe !== undefined) {
     const mark = writer.begin(6002);
@@ -1607,7 +1638,7 @@ export function writeReadinessChecks(writer: Writer, value: ReadinessChecks): vo
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const readinessChecksFields: readonly number[] = [1, 2, 3, 4, 5, 590, 750];
+const readinessChecksFields: readonly number[] = [1, 2, 3, 4, 5, 6, 590, 750];
 
 export function readReadinessChecks(reader: Reader): ReadinessChecks {
   const value: Draft<ReadinessChecks> = {
@@ -1616,6 +1647,7 @@ export function readReadinessChecks(reader: Reader): ReadinessChecks {
     findsCheckProgram: false,
     isProven: false,
     hasDeadline: false,
+    moreProbes: noItems,
     sharesPorts: false,
     probe: undefined,
   };
@@ -1644,6 +1676,12 @@ export function readReadinessChecks(reader: Reader): ReadinessChecks {
       case 40:
         value.hasDeadline = reader.bool('hasDeadline');
         break;
+      case 50: {
+        const outerEnd = reader.enter('moreProbes');
+        value.moreProbes = reader.added('moreProbes', value.moreProbes, readRouteProbe(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       case 4720:
         value.sharesPorts = reader.bool('sharesPorts');
         break;
@@ -2830,6 +2868,8 @@ export interface EndpointSet {
   readonly route: HttpRoute | undefined;
   /** Ports with `addresses`, which only the proxy serves. An older node ignores this field, and would open a port of `ports` on all addresses. */
   readonly addressedPorts: readonly PortConfig[];
+  /** The routes after `route`. */
+  readonly moreRoutes: readonly HttpRoute[];
   /** The share of the route's requests for the endpoints with a `canary_port`, together. */
   readonly canaryShare: number;
   /** Endpoints from this spec version on belong to an update that has not completed; 0 without one. */
@@ -2855,6 +2895,7 @@ export function newEndpointSet(fields: Partial<EndpointSet> = {}): EndpointSet {
     balancing: fields.balancing,
     route: fields.route,
     addressedPorts: fields.addressedPorts ?? noItems,
+    moreRoutes: fields.moreRoutes ?? noItems,
     canaryShare: fields.canaryShare ?? 0,
     trialVersion: fields.trialVersion ?? 0,
     holdsRequests: fields.holdsRequests ?? false,
@@ -2914,6 +2955,11 @@ export function writeEndpointSet(writer: Writer, value: EndpointSet): void {
     writePortConfig(writer, item);
     writer.finish(mark);
   }
+  for (const item of value.moreRoutes) {
+    const mark = writer.begin(90);
+    writeHttpRoute(writer, item);
+    writer.finish(mark);
+  }
   if (!Object.is(value.canaryShare, 0)) writer.double(721, value.canaryShare);
   if (value.trialVersion !== 0) writer.uint64(736, value.trialVersion, 'EndpointSet.trialVersion');
   if (value.holdsRequests) writer.bool(800, value.holdsRequests);
@@ -2921,7 +2967,7 @@ export function writeEndpointSet(writer: Writer, value: EndpointSet): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const endpointSetFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 90, 92, 100, 430];
+const endpointSetFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 90, 92, 100, 430];
 
 export function readEndpointSet(reader: Reader): EndpointSet {
   const value: Draft<EndpointSet> = {
@@ -2935,6 +2981,7 @@ export function readEndpointSet(reader: Reader): EndpointSet {
     balancing: undefined,
     route: undefined,
     addressedPorts: noItems,
+    moreRoutes: noItems,
     canaryShare: 0,
     trialVersion: 0,
     holdsRequests: false,
@@ -2992,6 +3039,12 @@ export function readEndpointSet(reader: Reader): EndpointSet {
       case 82: {
         const outerEnd = reader.enter('addressedPorts');
         value.addressedPorts = reader.added('addressedPorts', value.addressedPorts, readPortConfig(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 90: {
+        const outerEnd = reader.enter('moreRoutes');
+        value.moreRoutes = reader.added('moreRoutes', value.moreRoutes, readHttpRoute(reader));
         reader.leave(outerEnd);
         break;
       }
@@ -3304,6 +3357,13 @@ export interface Endpoint {
    * changes it.
    */
   readonly routePort: number;
+  /**
+   * For a service with several routes, these replace the other ports: one for each route of the set, or 0 if the task does not serve it.
+   * An older node then answers 503. It would otherwise serve a guarded route's path through the first route.
+   */
+  readonly routePorts: readonly TcpPort[];
+  /** `route_ports` are those of a canary. */
+  readonly isCanary: boolean;
   /** The task's spec version; 0 without a route. */
   readonly specVersion: number;
   /** Takes the place of `route_port` if the route has guards. A node that knows no guards then has no port to send requests to, and answers 503. */
@@ -3323,6 +3383,8 @@ export function newEndpoint(fields: Partial<Endpoint> = {}): Endpoint {
     nodeId: fields.nodeId ?? '',
     address: fields.address ?? '',
     routePort: fields.routePort ?? 0,
+    routePorts: fields.routePorts ?? noItems,
+    isCanary: fields.isCanary ?? false,
     specVersion: fields.specVersion ?? 0,
     guardedRoutePort: fields.guardedRoutePort ?? 0,
     canaryPort: fields.canaryPort ?? 0,
@@ -3348,6 +3410,12 @@ export function writeEndpoint(writer: Writer, value: Endpoint): void {
   if (value.nodeId !== '') writer.string(18, value.nodeId);
   if (value.address !== '') writer.string(26, value.address);
   if (value.routePort !== 0) writer.uint32(32, value.routePort, 'Endpoint.routePort');
+  for (const item of value.routePorts) {
+    const mark = writer.begin(42);
+    writeTcpPort(writer, item);
+    writer.finish(mark);
+  }
+  if (value.isCanary) writer.bool(48, value.isCanary);
   if (value.specVersion !== 0) writer.uint64(640, value.specVersion, 'Endpoint.specVersion');
   if (value.guardedRoutePort !== 0) writer.uint32(680, value.guardedRoutePort, 'Endpoint.guardedRoutePort');
   if (value.canaryPort !== 0) writer.uint32(720, value.canaryPort, 'Endpoint.canaryPort');
@@ -3355,7 +3423,7 @@ export function writeEndpoint(writer: Writer, value: Endpoint): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const endpointFields: readonly number[] = [1, 2, 3, 4, 80, 85, 90, 91];
+const endpointFields: readonly number[] = [1, 2, 3, 4, 5, 6, 80, 85, 90, 91];
 
 export function readEndpoint(reader: Reader): Endpoint {
   const value: Draft<Endpoint> = {
@@ -3363,6 +3431,8 @@ export function readEndpoint(reader: Reader): Endpoint {
     nodeId: '',
     address: '',
     routePort: 0,
+    routePorts: noItems,
+    isCanary: false,
     specVersion: 0,
     guardedRoutePort: 0,
     canaryPort: 0,
@@ -3383,6 +3453,15 @@ export function readEndpoint(reader: Reader): Endpoint {
         break;
       case 32:
         value.routePort = reader.uint32('routePort');
+        break;
+      case 42: {
+        const outerEnd = reader.enter('routePorts');
+        value.routePorts = reader.added('routePorts', value.routePorts, readTcpPort(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 48:
+        value.isCanary = reader.bool('isCanary');
         break;
       case 640:
         value.specVersion = reader.uint64('specVersion');

@@ -1100,6 +1100,8 @@ export interface ProxyHello {
   readonly build: string;
   /** True when the proxy supports `drain` requests. */
   readonly tellsDrained: boolean;
+  /** The proxy reads the `name` and `timeout_ms` of a route. */
+  readonly hasNamedRoutes: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1112,6 +1114,7 @@ export function newProxyHello(fields: Partial<ProxyHello> = {}): ProxyHello {
     endpointsVersion: fields.endpointsVersion ?? 0,
     build: fields.build ?? '',
     tellsDrained: fields.tellsDrained ?? false,
+    hasNamedRoutes: fields.hasNamedRoutes ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1134,10 +1137,11 @@ export function writeProxyHello(writer: Writer, value: ProxyHello): void {
   if (value.endpointsVersion !== 0) writer.uint64(24, value.endpointsVersion, 'ProxyHello.endpointsVersion');
   if (value.build !== '') writer.string(34, value.build);
   if (value.tellsDrained) writer.bool(40, value.tellsDrained);
+  if (value.hasNamedRoutes) writer.bool(48, value.hasNamedRoutes);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const proxyHelloFields: readonly number[] = [1, 2, 3, 4, 5];
+const proxyHelloFields: readonly number[] = [1, 2, 3, 4, 5, 6];
 
 export function readProxyHello(reader: Reader): ProxyHello {
   const value: Draft<ProxyHello> = {
@@ -1146,6 +1150,7 @@ export function readProxyHello(reader: Reader): ProxyHello {
     endpointsVersion: 0,
     build: '',
     tellsDrained: false,
+    hasNamedRoutes: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1165,6 +1170,9 @@ export function readProxyHello(reader: Reader): ProxyHello {
         break;
       case 40:
         value.tellsDrained = reader.bool('tellsDrained');
+        break;
+      case 48:
+        value.hasNamedRoutes = reader.bool('hasNamedRoutes');
         break;
       default:
         unknown = reader.skip(tag, proxyHelloFields, unknown);
@@ -1439,6 +1447,9 @@ export interface ProxyRoute {
   readonly tls: boolean;
   /** The healthy tasks that this node can reach. Without any, the proxy answers 503. */
   readonly backends: readonly ProxyBackend[];
+  /** As in `HttpRoute`. */
+  readonly name: string;
+  readonly timeoutMs: number;
   readonly guards: RouteGuards | undefined;
   /** The share of the requests for the backends with a `canary_port`, together. */
   readonly canaryShare: number;
@@ -1462,6 +1473,8 @@ export function newProxyRoute(fields: Partial<ProxyRoute> = {}): ProxyRoute {
     sticky: fields.sticky ?? false,
     tls: fields.tls ?? false,
     backends: fields.backends ?? noItems,
+    name: fields.name ?? '',
+    timeoutMs: fields.timeoutMs ?? 0,
     guards: fields.guards,
     canaryShare: fields.canaryShare ?? 0,
     trialVersion: fields.trialVersion ?? 0,
@@ -1496,6 +1509,8 @@ export function writeProxyRoute(writer: Writer, value: ProxyRoute): void {
     writeProxyBackend(writer, item);
     writer.finish(mark);
   }
+  if (value.name !== '') writer.string(82, value.name);
+  if (value.timeoutMs !== 0) writer.uint32(88, value.timeoutMs, 'ProxyRoute.timeoutMs');
   if (value.guards !== undefined) {
     const mark = writer.begin(682);
     writeRouteGuards(writer, value.guards);
@@ -1507,7 +1522,7 @@ export function writeProxyRoute(writer: Writer, value: ProxyRoute): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const proxyRouteFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 85, 90, 92, 100];
+const proxyRouteFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 85, 90, 92, 100];
 
 export function readProxyRoute(reader: Reader): ProxyRoute {
   const value: Draft<ProxyRoute> = {
@@ -1520,6 +1535,8 @@ export function readProxyRoute(reader: Reader): ProxyRoute {
     sticky: false,
     tls: false,
     backends: noItems,
+    name: '',
+    timeoutMs: 0,
     guards: undefined,
     canaryShare: 0,
     trialVersion: 0,
@@ -1559,6 +1576,12 @@ export function readProxyRoute(reader: Reader): ProxyRoute {
         reader.leave(outerEnd);
         break;
       }
+      case 82:
+        value.name = reader.string('name');
+        break;
+      case 88:
+        value.timeoutMs = reader.uint32('timeoutMs');
+        break;
       case 682: {
         const outerEnd = reader.enter('guards');
         value.guards = readRouteGuards(reader);

@@ -9906,6 +9906,8 @@ export interface ProbedRoute {
   readonly service: string;
   readonly before: number;
   readonly after: number;
+  /** `HttpRoute.name`. */
+  readonly route: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -9916,6 +9918,7 @@ export function newProbedRoute(fields: Partial<ProbedRoute> = {}): ProbedRoute {
     service: fields.service ?? '',
     before: fields.before ?? 0,
     after: fields.after ?? 0,
+    route: fields.route ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -9936,16 +9939,18 @@ export function writeProbedRoute(writer: Writer, value: ProbedRoute): void {
   if (value.service !== '') writer.string(10, value.service);
   if (value.before !== 0) writer.uint32(16, value.before, 'ProbedRoute.before');
   if (value.after !== 0) writer.uint32(24, value.after, 'ProbedRoute.after');
+  if (value.route !== '') writer.string(34, value.route);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const probedRouteFields: readonly number[] = [1, 2, 3];
+const probedRouteFields: readonly number[] = [1, 2, 3, 4];
 
 export function readProbedRoute(reader: Reader): ProbedRoute {
   const value: Draft<ProbedRoute> = {
     service: '',
     before: 0,
     after: 0,
+    route: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -9959,6 +9964,9 @@ export function readProbedRoute(reader: Reader): ProbedRoute {
         break;
       case 24:
         value.after = reader.uint32('after');
+        break;
+      case 34:
+        value.route = reader.string('route');
         break;
       default:
         unknown = reader.skip(tag, probedRouteFields, unknown);
@@ -11696,6 +11704,8 @@ export interface UpdateTraffic {
   /** Why the traffic has failed the update; otherwise empty. */
   readonly fault: string;
   readonly canary: Canary | undefined;
+  /** `last_old` for each route of a service that has several. */
+  readonly lastOldRoutes: readonly ErrorSample[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -11711,6 +11721,7 @@ export function newUpdateTraffic(fields: Partial<UpdateTraffic> = {}): UpdateTra
     tally: fields.tally,
     fault: fields.fault ?? '',
     canary: fields.canary,
+    lastOldRoutes: fields.lastOldRoutes ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -11752,10 +11763,15 @@ export function writeUpdateTraffic(writer: Writer, value: UpdateTraffic): void {
     writeCanary(writer, value.canary);
     writer.finish(mark);
   }
+  for (const item of value.lastOldRoutes) {
+    const mark = writer.begin(74);
+    writeErrorSample(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const updateTrafficFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
+const updateTrafficFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
 
 export function readUpdateTraffic(reader: Reader): UpdateTraffic {
   const value: Draft<UpdateTraffic> = {
@@ -11767,6 +11783,7 @@ export function readUpdateTraffic(reader: Reader): UpdateTraffic {
     tally: undefined,
     fault: '',
     canary: undefined,
+    lastOldRoutes: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -11805,6 +11822,12 @@ export function readUpdateTraffic(reader: Reader): UpdateTraffic {
       case 66: {
         const outerEnd = reader.enter('canary');
         value.canary = readCanary(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 74: {
+        const outerEnd = reader.enter('lastOldRoutes');
+        value.lastOldRoutes = reader.added('lastOldRoutes', value.lastOldRoutes, readErrorSample(reader));
         reader.leave(outerEnd);
         break;
       }
@@ -11901,6 +11924,8 @@ export function readRequestTally(reader: Reader): RequestTally {
 export interface ErrorSample {
   readonly attempts: number;
   readonly failures: number;
+  /** `HttpRoute.name`, in `last_old_routes`. */
+  readonly route: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -11910,6 +11935,7 @@ export function newErrorSample(fields: Partial<ErrorSample> = {}): ErrorSample {
   const value: ErrorSample = {
     attempts: fields.attempts ?? 0,
     failures: fields.failures ?? 0,
+    route: fields.route ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -11929,15 +11955,17 @@ export function decodeErrorSample(bytes: Uint8Array): ErrorSample {
 export function writeErrorSample(writer: Writer, value: ErrorSample): void {
   if (!Object.is(value.attempts, 0)) writer.double(9, value.attempts);
   if (!Object.is(value.failures, 0)) writer.double(17, value.failures);
+  if (value.route !== '') writer.string(26, value.route);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const errorSampleFields: readonly number[] = [1, 2];
+const errorSampleFields: readonly number[] = [1, 2, 3];
 
 export function readErrorSample(reader: Reader): ErrorSample {
   const value: Draft<ErrorSample> = {
     attempts: 0,
     failures: 0,
+    route: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -11948,6 +11976,9 @@ export function readErrorSample(reader: Reader): ErrorSample {
         break;
       case 17:
         value.failures = reader.double('failures');
+        break;
+      case 26:
+        value.route = reader.string('route');
         break;
       default:
         unknown = reader.skip(tag, errorSampleFields, unknown);
@@ -12809,6 +12840,8 @@ export interface TaskReadiness {
   readonly hookExecId: string;
   /** How a `pre_stop` command failed before the container's last stop. */
   readonly stopFault: string;
+  /** With the obstacle `route`, the `HttpRoute.name` whose probe fails. */
+  readonly route: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -12823,6 +12856,7 @@ export function newTaskReadiness(fields: Partial<TaskReadiness> = {}): TaskReadi
     pendingHooks: fields.pendingHooks ?? 0,
     hookExecId: fields.hookExecId ?? '',
     stopFault: fields.stopFault ?? '',
+    route: fields.route ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -12851,10 +12885,11 @@ export function writeTaskReadiness(writer: Writer, value: TaskReadiness): void {
   if (value.pendingHooks !== 0) writer.uint32(40, value.pendingHooks, 'TaskReadiness.pendingHooks');
   if (value.hookExecId !== '') writer.string(50, value.hookExecId);
   if (value.stopFault !== '') writer.string(58, value.stopFault);
+  if (value.route !== '') writer.string(66, value.route);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const taskReadinessFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+const taskReadinessFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
 
 export function readTaskReadiness(reader: Reader): TaskReadiness {
   const value: Draft<TaskReadiness> = {
@@ -12865,6 +12900,7 @@ export function readTaskReadiness(reader: Reader): TaskReadiness {
     pendingHooks: 0,
     hookExecId: '',
     stopFault: '',
+    route: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -12893,6 +12929,9 @@ export function readTaskReadiness(reader: Reader): TaskReadiness {
         break;
       case 58:
         value.stopFault = reader.string('stopFault');
+        break;
+      case 66:
+        value.route = reader.string('route');
         break;
       default:
         unknown = reader.skip(tag, taskReadinessFields, unknown);

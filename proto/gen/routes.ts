@@ -228,6 +228,8 @@ export interface RouteProbe {
   /** The route's visitors use HTTPS. */
   readonly isSecure: boolean;
   readonly timeoutMs: number;
+  /** `HttpRoute.name`. */
+  readonly route: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -241,6 +243,7 @@ export function newRouteProbe(fields: Partial<RouteProbe> = {}): RouteProbe {
     h2c: fields.h2c ?? false,
     isSecure: fields.isSecure ?? false,
     timeoutMs: fields.timeoutMs ?? 0,
+    route: fields.route ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -264,10 +267,11 @@ export function writeRouteProbe(writer: Writer, value: RouteProbe): void {
   if (value.h2c) writer.bool(32, value.h2c);
   if (value.isSecure) writer.bool(40, value.isSecure);
   if (value.timeoutMs !== 0) writer.uint32(48, value.timeoutMs, 'RouteProbe.timeoutMs');
+  if (value.route !== '') writer.string(58, value.route);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const routeProbeFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const routeProbeFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
 
 export function readRouteProbe(reader: Reader): RouteProbe {
   const value: Draft<RouteProbe> = {
@@ -277,6 +281,7 @@ export function readRouteProbe(reader: Reader): RouteProbe {
     h2c: false,
     isSecure: false,
     timeoutMs: 0,
+    route: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -299,6 +304,9 @@ export function readRouteProbe(reader: Reader): RouteProbe {
         break;
       case 48:
         value.timeoutMs = reader.uint32('timeoutMs');
+        break;
+      case 58:
+        value.route = reader.string('route');
         break;
       default:
         unknown = reader.skip(tag, routeProbeFields, unknown);

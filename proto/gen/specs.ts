@@ -1283,6 +1283,8 @@ export interface ServiceSpec {
   readonly behaviours: ReadonlyMap<string, string>;
   /** The addresses of `shoal.vip`, by network id. Only the control API sets it. */
   readonly fixedVips: ReadonlyMap<string, string>;
+  /** The routes after `route`, ordered by name. Read both with `routesOf`. */
+  readonly moreRoutes: readonly HttpRoute[];
   /** What the `shoal.update.*` labels ask for. Only the control API sets it. */
   readonly rollout: RolloutSettings | undefined;
   /** What the `shoal.scale.*` labels ask for. Only the control API sets it, so labels that an older release stored have no effect. */
@@ -1315,6 +1317,7 @@ export function newServiceSpec(fields: Partial<ServiceSpec> = {}): ServiceSpec {
     hasLegacyNetworks: fields.hasLegacyNetworks ?? false,
     behaviours: fields.behaviours ?? noEntries,
     fixedVips: fields.fixedVips ?? noEntries,
+    moreRoutes: fields.moreRoutes ?? noItems,
     rollout: fields.rollout,
     scaling: fields.scaling,
     barredProxies: fields.barredProxies ?? noItems,
@@ -1379,6 +1382,11 @@ export function writeServiceSpec(writer: Writer, value: ServiceSpec): void {
   if (value.hasLegacyNetworks) writer.bool(88, value.hasLegacyNetworks);
   writer.stringMap(98, value.behaviours);
   writer.stringMap(106, value.fixedVips);
+  for (const item of value.moreRoutes) {
+    const mark = writer.begin(114);
+    writeHttpRoute(writer, item);
+    writer.finish(mark);
+  }
   if (value.rollout !== undefined) {
     const mark = writer.begin(722);
     writeRolloutSettings(writer, value.rollout);
@@ -1404,7 +1412,7 @@ export function writeServiceSpec(writer: Writer, value: ServiceSpec): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const serviceSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 90, 95, 340, 500, 520, 530];
+const serviceSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 95, 340, 500, 520, 530];
 
 export function readServiceSpec(reader: Reader): ServiceSpec {
   const value: Draft<ServiceSpec> = {
@@ -1421,6 +1429,7 @@ export function readServiceSpec(reader: Reader): ServiceSpec {
     hasLegacyNetworks: false,
     behaviours: noEntries,
     fixedVips: noEntries,
+    moreRoutes: noItems,
     rollout: undefined,
     scaling: undefined,
     barredProxies: noItems,
@@ -1492,6 +1501,12 @@ export function readServiceSpec(reader: Reader): ServiceSpec {
       case 106:
         value.fixedVips = reader.stringEntry('fixedVips', value.fixedVips);
         break;
+      case 114: {
+        const outerEnd = reader.enter('moreRoutes');
+        value.moreRoutes = reader.added('moreRoutes', value.moreRoutes, readHttpRoute(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       case 722: {
         const outerEnd = reader.enter('rollout');
         value.rollout = readRolloutSettings(reader);
@@ -1991,6 +2006,10 @@ export interface HttpRoute {
   readonly tlsSecret: string;
   /** The id of that secret, which cannot be removed while the route exists. */
   readonly tlsSecretId: string;
+  /** The NAME of the labels `shoal.http.NAME.*`; empty for the labels without one. */
+  readonly name: string;
+  /** The time limit for a task's response headers; 0 for the default. */
+  readonly timeoutMs: number;
   /** Absent for a route without guards. */
   readonly guards: RouteGuards | undefined;
   /** Unknown fields, preserved as encoded bytes. */
@@ -2009,6 +2028,8 @@ export function newHttpRoute(fields: Partial<HttpRoute> = {}): HttpRoute {
     tls: fields.tls ?? RouteTls.off,
     tlsSecret: fields.tlsSecret ?? '',
     tlsSecretId: fields.tlsSecretId ?? '',
+    name: fields.name ?? '',
+    timeoutMs: fields.timeoutMs ?? 0,
     guards: fields.guards,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
@@ -2036,6 +2057,8 @@ export function writeHttpRoute(writer: Writer, value: HttpRoute): void {
   if (value.tls !== RouteTls.off) writer.int32(56, value.tls, 'HttpRoute.tls');
   if (value.tlsSecret !== '') writer.string(66, value.tlsSecret);
   if (value.tlsSecretId !== '') writer.string(74, value.tlsSecretId);
+  if (value.name !== '') writer.string(82, value.name);
+  if (value.timeoutMs !== 0) writer.uint32(88, value.timeoutMs, 'HttpRoute.timeoutMs');
   if (value.guards !== undefined) {
     const mark = writer.begin(682);
     writeRouteGuards(writer, value.guards);
@@ -2044,7 +2067,7 @@ export function writeHttpRoute(writer: Writer, value: HttpRoute): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const httpRouteFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 85];
+const httpRouteFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 85];
 
 export function readHttpRoute(reader: Reader): HttpRoute {
   const value: Draft<HttpRoute> = {
@@ -2057,6 +2080,8 @@ export function readHttpRoute(reader: Reader): HttpRoute {
     tls: RouteTls.off,
     tlsSecret: '',
     tlsSecretId: '',
+    name: '',
+    timeoutMs: 0,
     guards: undefined,
   };
   let unknown: number[] | undefined;
@@ -2089,6 +2114,12 @@ export function readHttpRoute(reader: Reader): HttpRoute {
         break;
       case 74:
         value.tlsSecretId = reader.string('tlsSecretId');
+        break;
+      case 82:
+        value.name = reader.string('name');
+        break;
+      case 88:
+        value.timeoutMs = reader.uint32('timeoutMs');
         break;
       case 682: {
         const outerEnd = reader.enter('guards');

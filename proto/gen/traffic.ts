@@ -100,6 +100,10 @@ export interface LimitRefusal {
   readonly serviceId: string;
   /** The address of the latest client that was refused, if it is known. */
   readonly client: string;
+  /** `HttpRoute.name`. */
+  readonly route: string;
+  /** With the limit `timeout`, its value. */
+  readonly timeoutMs: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -110,6 +114,8 @@ export function newLimitRefusal(fields: Partial<LimitRefusal> = {}): LimitRefusa
     limit: fields.limit ?? '',
     serviceId: fields.serviceId ?? '',
     client: fields.client ?? '',
+    route: fields.route ?? '',
+    timeoutMs: fields.timeoutMs ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -130,16 +136,20 @@ export function writeLimitRefusal(writer: Writer, value: LimitRefusal): void {
   if (value.limit !== '') writer.string(10, value.limit);
   if (value.serviceId !== '') writer.string(18, value.serviceId);
   if (value.client !== '') writer.string(26, value.client);
+  if (value.route !== '') writer.string(34, value.route);
+  if (value.timeoutMs !== 0) writer.uint32(40, value.timeoutMs, 'LimitRefusal.timeoutMs');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const limitRefusalFields: readonly number[] = [1, 2, 3];
+const limitRefusalFields: readonly number[] = [1, 2, 3, 4, 5];
 
 export function readLimitRefusal(reader: Reader): LimitRefusal {
   const value: Draft<LimitRefusal> = {
     limit: '',
     serviceId: '',
     client: '',
+    route: '',
+    timeoutMs: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -153,6 +163,12 @@ export function readLimitRefusal(reader: Reader): LimitRefusal {
         break;
       case 26:
         value.client = reader.string('client');
+        break;
+      case 34:
+        value.route = reader.string('route');
+        break;
+      case 40:
+        value.timeoutMs = reader.uint32('timeoutMs');
         break;
       default:
         unknown = reader.skip(tag, limitRefusalFields, unknown);
@@ -191,6 +207,8 @@ export interface VersionTraffic {
   readonly newlyRefused: number;
   /** Requests that hung or were abandoned on an update's new tasks, although they did not on the old tasks. */
   readonly newlyStalled: number;
+  /** `HttpRoute.name`. */
+  readonly route: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -212,6 +230,7 @@ export function newVersionTraffic(fields: Partial<VersionTraffic> = {}): Version
     hanging: fields.hanging ?? 0,
     newlyRefused: fields.newlyRefused ?? 0,
     newlyStalled: fields.newlyStalled ?? 0,
+    route: fields.route ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -243,10 +262,11 @@ export function writeVersionTraffic(writer: Writer, value: VersionTraffic): void
   if (value.hanging !== 0) writer.uint32(96, value.hanging, 'VersionTraffic.hanging');
   if (value.newlyRefused !== 0) writer.uint64(104, value.newlyRefused, 'VersionTraffic.newlyRefused');
   if (value.newlyStalled !== 0) writer.uint64(112, value.newlyStalled, 'VersionTraffic.newlyStalled');
+  if (value.route !== '') writer.string(122, value.route);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const versionTrafficFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14];
+const versionTrafficFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15];
 
 export function readVersionTraffic(reader: Reader): VersionTraffic {
   const value: Draft<VersionTraffic> = {
@@ -264,6 +284,7 @@ export function readVersionTraffic(reader: Reader): VersionTraffic {
     hanging: 0,
     newlyRefused: 0,
     newlyStalled: 0,
+    route: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -310,6 +331,9 @@ export function readVersionTraffic(reader: Reader): VersionTraffic {
         break;
       case 112:
         value.newlyStalled = reader.uint64('newlyStalled');
+        break;
+      case 122:
+        value.route = reader.string('route');
         break;
       default:
         unknown = reader.skip(tag, versionTrafficFields, unknown);

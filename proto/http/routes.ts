@@ -1,7 +1,9 @@
-/** The HTTP route of a service. */
+/** One HTTP route of a service. */
 export interface RouteSummary {
   readonly ServiceID: string;
   readonly Service: string;
+  /** The NAME of the labels `shoal.http.NAME.*`. Absent for the route without one. */
+  readonly Name?: string;
   readonly Hosts: readonly string[];
   readonly Path: string;
   /** One for each host that does not only redirect. Absent from the list before 0.3.0. */
@@ -15,6 +17,8 @@ export interface RouteSummary {
   readonly TLS: string;
   /** The guard labels without `shoal.http.`, such as `max-body=10m`. Absent without guards. */
   readonly Guards?: readonly string[];
+  /** Absent without `shoal.http.timeout`. */
+  readonly TimeoutSeconds?: number;
   /** The number of healthy tasks that take requests. */
   readonly Tasks: number;
   /** One for each host, with TLS. */
@@ -43,9 +47,11 @@ export interface RouteCertificate {
   readonly Failures?: number;
 }
 
-/** A route whose `Problems` include those of each node. */
+/** A service's first route, with the `Problems` of each node and the traffic of all the service's routes. */
 export interface RouteDetails extends RouteSummary {
   readonly URLs: readonly string[];
+  /** Absent for a service with one route. */
+  readonly MoreRoutes?: readonly RouteSummary[];
   readonly Traffic: RouteTraffic;
   /** Absent before 0.3.0. */
   readonly Recent?: RecentTraffic | undefined;

@@ -27,6 +27,7 @@ import { Cluster } from './lib/project-cluster.ts';
 import { sharedHostSteps } from './team/shared-host-steps.ts';
 import { digestSteps } from './careless/digest-steps.ts';
 import { renameSteps } from './careless/rename-steps.ts';
+import { routeSteps } from './careless/route-steps.ts';
 
 const cluster = new Cluster({ site: loadSiteImage });
 
@@ -82,6 +83,10 @@ describe('faults and status', () => {
 describe('verdicts by what clients see', () => {
   verdictSteps(cluster);
   backendStep(cluster);
+});
+
+describe('several routes and their timeouts', { tags: ['long'] }, () => {
+  routeSteps(cluster);
 });
 
 describe('probes, calls and machines', { tags: ['long'] }, () => {

@@ -336,6 +336,34 @@ function upgradedSteps(): void {
     );
   });
 
+  test('each host counts the requests of two routes apart, which no older proxy does', async () => {
+    const labels = ['host=a.test', 'rate-limit=1/h', 'b.host=b.test', 'b.rate-limit=1/h'];
+    await createService('sites', ...labels.map((one) => `--label=shoal.http.${one}`), bed.image);
+    for (const { address } of bed.hosts)
+      for (const site of ['a.test', 'b.test']) {
+        const curl = [
+          'curl',
+          '-s',
+          '--noproxy',
+          '*',
+          '-m',
+          '5',
+          '-w',
+          '%{http_code}',
+          '-H',
+          `Host: ${site}`,
+          address,
+        ];
+        let status = '';
+        await until('the route answers', async () => {
+          status = (await runCommand([...bed.outside, ...curl], {})).stdout.slice(-3);
+          return !['000', '404', '503'].includes(status);
+        });
+        expect(status).toBe('200');
+      }
+    await bed.host(1).mustDocker('service', 'rm', 'sites');
+  });
+
   test('an old node cannot join as a manager, and the cluster goes on', async () => {
     const [manager, old] = [bed.host(1), bed.host(4)];
     await old.wipe();

@@ -1,6 +1,7 @@
 // Generates the JSON Schema with which editors complete and check `x-shoal` in a Compose file.
 import { labelOfKey } from '../../cli/compose/translate/extension.ts';
 import { labelRule, serviceLabels } from '../../common/pure/labels.ts';
+import { routeNameRule } from '../../common/pure/route-names.ts';
 
 export const schemaPath = 'docs/reference/x-shoal.schema.json';
 
@@ -31,10 +32,16 @@ function mapping(prefix: string, keys: readonly string[]): object {
   };
 }
 
+function routeList(keys: readonly string[]): object {
+  const route = mapping('route.', [...keys, 'route.name']);
+  return { type: 'array', items: { ...route, required: ['host'] } };
+}
+
 /** A key takes a label's value, further keys, or either, as `route` does. */
 function definition(key: string, keys: readonly string[]): object {
   const hasKeys = keys.some((other) => other.startsWith(`${key}.`));
   const forms = [...(hasKeys ? [mapping(`${key}.`, keys)] : []), { type: 'null' }];
+  if (key === 'route') forms.push(routeList(keys));
   const label = serviceLabels.get(labelOfKey.get(key) ?? '');
   if (label === undefined) return { anyOf: forms };
   const { name, values } = label;
@@ -102,6 +109,7 @@ export function extensionSchema(): string {
     definitions: {
       variable: { type: 'string', pattern: '\\$' },
       values: { anyOf: [scalar, { type: 'array', items: scalar }] },
+      'route.name': { description: `Names a route in a list. It ${routeNameRule}.`, ...scalar },
       ...otherKeys,
       ...Object.fromEntries(keys.map((key) => [key, definition(key, keys)])),
     },

@@ -17,6 +17,8 @@ export interface Web {
   readonly isBuilt?: boolean;
   /** With `isBuilt`, the worker and the migration have the same build, and their own entrypoints. */
   readonly sharesBuild?: boolean;
+  /** Its visitors use the second of two routes. The first leads to port 81, which never answers with errors. Only simulated sites have it. */
+  readonly hasConsole?: boolean;
   /** It mounts a folder of the project that has a file with its version. */
   readonly files?: 'readOnly' | 'writable' | '';
 }
@@ -164,11 +166,13 @@ function versionVariables({ version, isBuilt, files }: Web): object {
 }
 
 function webService({ web, db, migrate }: Project, stack: string, defect?: Defect): object {
+  const route = { host: `${stack}.test`, port: 80, tls: 'off' };
   return {
     ...(web.isBuilt ? { build: '.' } : { image: siteImage(web, defect) }),
     restart: 'always',
     environment: {
       ...versionVariables(web),
+      ...(web.hasConsole && { CONSOLE: 1 }),
       START_SECONDS: web.startSeconds,
       EARLY_PORT: web.hasEarlyPort ? 22 : '',
       DATABASE: db?.name ?? '',
@@ -181,7 +185,9 @@ function webService({ web, db, migrate }: Project, stack: string, defect?: Defec
       web.files && `./public:${mountedFolder}${web.files === 'readOnly' ? ':ro' : ''}`,
     ].filter(Boolean),
     deploy: { replicas: web.replicas },
-    'x-shoal': { route: { host: `${stack}.test`, port: 80, tls: 'off' } },
+    'x-shoal': {
+      route: web.hasConsole ? [{ host: `console.${stack}.test`, port: 81 }, route] : route,
+    },
   };
 }
 

@@ -138,7 +138,8 @@ export class ConnectionDrain {
     signal: AbortSignal,
   ): Promise<void> {
     const { clock } = this.#parts;
-    const endMs = requestDrain === undefined ? beganAtMs : beganAtMs + limits.httpResponseMs;
+    const limitMs = requestDrain ? Math.max(limits.httpResponseMs, requestDrain.timeoutMs) : 0;
+    const endMs = beganAtMs + limitMs;
     while (clock.nowMs() < endMs && (await this.#activity(pid, signal, requestDrain)) !== 'idle')
       await clock.sleep(requestPollMs, signal);
     this.#isOver = true;

@@ -137,7 +137,8 @@ export class PortWatch {
       .filter(({ protocol }) => protocol === PortProtocol.tcp)
       .map(({ targetPort }) => targetPort);
     const routed = endpoint.routePort || endpoint.guardedRoutePort || endpoint.canaryPort;
-    return [...new Set([routed, ...published])].filter((port) => port > 0);
+    const several = endpoint.routePorts.map(({ port }) => port);
+    return [...new Set([routed, ...several, ...published])].filter((port) => port > 0);
   }
 }
 

@@ -13,6 +13,8 @@ import {
 } from '../../proto/gen/objects.ts';
 import type { ContainerView, Executor } from '../executor/contract.ts';
 import { closedPortText, listensElsewhere } from '../task/closed-port.ts';
+import type { RouteProbe } from '../../proto/gen/routes.ts';
+import { routeTitle } from '../../common/pure/service-routes.ts';
 
 /** How long a program may listen only on other ports, or take to install that of its health check. */
 const patienceMs = 60_000;
@@ -50,7 +52,7 @@ interface Target {
   readonly isChecked: boolean;
 }
 
-type Obstacle = Pick<TaskReadiness, 'obstacle' | 'detail' | 'isLasting'>;
+type Obstacle = Pick<TaskReadiness, 'obstacle' | 'detail' | 'isLasting'> & { route?: string };
 
 const noObstacle: Obstacle = { obstacle: '', detail: '', isLasting: false };
 
@@ -155,9 +157,9 @@ export class Readiness {
     this.#openPorts = watched.filter((one) => isOpen(one) && !this.#passingPorts.has(one.port));
   }
 
-  #with({ obstacle, detail, isLasting }: Obstacle): TaskReadiness | undefined {
+  #with({ obstacle, detail, isLasting, route = '' }: Obstacle): TaskReadiness | undefined {
     if (obstacle === '' && this.#openPorts.length === 0) return undefined;
-    return newTaskReadiness({ obstacle, detail, isLasting, openPorts: this.#openPorts });
+    return newTaskReadiness({ obstacle, detail, isLasting, route, openPorts: this.#openPorts });
   }
 
   #waitedMs(): number {
@@ -214,17 +216,22 @@ export class Readiness {
     assignment: Assignment,
     signal: AbortSignal,
   ): Promise<Obstacle> {
-    const [probe, address] = [assignment.readiness?.probe, ingressAddress(assignment)];
-    if (probe === undefined || address === undefined || this.#hasRun) return noObstacle;
+    const [checks, address] = [assignment.readiness, ingressAddress(assignment)];
+    if (checks?.probe === undefined || address === undefined || this.#hasRun) return noObstacle;
     const { clock } = this.#parts;
     const sentMs = clock.nowMs();
     if (sentMs < this.#probeAtMs) return this.#probeFault;
-    const status = await sockets.statusOf(address, probe, signal);
-    const isClosed = status === 0 && clock.nowMs() - sentMs < probe.timeoutMs / 2;
-    const detail = `the new task answers GET ${probe.path} with ${isClosed ? 'a closed connection' : `status ${status}`}`;
+    const faultOf = async (probe: RouteProbe): Promise<Obstacle | undefined> => {
+      const { route, path } = probe;
+      const status = await sockets.statusOf(address, probe, signal);
+      const isClosed = status === 0 && clock.nowMs() - sentMs < probe.timeoutMs / 2;
+      if (!isClosed && status < 500) return undefined;
+      const detail = `the new task answers GET ${path}${route ? ` on ${routeTitle(route)}` : ''} with ${isClosed ? 'a closed connection' : `status ${status}`}`;
+      return { obstacle: 'route', detail, isLasting: false, route };
+    };
+    const faults = await Promise.all([checks.probe, ...checks.moreProbes].map(faultOf));
     this.#probeAtMs = clock.nowMs() + probePauseMs;
-    this.#probeFault =
-      isClosed || status >= 500 ? { obstacle: 'route', detail, isLasting: false } : noObstacle;
+    this.#probeFault = faults.find(Boolean) ?? noObstacle;
     return this.#probeFault;
   }
 

@@ -52,8 +52,10 @@ export async function connectionActivity(
   return activities.has('exchanging') ? 'exchanging' : 'idle';
 }
 
-function carriesRequest(socket: Socket, { address, port, includesStreams }: RequestDrain): boolean {
-  const isOfRoute = socket.localAddress === address && socket.localPort === String(port);
+function carriesRequest(socket: Socket, drain: RequestDrain): boolean {
+  const { address, morePorts, includesStreams } = drain;
+  const ports = [drain, ...morePorts].map(({ port }) => String(port));
+  const isOfRoute = socket.localAddress === address && ports.includes(socket.localPort);
   // A proxy closes its end only when it wants no response any more.
   if (!isOfRoute || socket.state !== 'ESTAB') return false;
   // On a reused connection, a request may follow the previous response within one tick of the kernel's clock.

@@ -89,6 +89,7 @@ interface Wanted {
   readonly endpoints: Uint8Array;
   /** There is a port to listen on, so a proxy has to run. */
   readonly needsProxy: boolean;
+  readonly needsNamedRoutes: boolean;
   readonly planFailures: readonly PortFailure[];
 }
 
@@ -122,6 +123,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
   #certificatesApplied = 0;
   #hasCertificates = false;
   #isReplacing = false;
+  #hasNamedRoutes = false;
   #sequence = 0;
   #pid = 0;
   #version = 0;
@@ -168,6 +170,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
       version,
       endpoints,
       needsProxy: plan.ports.length > 0 || httpListenPorts(http).length > 0,
+      needsNamedRoutes: http?.routes.some((one) => one.name || one.timeoutMs) === true,
       planFailures: plan.failures,
     };
     this.#waiters.add(waiter);
@@ -382,7 +385,8 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
       const deadline = { clock, durationMs: deadlines.proxyHelloMs, signal };
       const hello = await withStallLimit(deadline, (inner) => awaitSignal(session.hello, inner));
       this.#watchdog.reset();
-      if (hello.protocol !== proxyProtocol) {
+      this.#hasNamedRoutes = hello.hasNamedRoutes;
+      if (hello.protocol !== proxyProtocol || !this.#isUsable()) {
         await this.#replace(session, hello, signal);
         return;
       }
@@ -455,11 +459,18 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
     return this.#wanted.needsProxy;
   }
 
+  /** A replacement interrupts traffic, so the proxy of 0.5.0 stays until a route has a name or a timeout. */
+  #isUsable(): boolean {
+    return this.#hasNamedRoutes || this.#wanted?.needsNamedRoutes !== true;
+  }
+
   #sendWanted(): void {
     if (this.#session === undefined || this.#inFlight !== undefined) return;
     if (this.#wanted === undefined) return;
     this.#inFlight = this.#wanted;
-    this.#session.sendEncoded(this.#wanted.endpoints);
+    if (this.#isUsable()) this.#session.sendEncoded(this.#wanted.endpoints);
+    // The next connection replaces the proxy.
+    else this.#session.close();
   }
 
   #acknowledged(acknowledge: ProxyAcknowledge): void {

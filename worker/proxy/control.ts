@@ -126,6 +126,7 @@ export class ProxyControl implements AsyncDisposable {
     const endpointsVersion = proxy.status().version;
     return newProxyHello({
       protocol: proxyProtocol,
+      hasNamedRoutes: true,
       pid,
       endpointsVersion,
       build,

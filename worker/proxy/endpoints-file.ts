@@ -1,6 +1,6 @@
 import type { Disk } from '../../common/ports/disk.ts';
 import type { Log } from '../../common/ports/log.ts';
-import { concatBytes, equalBytes } from '../../common/pure/bytes.ts';
+import { concatBytes } from '../../common/pure/bytes.ts';
 import { crc32 } from '../../common/pure/crc.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { replaceFile } from '../../common/run/replace-file.ts';
@@ -8,8 +8,9 @@ import {
   decodeProxyEndpoints,
   encodeProxyEndpoints,
   type ProxyEndpoints,
+  type ProxyRoute,
 } from '../../proto/gen/node.ts';
-import { encodeRouteGuards, newRouteGuards } from '../../proto/gen/specs.ts';
+import { hasSameGuards } from './http/held-requests.ts';
 
 /**
  * The endpoints file starts with "SHPE" and the format version (32 bits each, little endian),
@@ -81,12 +82,16 @@ export class EndpointsFile {
   }
 }
 
-/** True if `old` has a route without the guards that it has in `current`. */
+/** True if `old` has a service without the guards that one of its routes has in `current`. */
 function lacksGuards(old: ProxyEndpoints | undefined, current: ProxyEndpoints): boolean {
-  const wanted = new Map(current.http?.routes.map(({ serviceId, guards }) => [serviceId, guards]));
-  return (old?.http?.routes ?? []).some(({ serviceId, guards = newRouteGuards() }) => {
-    const now = wanted.get(serviceId);
-    return now !== undefined && !equalBytes(encodeRouteGuards(now), encodeRouteGuards(guards));
+  const byService = Map.groupBy(old?.http?.routes ?? [], ({ serviceId }) => serviceId);
+  return (current.http?.routes ?? []).some((now) => {
+    const own = byService.get(now.serviceId);
+    if (now.guards === undefined || own === undefined) return false;
+    const covers = ({ pathPrefix, hosts }: ProxyRoute): boolean =>
+      own.length === 1 ||
+      (pathPrefix === now.pathPrefix && now.hosts.every((host) => hosts.includes(host)));
+    return !own.some((one) => covers(one) && hasSameGuards(one, now));
   });
 }
 

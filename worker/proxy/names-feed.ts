@@ -112,7 +112,8 @@ export class NamesFeed {
 
 /** Strips the fields that DNS does not need from an endpoint set, and measures its encoded size. */
 function sized(whole: EndpointSet): SizedSet {
-  const set = { ...whole, ports: [], addressedPorts: [], endpoints: [], route: undefined };
+  const noRoutes = { route: undefined, moreRoutes: [] };
+  const set = { ...whole, ports: [], addressedPorts: [], endpoints: [], ...noRoutes };
   const bytes = encodeEndpointSet(set).length;
   checkFrameLength(bytes + proxyNamesPartBytes);
   return { set, bytes };

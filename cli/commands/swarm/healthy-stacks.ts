@@ -6,6 +6,8 @@ import { readService } from '../../render/views.ts';
 import { askConditions } from '../conditions.ts';
 import type { CommandContext } from '../context.ts';
 import { callRoute } from '../shoal-api.ts';
+import { plainLabel } from '../../../common/pure/route-names.ts';
+import { RouteLabel } from '../../../common/pure/labels.ts';
 
 /** The service ids of each stack whose services all work, whose last changes have succeeded, and that no problem names. */
 export async function askHealthyStacks(
@@ -41,7 +43,9 @@ function namesOf(service: Sparse<Service>): readonly Sparse<string>[] {
   return [
     service?.ID,
     Labels?.[stackNamespaceLabel],
-    ...(Labels?.['shoal.http.host']?.toLowerCase().split(/[\s,]+/) ?? []),
+    ...Object.entries(Labels ?? {})
+      .filter(([label]) => plainLabel(label) === RouteLabel.host)
+      .flatMap(([, hosts]) => hosts?.toLowerCase().split(/[\s,]+/)),
     ...Array.from(TaskTemplate?.ContainerSpec?.Mounts ?? [], (mount) => mount?.Source),
     ...Array.from(TaskTemplate?.Networks ?? [], (network) => network?.Target),
   ];

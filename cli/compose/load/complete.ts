@@ -1,5 +1,5 @@
 // Adds what a project's files leave implied, and drops what its profiles do not use.
-import { routeSecretLabels, routeSecretName } from '../../../common/pure/route-secret-name.ts';
+import { routeSecretsIn } from '../../../common/pure/route-secret-name.ts';
 import type { Discovery } from './discover.ts';
 import type { Variables } from './interpolate.ts';
 import { references, type Sources } from './sources.ts';
@@ -48,25 +48,26 @@ export function completeProject(tree: Tree, found: Discovery, sources: Sources):
   return result;
 }
 
-/** Where a service can name the secrets of its route. */
-const routeSecretKeys = routeSecretLabels.flatMap((label) => {
-  const key = label.replace('shoal.http.', '');
+/** The entries in which a service can name the secrets of its routes, as labels. */
+function labelsOf(service: Tree): (readonly [string, string])[] {
+  const read = (tree: Tree | undefined, prefix = ''): (readonly [string, string])[] =>
+    [...entriesOf(tree)].map(([key, value]) => [
+      (prefix + key).replace(/^route\./, 'shoal.http.'),
+      textAt(value) ?? '',
+    ]);
+  const route = treeAt(service, 'x-shoal', 'route');
+  const places = [['x-shoal'], ['labels'], ['deploy', 'labels']];
   return [
-    ['x-shoal', 'route', key],
-    ['x-shoal', `route.${key}`],
-    ['labels', label],
-    ['deploy', 'labels', label],
+    ...[route, ...itemsOf(route)].flatMap((one) => read(one, 'route.')),
+    ...places.flatMap((keys) => read(treeAt(service, ...keys))),
   ];
-});
+}
 
 /** Drops the resources that no service uses. Unlike Compose, it keeps a secret that a route names. */
 export function withoutUnused(tree: Tree): Tree {
   const uses = [...entriesOf(treeAt(tree, 'services')).values()].flatMap((service) => [
     ...usesOf(service),
-    ...routeSecretKeys.map((keys) => ({
-      section: 'secrets',
-      name: routeSecretName(textAt(service, ...keys)),
-    })),
+    ...routeSecretsIn(labelsOf(service)).map(({ name }) => ({ section: 'secrets', name })),
   ]);
   const prune = (result: Tree, section: ResourceSection): Tree => {
     const used = new Set(uses.filter((use) => use.section === section).map((use) => use.name));

@@ -8,6 +8,7 @@ import {
   VolumeLabel,
 } from '../../../common/pure/labels.ts';
 import type { Place } from './findings.ts';
+import { routeLabel, isRouteName, routeNameRule } from '../../../common/pure/route-names.ts';
 
 /** A service's `x-shoal`. */
 export interface Extension {
@@ -39,31 +40,53 @@ export function readExtension(given: unknown, place: Place): Extension {
     if (given !== undefined && given !== null) place.refused('it must be a mapping');
     return { labels, hasTemplates: false };
   }
-  const visit = (value: unknown, keys: readonly string[]): void => {
-    const key = keys.join('.').replaceAll('-', '_');
-    if (otherKeys.includes(key) || value === null) return;
-    if (isMapping(value)) {
-      for (const [child, inner] of Object.entries(value)) visit(inner, [...keys, child]);
-      return;
-    }
-    const label = labelOfKey.get(key);
-    const items: unknown[] = [value].flat();
-    if (key === 'standby') {
-      place.at(key).refused(`a standby belongs to a volume: set ${standbyLabel} in its labels`);
-    } else if (label === undefined) {
-      const nearest = nearestWord(key.slice(0, 100), [...labelOfKey.keys(), ...otherKeys]);
-      place.at(...keys).refused(`unknown key: did you mean ${nearest}?`);
-    } else if (items.some((item) => typeof item === 'object')) {
-      place.at(...keys).refused('it must be a value or a list of values');
-    } else labels.set(label, items.join(','));
-  };
-  visit(given, []);
+  for (const [label, value] of labelsAt(given, [], place)) labels.set(label, value);
   const disposable = disposablePaths(given['mounts'], place.at('mounts'));
   if (disposable.length > 0) labels.set(disposableLabel, disposable.join(','));
   const { templates = false } = given;
   if (!['true', 'false'].includes(JSON.stringify(templates).replaceAll('"', '')))
     place.at('templates').refused('it must be true or false');
   return { labels, hasTemplates: templates === true || templates === 'true' };
+}
+
+/** The labels for the value of `keys`, which stands at `place`. */
+function labelsAt(value: unknown, keys: readonly string[], place: Place): [string, string][] {
+  const key = keys.join('.').replaceAll('-', '_');
+  if (otherKeys.includes(key) || value === null) return [];
+  if (isMapping(value))
+    return Object.entries(value).flatMap(([child, inner]) =>
+      labelsAt(inner, [...keys, child], place.at(child)),
+    );
+  const label = labelOfKey.get(key);
+  const items: unknown[] = [value].flat();
+  if (key === 'route' && items.some(isMapping)) return labelsOfRoutes(items, place);
+  if (key === 'standby') {
+    place.refused(`a standby belongs to a volume: set ${standbyLabel} in its labels`);
+  } else if (label === undefined) {
+    const nearest = nearestWord(key.slice(0, 100), [...labelOfKey.keys(), ...otherKeys]);
+    place.refused(`unknown key: did you mean ${nearest}?`);
+  } else if (items.some((item) => typeof item === 'object')) {
+    place.refused('it must be a value or a list of values');
+  } else return [[label, items.join(',')]];
+  return [];
+}
+
+/** Without a `name`, the first route has the plain labels, and each other one is named after its position. */
+function labelsOfRoutes(items: readonly unknown[], list: Place): [string, string][] {
+  const names = new Set<string>();
+  return items.flatMap((item, index) => {
+    const place = list.at(index);
+    const { name: given, ...keys } = isMapping(item) ? item : {};
+    const position = index === 0 ? '' : String(index + 1);
+    const name = typeof given === 'string' || typeof given === 'number' ? String(given) : position;
+    const labels = labelsAt(keys, ['route'], place);
+    if (given !== undefined && !isRouteName(name)) place.at('name').refused(`it ${routeNameRule}`);
+    else if (names.has(name)) place.refused(`two routes have the name ${name}`);
+    else if (!new Map(labels).has(RouteLabel.host))
+      place.refused('each route in a list must be a mapping with a host');
+    names.add(name);
+    return labels.map(([label, value]): [string, string] => [routeLabel(label, name), value]);
+  });
 }
 
 function disposablePaths(mounts: unknown, place: Place): readonly string[] {

@@ -24,6 +24,7 @@ import { objectName } from './names.ts';
 import { translateAttachments, translatePorts } from './networks.ts';
 import type { ServiceScope } from './scope.ts';
 import { translateSharing } from './sharing.ts';
+import { routeLabel, plainLabel, labelsByRoute } from '../../../common/pure/route-names.ts';
 
 const translatedKeys = `image build platform pull_policy entrypoint command environment labels
   container_name hostname user group_add working_dir init tty stdin_open read_only stop_signal
@@ -62,7 +63,7 @@ export function translateService(scope: ServiceScope): ReleaseService {
   const extension = readExtension(service['x-shoal'], place.at('x-shoal'));
   const given = Object.entries(service.labels ?? {});
   const own = new Map([
-    ...given.filter(([label]) => serviceLabels.has(label)),
+    ...given.filter(([label]) => serviceLabels.has(plainLabel(label))),
     ...Object.entries(deploy.labels ?? {}),
     ...extension.labels,
   ]);
@@ -82,7 +83,7 @@ export function translateService(scope: ServiceScope): ReleaseService {
       Image,
       Mounts: mounts,
       Labels: Object.fromEntries([
-        ...given.filter(([label]) => !serviceLabels.has(label)),
+        ...given.filter(([label]) => !serviceLabels.has(plainLabel(label))),
         ...containerLabels,
         [stackNamespaceLabel, model.name],
       ]),
@@ -167,8 +168,9 @@ function addLabels(
     ...(service.ports ?? []).map(({ target }) => String(target)),
     ...(service.expose ?? []),
   ]);
-  if (own.has(RouteLabel.host) && /^\d+$/.test(onlyPort ?? '') && morePorts.length === 0)
-    labels.set(RouteLabel.port, onlyPort ?? '');
+  for (const [name, route] of labelsByRoute(own))
+    if (route.has(RouteLabel.host) && /^\d+$/.test(onlyPort ?? '') && morePorts.length === 0)
+      labels.set(routeLabel(RouteLabel.port, name), onlyPort ?? '');
 }
 
 function checkKeys({ service, place }: ServiceScope): void {

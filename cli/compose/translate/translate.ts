@@ -1,6 +1,6 @@
 import { checkpointSecondsMax } from '../../../common/pure/checkpoint-limits.ts';
 import { parseDuration } from '../../../common/pure/duration.ts';
-import { routeSecretLabels, routeSecretName } from '../../../common/pure/route-secret-name.ts';
+import { routeSecretsIn } from '../../../common/pure/route-secret-name.ts';
 import type { ReleaseFile, ReleaseRequest } from '../../../proto/http/release-request.ts';
 import type { ComposeBuild, ComposeModel, ComposeService } from '../model.ts';
 import { readExtension } from './extension.ts';
@@ -126,7 +126,6 @@ function limitSeconds(value: unknown, place: Place): number | undefined {
 
 function routeSecrets({ labels, deploy, 'x-shoal': extension }: ComposeService): string[] {
   const typed = readExtension(extension, new Place([])).labels;
-  return routeSecretLabels.map((name) =>
-    routeSecretName(typed.get(name) ?? deploy?.labels?.[name] ?? labels?.[name]),
-  );
+  const all = new Map([...Object.entries({ ...labels, ...deploy?.labels }), ...typed]);
+  return routeSecretsIn(all).map(({ name }) => name);
 }

@@ -3,7 +3,7 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
 import { latencyText } from '../../../common/pure/latency-text.ts';
-import type { RouteTraffic } from '../../../proto/http/routes.ts';
+import type { RouteTraffic, RouteSummary } from '../../../proto/http/routes.ts';
 import { useRoute } from '../../api/use-live.ts';
 import { Card } from '../../components/card.tsx';
 import { Facts } from '../../components/facts.tsx';
@@ -14,27 +14,24 @@ import { guardText } from '../../model/http-routes.ts';
 const pollMs = 5000;
 const problemsShown = 4;
 
-/** The service's HTTP route, with its requests, errors and latency summed over the nodes. */
+/** The service's HTTP routes, with their requests, errors and latency summed over the nodes. */
 export function RouteCard({ serviceId: id }: { readonly serviceId: string }): VNode {
   const { data: route, error } = useRoute('GET /shoal/routes/:id', { id }, id, pollMs);
   const traffic = route?.Traffic;
   const rate = useRate(traffic);
+  const routes = route ? [route, ...(route.MoreRoutes ?? [])] : [];
+  const problems = [...new Set(routes.flatMap(({ Problems }) => Problems))];
   return (
-    <Card title="HTTP route">
-      {[...(error === undefined ? [] : [error]), ...firstProblems(route?.Problems ?? [])].map(
-        (problem) => (
-          <p key={problem} class="notice warn">
-            {problem}
-          </p>
-        ),
-      )}
+    <Card title={routes.length > 1 ? 'HTTP routes' : 'HTTP route'}>
+      {[...(error === undefined ? [] : [error]), ...firstProblems(problems)].map((problem) => (
+        <p key={problem} class="notice warn">
+          {problem}
+        </p>
+      ))}
       {route && traffic && (
         <Facts
           rows={{
-            Address: route.URLs.join(', '),
-            'Sent to': `port ${route.Port}${route.StripPath ? `, without ${route.Path}` : ''}`,
-            TLS: route.TLS,
-            Guards: route.Guards?.map(guardText).join('\n'),
+            ...Object.fromEntries(routes.flatMap(routeRows)),
             Requests: `${number(traffic.Requests)} on ${count(traffic.Nodes, 'node')}`,
             Rate: rate === undefined ? '' : `${number(rate)} per second`,
             'Client errors': share(traffic.ClientErrors, traffic),
@@ -46,6 +43,16 @@ export function RouteCard({ serviceId: id }: { readonly serviceId: string }): VN
       {route?.Recent && <RecentTrafficRows recent={route.Recent} />}
     </Card>
   );
+}
+
+function routeRows(route: RouteSummary): [string, string | undefined][] {
+  return Object.entries({
+    Address: route.URLs?.join(', '),
+    'Sent to': `port ${route.Port}${route.StripPath ? `, without ${route.Path}` : ''}`,
+    TLS: route.TLS,
+    Guards: route.Guards?.map(guardText).join('\n'),
+    Timeout: route.TimeoutSeconds ? `${route.TimeoutSeconds} s` : undefined,
+  }).map(([title, text]) => [route.Name ? `${title} (${route.Name})` : title, text]);
 }
 
 function firstProblems(problems: readonly string[]): readonly string[] {

@@ -1,16 +1,18 @@
 import { newEndpoint, newEndpointSet } from '../../../proto/gen/dispatcher.ts';
 import type { Endpoint, EndpointSet } from '../../../proto/gen/dispatcher.ts';
-import type { PortConfig } from '../../../proto/gen/specs.ts';
+import type { PortConfig, HttpRoute, ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { NetworkId, ServiceId } from '../../../common/pure/ids.ts';
 import { isIngress } from '../../allocator/ports.ts';
 import { balancingOf } from '../../specs/balancing-labels.ts';
 import { canaryShareOf, openCanary, trialVersion } from '../../specs/open-canary.ts';
-import { servedRoute } from '../../specs/routes.ts';
+import { servedRoutes, commonHosts } from '../../specs/routes.ts';
 import { isSameVersion } from '../../specs/same-container.ts';
 import { isStopped } from '../../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { backendsAmong } from './presence.ts';
+import { newTcpPort } from '../../../proto/gen/objects.ts';
+import { routesOf } from '../../../common/pure/service-routes.ts';
 
 /** Endpoints of one service that are sent to a node. */
 const maxEndpointSetTasks = 8192;
@@ -29,7 +31,7 @@ export function endpointSetOf(
 ): EndpointSet | undefined {
   const service = view.service(serviceId);
   const ports = service === undefined ? [] : ingressPorts(service);
-  const route = service && servedRoute(view, service);
+  const [route, ...moreRoutes] = service ? servedRoutes(view, service) : [];
   if (service === undefined || (ports.length === 0 && route === undefined)) return undefined;
   const ingress = ingressId(view);
   const set = newEndpointSet({
@@ -39,6 +41,7 @@ export function endpointSetOf(
     ports: ports.filter(({ addresses }) => addresses.length === 0),
     addressedPorts: ports.filter(({ addresses }) => addresses.length > 0),
     route,
+    moreRoutes,
     endpoints: ingress === undefined ? [] : endpointsOf(view, service, ingress),
     holdsRequests: service.current.spec.scaling?.min === 0 && !isStopped(service.current.spec),
     trialVersion: route === undefined ? 0 : trialVersion(service.lifecycle),
@@ -60,6 +63,7 @@ function withCanary(set: EndpointSet, { lifecycle }: ServiceRow): EndpointSet {
           routePort: 0,
           guardedRoutePort: 0,
           canaryPort: one.routePort || one.guardedRoutePort,
+          isCanary: one.routePorts.length > 0,
         },
   );
   const old = set.endpoints.filter(isOld).length;
@@ -81,7 +85,9 @@ function ingressPorts({ endpoint }: ServiceRow): readonly PortConfig[] {
 
 function endpointsOf(view: StoreView, service: ServiceRow, ingress: NetworkId): Endpoint[] {
   const endpoints: Endpoint[] = [];
-  const { route } = service.current.spec;
+  const { spec } = service.current;
+  const { route } = spec;
+  const served = servedRoutes(view, service);
   const outdated = new Map<number, boolean>();
   for (const task of backendsAmong(view, view.tasksOfService(service.id))) {
     const address = addressOn(task, ingress);
@@ -89,8 +95,12 @@ function endpointsOf(view: StoreView, service: ServiceRow, ingress: NetworkId): 
     if (address === undefined) continue;
     const specVersion = route === undefined ? 0 : task.revision.version;
     const { id: taskId, nodeId } = task;
-    const port = route === undefined ? 0 : (task.revision.spec.route ?? route).port;
-    const ports = route?.guards === undefined ? { routePort: port } : { guardedRoutePort: port };
+    const portOf = (one: HttpRoute): number => taskPort(one, routesOf(task.revision.spec), spec);
+    const ports =
+      spec.moreRoutes.length > 0
+        ? { routePorts: served.map((one) => newTcpPort({ port: portOf(one) })) }
+        : route &&
+          (route.guards ? { guardedRoutePort: portOf(route) } : { routePort: portOf(route) });
     const isOutdated =
       outdated.get(specVersion) ??
       (route !== undefined && !isSameVersion(task.revision.spec, service.current.spec));
@@ -98,6 +108,18 @@ function endpointsOf(view: StoreView, service: ServiceRow, ingress: NetworkId): 
     endpoints.push(newEndpoint({ taskId, nodeId, address, specVersion, isOutdated, ...ports }));
   }
   return endpoints;
+}
+
+/**
+ * The port on which a task that was created with the routes `own` serves a route of `spec`, or 0. While an update changes the port, an old
+ * task keeps its own, but never one that another route guards.
+ */
+function taskPort(route: HttpRoute, own: readonly HttpRoute[], spec: ServiceSpec): number {
+  if (own.length === 0 || own.some(({ port }) => port === route.port)) return route.port;
+  const others = routesOf(spec).filter(({ name }) => name !== route.name);
+  const isOnly = own.length === 1 && others.length === 0;
+  const port = own.find((old) => isOnly || commonHosts([old], [route]).length > 0)?.port ?? 0;
+  return others.some((one) => one.port === port && one.guards) ? 0 : port;
 }
 
 export function addressOn(task: TaskRow, network: NetworkId): string | undefined {

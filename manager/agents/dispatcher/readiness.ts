@@ -12,7 +12,7 @@ import { slotIdOf, slotIn } from '../../orchestrator/slot/slot.ts';
 import { activeRelease, stackOf } from '../../releases/stack.ts';
 import { isDeployed } from '../../specs/deployed.ts';
 import { obstacleCauses, publishedTargets, servedTargets } from '../../specs/readiness.ts';
-import { isSameVersion } from '../../specs/same-container.ts';
+import { isSameVersion, routePorts } from '../../specs/same-container.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
@@ -22,7 +22,8 @@ import { servesTraffic } from '../../specs/serving.ts';
 import { sharedServices } from '../../specs/shares.ts';
 import { isHealthAwaited, networkGuests } from './sharing.ts';
 import { mayMigrate } from '../../lifecycle/tie.ts';
-import { awaitedProbe } from '../../releases/route-probes.ts';
+import { awaitedProbes } from '../../releases/route-probes.ts';
+import { routesOf } from '../../../common/pure/service-routes.ts';
 
 export function readinessChecksOf(view: StoreView, task: TaskRow): ReadinessChecks | undefined {
   const { spec } = task.revision;
@@ -34,7 +35,7 @@ export function readinessChecksOf(view: StoreView, task: TaskRow): ReadinessChec
   const isLent = hasGuests && isHealthAwaited(view, spec);
   const target = soleTarget(view, spec);
   const front = target?.current.spec ?? spec;
-  const routed = front.route === undefined || isLent ? [] : [front.route.port];
+  const routed = isLent ? [] : routePorts(front);
   if (routed.length === 0 && !isDeployed(view, spec)) return undefined;
   const ran = slotIn(view, task.serviceId, slotIdOf(task)).tasks.filter(
     (one) => one.id !== task.id && one.runningSinceMs > 0,
@@ -42,11 +43,13 @@ export function readinessChecksOf(view: StoreView, task: TaskRow): ReadinessChec
   const isProven = hasGuests || ran.some((one) => isSameVersion(one.revision.spec, spec));
   if (!isDeployed(view, spec))
     return newReadinessChecks({ awaitedPorts: asPorts(routed), isProven });
+  const [probe, ...moreProbes] = isProven ? [] : awaitedProbes(view, task);
   return newReadinessChecks({
     awaitedPorts: asPorts([...new Set([...routed, ...(isLent ? [] : inheritedPorts(task, ran))])]),
     watchedPorts: asPorts(publishedTargets(front)),
     findsCheckProgram: true,
-    probe: isProven ? undefined : awaitedProbe(view, task),
+    probe,
+    moreProbes,
     isProven,
     sharesPorts:
       hasGuests ||
@@ -85,6 +88,7 @@ export function storedReadiness(
   const open = new Set(reported.openPorts.map(({ port }) => port));
   const isKnown = obstacleCauses.has(obstacle);
   return newTaskReadiness({
+    route: routesOf(task.revision.spec).find(({ name }) => name === reported.route)?.name ?? '',
     stopFault: reported.stopFault.slice(0, limits.taskTextLength),
     ...(isKnown && { obstacle, detail: detail.slice(0, limits.taskTextLength), isLasting }),
     openPorts: asPorts(publishedTargets(task.revision.spec).filter((port) => open.has(port))),

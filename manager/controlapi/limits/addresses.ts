@@ -6,7 +6,7 @@ import { isInScope } from '../../../common/pure/stack-scope.ts';
 import type { NetworkSpec, ServiceSpec } from '../../../proto/gen/specs.ts';
 import { servicesOfStack, stackOf } from '../../releases/stack.ts';
 import { isOnDefaultBridge, networksOf } from '../../specs/host-sharing.ts';
-import { parseRouteLabels } from '../../specs/route-labels.ts';
+import { parseRoutes } from '../../specs/route-labels.ts';
 import { parseShares } from '../../specs/share-labels.ts';
 import { networkBucket } from '../../store/buckets.ts';
 import { attempt } from '../stacks/draft.ts';
@@ -72,8 +72,7 @@ function bridgeRefusals(limit: Limit, spec: ServiceSpec): Refusal[] {
 function getsNetworkByLabel({ labels }: ServiceSpec): boolean {
   const gets = attempt(
     () =>
-      parseRouteLabels(labels) !== undefined ||
-      parseShares(labels).some(({ kind }) => kind === 'network'),
+      parseRoutes(labels).length > 0 || parseShares(labels).some(({ kind }) => kind === 'network'),
   );
   return !isShoalError(gets) && gets;
 }

@@ -4,7 +4,7 @@ import { canonicalTag } from '../../../common/pure/image-reference.ts';
 import { isInScope } from '../../../common/pure/stack-scope.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import type { Project, ProjectService } from '../../../proto/ports/stack-api.ts';
-import { routeSecretLabels, routeSecretName } from '../../../common/pure/route-secret-name.ts';
+import { routeSecretsIn } from '../../../common/pure/route-secret-name.ts';
 import { ownsVolume } from '../../releases/owners.ts';
 import { stackOf } from '../../releases/stack.ts';
 import type { Nodes } from '../stacks/local-images.ts';
@@ -135,10 +135,7 @@ export async function plannedRefusals(
   const check = async ({ name: service, spec }: ServicePlan): Promise<Refusal[]> => {
     const files = [
       ...fileReferences(spec.task?.container),
-      ...routeSecretLabels.map((label) => ({
-        kind: 'secret' as const,
-        name: routeSecretName(spec.labels.get(label)),
-      })),
+      ...routeSecretsIn(spec.labels).map(({ name }) => ({ kind: 'secret' as const, name })),
     ];
     // Admission has found all of these, so the plan itself creates those that the store lacks.
     const brings = new Set([

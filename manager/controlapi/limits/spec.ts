@@ -1,7 +1,7 @@
 // Everything that limits one spec of a stack token.
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { filesLabel } from '../../../common/pure/labels.ts';
-import { routeSecretLabels, routeSecretName } from '../../../common/pure/route-secret-name.ts';
+import { routeSecretsIn } from '../../../common/pure/route-secret-name.ts';
 import { isGranted } from '../../../common/pure/stack-scope.ts';
 import { parseTreeReferences } from '../../../common/pure/tree-mounts.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
@@ -37,10 +37,9 @@ export function specRefusals(limit: RequestLimit, spec: ServiceSpec): Refusal[] 
 }
 
 function labelRefusals(limit: RequestLimit, { labels }: ServiceSpec): Refusal[] {
-  return routeSecretLabels.flatMap((label) => {
-    const name = routeSecretName(labels.get(label));
-    return name === '' ? [] : fileRefusals(limit, 'secret', name, label);
-  });
+  return routeSecretsIn(labels).flatMap(({ label, name }) =>
+    fileRefusals(limit, 'secret', name, label),
+  );
 }
 
 function treeRefusals({ view, scope, brings }: RequestLimit, spec: ServiceSpec): Refusal[] {

@@ -3,13 +3,16 @@ import { isShoalError } from '../../../common/pure/errors.ts';
 import { GuardLabel, RouteLabel } from '../../../common/pure/labels.ts';
 import { isOverlay } from '../../../common/pure/network-kinds.ts';
 import { isGranted, isInScope } from '../../../common/pure/stack-scope.ts';
-import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import type { ServiceSpec, HttpRoute } from '../../../proto/gen/specs.ts';
 import { servicesOfStack, stackOf } from '../../releases/stack.ts';
-import { parseRouteLabels } from '../../specs/route-labels.ts';
+import { parseRoutes } from '../../specs/route-labels.ts';
 import { namesOn, networksOf } from '../../specs/host-sharing.ts';
 import { attempt } from '../stacks/draft.ts';
 import { networkOf, networkRefusals } from './references.ts';
 import { foreignSpecs, unlessGranted, type Limit, type Refusal } from './refusal.ts';
+import { routesOf, hostsOf } from '../../../common/pure/service-routes.ts';
+import { routeLabel } from '../../../common/pure/route-names.ts';
+import { commonHosts } from '../../specs/routes.ts';
 
 export function trafficRefusals(limit: Limit, spec: ServiceSpec): Refusal[] {
   const own = servicesOfStack(limit.view, limit.stack).map(({ current }) => current.spec);
@@ -20,12 +23,13 @@ export function trafficRefusals(limit: Limit, spec: ServiceSpec): Refusal[] {
 type Running = Limit & Readonly<Record<'own' | 'foreign', readonly ServiceSpec[]>>;
 
 function routeRefusals(running: Running, spec: ServiceSpec): Refusal[] {
-  const route = attempt(() => parseRouteLabels(spec.labels));
-  if (route === undefined || isShoalError(route)) return [];
-  const served = running.own.flatMap((one) =>
-    one.route?.path === route.path ? one.route.hosts : [],
-  );
-  const taken = running.foreign.flatMap((one) => one.route?.hosts ?? []);
+  const routes = attempt(() => parseRoutes(spec.labels));
+  return isShoalError(routes) ? [] : routes.flatMap((route) => hostRefusals(running, route));
+}
+
+function hostRefusals(running: Running, route: HttpRoute): Refusal[] {
+  const served = commonHosts([route], running.own.flatMap(routesOf));
+  const taken = running.foreign.flatMap(hostsOf);
   return route.hosts.flatMap((host) => {
     const covers = (other: string): boolean =>
       other === host ||
@@ -41,7 +45,7 @@ function routeRefusals(running: Running, spec: ServiceSpec): Refusal[] {
     const text = isWide
       ? `${host} can match the host names of other stacks`
       : `the host name ${host} is not this stack's (choose another, unless it is to share that site's visitors)`;
-    return unlessGranted(running, 'host', host, { key, text });
+    return unlessGranted(running, 'host', host, { key: routeLabel(key, route.name), text });
   });
 }
 

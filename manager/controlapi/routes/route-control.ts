@@ -22,11 +22,12 @@ import type { TrafficView } from '../../traffic/traffic-view.ts';
 import { DnsControl } from './dns-control.ts';
 import { recentTraffic } from './recent-traffic.ts';
 import { guardRouteSettings } from './route-ports.ts';
-import { routeSummary, routeUrls, sumTraffic } from './route-views.ts';
+import { routeSummary, sumTraffic } from './route-views.ts';
 import { findService } from '../services/service.ts';
 import { submitChange, type Change, type SubmitParts } from '../../proposer/submit.ts';
 import { checkRouteSettings } from '../validate/route-settings.ts';
 import { viewFor } from '../scope/scoped-view.ts';
+import { routesOf } from '../../../common/pure/service-routes.ts';
 
 /** Time that `shoal route inspect` waits for each node's report. */
 const routeReportMs = 2_000;
@@ -61,31 +62,32 @@ export class RouteControl implements RouteApi {
   async list(context: RequestContext): Promise<readonly RouteSummary[]> {
     const view = viewFor(await this.#freshView(context), context);
     const certificates = this.#parts.certificates?.statuses();
-    const settings = routeSettingsOf(view);
-    return view.servicesWithRoutes().flatMap((row) => {
-      const { route } = row.current.spec;
-      if (route === undefined) return [];
-      return { ...routeSummary(view, row, route, certificates), URLs: routeUrls(route, settings) };
-    });
+    return view
+      .servicesWithRoutes()
+      .flatMap((row) =>
+        routesOf(row.current.spec).map((route) => routeSummary(view, row, route, certificates)),
+      );
   }
 
   async inspect(context: RequestContext, ref: string): Promise<RouteDetails> {
     const view = viewFor(await this.#freshView(context), context);
     const row = findService(view, ref);
-    const { route, name } = row.current.spec;
-    if (route === undefined) {
+    const { spec } = row.current;
+    const certificates = this.#parts.certificates?.statuses();
+    const [summary, ...more] = routesOf(spec).map((one) =>
+      routeSummary(view, row, one, certificates),
+    );
+    if (summary === undefined) {
       const fields = { kind: 'route', ref };
-      throw new ShoalError('notFound', `service ${name} has no route`, { fields });
+      throw new ShoalError('notFound', `service ${spec.name} has no route`, { fields });
     }
-    const summary = routeSummary(view, row, route, this.#parts.certificates?.statuses());
-    const URLs = routeUrls(route, routeSettingsOf(view));
     const nodes = view.nodes().filter(({ status }) => status.state !== NodeState.nodeDown);
     const answers = await Promise.all(nodes.map((node) => this.#ask(node, row.id, context.signal)));
     const { traffic } = this.#parts;
     return {
       ...summary,
       Problems: [...summary.Problems, ...answers.flatMap(({ problems }) => problems)],
-      URLs,
+      ...(more.length > 0 && { MoreRoutes: more }),
       Traffic: sumTraffic(answers.flatMap(({ report }) => report ?? [])),
       Recent:
         traffic &&

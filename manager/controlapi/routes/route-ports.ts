@@ -10,13 +10,14 @@ import { ingressNetwork } from '../../allocator/attachments.ts';
 import { portSpace } from '../../allocator/spaces.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { giveBack, readOf, take } from '../../store/ops.ts';
-import { portsOfRoute, routeSettingsOf } from '../../specs/routes.ts';
+import { routeSettingsOf, portsOfRoutes } from '../../specs/routes.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { touchNetwork } from '../services/networks.ts';
 import type { SpecChange } from '../services/ports.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { whyPairPort } from '../../volumes/rules/standby/begin.ts';
+import { routesOf } from '../../../common/pure/service-routes.ts';
 
 /** The parts of a change set that protect it against concurrent changes. */
 export type Guard = Pick<Change<unknown>, 'reads' | 'claims' | 'ops'>;
@@ -53,7 +54,7 @@ export function guardPublishedPorts(view: StoreView, { id, before, after }: Spec
  */
 export function guardRoutePorts(view: StoreView, { id, before, after }: SpecChange): Guard {
   const settings = routeSettingsOf(view);
-  const added = portsOfRoute(after.route, settings).filter(
+  const added = portsOfRoutes(routesOf(after), settings).filter(
     (port) => !needsPort(before, port, settings),
   );
   if (added.length === 0) return { reads: [], claims: [], ops: [] };
@@ -82,9 +83,8 @@ export function guardRoutePorts(view: StoreView, { id, before, after }: SpecChan
  */
 export function guardRouteSettings(view: StoreView, settings: RouteSettings): Guard {
   checkNoPairPort(view, [settings.httpPort, settings.httpsPort]);
-  const routes = view.servicesWithRoutes().map(({ current }) => current.spec.route);
-  const portsWith = (given: RouteSettings): Set<number> =>
-    new Set(routes.flatMap((route) => portsOfRoute(route, given)));
+  const routes = view.servicesWithRoutes().flatMap(({ current }) => routesOf(current.spec));
+  const portsWith = (given: RouteSettings): Set<number> => new Set(portsOfRoutes(routes, given));
   const added = [...portsWith(settings).difference(portsWith(routeSettingsOf(view)))];
   for (const port of added) {
     const publisher = publisherOf(view, port, '');
@@ -154,7 +154,7 @@ function tcpPorts(spec: ServiceSpec | undefined): Set<number> {
 }
 
 function needsPort(spec: ServiceSpec | undefined, port: number, settings: RouteSettings): boolean {
-  return portsOfRoute(spec?.route, settings).includes(port);
+  return portsOfRoutes(routesOf(spec), settings).includes(port);
 }
 
 function labelOf(port: number, { httpPort }: RouteSettings): string {

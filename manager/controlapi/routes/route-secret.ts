@@ -3,18 +3,19 @@ import { GuardLabel, labelError, RouteLabel } from '../../../common/pure/labels.
 import { Table } from '../../../proto/gen/objects.ts';
 import { RouteTls, type HttpRoute, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { SecretCertificates } from '../../https/secret-certificate.ts';
-import { routeLabels } from '../../specs/route-labels.ts';
+import { routeLabelsOf } from '../../specs/route-labels.ts';
 import { parseUserList } from '../../specs/user-list.ts';
 import type { StoreView } from '../../store/view.ts';
 import { keepsLabels } from '../validate/dormant-labels.ts';
+import { routesOf } from '../../../common/pure/service-routes.ts';
+import { routeLabel } from '../../../common/pure/route-names.ts';
 
 /**
  * Records the ids of the secrets that a route names, which keeps them from being removed.
  *
  * @throws ShoalError `invalidSpec {field}`
  */
-export function withSecretId(view: StoreView, route: HttpRoute | undefined): HttpRoute | undefined {
-  if (route === undefined) return undefined;
+export function withSecretId(view: StoreView, route: HttpRoute): HttpRoute {
   const idOf = (label: string, name: string): string => {
     if (name === '') return '';
     const [secret] = view.named(Table.secrets, name);
@@ -40,14 +41,16 @@ export function checkRouteSecret(
   spec: ServiceSpec,
   current?: ServiceSpec,
 ): void {
-  if (current !== undefined && keepsLabels(routeLabels, spec, current)) return;
-  const { route } = spec;
-  const read = route?.tls === RouteTls.secret ? secrets?.read(view, route.tlsSecret) : undefined;
-  if (typeof read === 'string') throw labelError(`label ${RouteLabel.tls}: ${read}`);
-  const secret = view.row(Table.secrets, route?.guards?.authSecretId ?? '');
-  const users = secret && parseUserList(secret.content.data);
-  if (typeof users === 'string')
-    throw labelError(
-      `label ${GuardLabel.auth}: secret ${secret?.spec.name} must be an htpasswd file or lines of user:password, but ${users}`,
-    );
+  if (current !== undefined && keepsLabels(routeLabelsOf(spec, current), spec, current)) return;
+  for (const route of routesOf(spec)) {
+    const read = route.tls === RouteTls.secret ? secrets?.read(view, route.tlsSecret) : undefined;
+    if (typeof read === 'string')
+      throw labelError(`label ${routeLabel(RouteLabel.tls, route.name)}: ${read}`);
+    const secret = view.row(Table.secrets, route.guards?.authSecretId ?? '');
+    const users = secret && parseUserList(secret.content.data);
+    if (typeof users === 'string')
+      throw labelError(
+        `label ${routeLabel(GuardLabel.auth, route.name)}: secret ${secret?.spec.name} must be an htpasswd file or lines of user:password, but ${users}`,
+      );
+  }
 }

@@ -4,9 +4,13 @@ import { GuardLabel } from '../../../common/pure/labels.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { NodeRouteReport } from '../../../proto/gen/routes.ts';
 import { RouteTls, type HttpRoute, type RouteSettings } from '../../../proto/gen/specs.ts';
-import type { RouteCertificate, RouteSummary, RouteTraffic } from '../../../proto/http/routes.ts';
+import type {
+  RouteCertificate,
+  RouteSummary,
+  RouteTraffic,
+  RouteDetails,
+} from '../../../proto/http/routes.ts';
 import { endpointSetOf } from '../../agents/dispatcher/endpoint-set.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import { certificateProblems } from '../../https/status.ts';
 import { engineDoubt } from '../../reports/timeline/engine-outage.ts';
 import { lacksEngine } from '../../specs/serving.ts';
@@ -16,17 +20,23 @@ import { routeOwner, routeSettingsOf } from '../../specs/routes.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { dormantLabelWarning } from '../validate/dormant-labels.ts';
-import { defaultRouteWarnings } from './default-route.ts';
+import { olderNodeWarnings, nodesWithout } from './older-nodes.ts';
+import { routesOf } from '../../../common/pure/service-routes.ts';
+import { labelsByRoute } from '../../../common/pure/route-names.ts';
 
 export function routeSummary(
   view: StoreView,
   row: ServiceRow,
   route: HttpRoute,
   certificates?: ReadonlyMap<string, RouteCertificate>,
-): RouteSummary {
+): RouteSummary & Pick<RouteDetails, 'URLs'> {
+  const labels =
+    labelsByRoute(row.current.spec.labels).get(route.name) ?? new Map<string, string>();
   const tlsHosts = route.tls === RouteTls.off ? [] : route.hosts;
   const Certificates = tlsHosts.flatMap((host) => certificates?.get(host) ?? []);
-  const endpoints = endpointSetOf(view, row.id, view.revision)?.endpoints ?? [];
+  const set = endpointSetOf(view, row.id, view.revision);
+  const index = routesOf(set).findIndex(({ name }) => name === route.name);
+  const endpoints = set?.endpoints.filter((one) => one.routePorts[index]?.port !== 0) ?? [];
   const doubts = endpoints.flatMap(({ taskId }) => {
     const task = view.task(asId<'task'>(taskId));
     return task && lacksEngine(view, task) ? `a task ${engineDoubt(view, task)}` : [];
@@ -42,6 +52,7 @@ export function routeSummary(
   return {
     ServiceID: row.id,
     Service: row.current.spec.name,
+    ...(route.name !== '' && { Name: route.name }),
     Hosts: route.hosts,
     Path: route.path,
     StripPath: route.stripPath,
@@ -49,18 +60,20 @@ export function routeSummary(
     Protocol: route.h2c ? 'h2c' : 'http',
     Sticky: route.sticky ? 'cookie' : 'none',
     TLS: tlsLabelValue(route),
-    ...(route.guards && { Guards: guardTexts(row.current.spec.labels) }),
+    ...(route.guards && { Guards: guardTexts(labels) }),
+    ...(route.timeoutMs > 0 && { TimeoutSeconds: route.timeoutMs / 1000 }),
     Tasks: endpoints.length - doubts.length,
     Certificates,
     Problems: [
       ...taken,
       ...new Set(doubts),
       ...(isIdle ? ['no healthy task: requests get 503'] : []),
-      ...(route.guards ? [] : guardLabelsOf(row.current.spec.labels).map(dormantLabelWarning)),
+      ...(route.guards ? [] : guardLabelsOf(labels).map(dormantLabelWarning)),
       ...guardProblems(view, route),
-      ...defaultRouteWarnings(view, route),
+      ...olderNodeWarnings(view, row.current.spec),
       ...certificateProblems(Certificates),
     ],
+    URLs: routeUrls(route, routeSettingsOf(view)),
   };
 }
 
@@ -76,12 +89,9 @@ function guardProblems(view: StoreView, { guards }: HttpRoute): string[] {
     guards === undefined
       ? 'cannot read the PROXY protocol'
       : 'cannot enforce guards and answers 503';
-  const problems = view
-    .nodes()
-    .filter(
-      ({ status }) => status.description?.capabilities.includes(Capability.routeGuards) === false,
-    )
-    .map((node) => `node ${nodeName(node)} ${lacks}: upgrade Shoal there`);
+  const problems = nodesWithout(view, Capability.routeGuards).map(
+    (node) => `node ${node} ${lacks}: upgrade Shoal there`,
+  );
   // An automatic rollback can restore a route whose secret is gone.
   if (guards?.authSecretId && view.row(Table.secrets, guards.authSecretId) === undefined)
     problems.push(
@@ -91,10 +101,7 @@ function guardProblems(view: StoreView, { guards }: HttpRoute): string[] {
 }
 
 /** Leaves out the hosts that only redirect. */
-export function routeUrls(
-  { hosts, path, tls, guards }: HttpRoute,
-  settings: RouteSettings,
-): string[] {
+function routeUrls({ hosts, path, tls, guards }: HttpRoute, settings: RouteSettings): string[] {
   const [scheme, port, implied] =
     tls === RouteTls.off ? ['http', settings.httpPort, 80] : ['https', settings.httpsPort, 443];
   return hosts

@@ -9,6 +9,7 @@ import type { StoreView } from '../../store/view.ts';
 import { foreignNameMask } from '../limits/masks.ts';
 import { serviceNamed } from '../services/service.ts';
 import { viewFor } from './scoped-view.ts';
+import { hostsOf } from '../../../common/pure/service-routes.ts';
 
 /** A stack token gets the problems of its own objects, and learns when the list may be out of date. */
 export function problemsFor(
@@ -24,7 +25,7 @@ export function problemsFor(
     network: (id) => own.network(asId(id)) !== undefined,
     volume: (name) => ownsVolume(view, scope, name),
     domain: (host) =>
-      own.servicesWithRoutes().some(({ current }) => current.spec.route?.hosts.includes(host)),
+      own.servicesWithRoutes().some(({ current }) => hostsOf(current.spec).includes(host)),
   };
   const mask = foreignNameMask({ view, scope });
   const shown = problems.filter(

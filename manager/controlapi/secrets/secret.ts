@@ -16,6 +16,8 @@ import { lookUp } from '../lookup.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { referenceField } from '../validate/file-references.ts';
 import { checkSecret, checkSecretSize } from '../validate/secret.ts';
+import { routesOf } from '../../../common/pure/service-routes.ts';
+import { routeLabel } from '../../../common/pure/route-names.ts';
 
 const tables = { secret: Table.secrets, config: Table.configs } as const;
 const buckets = { secret: secretBucket, config: configBucket } as const;
@@ -164,19 +166,19 @@ export function secretReads(view: StoreView, spec: ServiceSpec): Read[] {
       fields: { field: referenceField[kind] },
     });
   });
-  return [...fileReads, ...routeSecretReads(view, spec.route)];
+  return [...fileReads, ...routesOf(spec).flatMap((route) => routeSecretReads(view, route))];
 }
 
-function routeSecretReads(view: StoreView, route: HttpRoute | undefined): Read[] {
+function routeSecretReads(view: StoreView, route: HttpRoute): Read[] {
   const read = (label: string, id = '', name = ''): Read[] => {
     if (id === '') return [];
     const row = view.row(Table.secrets, id);
     if (row !== undefined) return [existenceRead('secret', row)];
-    throw labelError(`label ${label}: secret ${name} was removed`);
+    throw labelError(`label ${routeLabel(label, route.name)}: secret ${name} was removed`);
   };
   return [
-    ...read(RouteLabel.tls, route?.tlsSecretId, route?.tlsSecret),
-    ...read(GuardLabel.auth, route?.guards?.authSecretId, route?.guards?.authSecret),
+    ...read(RouteLabel.tls, route.tlsSecretId, route.tlsSecret),
+    ...read(GuardLabel.auth, route.guards?.authSecretId, route.guards?.authSecret),
   ];
 }
 

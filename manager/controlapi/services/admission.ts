@@ -10,7 +10,6 @@ import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { serviceUpdateReason } from '../../reports/timeline/reasons.ts';
 import { newJobWarnings, refuseOneOff } from './job.ts';
-import { defaultRouteWarnings } from '../routes/default-route.ts';
 import { checkRouteSecret } from '../routes/route-secret.ts';
 import { secretReads } from '../secrets/secret.ts';
 import { withBackups } from './backups.ts';
@@ -49,6 +48,7 @@ import { admitStandbys } from './standbys.ts';
 import { admitData } from './data.ts';
 import { withIsolation } from './isolation.ts';
 import { forcedPinWarnings, unpinOps } from '../../specs/image-pin.ts';
+import { olderNodeWarnings } from '../routes/older-nodes.ts';
 
 /** `version` is the spec version that the client read; only a spec change since then is a conflict. */
 export type ServiceRequest =
@@ -116,7 +116,7 @@ export function admitService(
       ...serviceLabelWarnings(spec),
       ...(row ? dormantLabelWarnings(spec) : newJobWarnings(spec)),
       ...(before ? changeWarnings(before, spec, request.kind === 'rollback') : []),
-      ...defaultRouteWarnings(view, spec.route),
+      ...olderNodeWarnings(view, spec),
       ...shareWarnings(view, spec),
       ...portAddressWarnings(view, spec),
       ...volumeWarnings(spec, pendingReplicaWarning(view, spec)),

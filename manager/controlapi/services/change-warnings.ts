@@ -7,7 +7,7 @@ export function changeWarnings(
   spec: ServiceSpec,
   isRollback: boolean,
 ): readonly string[] {
-  const undone = isRollback ? undoneGuardsText(before.route, spec.route) : undefined;
+  const undone = isRollback ? undoneGuardsText(before, spec) : undefined;
   return [
     ...keptVolumeOptions(before, spec),
     ...openedPorts(before, spec),

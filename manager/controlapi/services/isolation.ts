@@ -10,6 +10,7 @@ import { copyOf, isBarred } from '../../specs/stack-copy.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isHostPath } from '../../volumes/rules/policy.ts';
 import { findNetwork } from '../networks/network.ts';
+import { hostsOf } from '../../../common/pure/service-routes.ts';
 
 /** Sets `TaskSpec.isIsolated`. @throws ShoalError `invalidSpec` if the service could get around its stack's limits */
 export function withIsolation(view: StoreView, spec: ServiceSpec): ServiceSpec {
@@ -43,8 +44,8 @@ function* sharedWith(view: StoreView, spec: ServiceSpec, source: string): Genera
   const ports = others.flatMap(({ endpoint }) => endpoint?.ports ?? []);
   for (const { publishedPort: port } of spec.endpoint?.ports ?? [])
     if (port > 0 && ports.some((one) => one.publishedPort === port)) yield shared(`port ${port}`);
-  for (const host of spec.route?.hosts ?? [])
-    if (others.some(({ route }) => route?.hosts.includes(host))) yield shared(`the host ${host}`);
+  for (const host of hostsOf(spec))
+    if (others.some((one) => hostsOf(one).includes(host))) yield shared(`the host ${host}`);
   if (isBarred(view, spec, 'networks')) return;
   for (const rule of proxyRulesOf(spec))
     if (others.flatMap(proxyRulesOf).includes(rule)) yield shared(`the proxy rule ${rule}`);

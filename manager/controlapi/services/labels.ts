@@ -4,7 +4,13 @@ import {
   parseHostOptions,
 } from '../../../common/pure/host-options.ts';
 import { labelWarnings } from '../../../common/pure/label-warnings.ts';
-import { GuardLabel, RolloutLabel, RouteLabel, ScaleLabel } from '../../../common/pure/labels.ts';
+import {
+  GuardLabel,
+  RolloutLabel,
+  RouteLabel,
+  ScaleLabel,
+  timeoutLabel,
+} from '../../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { guardLabelsOf } from '../../specs/guard-labels.ts';
 import {
@@ -15,6 +21,9 @@ import {
 } from '../validate/dormant-labels.ts';
 import { behaviourLabels } from './behaviours.ts';
 import { shareLabels } from './shares.ts';
+import { routesOf } from '../../../common/pure/service-routes.ts';
+import { routeLabel, plainLabel, labelsByRoute } from '../../../common/pure/route-names.ts';
+import { routeLabelsOf } from '../../specs/route-labels.ts';
 
 const optionLabels: LabelSet = {
   asked: askedOptions,
@@ -50,7 +59,6 @@ export function serviceLabelWarnings(spec: ServiceSpec): string[] {
 
 /** Warnings about the labels that `withHostOptions`, `withBehaviours`, `withRoute`, `withScaling` or `withRollout` left without effect. */
 export function dormantLabelWarnings(spec: ServiceSpec): string[] {
-  const isRouteDormant = spec.route === undefined && spec.labels.has(RouteLabel.host);
   const scale = spec.scaling ? [] : Object.values(ScaleLabel).filter((one) => spec.labels.has(one));
   const names = [optionLabels, behaviourLabels, shareLabels]
     .flatMap((set) => [...dormantLabels(set, spec).keys()])
@@ -58,11 +66,17 @@ export function dormantLabelWarnings(spec: ServiceSpec): string[] {
   const rollout = Object.values(RolloutLabel).filter(
     (one) => !spec.rollout && spec.labels.has(one),
   );
-  if (spec.route !== undefined && spec.route.guards === undefined)
-    names.push(...guardLabelsOf(spec.labels));
-  return [...names, ...rollout, ...(isRouteDormant ? [RouteLabel.host] : [])].map(
-    dormantLabelWarning,
-  );
+  return [...names, ...rollout, ...dormantRouteLabels(spec)].map(dormantLabelWarning);
+}
+
+function dormantRouteLabels(spec: ServiceSpec): string[] {
+  return [...labelsByRoute(spec.labels)].flatMap(([name, own]) => {
+    const route = routesOf(spec).find((one) => one.name === name);
+    const unused = route
+      ? [...(route.guards ? [] : guardLabelsOf(own)), ...(route.timeoutMs ? [] : [timeoutLabel])]
+      : [RouteLabel.host];
+    return unused.filter((label) => own.has(label)).map((label) => routeLabel(label, name));
+  });
 }
 
 /**
@@ -77,18 +91,17 @@ function askedOptions({ labels, task }: ServiceSpec): Map<string, string> {
   return new Map(values.filter(([name, value]) => !isOptionOff(name, value)));
 }
 
-function hostlessRouteWarnings({ labels }: ServiceSpec): string[] {
-  if (labels.has(RouteLabel.host)) return [];
-  const names = Object.values(RouteLabel).filter((name) => labels.has(name));
-  return [...names, ...guardLabelsOf(labels)].map(
-    (name) => `label ${name} has no effect without ${RouteLabel.host}`,
-  );
+function hostlessRouteWarnings(spec: ServiceSpec): string[] {
+  return routeLabelsOf(spec).flatMap((name) => {
+    const host = name.replace(/[^.]+$/, 'host');
+    return spec.labels.has(host) ? [] : `label ${name} has no effect without ${host}`;
+  });
 }
 
 function unguardedPortWarnings({ labels, endpoint }: ServiceSpec): string[] {
   if ((endpoint?.ports.length ?? 0) === 0) return [];
-  return [GuardLabel.allow, GuardLabel.auth]
-    .filter((name) => labels.has(name))
+  return [...labels.keys()]
+    .filter((name) => [GuardLabel.allow, GuardLabel.auth].includes(plainLabel(name)))
     .map(
       (name) => `label ${name} guards only the route: the published ports stay open to everyone`,
     );

@@ -1,11 +1,17 @@
 import { defaultHost } from '../../../common/pure/default-host.ts';
 import { asId } from '../../../common/pure/ids.ts';
-import { GuardLabel, labelError, ProbeLabel, RouteLabel } from '../../../common/pure/labels.ts';
+import {
+  GuardLabel,
+  labelError,
+  ProbeLabel,
+  RouteLabel,
+  timeoutLabel,
+} from '../../../common/pure/labels.ts';
 import type { HttpRoute, ServiceSpec } from '../../../proto/gen/specs.ts';
 import { checkWildcards } from '../../https/dns-zones.ts';
 import { guardLabelsOf } from '../../specs/guard-labels.ts';
 import { isJobSpec } from '../../store/job.ts';
-import { routeLabels, parseRouteLabels } from '../../specs/route-labels.ts';
+import { parseRoutes, routeLabelsOf } from '../../specs/route-labels.ts';
 import { commonHosts, routeClaims, routeOwner } from '../../specs/routes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { guardPublishedPorts, guardRoutePorts, type Guard } from '../routes/route-ports.ts';
@@ -14,9 +20,12 @@ import { keepsLabels } from '../validate/dormant-labels.ts';
 import type { SpecChange } from './ports.ts';
 import { checkLabelLevel, checkDurationLevel, checkFeatureLevel } from '../validate/labels.ts';
 import { checkProbeLabel } from '../../specs/route-probe.ts';
+import { checkNodesServe } from '../routes/older-nodes.ts';
+import { routesOf } from '../../../common/pure/service-routes.ts';
+import { routeLabel, labelsByRoute, inRoute } from '../../../common/pure/route-names.ts';
 
 /**
- * Sets a spec's route from its `shoal.http.*` labels.
+ * Sets a spec's routes from its `shoal.http.*` labels.
  *
  * Labels that an older release stored are not checked and stay without effect until one of them changes, so such a service can be updated.
  *
@@ -24,26 +33,45 @@ import { checkProbeLabel } from '../../specs/route-probe.ts';
  * @throws ShoalError `invalidSpec {field}`, `levelTooLow`
  */
 export function withRoute(view: StoreView, spec: ServiceSpec, current?: ServiceSpec): ServiceSpec {
-  const probe = spec.labels.get(ProbeLabel.path);
-  if (probe !== undefined && !keepsLabels([ProbeLabel.path], spec, current)) {
-    checkProbeLabel(probe);
-    checkLabelLevel(view, ProbeLabel.path);
+  for (const [name, labels] of labelsByRoute(spec.labels)) {
+    const probe = labels.get(ProbeLabel.path);
+    if (probe === undefined || keepsLabels([routeLabel(ProbeLabel.path, name)], spec, current))
+      continue;
+    inRoute(name, () => {
+      checkProbeLabel(probe);
+      checkLabelLevel(view, ProbeLabel.path);
+    });
   }
-  if (current !== undefined && keepsLabels(routeLabels, spec, current))
-    return { ...spec, route: withSecretId(view, current.route) };
-  const route = parseRouteLabels(spec.labels);
-  if (route === undefined) return { ...spec, route };
+  const isKept = current !== undefined && keepsLabels(routeLabelsOf(spec, current), spec, current);
+  const [route, ...moreRoutes] = (isKept ? routesOf(current) : parseRoutes(spec.labels)).map(
+    (one) =>
+      inRoute(one.name, () => {
+        if (!isKept) checkRoute(view, one, spec, routesOf(current));
+        return withSecretId(view, one);
+      }),
+  );
+  return { ...spec, route, moreRoutes };
+}
+
+function checkRoute(
+  view: StoreView,
+  route: HttpRoute,
+  spec: ServiceSpec,
+  before: readonly HttpRoute[],
+): void {
   if (isJobSpec(spec)) throw labelError(`label ${RouteLabel.host} cannot be used with a job`);
+  if (route.name !== '') checkFeatureLevel(view, 'namedRoutes', `label ${RouteLabel.host} needs`);
+  if (route.timeoutMs > 0) checkLabelLevel(view, timeoutLabel);
   for (const name of [RouteLabel.host, ...guardLabelsOf(spec.labels)]) checkLabelLevel(view, name);
   if (route.hosts.includes(defaultHost))
     checkFeatureLevel(view, 'defaultRoute', `label ${RouteLabel.host}: a default route needs`);
-  checkWildcards(view, route, current?.route);
+  checkWildcards(view, route, before);
   checkDurationLevel(view, spec, GuardLabel.rateLimit);
-  return { ...spec, route: withSecretId(view, route) };
+  checkNodesServe(view, route, before);
 }
 
 /**
- * Claims the hosts of a service's route, and keeps routes and published ports apart.
+ * Claims the hosts of a service's routes, and keeps routes and published ports apart.
  *
  * @throws ShoalError `invalidSpec {field}` if a host or a port is taken
  */
@@ -52,13 +80,13 @@ export function guardRoute(
   change: SpecChange,
   outgoingIds?: ReadonlySet<string>,
 ): Guard {
-  const { route } = change.after;
-  if (route !== undefined) checkHostsFree(view, change, route, outgoingIds);
+  const routes = routesOf(change.after);
+  for (const route of routes) checkHostsFree(view, change, route, outgoingIds);
   const published = guardPublishedPorts(view, change);
   const { reads, claims, ops } = guardRoutePorts(view, change);
   return {
     reads: [...published, ...reads],
-    claims: [...claims, ...routeClaims(view, change.id, route)],
+    claims: [...claims, ...routeClaims(view, change.id, routes)],
     ops,
   };
 }
@@ -70,7 +98,7 @@ function checkHostsFree(
   route: HttpRoute,
   outgoingIds?: ReadonlySet<string>,
 ): void {
-  const known = commonHosts(before?.route, route);
+  const known = commonHosts([route], routesOf(before));
   for (const host of route.hosts) {
     const owner = routeOwner(view, host, route.path);
     if (owner === undefined || owner === id || known.includes(host) || outgoingIds?.has(owner))
@@ -82,7 +110,8 @@ function checkHostsFree(
     const taken =
       host === defaultHost
         ? `the default route, and a cluster has only one: remove ${defaultHost} from one of the two`
-        : `the route ${host}${route.path}: choose another host, or another ${RouteLabel.path}`;
-    throw labelError(`label ${label}: service ${name} already has ${taken}`, { holder: name });
+        : `the route ${host}${route.path}: choose another host, or another ${routeLabel(RouteLabel.path, route.name)}`;
+    const message = `label ${routeLabel(label, route.name)}: service ${name} already has ${taken}`;
+    throw labelError(message, { holder: name });
   }
 }

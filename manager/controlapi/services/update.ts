@@ -12,6 +12,7 @@ import type { ServiceRow } from '../../store/rows.ts';
 import { putJob, readJob } from '../../orchestrator/job/runs.ts';
 import { jobAfterDeploy } from './job.ts';
 import type { SpecWrite } from './service.ts';
+import { routePorts } from '../../specs/same-container.ts';
 
 /**
  * Replaces a service's spec. A new spec resets the update status, which resumes a paused update. A
@@ -79,7 +80,8 @@ export function statusOps(row: ServiceRow, wanted: ServiceSpec): readonly Op[] {
 }
 
 /** Encodes the parts of a service spec that affect its tasks. */
-function workOf({ task, endpoint, route }: ServiceSpec): Uint8Array {
-  const routePort = route && newHttpRoute({ port: route.port });
-  return encodeServiceSpec(newServiceSpec({ task, endpoint, route: routePort }));
+function workOf(spec: ServiceSpec): Uint8Array {
+  const { task, endpoint } = spec;
+  const moreRoutes = routePorts(spec).map((port) => newHttpRoute({ port }));
+  return encodeServiceSpec(newServiceSpec({ task, endpoint, moreRoutes }));
 }

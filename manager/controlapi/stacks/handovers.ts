@@ -38,7 +38,7 @@ export class Handovers {
     this.others = [...others];
     // The members are admitted as if the hosts of the pruned services were free.
     const claims = others.flatMap(({ id, action }) =>
-      action === 'remove' ? routeClaims(draft.view, id, undefined) : [],
+      action === 'remove' ? routeClaims(draft.view, id, []) : [],
     );
     if (claims.length > 0)
       draft.apply({ reason: '', reads: [], claims, ops: [], result: undefined });

@@ -18,7 +18,7 @@ export function objectIdsOf(spec: ServiceSpec | undefined): readonly string[] {
   return [
     ...fileReferences(spec?.task?.container).map(({ id }) => id),
     ...(spec?.task?.networks ?? []).map(({ target }) => target),
-    ...routeSecretIds(spec?.route),
+    ...routeSecretIds(spec),
   ];
 }
 
@@ -55,7 +55,7 @@ export function withKeptObjects(draft: PlanDraft, spec: ServiceSpec, naming: Nam
     return planFile(draft, { kind, name, input }, naming, true)?.id ?? id;
   };
   // A route finds its secrets by name.
-  for (const id of routeSecretIds(spec.route)) fileId('secret', id);
+  for (const id of routeSecretIds(spec)) fileId('secret', id);
   const secrets = task.container.secrets.map((one) => ({
     ...one,
     id: fileId('secret', one.id, one.name),

@@ -1,11 +1,12 @@
 // What a plan says about the hosts that pass from one service to another.
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import { probeOf } from '../../specs/route-probe.ts';
-import { commonHosts, servedRoute } from '../../specs/routes.ts';
+import { commonHosts, servedRoutes } from '../../specs/routes.ts';
 import { hasHealthCheck } from '../../specs/serving.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { PlanDraft } from './draft.ts';
 import type { ServicePlan } from './plan-service.ts';
+import { routesOf } from '../../../common/pure/service-routes.ts';
 
 /** The other members that name a host which `holder` serves now. */
 export function heirsOf(
@@ -13,9 +14,9 @@ export function heirsOf(
   holder: ServicePlan,
   members: readonly ServicePlan[],
 ): readonly ServicePlan[] {
-  const served = holder.before && servedRoute(stored, holder.before);
+  const served = holder.before ? servedRoutes(stored, holder.before) : [];
   return members.filter(
-    ({ id, spec }) => id !== holder.id && commonHosts(served, spec.route).length > 0,
+    ({ id, spec }) => id !== holder.id && commonHosts(served, routesOf(spec)).length > 0,
   );
 }
 
@@ -26,7 +27,7 @@ export function withMovedRoutes(
 ): readonly ServicePlan[] {
   return members.map((one) => {
     const names = heirsOf(stored, one, members)
-      .filter(({ spec }) => commonHosts(one.spec.route, spec.route).length === 0)
+      .filter(({ spec }) => commonHosts(routesOf(one.spec), routesOf(spec)).length === 0)
       .map(({ name }) => name);
     const changes = [...one.changes, `its route passes to ${shortList(names)}`];
     return names.length === 0 ? one : { ...one, changes, downtime: 'brief' };
@@ -45,7 +46,7 @@ export function checkHeirs(
       if (other.action === 'orphan') {
         const Message = `${other.name} is not in the project and still has its route: pass --prune`;
         draft.errors.push({ Service, Message });
-      } else if (!probeOf(spec) && !hasHealthCheck(spec)) {
+      } else if (!routesOf(spec).every((route) => probeOf(route, spec)) && !hasHealthCheck(spec)) {
         const Message = `without a health check or a probe, it gets the route of ${other.name} even if it answers with errors`;
         draft.warnings.push({ Service, Message });
       }

@@ -11,7 +11,7 @@ import { settingsOf } from '../../orchestrator/update/update-config.ts';
 import { conditionOf } from '../../releases/condition.ts';
 import { stackOf } from '../../releases/stack.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
-import { isSameContainer } from '../../specs/same-container.ts';
+import { isSameContainer, routePorts } from '../../specs/same-container.ts';
 import { retargetsPort, servedTargets } from '../../specs/readiness.ts';
 import { hasHealthCheck } from '../../specs/serving.ts';
 import { nodeHasFeature } from '../../store/levels.ts';
@@ -220,7 +220,7 @@ function replacesTasks(before: ServiceSpec, after: ServiceSpec): boolean {
   const rest = { ...before, endpoint: after.endpoint };
   return (
     !isSameContainer(before.task, after.task) ||
-    before.route?.port !== after.route?.port ||
+    routePorts(before).join() !== routePorts(after).join() ||
     !isSameSpec(before, rest)
   );
 }

@@ -4,6 +4,7 @@ import type { GivenVariable, VariableRecord } from '../../../proto/gen/objects.t
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { ServiceVariables } from '../../../proto/http/variables.ts';
 import { environmentOf, givenTo } from '../../releases/given-variables.ts';
+import { routesOf, hostsOf } from '../../../common/pure/service-routes.ts';
 
 interface Update {
   readonly before: ServiceSpec;
@@ -51,7 +52,7 @@ export function lostVariables(
 
 /** What a Compose key has become in a spec. Empty for a key that leaves no trace, such as the argument of a build. */
 function textsAt(spec: ServiceSpec, key: string): readonly (string | undefined)[] {
-  const { task, labels, endpoint, route } = spec;
+  const { task, labels, endpoint } = spec;
   const container = task?.container;
   const [section = '', name = ''] = key.replace(/^deploy\./, '').split(/\.(.*)/s);
   if (task === undefined || container === undefined) return [];
@@ -73,7 +74,8 @@ function textsAt(spec: ServiceSpec, key: string): readonly (string | undefined)[
     logging: [...(task.logDriver?.options.values() ?? [])],
     'x-shoal': [
       labels.get(`shoal.${name.replace(/^route/, 'http')}`),
-      ...(name === 'route' ? (route?.hosts ?? []) : []),
+      ...(name === 'route' ? hostsOf(spec) : []),
+      ...routesOf(spec).map((one) => labels.get(name.replace('route.', `shoal.http.${one.name}.`))),
     ],
   };
   return new Map(Object.entries(texts)).get(section) ?? [];

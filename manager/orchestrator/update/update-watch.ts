@@ -11,6 +11,7 @@ import {
   type RequestTally,
   type ServiceLifecycle,
   type UpdateTraffic,
+  type ErrorSample,
 } from '../../../proto/gen/objects.ts';
 import { mayMigrate } from '../../lifecycle/tie.ts';
 import { isServing } from '../../specs/serving.ts';
@@ -48,6 +49,7 @@ import {
 import type { Disturbances } from '../verdict/disturbances.ts';
 import type { Evidence, FailedRequests } from '../verdict/evidence.ts';
 import { exemptionMs, lastingMs } from '../verdict/verdict.ts';
+import { routesOf, routeTitle } from '../../../common/pure/service-routes.ts';
 
 /** The figures of one leader term. Totals can be compared only within a term. */
 export interface TrafficSource {
@@ -71,6 +73,8 @@ export class UpdateWatch {
   readonly #now: DecideTime;
   /** The new tasks answer only for the requests of this time. */
   #calmMs = Infinity;
+  /** Limits the figures to one of several routes. */
+  #route: string | undefined;
 
   constructor(source: TrafficSource, view: StoreView, service: ServiceRow, now: DecideTime) {
     this.#source = source;
@@ -109,10 +113,13 @@ export class UpdateWatch {
       const offset = less(this.#count(Infinity), this.#count(windowMs));
       traffic = { ...traffic, term, offset: { ...offset, isIncomplete: true } };
     }
-    if (hasOldTask && traffic.lastOld !== undefined) traffic = { ...traffic, lastOld: undefined };
+    if (hasOldTask && traffic.lastOld !== undefined)
+      traffic = { ...traffic, lastOld: undefined, lastOldRoutes: [] };
     if (!hasOldTask && traffic.lastOld === undefined && isJudged(status)) {
-      const lastOld = worstOf(windowsMs.map((windowMs) => this.#sides(status, windowMs).old));
-      traffic = { ...traffic, lastOld: newErrorSample(lastOld) };
+      const lastOldRoutes = this.#byRoute().flatMap((one) =>
+        one === this ? [] : one.#worstOld(status),
+      );
+      traffic = { ...traffic, lastOld: this.#worstOld(status), lastOldRoutes };
     }
     return traffic === status.traffic ? status : { ...status, traffic };
   }
@@ -148,26 +155,25 @@ export class UpdateWatch {
       of: 'update',
     } as const;
     this.#calmMs = disturbances.calmMs(inquiry);
+    const routes = this.#byRoute();
     const measured =
-      this.#calmMs <= 0
-        ? []
-        : [
-            ...this.#errors(status, traffic),
-            this.#regression(status, 'newlyStalled', maxErrors),
-            this.#regression(status, 'newlyRefused', maxErrors),
-          ];
-    const isProven = measured.some(({ strength }) => strength === 'proven');
+      this.#calmMs <= 0 ? [] : routes.flatMap((one) => one.#measure(status, traffic));
+    const proven = measured.find(({ strength }) => strength === 'proven');
+    const isProven = proven !== undefined;
     const isTried = (latest: StoreView, task: TaskRow): boolean =>
       task.revision.version >= specVersion && isServing(latest, task) && mayMigrate(latest, task);
     // Outside a release, no deadline ends the wait for a migration.
     const mayWait = this.#release() !== undefined || this.#elapsedMs(traffic) < exemptionMs;
     const { confirmedMs, note } = disturbances.inquire(inquiry, {
-      isFailing: isProven || this.#isFailing(maxErrors),
+      isFailing: isProven || routes.some((one) => one.#isFailing(maxErrors)),
       isProven,
+      route: proven?.route,
       writers: mayWait ? { key: String(specVersion), isTried } : undefined,
     });
     this.#calmMs = disturbances.calmMs(inquiry);
-    const reason = this.#calmMs < recentMs ? 'disturbed' : this.#shortage(status);
+    const reasons = this.#byRoute().flatMap((one) =>
+      this.#calmMs < recentMs ? 'disturbed' : (one.#shortage(status) ?? []),
+    );
     return [
       ...measured.map((one): UpdateEvidence => ({
         ...one,
@@ -175,7 +181,7 @@ export class UpdateWatch {
         confirmedMs,
         text: one.text + note,
       })),
-      ...(reason ? [{ kind: 'no-sample', reason } as const] : []),
+      ...reasons.map((reason) => ({ kind: 'no-sample', reason }) as const),
     ];
   }
 
@@ -187,6 +193,31 @@ export class UpdateWatch {
       this.#read(trafficWindowMsMax).sum.requests < quietBelow &&
       hasFeature(this.#view, 'clientVerdicts')
     );
+  }
+
+  /** Each route is judged alone, so that a busy one cannot hide the failures of a quiet one. */
+  #byRoute(): readonly UpdateWatch[] {
+    const routes = routesOf(this.#service.current.spec);
+    if (routes.length <= 1) return [this];
+    return routes.map(({ name }) => {
+      const watch = new UpdateWatch(this.#source, this.#view, this.#service, this.#now);
+      [watch.#route, watch.#calmMs] = [name, this.#calmMs];
+      return watch;
+    });
+  }
+
+  #measure(status: ServiceLifecycle, traffic: UpdateTraffic): (Measured & { route: string })[] {
+    const route = this.#route ?? '';
+    return [
+      ...this.#errors(status, traffic),
+      this.#regression(status, 'newlyStalled', traffic.maxErrors),
+      this.#regression(status, 'newlyRefused', traffic.maxErrors),
+    ].map((one) => ({ ...one, route, text: (route && `on ${routeTitle(route)}, `) + one.text }));
+  }
+
+  #worstOld(status: ServiceLifecycle): ErrorSample {
+    const worst = worstOf(windowsMs.map((windowMs) => this.#sides(status, windowMs).old));
+    return newErrorSample({ ...worst, route: this.#route ?? '' });
   }
 
   /** True while any version of the route fails requests, also those that a retry hides. */
@@ -205,16 +236,16 @@ export class UpdateWatch {
   }
 
   #errors(status: ServiceLifecycle, traffic: UpdateTraffic): readonly Measured[] {
-    const { maxErrors, lastOld } = traffic;
+    const { maxErrors, lastOldRoutes } = traffic;
+    const lastOld = lastOldRoutes.find(({ route }) => route === this.#route) ?? traffic.lastOld;
     const windows = windowsMs.map((windowMs) => this.#sides(status, windowMs));
     // The old tasks count with their worst window, so that an outage which has just begun or ended is not held against the new ones.
     const old = lastOld ?? worstOf(windows.map((window) => window.old));
-    const all = this.#sides(status, Infinity).fresh;
+    const { fresh: all, old: everOld } = this.#sides(status, Infinity);
     const { served, failed, unanswered } = this.#tally(traffic);
-    const allOld = minus(
-      { attempts: served + failed + unanswered, failures: failed },
-      this.#answers(status),
-    );
+    const tally = { attempts: served + failed + unanswered, failures: failed };
+    // The tally is that of all routes together.
+    const allOld = this.#route === undefined ? minus(tally, this.#answers(status)) : everOld;
     const pairs = [
       { fresh: all, old: worstOf(lastOld ? [old] : [old, allOld]) },
       ...windows.map(({ fresh }) => ({ fresh, old })),
@@ -327,7 +358,7 @@ export class UpdateWatch {
 
   #read(windowMs: number, versions: (version: number) => boolean = () => true): TrafficReading {
     const query = { serviceId: this.#service.id, nowMs: this.#now.nowMs, windowMs, versions };
-    return this.#source.figures.read(this.#view, query);
+    return this.#source.figures.read(this.#view, { ...query, route: this.#route });
   }
 }
 

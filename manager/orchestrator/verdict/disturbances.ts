@@ -19,6 +19,7 @@ import { isInCrashLoop } from '../restart/backoff.ts';
 import { isWanted } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
 import { exemptionMs } from './verdict.ts';
+import { routesOf } from '../../../common/pure/service-routes.ts';
 
 /** A node that has not answered a call after this time is silent. Its heartbeats show that much later. */
 const silentMs = 2000;
@@ -39,6 +40,8 @@ export interface Inquiry {
 interface Symptoms {
   readonly isFailing: boolean;
   readonly isProven: boolean;
+  /** The name of the route whose failures are proven. */
+  readonly route?: string | undefined;
   /** The tasks that may be migrating data, under a key that changes with them. They are probed once failures are proven. */
   readonly writers?:
     | { readonly key: string; readonly isTried?: TaskFilter | undefined }
@@ -153,11 +156,14 @@ export class Disturbances {
   #migration(
     { view, service, now }: Inquiry,
     watched: Watched,
-    { writers, isProven }: Symptoms,
+    { writers, isProven, route: name }: Symptoms,
   ): 'none' | 'pending' | 'likely' {
-    const probe = probeOf(service.current.spec);
+    const { spec } = service.current;
+    const tried = watched.migration?.trial.probe.route;
+    const route = routesOf(spec).find((one) => one.name === (name ?? tried)) ?? spec.route;
+    const probe = route && probeOf(route, spec);
     if (!writers || !probe) return 'none';
-    if (watched.migration?.key !== writers.key) {
+    if (watched.migration?.key !== writers.key || tried !== probe.route) {
       if (!isProven) return 'none';
       const trial = new RouteTrial(probe, this.#start, writers.isTried);
       watched.migration = { key: writers.key, trial };

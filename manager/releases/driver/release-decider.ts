@@ -361,7 +361,7 @@ function withUndoneGuards(
 ): ReleaseFault | undefined {
   const undone = parts
     .filter(({ step }) => step?.state === StepState.stepRestored)
-    .flatMap(({ spec, before }) => undoneGuardsText(spec.service?.route, before?.route) ?? []);
+    .flatMap(({ spec, before }) => undoneGuardsText(spec.service, before) ?? []);
   if (fault === undefined || undone.length === 0) return fault;
   // The cause may quote a task's output, which must come last.
   return { ...fault, cause: `${shortList(undone)}; ${fault.cause}` };

@@ -5,6 +5,7 @@ import { routeClaims } from '../../specs/routes.ts';
 import type { Draft } from '../../store/decider.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isMember, partsOf, serviceOfPart } from '../stack.ts';
+import { routesOf } from '../../../common/pure/service-routes.ts';
 
 /** The ids of the pruned services that run until the release has succeeded. */
 export function outgoingIds(view: StoreView, release: Release): ReadonlySet<string> {
@@ -22,7 +23,7 @@ export function routeHandovers(view: StoreView, release: Release): readonly Draf
   return partsOf(view, release).flatMap((part) => {
     const service = isMember(part) ? serviceOfPart(view, part) : undefined;
     if (service === undefined) return [];
-    const claims = routeClaims(view, service.id, service.current.spec.route, outgoing).filter(
+    const claims = routeClaims(view, service.id, routesOf(service.current.spec), outgoing).filter(
       ({ key, giveBack }) => !giveBack && !taken.has(key),
     );
     for (const { key } of claims) taken.add(key);

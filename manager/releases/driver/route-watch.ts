@@ -6,7 +6,7 @@ import {
   type ProbedRoute,
   type Release,
 } from '../../../proto/gen/objects.ts';
-import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import type { HttpRoute } from '../../../proto/gen/specs.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import { mayMigrate } from '../../lifecycle/tie.ts';
 import { isWanted } from '../../orchestrator/slot/slot.ts';
@@ -42,12 +42,14 @@ import { RouteTrial } from '../../traffic/route-trial.ts';
 import { trafficWindowMsMax, type TrafficReading } from '../../traffic/traffic-view.ts';
 import { faultWith, isSettled, type PartProgress, type ReleaseEvidence } from '../progress.ts';
 import { noticeMs } from '../outage.ts';
-import { probedOf } from '../route-probes.ts';
+import { statusBefore } from '../route-probes.ts';
 import { isMember, partsOf, serviceOfPart, servicesOfStack } from '../stack.ts';
+import { routesOf, routeTitle } from '../../../common/pure/service-routes.ts';
+import { routeLabel } from '../../../common/pure/route-names.ts';
+import { commonHosts, formerRoute } from '../../specs/routes.ts';
 
 /** Stands for a probe without a response. */
 const gatewayTimeout = 504;
-const probeAdvice = ` (the label ${ProbeLabel.path} sets another path, or "off")`;
 
 interface Moment {
   readonly view: StoreView;
@@ -55,20 +57,25 @@ interface Moment {
   readonly now: DecideTime;
 }
 
-interface Route extends Moment, Inquiry {
+/** A service with routes. */
+interface Site extends Moment, Inquiry {
   readonly part: PartRow;
   /** The parts that the release has written. */
   readonly changed: readonly PartRow[];
 }
 
+interface Route extends Site {
+  readonly config: HttpRoute;
+}
+
 /** What visitors or probes have shown, with the words for a verdict. */
-type Observation = (Samples | Evidence) & { readonly cause: string };
+type Observation = (Samples | Evidence) & { readonly cause: string; readonly route?: string };
 
 /** Watches one release, on the monotonic clock. A new leader starts again, and takes the visitors' figures that it then sees for normal. */
 export class RouteWatch {
   readonly releaseId: string;
   readonly #source: TrafficSource;
-  /** By the name of the part: the visitors of the minute before the release, and the probes before and after it. */
+  /** By `keyOf`: the visitors of the minute before the release, and the probes before and after it. */
   readonly #visitors = new Map<string, Sample>();
   readonly #before = new Map<string, RouteTrial>();
   readonly #after = new Map<string, RouteTrial>();
@@ -77,8 +84,12 @@ export class RouteWatch {
   constructor(source: TrafficSource, moment: Moment) {
     this.releaseId = moment.release.id;
     this.#source = source;
-    for (const route of moment.release.hasFallback ? routesOf(moment) : [])
-      this.#visitors.set(route.part.spec.name, sampleOf(this.#read(route, trafficWindowMsMax).sum));
+    for (const route of moment.release.hasFallback ? formerRoutes(moment) : [])
+      if (route.service === serviceOfPart(moment.view, route.part))
+        this.#visitors.set(
+          keyOf(route.part.spec.name, route.next),
+          sampleOf(this.#read(route, trafficWindowMsMax).sum),
+        );
   }
 
   /** Tries the quiet routes before the first step. Returns the results that are yet to be stored. */
@@ -87,11 +98,9 @@ export class RouteWatch {
     const parts = partsOf(view, release);
     const isDue = release.hasFallback && release.probed.length === 0 && parts.some(isChanged);
     if (!isDue || parts.some((part) => part.step !== undefined || turnsOff(view, part))) return [];
-    const open = routesOf(moment, formerServer).filter((route) => {
-      const { part, service } = route;
-      // The running tasks have the old port and protocol.
-      const spec = { ...service.current.spec, labels: part.spec.service?.labels ?? new Map() };
-      const trial = maxErrorsOf(part) < 1 ? this.#trial(this.#before, route, spec) : undefined;
+    const open = formerRoutes(moment).filter((route) => {
+      const { part, service, next } = route;
+      const trial = maxErrorsOf(part) < 1 ? this.#trial(this.#before, route, next) : undefined;
       return trial?.poll(view, service, now.nowMs, false);
     });
     return open.length > 0 ? 'wait' : this.probed(release);
@@ -99,11 +108,12 @@ export class RouteWatch {
 
   /** The results of the probes so far. */
   probed({ probed }: Release): readonly ProbedRoute[] {
-    const stored = new Map(probed.map(({ service, before }) => [service, before]));
-    return [...new Set([...this.#before.keys(), ...this.#after.keys()])].flatMap((service) => {
-      const before = stored.get(service) ?? this.#before.get(service)?.status ?? 0;
-      const after = this.#after.get(service)?.status ?? 0;
-      return before + after === 0 ? [] : newProbedRoute({ service, before, after });
+    const stored = new Map(probed.map((one) => [keyOf(one.service, one.route), one.before]));
+    return [...new Set([...this.#before.keys(), ...this.#after.keys()])].flatMap((key) => {
+      const [service = '', route = ''] = key.split('/');
+      const before = stored.get(key) ?? this.#before.get(key)?.status ?? 0;
+      const after = this.#after.get(key)?.status ?? 0;
+      return before + after === 0 ? [] : newProbedRoute({ service, route, before, after });
     });
   }
 
@@ -111,7 +121,7 @@ export class RouteWatch {
   probesToStore(moment: Moment): readonly ProbedRoute[] | undefined {
     const { probed } = moment.release;
     const next = probed.map((one) => {
-      const { status } = this.#after.get(one.service) ?? {};
+      const { status } = this.#after.get(keyOf(one.service, one.route)) ?? {};
       if (!isGoodStatus(one.before) || status === undefined) return one;
       if (isGoodStatus(status)) return one.after === 0 ? one : { ...one, after: 0 };
       const isNews = one.after === 0 && this.#settledMs(moment) >= noticeMs;
@@ -129,32 +139,34 @@ export class RouteWatch {
     }
     if (all.some(({ part }) => turnsOff(moment.view, part))) return [];
     this.#settledAtMs ??= moment.now.nowMs;
-    return routesOf(moment).flatMap((route) => {
-      if (route.changed.length === 0) return [];
-      const seen =
-        open.length > 0 ? [ofHeldTask(route)] : [this.#ofVisitors(route), this.#ofProbes(route)];
-      return this.#withDisturbances(
-        route,
-        seen.flatMap((one) => one ?? []),
-      );
+    return sitesOf(moment).flatMap((site) => {
+      if (site.changed.length === 0) return [];
+      if (open.length > 0) return this.#withDisturbances(site, ofHeldTask(site));
+      const seen = routesOf(site.service.current.spec).flatMap((config) => {
+        const route = { ...site, config };
+        const both = [this.#ofVisitors(route), this.#ofProbes(route)];
+        return both.flatMap((one) => (one ? { ...one, route: config.name } : []));
+      });
+      return this.#withDisturbances(site, seen);
     });
   }
 
-  #withDisturbances(route: Route, seen: readonly Observation[]): readonly ReleaseEvidence[] {
-    const { view, part, service, changed } = route;
+  #withDisturbances(site: Site, seen: readonly Observation[]): readonly ReleaseEvidence[] {
+    const { view, part, service, changed } = site;
     const { disturbances } = this.#source;
     const strengths = seen.map((one) => ('kind' in one ? 'fine' : strengthOf('release', one)));
     const isFailing = strengths.some((strength) => strength !== 'fine');
     const held = heldTask(view, service);
     const key = held && mayMigrate(view, held) ? held.id : '';
     const isTried = key ? (_: StoreView, { id }: TaskRow): boolean => id === key : undefined;
-    const { watchedMs, confirmedMs, note } = disturbances.inquire(route, {
+    const { watchedMs, confirmedMs, note } = disturbances.inquire(site, {
+      route: seen[strengths.indexOf('proven')]?.route,
       isFailing,
       isProven: strengths.includes('proven'),
       writers:
         isFailing && changed.some((one) => writesData(view, one)) ? { key, isTried } : undefined,
     });
-    const forMs = Math.min(watchedMs, route.now.clusterMs - dataUpAtMs(route));
+    const forMs = Math.min(watchedMs, site.now.clusterMs - dataUpAtMs(site));
     const taskIds = held ? [held.id] : [];
     return seen.map((one, index) => {
       const fault = { ...faultWith(part.spec.name, one.cause + note), taskIds };
@@ -174,7 +186,8 @@ export class RouteWatch {
 
   #ofVisitors(route: Route): Observation | undefined {
     const { part, now } = route;
-    const [before, maxErrors] = [this.#visitors.get(part.spec.name), maxErrorsOf(part)];
+    const before = this.#visitors.get(keyOf(part.spec.name, route.config.name));
+    const maxErrors = maxErrorsOf(part);
     const changed = route.changed.filter((one) => one !== part);
     const isJudgedByUpdate =
       changed.length === 0 && this.#source.disturbances.calmMs(route) === Infinity;
@@ -197,14 +210,15 @@ export class RouteWatch {
 
   #ofProbes(route: Route): Observation | undefined {
     const { view, release, part, service, now } = route;
-    const before = probedOf(release, part)?.before;
-    const trial = this.#trial(this.#after, route, service.current.spec);
+    const { name } = route.config;
+    const before = statusBefore(release, part, name);
+    const trial = this.#trial(this.#after, route, name);
     if (!trial?.poll(view, service, now.nowMs, isGoodStatus(before))) return undefined;
     const { status, probe } = trial;
     const answer = !status
       ? `has not answered GET ${probe.path}`
       : `has answered GET ${probe.path} with status ${status} instead of ${before}`;
-    const cause = causeOf(route, answer) + probeAdvice;
+    const cause = causeOf(route, answer) + probeAdvice(name);
     if (status === undefined)
       return {
         kind: 'probe',
@@ -217,57 +231,63 @@ export class RouteWatch {
   }
 
   /** Returns the route's trial, and begins one if the route has too few visitors, was tried before, or moves to another service. */
-  #trial(trials: Map<string, RouteTrial>, route: Route, spec: ServiceSpec): RouteTrial | undefined {
-    const { view, release, part } = route;
-    const [{ name }, probe] = [part.spec, probeOf(spec)];
-    if (trials.has(name) || !probe || !hasFeature(view, 'routeProbes')) return trials.get(name);
+  #trial(trials: Map<string, RouteTrial>, route: Route, name: string): RouteTrial | undefined {
+    const { view, release, part, service, config } = route;
+    const [key, { spec }] = [keyOf(part.spec.name, name), service.current];
+    // The running tasks have the port and protocol of `config`, and the release's labels choose the path.
+    const probe = probeOf({ ...config, name }, part.spec.service ?? spec);
+    if (trials.has(key) || !probe || !hasFeature(view, 'routeProbes')) return trials.get(key);
     const isQuiet =
       this.#read(route, trafficWindowMsMax).sum.requests < quietBelow ||
       this.#read(route, recentMs).sum.requests < manyRequests;
-    const hasWorked = isGoodStatus(probedOf(release, part)?.before);
+    const hasWorked = isGoodStatus(statusBefore(release, part, name));
     const timeoutMs = hasWorked ? slowPageMs : probe.timeoutMs;
     if (isQuiet || hasWorked || spec.name !== part.spec.service?.name)
-      trials.set(name, new RouteTrial({ ...probe, timeoutMs }, this.#source.startProbe));
-    return trials.get(name);
+      trials.set(key, new RouteTrial({ ...probe, timeoutMs }, this.#source.startProbe));
+    return trials.get(key);
   }
 
   #settledMs({ now }: Moment): number {
     return Math.max(1, now.nowMs - (this.#settledAtMs ?? now.nowMs));
   }
 
-  #read({ view, service, now }: Route, windowMs: number): TrafficReading {
-    return this.#source.figures.read(view, { serviceId: service.id, nowMs: now.nowMs, windowMs });
+  #read({ view, service, now, config }: Route, windowMs: number): TrafficReading {
+    const query = { serviceId: service.id, route: config.name, nowMs: now.nowMs, windowMs };
+    return this.#source.figures.read(view, query);
   }
 }
 
-/** The service that has a part's route before the release: another one after a rename. */
-function formerServer(view: StoreView, part: PartRow): ServiceRow | undefined {
-  const [own, next] = [serviceOfPart(view, part), part.spec.service?.route];
-  const serves = ({ current: { spec } }: ServiceRow): boolean =>
-    spec.route?.hosts.some((host) => next?.hosts.includes(host)) === true &&
-    spec.route.path === next?.path;
-  return !next || (own && serves(own))
-    ? own
-    : (servicesOfStack(view, part.spec.stack).find(serves) ?? own);
+function keyOf(part: string, route: string): string {
+  return `${part}/${route}`;
 }
 
-function routesOf(moment: Moment, serviceOf = serviceOfPart): readonly Route[] {
-  const { view, release } = moment;
-  const parts = partsOf(view, release).filter(isMember);
-  const changed = parts.filter(({ step }) => step !== undefined);
-  return parts.flatMap((part) => {
-    const service = serviceOf(view, part);
-    return service?.current.spec.route
-      ? {
-          ...moment,
-          of: 'release' as const,
-          startedAtMs: release.startedAtMs,
-          part,
-          service,
-          changed,
-        }
-      : [];
+/** The routes that those of the release continue, with their `next` names. After a rename, another service has them. */
+function formerRoutes(moment: Moment): readonly (Route & { readonly next: string })[] {
+  return membersOf(moment).flatMap((member) => {
+    const { view, part } = member;
+    const [own, wanted] = [serviceOfPart(view, part), routesOf(part.spec.service)];
+    return wanted.flatMap((next) => {
+      const serves = (row?: ServiceRow): boolean =>
+        commonHosts([next], routesOf(row?.current.spec)).length > 0;
+      const service = [own, ...servicesOfStack(view, part.spec.stack)].find(serves) ?? own;
+      const config = formerRoute(next, routesOf(service?.current.spec), wanted);
+      return service && config ? { ...member, service, config, next: next.name } : [];
+    });
   });
+}
+
+function sitesOf(moment: Moment): readonly Site[] {
+  return membersOf(moment).flatMap((member) => {
+    const service = serviceOfPart(moment.view, member.part);
+    return service?.current.spec.route ? { ...member, service } : [];
+  });
+}
+
+function membersOf(moment: Moment): readonly Omit<Site, 'service'>[] {
+  const { startedAtMs } = moment.release;
+  const parts = partsOf(moment.view, moment.release).filter(isMember);
+  const changed = parts.filter(({ step }) => step !== undefined);
+  return parts.map((part) => ({ ...moment, of: 'release', startedAtMs, part, changed }));
 }
 
 /** A new task that its node keeps from visitors, because it fails its probe. */
@@ -278,16 +298,21 @@ function heldTask(view: StoreView, { id }: ServiceRow): TaskRow | undefined {
 }
 
 /** The node repeats the probe for as long as it holds the task. */
-function ofHeldTask({ view, release, part, service }: Route): Observation | undefined {
-  const detail = heldTask(view, service)?.readiness?.detail;
-  if (detail === undefined) return undefined;
-  const cause = `${part.spec.name} failed: ${detail} instead of ${probedOf(release, part)?.before}${probeAdvice}`;
-  return { latest: allFailed(fewRequests), cause };
+function ofHeldTask({ view, release, part, service }: Site): readonly Observation[] {
+  const readiness = heldTask(view, service)?.readiness;
+  if (readiness === undefined) return [];
+  const { detail, route } = readiness;
+  const cause = `${part.spec.name} failed: ${detail} instead of ${statusBefore(release, part, route)}${probeAdvice(route)}`;
+  return [{ latest: allFailed(fewRequests), cause, route }];
 }
 
-function causeOf({ part, changed }: Route, predicate: string): string {
+function probeAdvice(route: string): string {
+  return ` (the label ${routeLabel(ProbeLabel.path, route)} sets another path, or "off")`;
+}
+
+function causeOf({ part, changed, config }: Route, predicate: string): string {
   const names = shortList(changed.map(({ spec }) => spec.name));
-  return `the route of ${part.spec.name} ${predicate} since the release changed ${names}`;
+  return `${routeTitle(config.name)} of ${part.spec.name} ${predicate} since the release changed ${names}`;
 }
 
 function maxErrorsOf({ spec }: PartRow): number {
@@ -299,7 +324,7 @@ function isChanged(part: PartRow): boolean {
 }
 
 /** Cluster time at which one of the stack's servers with data last came up after an exit. A database then has to recover. */
-function dataUpAtMs({ view, part }: Route): number {
+function dataUpAtMs({ view, part }: Site): number {
   return servicesOfStack(view, part.spec.stack)
     .filter(({ job, current }) => !job && !current.spec.oneOff)
     .flatMap(({ id }) => view.tasksOfService(id))

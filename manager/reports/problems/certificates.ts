@@ -6,6 +6,7 @@ import { nodeName } from '../../volumes/rules/copies.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { clusterSubject, nodeSubject, type Finding, type ProblemSources } from './finding.ts';
+import { hostsOf } from '../../../common/pure/service-routes.ts';
 
 const dayMs = 86_400_000;
 const rootNoticeMs = 90 * dayMs;
@@ -47,7 +48,7 @@ function ofRoute(
   if (State === 'pending') {
     const writes = view
       .servicesWithRoutes()
-      .filter(({ current }) => current.spec.route?.hosts.includes(Host))
+      .filter(({ current }) => hostsOf(current.spec).includes(Host))
       .map(({ current }) => current.writtenAtMs);
     const sinceMs = Math.max(...writes) + issuingMs;
     if (writes.length === 0 || nowMs < sinceMs) return undefined;

@@ -2,13 +2,19 @@ import { asId } from '../../../common/pure/ids.ts';
 import { isProxyLimit, type ProxyLimit } from '../../../common/pure/proxy-limits.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { clusterSubject, serviceSubject, type Finding, type ProblemSources } from './finding.ts';
+import { namedRoute } from '../../specs/routes.ts';
+import { routeTitle, routeTimeoutMs } from '../../../common/pure/service-routes.ts';
+import { routeLabel } from '../../../common/pure/route-names.ts';
+import { timeoutLabel } from '../../../common/pure/labels.ts';
 
 const nameBalancer =
   'if that address is a load balancer, name it with "shoal route config --trusted-proxies"';
 const raiseClientLimit = `${nameBalancer}; or raise the limit with "shoal route config --client-connections"`;
 
-/** What each limit refuses, and the remedy. */
-const words: Readonly<Record<ProxyLimit, readonly [refused: string, remedy: string]>> = {
+/** What a limit refuses, and the remedy. */
+type Words = readonly [refused: string, remedy: string];
+
+const words: Readonly<Record<Exclude<ProxyLimit, 'timeout'>, Words>> = {
   capacity: ['clients because it is full', 'spread the clients over more nodes'],
   'client-connections': ['the connections of a client that has too many', raiseClientLimit],
   'client-requests': ['the requests of a client that has too many in flight', raiseClientLimit],
@@ -29,21 +35,25 @@ const words: Readonly<Record<ProxyLimit, readonly [refused: string, remedy: stri
 
 /** Reports the limits of the proxies that have refused clients for long. */
 export function refusalFindings({ view, nowMs, refusedClients = [] }: ProblemSources): Finding[] {
-  return refusedClients.flatMap(({ limit, serviceId, client, nodeId, forMs }): Finding[] => {
+  return refusedClients.flatMap((refusal): Finding[] => {
+    const { limit, serviceId, client, nodeId, forMs, route: name } = refusal;
     const [service, node] = [view.service(asId<'service'>(serviceId)), view.node(nodeId)];
     const isGone = node === undefined || (serviceId !== '' && service === undefined);
     if (isGone || !isProxyLimit(limit)) return [];
+    const subject = service === undefined ? clusterSubject : serviceSubject(service);
+    const finding = { kind: 'clients-refused', subject, sinceMs: nowMs - forMs } as const;
+    if (limit === 'timeout') {
+      const config = namedRoute(view, serviceId, name);
+      if (config === undefined || routeTimeoutMs(config) > refusal.timeoutMs) return [];
+      const cause = `${routeTitle(name)} of service ${subject.Name} has answered 504, because a task did not respond within the timeout of ${refusal.timeoutMs / 1000} s`;
+      const remedy = `if its requests need longer, raise timeout in x-shoal.route (the label ${routeLabel(timeoutLabel, name)}); otherwise see "shoal service logs ${subject.Name}"`;
+      return [{ ...finding, cause, remedy }];
+    }
     const [refused, remedy] = words[limit];
     const route = service === undefined ? '' : ` of service ${service.current.spec.name}`;
     const latest = client === '' ? '' : `, most recently from ${client}`;
-    return [
-      {
-        kind: 'clients-refused',
-        subject: service === undefined ? clusterSubject : serviceSubject(service),
-        cause: `the proxy of node ${nodeName(node)} keeps refusing ${refused}${route}${latest}`,
-        remedy,
-        sinceMs: nowMs - forMs,
-      },
-    ];
+    const cause = `the proxy of node ${nodeName(node)} keeps refusing ${refused}${route}${latest}`;
+    const own = remedy.replace(/shoal\.http\.\S+/, (label) => routeLabel(label, name));
+    return [{ ...finding, cause, remedy: own }];
   });
 }

@@ -15,6 +15,7 @@ import type { StoreView } from '../../store/view.ts';
 import { failuresOf, type FailingRoute, type FailureStreak } from '../../traffic/failing-routes.ts';
 import { counted, listed } from '../timeline/names.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
+import { routeTitle } from '../../../common/pure/service-routes.ts';
 
 /** A route that begins to fail within this time after a release names it. A quiet site's first visitor may come late. */
 const afterReleaseMs = 1_800_000;
@@ -54,7 +55,7 @@ function textOf(name: string, route: FailingRoute): Text {
     const { streak } = route;
     const total = failuresOf(streak);
     return {
-      cause: `the route of service ${name} has failed its last ${total} requests: ${failuresText(streak)}`,
+      cause: `${routeTitle(route.route)} of service ${name} has failed its last ${total} requests: ${failuresText(streak)}`,
       remedy: `${streak.taskless === total ? seeStart : seeLogs}; one request that succeeds ends this problem`,
     };
   }
@@ -66,7 +67,7 @@ function textOf(name: string, route: FailingRoute): Text {
   }
   const percent = Math.round((100 * figures.errors) / figures.requests);
   const counts = `${errors} of ${Math.ceil(figures.requests)} in the last ${Math.ceil(windowMs / 1000)} s`;
-  const cause = `the route of service ${name} fails ${percent}% of its requests (${counts})`;
+  const cause = `${routeTitle(route.route)} of service ${name} fails ${percent}% of its requests (${counts})`;
   return { cause, remedy: seeLogs };
 }
 

@@ -251,7 +251,7 @@ function troubledUpdate(scope: StuckScope): ServiceFinding | undefined {
   if (failedVersion === 0 || clusterMs - startedAtMs > rollbackShownMs) return undefined;
   const text = fault || lastFailure(scope, (task) => task.revision.version === failedVersion).text;
   const failed = scope.view.specRevision(service.id, failedVersion);
-  const undone = undoneGuardsText(failed?.spec.route, current.spec.route);
+  const undone = undoneGuardsText(failed?.spec, current.spec);
   return {
     kind: 'update-rolled-back',
     cause: `the update of service ${name} was rolled back${undone ? ` (${undone})` : ''}${text}`,

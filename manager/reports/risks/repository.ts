@@ -9,6 +9,7 @@ import { clusterSubject } from '../problems/finding.ts';
 import type { BackupRepositoryRow } from '../../store/tables/backup-repositories.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 import { setLocation, yourStorage } from './remedies.ts';
+import { hostsOf } from '../../../common/pure/service-routes.ts';
 
 /** A repository that is lost with a node. The text leaves out the location, which not every role may see. */
 export function repositoryRisks(sources: RiskSources): readonly RiskFinding[] {
@@ -45,7 +46,7 @@ function placeOf(
     isLoopbackHost(host) ? [] : (nodeAtHost(view, host) ?? []),
   );
   if (node !== undefined) return `node ${nodeName(node)}`;
-  if (view.services().some(({ current }) => current.spec.route?.hosts.includes(named)))
+  if (view.services().some(({ current }) => hostsOf(current.spec).includes(named)))
     return 'the host of a route of this cluster';
   if (/^rclone:(?::local:)?\//.test(location)) return 'a directory on each node';
   if (!location.startsWith('/'))

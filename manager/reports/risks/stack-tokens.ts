@@ -21,6 +21,7 @@ import type { StoreView } from '../../store/view.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { serviceSubject } from '../problems/finding.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
+import { routesOf } from '../../../common/pure/service-routes.ts';
 
 /** Something that a service shares, as the grant that would allow it. */
 interface Use {
@@ -106,9 +107,11 @@ export function openAllowRisks({ view }: RiskSources): readonly RiskFinding[] {
   const { trustedProxies, proxyProtocolFrom } = routeSettingsOf(view);
   return view.servicesWithRoutes().flatMap((service) => {
     const { spec } = service.current;
-    const { allow = [], authSecret = '' } = spec.route?.guards ?? {};
+    const allow = routesOf(spec).flatMap(({ guards }) =>
+      guards?.authSecret === '' ? guards.allow : [],
+    );
     const others = tokens.filter((token) => !covers(token, spec));
-    if (allow.length === 0 || authSecret !== '' || others.length === 0) return [];
+    if (allow.length === 0 || others.length === 0) return [];
     const lists = [
       ["the route's allow", allow],
       ['"shoal route config --trusted-proxies"', trustedProxies],

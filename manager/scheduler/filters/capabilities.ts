@@ -52,6 +52,7 @@ const features: Readonly<Record<Capability, string>> = {
   'route-probes': 'probes of routes',
   'route-guards': 'route guards',
   'default-route': 'the default route',
+  'named-routes': 'named routes',
   'held-requests': 'scale to zero',
   'image-proxies': 'images of stack tokens',
   'one-offs': 'one-off tasks',

@@ -103,6 +103,7 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
           memorySaves: history.some(({ checkpoint }) =>
             checkpoint?.volumes.some(({ unsaved }) => unsaved !== undefined),
           ),
+          namedRoutes: history.some(({ probed }) => probed.some(({ route }) => route !== '')),
           routeProbes: history.some(({ probed }) => probed.length > 0),
           clientVerdicts: history.some(
             ({ tally }) => tally && tally.unanswered + tally.clientErrors > 0,

@@ -8,6 +8,7 @@ import type { StoreView } from '../../store/view.ts';
 import { backupRepository, type Taken } from './backups.ts';
 import { nodeName } from './copies.ts';
 import { hasAddress } from '../../specs/paths.ts';
+import { routesOf } from '../../../common/pure/service-routes.ts';
 
 const hostLengthMax = 253;
 
@@ -54,10 +55,10 @@ export function storageService(view: StoreView): ServiceRow | undefined {
   );
   if (byPort !== undefined || ![80, 443].includes(server.port)) return byPort;
   const path = `${row.spec.location.replace(/^[^/]*(?:\/\/[^/]*)?/, '')}/`;
-  const prefixOf = ({ current }: ServiceRow): string =>
-    (current.spec.route?.path ?? '').replace(/\/?$/, '/');
   return services
-    .filter((one) => one.current.spec.route?.hosts.includes(server.host))
-    .filter((one) => path.startsWith(prefixOf(one)))
-    .toSorted((left, right) => prefixOf(right).length - prefixOf(left).length)[0];
+    .flatMap((service) => routesOf(service.current.spec).map((route) => ({ service, ...route })))
+    .filter(
+      (one) => one.hosts.includes(server.host) && path.startsWith(one.path.replace(/\/?$/, '/')),
+    )
+    .toSorted((left, right) => right.path.length - left.path.length)[0]?.service;
 }

@@ -4,6 +4,7 @@ import { type FileKind, fileKinds, fileReferences } from '../../../common/pure/f
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import type { SecretUsage } from '../../../proto/http/secret-usage.ts';
+import { routesOf } from '../../../common/pure/service-routes.ts';
 
 /** Lists the secrets and then the configs, each with the services whose current spec refers to it. */
 export function secretUsage(
@@ -14,8 +15,8 @@ export function secretUsage(
   for (const { meta, spec } of services) {
     const keys = [
       ...fileReferences(spec.task?.container).map(({ kind, id }) => `${kind} ${id}`),
-      `secret ${spec.route?.tlsSecretId ?? ''}`,
-      `secret ${spec.route?.guards?.authSecretId ?? ''}`,
+      ...routesOf(spec).map(({ tlsSecretId }) => `secret ${tlsSecretId}`),
+      ...routesOf(spec).map(({ guards }) => `secret ${guards?.authSecretId ?? ''}`),
     ];
     for (const key of keys) users.set(key, (users.get(key) ?? new Set<string>()).add(meta.id));
   }

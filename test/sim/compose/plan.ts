@@ -6,8 +6,11 @@ import {
   type Walk,
   type WalkLimits,
 } from '../../walk/plan.ts';
-import { oneOf, type SimOptions } from '../runner/options.ts';
+import { oneOf, type SimOptions, firstComposeSeed } from '../runner/options.ts';
+import { edited } from '../../walk/project.ts';
 
+/** Tests name lower seeds, whose walks must stay as they are. */
+const firstConsoleSeed = firstComposeSeed + 10_000_000;
 const durations = { ...slowFaultMs, ...lastingFaultMs };
 
 export function drawComposeWalk(random: Random, options: SimOptions): Walk | undefined {
@@ -21,5 +24,7 @@ export function drawComposeWalk(random: Random, options: SimOptions): Walk | und
     const lastsMs = kind in durations ? oneOf(inner, durations[kind]) : Math.round(usualMs);
     return lastsMs === Infinity ? { kind } : { kind, lastsMs };
   };
-  return drawWalk(random, { steps: options.composeSteps, fault });
+  const walk = drawWalk(random, { steps: options.composeSteps, fault });
+  if (options.seed < firstConsoleSeed || random.fork('routes').below(3) > 0) return walk;
+  return { ...walk, project: edited(walk.project, { change: { web: { hasConsole: true } } }) };
 }

@@ -100,7 +100,8 @@ export class Programs {
       statusOf: async (address, { port }) => {
         const process = here().find(({ container }) => addressesOf(container).includes(address));
         if (process?.container.stuck) return 0;
-        return process?.ports.includes(port) ? Number(this.#page(process).split(' ')[1]) : 0;
+        if (!process?.ports.includes(port)) return 0;
+        return port === 81 ? 200 : Number(this.#page(process).split(' ')[1]);
       },
       accepts: async (host, port) =>
         here().some(
@@ -218,6 +219,7 @@ export class Programs {
     if (variable('EARLY_PORT')) process.ports.push(Number(variable('EARLY_PORT')));
     await sleep(1000 * Number(variable('START_SECONDS')));
     if (role === 'db') await this.#listen(process, 5432, (text) => this.#insert(process, text));
+    if (variable('CONSOLE')) process.ports.push(81);
     if (role === 'web' && variable('DEFECT') !== 'deaf')
       await this.#listen(process, 80, async () => this.#page(process));
     process.isServing = variable('DEFECT') === '';

@@ -5,6 +5,7 @@ DELAY     seconds before it listens, with gunicorn's --preload
 BURN      seconds of CPU use at its start
 CALL      a HOST:PORT that it requests every second
 STATUS    the status of every response, or `hang` for none
+FAILING   a port on which every response is a 500
 DATABASE  a host to whose port 8000 each request connects
 DATA      a folder in which each request writes a file
 
@@ -54,6 +55,9 @@ def app(environ, start_response):
     if "DATA" in os.environ:
         with open(f"{os.environ['DATA']}/{time.time()}", "w") as file:
             file.write(path)
+    port = str(environ["gunicorn.socket"].getsockname()[1])
+    if port == os.environ.get("FAILING"):
+        status = "500"
     if os.path.exists("gone"):
         status = "404"
     if status == "hang":
@@ -63,5 +67,5 @@ def app(environ, start_response):
     if path.startswith("/assets/") and path != f"/assets/{os.environ.get('VERSION', '1')}.js":
         status = "404"
     body = f"{os.environ.get('VERSION', '1')} {socket.gethostname()}\n".encode()
-    start_response(f"{status} Status", [("Content-Length", str(len(body)))])
+    start_response(f"{status} Status", [("Content-Length", str(len(body))), ("X-Port", port)])
     return [body]

@@ -5,7 +5,7 @@ import { isAssetPath, pathOf } from './request-path.ts';
 /** `stalled`: the request hung, or its client gave up. `missing`: 404, or 403 for the front page, as from a web server without its files. `refused`: another 4xx status. */
 export type Outcome = 'served' | 'stalled' | 'missing' | 'refused';
 
-/** Paths that are kept for one service. A further one evicts the oldest. */
+/** Paths that are kept for one route. A further one evicts the oldest. */
 const pathsMax = 1024;
 /** The shares of a path are moving averages over this many requests. */
 const sampleSize = 32;

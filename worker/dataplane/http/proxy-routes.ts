@@ -6,14 +6,15 @@ import {
   type ProxyHttp,
   type ProxyRoute,
 } from '../../../proto/gen/node.ts';
-import { RouteTls, type RouteSettings } from '../../../proto/gen/specs.ts';
+import { RouteTls, type RouteSettings, type HttpRoute } from '../../../proto/gen/specs.ts';
+import { routesOf } from '../../../common/pure/service-routes.ts';
 
 /** Builds the proxy's route table from the endpoint sets. Returns undefined if no service has a route. */
 export function proxyRoutes(
   sets: readonly EndpointSet[],
   settings: RouteSettings | undefined,
 ): ProxyHttp | undefined {
-  const routes = sets.flatMap((set) => routeOf(set) ?? []);
+  const routes = sets.flatMap((set) => routesOf(set).map((one, at) => routeOf(set, one, at)));
   if (routes.length === 0 || settings === undefined) return undefined;
   const { httpPort, httpsPort, trustedProxies, accessLog } = settings;
   const { proxyProtocolFrom, clientConnections } = settings;
@@ -28,18 +29,12 @@ export function proxyRoutes(
   });
 }
 
-function routeOf({
-  serviceId,
-  serviceName,
-  route,
-  endpoints,
-  canaryShare,
-  trialVersion,
-  holdsRequests,
-}: EndpointSet): ProxyRoute | undefined {
-  if (route === undefined) return undefined;
-  const { hosts, path, stripPath, h2c, sticky, guards } = route;
+function routeOf(set: EndpointSet, route: HttpRoute, index: number): ProxyRoute {
+  const { serviceId, serviceName, endpoints, canaryShare, trialVersion, holdsRequests } = set;
+  const { name, hosts, path, stripPath, h2c, sticky, guards, timeoutMs } = route;
   return newProxyRoute({
+    name,
+    timeoutMs,
     serviceId,
     serviceName,
     hosts,
@@ -52,16 +47,11 @@ function routeOf({
     guards,
     holdsRequests,
     tls: route.tls !== RouteTls.off,
-    backends: endpoints.map(
-      ({ taskId, address, routePort, guardedRoutePort, canaryPort, specVersion, isOutdated }) =>
-        newProxyBackend({
-          taskId,
-          address,
-          port: guards === undefined ? routePort : guardedRoutePort,
-          canaryPort,
-          specVersion,
-          isOutdated,
-        }),
-    ),
+    backends: endpoints.map((endpoint) => {
+      const { taskId, address, routePort, guardedRoutePort, specVersion, isOutdated } = endpoint;
+      const own = endpoint.routePorts[index]?.port ?? (guards ? guardedRoutePort : routePort);
+      const [port, canaryPort] = endpoint.isCanary ? [0, own] : [own, endpoint.canaryPort];
+      return newProxyBackend({ taskId, address, port, canaryPort, specVersion, isOutdated });
+    }),
   });
 }

@@ -27,6 +27,7 @@ interface Refused {
   readonly client?: string;
   /** Given for a limit of a route. */
   readonly serviceId?: string;
+  readonly route?: string;
   /** For a 429, when the client may try again. */
   readonly waitMs?: number;
 }
@@ -52,8 +53,9 @@ export class Refusals {
   }
 
   count(guard: keyof typeof responses | Closing, refused: Refused = {}): void {
-    const { client = '', serviceId = '' } = refused;
-    if (isProxyLimit(guard)) this.#onLimit?.({ limit: guard, serviceId, client });
+    const { client = '', serviceId = '', route = '' } = refused;
+    if (isProxyLimit(guard))
+      this.#onLimit?.({ limit: guard, serviceId, route, client, timeoutMs: 0 });
     this.#counts.set(guard, (this.#counts.get(guard) ?? 0) + 1);
   }
 

@@ -11,6 +11,8 @@ import { wildcardOf } from './wildcard.ts';
 /** A route with the state that serving it needs. */
 export interface Route {
   readonly config: ProxyRoute;
+  /** Identifies the route across tables. */
+  readonly key: string;
   /** The path prefix without a trailing slash, so the root is the empty string. */
   readonly prefix: string;
   /** The prefix as `lenientPath` reads it. */
@@ -91,6 +93,7 @@ export class RouteTable {
 
   #routeOf(config: ProxyRoute, previous: RouteTable | undefined): Route {
     const { serviceId } = config;
+    const key = `${serviceId} ${config.name}`;
     const inherited = previous === undefined ? undefined : previous.#counts.get(serviceId);
     const counts = this.#counts.get(serviceId) ?? inherited ?? new RequestCounts();
     counts.serviceName = config.serviceName;
@@ -102,10 +105,11 @@ export class RouteTable {
     const old = backendsOf(config.backends);
     const fresh = backendsOf(config.backends.map((one) => ({ ...one, port: one.canaryPort })));
     const outdated = new Set(backendsOf(config.backends.filter((one) => one.isOutdated)));
-    const paths = (previous && previous.#paths.get(serviceId)) ?? new PathMemory();
-    this.#paths.set(serviceId, paths);
+    const paths = (previous && previous.#paths.get(key)) ?? new PathMemory();
+    this.#paths.set(key, paths);
     return {
       config,
+      key,
       prefix,
       lenientPrefix: lenientPath(prefix) ?? prefix,
       backends: [...old, ...fresh],

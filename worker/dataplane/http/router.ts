@@ -102,10 +102,10 @@ export class Router {
     return this.currentRoute(forward)?.backends ?? [];
   }
 
-  /** Returns undefined if the request's host and path no longer lead to its service. */
+  /** Returns undefined if the request's host and path no longer lead to its route. */
   currentRoute({ route, request }: Forward): Route | undefined {
     const current = this.#table.match(request.host, pathOf(resourceOf(request)), 'prefix');
-    return current?.config.serviceId === route.config.serviceId ? current : undefined;
+    return current?.key === route.key ? current : undefined;
   }
 
   /** Redirects to HTTPS and to the route's main host, in one step. */

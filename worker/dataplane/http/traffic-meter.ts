@@ -10,7 +10,7 @@ import {
 /** The status that the counts and the access log record when the client left before the response. */
 export const abandonedStatus = 499;
 
-/** Counts the traffic of one spec version of a service between two reports. `VersionTraffic` explains the figures. */
+/** Counts the traffic of one spec version of a route between two reports. `VersionTraffic` explains the figures. */
 export class VersionCounter {
   readonly #changed: () => void;
   #requests = 0;
@@ -114,9 +114,16 @@ export class VersionCounter {
   }
 }
 
+interface Counted {
+  readonly route: string;
+  readonly specVersion: number;
+  readonly counter: VersionCounter;
+}
+
 /** Counts the traffic of all routes for the managers. It has no timer: the daemon takes each report. */
 export class TrafficMeter {
-  readonly #counters = new Map<string, Map<number, VersionCounter>>();
+  /** By service. Each has only a few at a time. */
+  readonly #counters = new Map<string, readonly Counted[]>();
   /** The latest refusal by each limit. */
   readonly #refusals = new Map<string, LimitRefusal>();
   readonly #wake: () => void;
@@ -136,13 +143,15 @@ export class TrafficMeter {
   }
 
   /** The caller may keep the counter only while it has something open on it. */
-  counter(serviceId: string, specVersion: number): VersionCounter {
-    return this.#counters.get(serviceId)?.get(specVersion) ?? this.#add(serviceId, specVersion);
+  counter(serviceId: string, specVersion: number, route: string = ''): VersionCounter {
+    for (const one of this.#counters.get(serviceId) ?? [])
+      if (one.specVersion === specVersion && one.route === route) return one.counter;
+    return this.#add(serviceId, specVersion, route);
   }
 
   refused(refusal: LimitRefusal): void {
     if (this.#refusals.size < limits.trafficReportRefusals)
-      this.#refusals.set(refusal.limit + refusal.serviceId, refusal);
+      this.#refusals.set(`${refusal.limit} ${refusal.serviceId} ${refusal.route}`, refusal);
     this.#changed();
   }
 
@@ -164,22 +173,22 @@ export class TrafficMeter {
     this.#wake();
   };
 
-  #add(serviceId: string, specVersion: number): VersionCounter {
+  #add(serviceId: string, specVersion: number, route: string): VersionCounter {
     const counter = new VersionCounter(this.#changed);
     if (this.#size >= limits.trafficReportVersions) {
       this.#dropClosed();
       this.#hasGap = true;
     }
-    const versions = this.#counters.get(serviceId) ?? new Map<number, VersionCounter>();
-    this.#counters.set(serviceId, versions.set(specVersion, counter));
+    const versions = this.#counters.get(serviceId) ?? [];
+    this.#counters.set(serviceId, [...versions, { route, specVersion, counter }]);
     this.#size += 1;
     return counter;
   }
 
   #takeAll(nowMs: number): VersionTraffic[] {
     const all = [...this.#counters].flatMap(([serviceId, versions]) =>
-      [...versions].map(([specVersion, counter]) =>
-        newVersionTraffic({ serviceId, specVersion, ...counter.take(nowMs) }),
+      versions.map(({ route, specVersion, counter }) =>
+        newVersionTraffic({ serviceId, route, specVersion, ...counter.take(nowMs) }),
       ),
     );
     this.#dropClosed();
@@ -188,9 +197,10 @@ export class TrafficMeter {
 
   #dropClosed(): void {
     for (const [serviceId, versions] of this.#counters) {
-      for (const [specVersion, { isOpen }] of versions)
-        if (!isOpen && versions.delete(specVersion)) this.#size -= 1;
-      if (versions.size === 0) this.#counters.delete(serviceId);
+      const open = versions.filter(({ counter }) => counter.isOpen);
+      this.#size -= versions.length - open.length;
+      if (open.length === 0) this.#counters.delete(serviceId);
+      else this.#counters.set(serviceId, open);
     }
   }
 }
@@ -198,7 +208,7 @@ export class TrafficMeter {
 function onlyOpen(versions: readonly VersionTraffic[]): VersionTraffic[] {
   return versions
     .filter(({ inFlight, webSockets }) => inFlight + webSockets > 0)
-    .map(({ serviceId, specVersion, inFlight, hanging, webSockets }) =>
-      newVersionTraffic({ serviceId, specVersion, inFlight, hanging, webSockets }),
+    .map(({ serviceId, route, specVersion, inFlight, hanging, webSockets }) =>
+      newVersionTraffic({ serviceId, route, specVersion, inFlight, hanging, webSockets }),
     );
 }

@@ -5,6 +5,7 @@ import type { EndpointSet } from '../../../proto/gen/dispatcher.ts';
 import { RouteTls } from '../../../proto/gen/specs.ts';
 import { entry, type Entry } from './entries.ts';
 import type { NodePlan } from './node-plan.ts';
+import { routesOf } from '../../../common/pure/service-routes.ts';
 
 export function routeHostEntries({ peers, floating }: NodePlan): Entry[] {
   return [
@@ -20,17 +21,18 @@ export function routeHostEntries({ peers, floating }: NodePlan): Entry[] {
  * A route without TLS is served on the HTTPS port too, if another route of its host has TLS.
  */
 export function routePortEntries(
-  { route }: EndpointSet,
+  set: EndpointSet,
   { routes, addresses, tunnel }: NodePlan,
 ): Entry[] {
-  if (route === undefined || routes === undefined) return [];
+  if (set.route === undefined || routes === undefined) return [];
   const ports = [routes.httpPort, routes.httpsPort].map(String);
   const opened = ports
-    .slice(0, route.tls === RouteTls.off ? 1 : 2)
+    .slice(0, routesOf(set).every(({ tls }) => tls === RouteTls.off) ? 1 : 2)
     .map((port) => entry('route_ports', port));
-  if (!route.guards?.allow.length) return opened;
+  const allow = routesOf(set).flatMap(({ guards }) => guards?.allow ?? []);
+  if (allow.length === 0) return opened;
   const trusted = new AddressRanges([
-    ...route.guards.allow,
+    ...allow,
     ...routes.trustedProxies,
     ...routes.proxyProtocolFrom,
   ]);

@@ -14,6 +14,8 @@ export interface AccessEntry {
   readonly durationMs: number;
   readonly service: string | undefined;
   readonly task: string | undefined;
+  /** The label of the limit that has ended the request. */
+  readonly limit?: string | undefined;
 }
 
 /** Formats the access log as JSON lines. It leaves out the query, which often holds secrets. */
@@ -27,7 +29,7 @@ export class AccessLog {
     this.#append = append;
   }
 
-  add({ client, request, status, bytes, durationMs, service, task }: AccessEntry): void {
+  add({ client, request, status, bytes, durationMs, service, task, limit }: AccessEntry): void {
     const line = {
       time: formatRfc3339(this.#clock.wallMs()),
       client,
@@ -40,6 +42,7 @@ export class AccessLog {
       durationMs: Math.round(durationMs * 10) / 10,
       service,
       task,
+      limit,
     };
     this.#append(`${JSON.stringify(line)}\n`);
   }

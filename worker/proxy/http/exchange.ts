@@ -1,5 +1,4 @@
 import type { Connecting } from '../../../common/ports/net.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { otherVersion, pickBackend, type Backend } from '../../dataplane/http/backend.ts';
 import { grpcStatusIn, isGrpc } from '../../dataplane/http/grpc-status.ts';
 import { unknownLength } from '../../dataplane/http/header-fields.ts';
@@ -26,6 +25,9 @@ import { isKeptWhole, RequestBody } from './request-body.ts';
 import type { Attempt, AttemptFailure, AttemptOwner, ClientSide, PoolOutcome } from './sides.ts';
 import { IdleTime } from './sweeper.ts';
 import { httpStallMs, maxProxyDialAttempts } from '../limits.ts';
+import { routeTimeoutMs } from '../../../common/pure/service-routes.ts';
+import { routeLabel } from '../../../common/pure/route-names.ts';
+import { timeoutLabel } from '../../../common/pure/labels.ts';
 
 /** Requests in flight to tasks. Further requests get 503. */
 const maxHttpRequests = 50_000;
@@ -122,6 +124,7 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
   #isClientBlocked = false;
   #isClientPaused = false;
   #isClientHalfClosed = false;
+  #hasTimedOut = false;
   #isOver = false;
 
   constructor(
@@ -237,16 +240,17 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
       this.#client.abort();
     }
     if (this.#isHeld && this.#hasWaitedOut(nowMs)) this.#refuseHeld(notReady);
-    if (this.#isHeld || this.#isOver || idleMs < httpHangingMs) return;
-    // A gRPC stream may be silent in both directions before its response headers.
     const { route, request } = this.#forward;
+    const timeoutMs = routeTimeoutMs(route.config);
+    if (this.#isHeld || this.#isOver || idleMs < Math.min(httpHangingMs, timeoutMs)) return;
+    // A gRPC stream may be silent in both directions before its response headers.
     const isStream = this.#status !== 0 || (route.config.h2c && isGrpc(request.fields.passed));
     const awaitsBody = !isStream && this.#body?.hasEnded === false && !this.#isClientPaused;
     if (!isStream && !awaitsBody) this.#setHanging(true);
-    if (idleMs < httpStallMs) return;
-    if (this.#isClientBlocked || awaitsBody) this.fail(refusal(408, 'the client stalled'));
-    else if (idleMs >= (isStream ? httpStreamIdleMs : limits.httpResponseMs)) {
-      if (!isStream) this.#backend?.failed(nowMs);
+    if (this.#isClientBlocked || awaitsBody) {
+      if (idleMs >= httpStallMs) this.fail(refusal(408, 'the client stalled'));
+    } else if (idleMs >= (isStream ? httpStreamIdleMs : timeoutMs)) {
+      if (!isStream) this.#noteTimeout(timeoutMs, nowMs);
       this.fail(refusal(504, 'the task did not respond in time'));
     }
   }
@@ -373,7 +377,7 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
     this.#heldSinceMs ??= nowMs;
     if (this.#counter === undefined) this.#countFor(0, nowMs);
     if (this.#hasWaitedOut(nowMs)) this.#refuseHeld(notReady);
-    else if (held.add(route.config.serviceId, this, request)) this.#isHeld = true;
+    else if (held.add(route.key, this, request)) this.#isHeld = true;
     else this.#refuseHeld(tooManyHeld);
   }
 
@@ -389,12 +393,11 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
   }
 
   #releaseNext(cause: 'accepted' | 'answered'): void {
-    if (this.#heldSinceMs !== undefined)
-      this.#context.held.release(this.#forward.route.config.serviceId, cause);
+    if (this.#heldSinceMs !== undefined) this.#context.held.release(this.#forward.route.key, cause);
   }
 
   #endHold(): void {
-    if (this.#isHeld) this.#context.held.delete(this.#forward.route.config.serviceId, this);
+    if (this.#isHeld) this.#context.held.delete(this.#forward.route.key, this);
     this.#isHeld = false;
   }
 
@@ -403,6 +406,13 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
     this.#isHanging = isHanging;
     this.#counter?.hangs(isHanging ? 1 : -1);
     if (isHanging) this.#noteOutcome('stalled');
+  }
+
+  #noteTimeout(timeoutMs: number, nowMs: number): void {
+    const { serviceId, name: route } = this.#forward.route.config;
+    this.#hasTimedOut = true;
+    this.#backend?.failed(nowMs);
+    this.#context.meter.refused({ limit: 'timeout', serviceId, route, timeoutMs, client: '' });
   }
 
   #noteGivingUp(): void {
@@ -453,7 +463,8 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
   #countFor(specVersion: number, nowMs: number): void {
     this.#setHanging(false);
     this.#counter?.ended(nowMs);
-    this.#counter = this.#context.meter.counter(this.#forward.route.config.serviceId, specVersion);
+    const { serviceId, name } = this.#forward.route.config;
+    this.#counter = this.#context.meter.counter(serviceId, specVersion, name);
     this.#counter.began(nowMs);
   }
 
@@ -591,6 +602,7 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
       durationMs: clock.nowMs() - this.#startMs,
       service: route.config.serviceName,
       task: this.#backend?.target.taskId,
+      limit: this.#hasTimedOut ? routeLabel(timeoutLabel, route.config.name) : undefined,
     });
   }
 }

@@ -50,8 +50,8 @@ export class Guards {
     const { guards = noGuards, serviceId } = route.config;
     const { rateRequests, ratePeriodMs, connections, authSecretId } = guards;
     const client = clientKey(origin.address);
-    const key = `${serviceId} ${client}`;
-    const refused = { client: origin.address, serviceId };
+    const key = `${route.key} ${client}`;
+    const refused = { client: origin.address, serviceId, route: route.config.name };
     if (rateRequests > 0) {
       const waitMs = this.#rates.take(key, rateRequests, ratePeriodMs, this.#clock.nowMs());
       if (waitMs > 0) return refusals.refuse('rate-limit', { ...refused, waitMs });

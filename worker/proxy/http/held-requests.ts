@@ -8,14 +8,14 @@ import type { RequestHead } from '../../dataplane/http/request-head.ts';
 
 /** How long a request may wait for a task. */
 export const httpHoldMs = 60_000;
-/** The requests that may wait for one service, and their bytes. The proxy holds `heldServices` times as much. */
+/** The requests that may wait for one route, and their bytes. The proxy holds `heldRoutes` times as much. */
 export const maxHeldRequests = 2_000;
 const maxHeldBytes = 67_108_864;
-const heldServices = 4;
+const heldRoutes = 4;
 /** The most of a body that reaches the proxy while it does not read from the client: two reads, or the window of an HTTP/2 stream. */
 const http1BodyBytes = 131_072;
 const http2BodyBytes = 1_048_576;
-/** Interval at which one waiting request of each service tries the tasks. */
+/** Interval at which one waiting request of each route tries the tasks. */
 const probeMs = 20;
 
 const retryAfter = 'Retry-After: 5\r\n';
@@ -70,7 +70,7 @@ export class HeldRequests {
   #bytes = 0;
   #isRunning = false;
 
-  /** @param onHeld is called when a request is the first to wait for its service */
+  /** @param onHeld is called when a request is the first to wait for its route */
   constructor(clock: Clock, group: TaskGroup, onHeld: () => void) {
     this.#onHeld = onHeld;
     this.#clock = clock;
@@ -82,14 +82,14 @@ export class HeldRequests {
   }
 
   /** Returns false if there is no room for the request. */
-  add(serviceId: string, held: HeldRequest, request: RequestHead): boolean {
-    const queue = this.#queues.get(serviceId) ?? { requests: new Map(), bytes: 0, dialing: [] };
+  add(routeKey: string, held: HeldRequest, request: RequestHead): boolean {
+    const queue = this.#queues.get(routeKey) ?? { requests: new Map(), bytes: 0, dialing: [] };
     const bytes = bytesOf(request);
     const fits = (count: number, used: number, factor: number): boolean =>
       count < factor * maxHeldRequests && used + bytes <= factor * maxHeldBytes;
-    if (!fits(queue.requests.size, queue.bytes, 1) || !fits(this.#count, this.#bytes, heldServices))
+    if (!fits(queue.requests.size, queue.bytes, 1) || !fits(this.#count, this.#bytes, heldRoutes))
       return false;
-    this.#queues.set(serviceId, queue);
+    this.#queues.set(routeKey, queue);
     queue.requests.set(held, bytes);
     queue.bytes += bytes;
     this.#count += 1;
@@ -102,24 +102,24 @@ export class HeldRequests {
     return true;
   }
 
-  delete(serviceId: string, held: HeldRequest): void {
-    const queue = this.#queues.get(serviceId);
+  delete(routeKey: string, held: HeldRequest): void {
+    const queue = this.#queues.get(routeKey);
     const bytes = queue?.requests.get(held);
     if (queue === undefined || bytes === undefined) return;
     queue.requests.delete(held);
     queue.bytes -= bytes;
     this.#count -= 1;
     this.#bytes -= bytes;
-    if (queue.requests.size === 0) this.#queues.delete(serviceId);
+    if (queue.requests.size === 0) this.#queues.delete(routeKey);
   }
 
-  /** Continues with a service's requests after a task has accepted or answered one that had waited. */
-  release(serviceId: string, cause: 'accepted' | 'answered'): void {
-    const queue = this.#queues.get(serviceId);
+  /** Continues with a route's requests after a task has accepted or answered one that had waited. */
+  release(routeKey: string, cause: 'accepted' | 'answered'): void {
+    const queue = this.#queues.get(routeKey);
     if (queue !== undefined) resumeNext(queue, cause === 'answered');
   }
 
-  /** Resumes the first request of each service. */
+  /** Resumes the first request of each route. */
   probe(): void {
     for (const queue of this.#queues.values()) resumeNext(queue, false);
   }

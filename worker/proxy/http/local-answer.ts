@@ -23,7 +23,7 @@ export function answerLocally(
   (route?.counts ?? context.router.table.unrouted).add(status, 0);
   // The managers hear of requests that no task was available for, but not of redirects and refused clients.
   if (route !== undefined && status >= 500)
-    context.meter.counter(route.config.serviceId, 0).answered(status, 0);
+    context.meter.counter(route.config.serviceId, 0, route.config.name).answered(status, 0);
   const bytes = queueLocalResponse(context, client, response, request);
   if (context.accessLog.isEnabled) {
     const service = route?.config.serviceName;

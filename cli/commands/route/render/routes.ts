@@ -32,20 +32,30 @@ export function renderRouteList(
 export function renderRoute(route: RouteDetails): string {
   const traffic = route.Traffic;
   const errors = `${traffic.ClientErrors} 4xx, ${traffic.ServerErrors} 5xx`;
+  const routes = [route, ...(route.MoreRoutes ?? [])];
+  const problems = new Set(routes.flatMap(({ Problems }) => Problems));
   return renderFacts([
     ['Service', route.Service],
-    ...route.URLs.map((url) => ['URL', url] as const),
+    ...routes.flatMap(routeFacts),
+    [route.MoreRoutes ? 'All requests' : 'Requests', `${traffic.Requests} (${errors})`],
+    ['Latency', latencyText(traffic)],
+    ...[...problems].map((problem) => ['Problem', problem] as const),
+  ]);
+}
+
+function routeFacts(route: RouteSummary): (readonly [name: string, value: string])[] {
+  return [
+    ['Route', route.Name ?? ''],
+    ...(route.URLs ?? []).map((url) => ['URL', url] as const),
     ['Strip path', route.StripPath ? 'yes' : 'no'],
     ['Task port', `${route.Port} (${route.Protocol})`],
     ['Sticky', route.Sticky],
+    ['Timeout', route.TimeoutSeconds ? `${route.TimeoutSeconds} s` : ''],
     ['TLS', route.TLS],
     ...route.Certificates.map((one) => ['Certificate', certificateText(one)] as const),
     ...(route.Guards ?? []).map((guard) => ['Guard', guard] as const),
     ['Healthy tasks', String(route.Tasks)],
-    ['Requests', `${traffic.Requests} (${errors})`],
-    ['Latency', latencyText(traffic)],
-    ...route.Problems.map((problem) => ['Problem', problem] as const),
-  ]);
+  ];
 }
 
 function certificateText({

@@ -22,7 +22,7 @@ function program(script: string): string {
     process.stdin.resume().on('end', () => process.exit());`;
 }
 
-const route = { address: '127.0.0.1', port: 8000, includesStreams: false };
+const route = { address: '127.0.0.1', port: 8000, morePorts: [], includesStreams: false };
 const streams = { ...route, includesStreams: true };
 const paused = `server.on('data', () => setTimeout(() => server.write('part'), 30)); client.write('request')`;
 
@@ -46,6 +46,12 @@ test.each([
   ['an upload', 'inFlight', `server.resume(); every(() => client.write('part'))`],
   ['a namespace without a listener', 'inFlight', 'listener.close()'],
   ['a request of a route', 'inFlight', `client.write('request')`, route],
+  [
+    'a request of a second route',
+    'inFlight',
+    `client.write('request')`,
+    { ...route, port: 1, morePorts: [{ port: 8000 }] },
+  ],
   ['a silent stream of a route', 'idle', paused, route],
   ['a silent stream that is waited for', 'inFlight', paused, streams],
   ['a connection to another address', 'idle', paused, { ...streams, address: '10.0.0.7' }],

@@ -53,6 +53,14 @@ describe('a project', () => {
     expect(Object.keys(load({ files: { 'compose.yaml': text } }).model.secrets)).toEqual(['cert']);
   });
 
+  test.each([
+    "x-shoal: { route: [{ host: a }, { auth: 'secret:cert' }] }",
+    "labels: ['shoal.http.b.tls=secret:cert']",
+  ])('keeps the secret of %s', (keys) => {
+    const text = `${web}    ${keys}\nsecrets: { cert: { file: a }, idle: { file: b } }`;
+    expect(Object.keys(load({ files: { 'compose.yaml': text } }).model.secrets)).toEqual(['cert']);
+  });
+
   test('loads the same from its printed model', () => {
     const { model } = load(readSample('yaml'));
     const text = 'a: $b # "c"\n\u0085';

@@ -270,6 +270,26 @@ test('x-shoal is the typed form of the labels', () => {
   expect(messages).toEqual(['unknown key: did you mean backup.schedule?']);
 });
 
+test('a list of routes gives each its own labels', () => {
+  const route = [{ host: 'a' }, { host: ['b', 'c'] }, { name: 'ui', host: 'd', port: 81 }];
+  const labels = { 'shoal.http.ui.timeout': '5m' };
+  const { label } = translate({ expose: ['3000'], labels, 'x-shoal': { route } });
+  const keys = ['host', '2.host', '2.port', 'ui.port', 'ui.timeout'];
+  expect(keys.map((key) => label(`http.${key}`))).toEqual(['a', 'b,c', '3000', '81', '5m']);
+  expect(translate({ 'x-shoal': { route: ['a', 'b'] } }).label('http.host')).toBe('a,b');
+});
+
+test.each([
+  [{ name: 'ui', host: 'b' }, 'two routes have the name ui'],
+  [{ name: 'a.b', host: 'b' }, 'lower-case letters'],
+  [{ port: 81 }, 'a mapping with a host'],
+  ['b.test', 'a mapping with a host'],
+  [{ host: 'b', auht: 'secret:x' }, 'did you mean route.auth?'],
+])('the second route %j is refused', (second, message) => {
+  const { messages } = translate({ 'x-shoal': { route: [{ name: 'ui', host: 'a' }, second] } });
+  expect(messages).toEqual([expect.stringContaining(message)]);
+});
+
 test('no key is dropped silently', () => {
   const { findings } = translate({
     runtime: 'io.containerd.wasmedge.v1',

@@ -8,7 +8,7 @@ import { updateClusterChange } from '../../../../manager/controlapi/cluster/clus
 import { RouteControl } from '../../../../manager/controlapi/routes/route-control.ts';
 import { Freshness } from '../../../../manager/orchestrator/slot/freshness.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
-import { servedRoute } from '../../../../manager/specs/routes.ts';
+import { servedRoutes } from '../../../../manager/specs/routes.ts';
 import * as objects from '../../../../proto/gen/objects.ts';
 import { newNodeRouteReport } from '../../../../proto/gen/routes.ts';
 import * as specs from '../../../../proto/gen/specs.ts';
@@ -141,7 +141,7 @@ describe('a host and path', () => {
     fixture.change({ ops: [putValue('s1', { kind: 'serviceSpec', value })] });
     allocate('s1');
     expect(claims('s1')).toEqual(['a.test/']);
-    expect(servedRoute(view, view.service('s1')).hosts).toEqual(['a.test']);
+    expect(servedRoutes(view, view.service('s1'))[0].hosts).toEqual(['a.test']);
     expect((await api.routes.list(context))[0].Problems).toContain(
       'service other has taken b.test/',
     );

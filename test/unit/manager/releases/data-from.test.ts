@@ -183,6 +183,10 @@ it.each([
   ['share the volume shop_data', {}, {}, { volumes: { data: { name: 'shop_data' } } }],
   ['share the writable host path /srv/up/a', bind('/srv/up/a')],
   ['share the host shop.test', route('/admin')],
+  [
+    'share the host shop.test',
+    { 'x-shoal': { route: [{ host: 'own.test' }, { host: 'shop.test', path: '/admin' }] } },
+  ],
   ['share port 81', port],
   ["the host's sockets", bind('/var/run/docker.sock', true)],
   ['only overlay networks', { network_mode: 'host' }],

@@ -1,7 +1,7 @@
 // Releases of a site without visitors. The simulator and the real hosts cover the task that its node holds back.
 import { expect, test } from 'vitest';
 
-import { awaitedProbe } from '../../../../manager/releases/route-probes.ts';
+import { awaitedProbes } from '../../../../manager/releases/route-probes.ts';
 import { withReleaseOutages } from '../../../../manager/reports/problems/releases.ts';
 import { routeFindings } from '../../../../manager/reports/problems/routes.ts';
 import { newTaskReadiness, newTaskStatus, TaskState } from '../../../../proto/gen/objects.ts';
@@ -255,7 +255,7 @@ test('a new task must pass its probe while the rollback restores a dependency', 
   rig.playsNodes = false;
   rig.run(20_000);
   expect((await rig.status(2)).State).toBe('rolling-back');
-  expect(awaitedProbe(rig.view, task)).toMatchObject({ path: '/' });
+  expect(awaitedProbes(rig.view, task)).toMatchObject([{ path: '/' }]);
 });
 
 test.each([

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { encodeUtf8 } from '../../../../common/pure/utf8.ts';
-import { parseRouteLabels } from '../../../../manager/specs/route-labels.ts';
+import { parseRoutes } from '../../../../manager/specs/route-labels.ts';
 import { parseUserList } from '../../../../manager/specs/user-list.ts';
 import { newRouteGuards } from '../../../../proto/gen/specs.ts';
 
 function parse(labels: Record<string, string>) {
   const entries = Object.entries({ host: '*.shop.test,shop.test', ...labels });
-  return parseRouteLabels(new Map(entries.map(([name, value]) => [`shoal.http.${name}`, value])));
+  return parseRoutes(new Map(entries.map(([name, value]) => [`shoal.http.${name}`, value])))[0];
 }
 
 describe('the guard labels', () => {

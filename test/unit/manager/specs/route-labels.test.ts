@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest';
-import { parseRouteLabels, tlsLabelValue } from '../../../../manager/specs/route-labels.ts';
+import { parseRoutes, tlsLabelValue } from '../../../../manager/specs/route-labels.ts';
 import { newHttpRoute, RouteTls } from '../../../../proto/gen/specs.ts';
 
 function parse(labels: Record<string, string>) {
   const entries = Object.entries({ host: 'shop.test', ...labels });
-  return parseRouteLabels(new Map(entries.map(([name, value]) => [`shoal.http.${name}`, value])));
+  return parseRoutes(new Map(entries.map(([name, value]) => [`shoal.http.${name}`, value])))[0];
 }
 
 describe('the shoal.http.* labels', () => {
   it('need only a host', () => {
     expect(parse({})).toEqual(newHttpRoute({ hosts: ['shop.test'], path: '/', port: 80 }));
-    expect(parseRouteLabels(new Map([['shoal.http.port', '80']]))).toBeUndefined();
+    expect(parseRoutes(new Map([['shoal.http.port', '80']]))).toEqual([]);
   });
 
   it('ignore case, spaces, a carriage return, a trailing dot and a trailing slash', () => {

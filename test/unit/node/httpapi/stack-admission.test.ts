@@ -167,6 +167,16 @@ describe('a plan', () => {
     ['shoal.http.host', 'host:*.eu.test', host('*.eu.test')],
     ['shoal.http.host', 'host:*', host('*')],
     [
+      'shoal.http.b.host',
+      'host:eu.test',
+      host('a.test', { 'shoal.http.b.host': 'eu.test', 'shoal.http.b.path': '/pay' }),
+    ],
+    [
+      'shoal.http.b.auth',
+      'secret:users',
+      host('a.test', { 'shoal.http.b.host': 'b.test', 'shoal.http.b.auth': 'secret:users' }),
+    ],
+    [
       'shoal.http.redirect-from',
       'host:a.wild.test',
       host('a.test', { 'shoal.http.redirect-from': 'a.wild.test' }),

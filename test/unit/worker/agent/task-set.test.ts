@@ -551,10 +551,11 @@ describe('a task with open connections', () => {
   });
 
   test.each([
-    ['until they are answered', 69_500, 70_000],
-    ['up to their time limit', Infinity, 120_000],
-  ])('waits for the requests of its route %s', async (_, answeredMs, stoppedMs) => {
-    const requestDrain = { address: '10.0.0.7', port: 80, includesStreams: true };
+    ['until they are answered', 69_500, 70_000, 0],
+    ['up to their time limit', Infinity, 120_000, 0],
+    ['up to a longer timeout', Infinity, 300_000, 300_000],
+  ])('waits for the requests of its route %s', async (_, answeredMs, stoppedMs, timeoutMs) => {
+    const requestDrain = { address: '10.0.0.7', port: 80, includesStreams: true, timeoutMs };
     rig.connections.inspect = async () => (rig.clock.nowMs() < answeredMs ? 'inFlight' : 'idle');
     await rig.assign('a', TaskState.remove, { ...served, requestDrain });
     await rig.clock.advance(stoppedMs - 1);

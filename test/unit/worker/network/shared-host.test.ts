@@ -44,6 +44,17 @@ it.each([
   },
 );
 
+it("keeps containers on the local proxy for a second route's allow", async () => {
+  const { apply, writes } = await serving();
+  const routes = newRouteSettings({ httpPort: 80, httpsPort: 443 });
+  const moreRoutes = [newHttpRoute({ guards: newRouteGuards({ allow: ['10.99.0.0/24'] }) })];
+  await apply({
+    topology: { ...state.topology, routes },
+    put: [{ ...web, route: newHttpRoute(), moreRoutes }],
+  });
+  expect(writes()).toContain('add element ip shoal guarded_ports { 80, 443 }');
+});
+
 it('isolates a local task until it has ended, also after the managers have given it up', async () => {
   const { apply, writes, isolated } = await serving();
   const changes = () => writes().filter((line) => line.includes('isolated'));

@@ -16,6 +16,7 @@ import {
   newProxyHello,
   newProxyHttp,
   newProxyStats,
+  newProxyRoute,
 } from '../../../../proto/gen/node.ts';
 import { newPortConfig, PortProtocol } from '../../../../proto/gen/specs.ts';
 import { Channel, proxyProtocol } from '../../../../worker/proxy/channel.ts';
@@ -248,6 +249,25 @@ describe('ProxyClient', () => {
     expect(version).toBe(5);
     expect(old.messages).toEqual(['hello', 'stop']);
     expect(daemon.status()).toMatchObject({ running: true, pid: 1 });
+    stage.end();
+  });
+
+  it('keeps the proxy of 0.5.0 until a route needs a newer one', async () => {
+    const stage = await new Stage().prepare();
+    const old = new OldProxy(proxyProtocol);
+    const listener = await stage.network
+      .host('node')
+      .listen({ kind: 'unix', path: stage.process.socketPath }, (stream) => {
+        old.accept(stream, () => void listener.close());
+      });
+    const daemon = stage.daemon();
+    await stage.clock.advance(1000);
+    expect(daemon.status().running).toBe(true);
+    expect(old.messages).not.toContain('stop');
+    const http = newProxyHttp({ httpPort: 81, routes: [newProxyRoute({ timeoutMs: 300_000 })] });
+    expect(await stage.during(daemon.apply(5, [], never, http))).toMatchObject({ version: 5 });
+    expect(old.messages.at(-1)).toBe('stop');
+    expect(old.messages).not.toContain('endpoints');
     stage.end();
   });
 

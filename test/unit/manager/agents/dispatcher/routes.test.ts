@@ -7,6 +7,7 @@ import * as objects from '../../../../../proto/gen/objects.ts';
 import * as specs from '../../../../../proto/gen/specs.ts';
 import { DispatcherRig, NodeClient } from '../../../../lib/manager/dispatcher-rig.ts';
 import { putValue } from '../../../../lib/manager/store-fixture.ts';
+import { requestDrainOf } from '../../../../../manager/agents/dispatcher/request-drain.ts';
 
 const { TaskState } = objects;
 const status = objects.newTaskStatus({ state: TaskState.running });
@@ -118,6 +119,27 @@ test.each([
   if (isReplaced) rig.task('new', { slot: 2, status }, 'shop');
   const { assignments } = await connect('one');
   const { requestDrain } = assignments.last.assign.find(({ taskId }) => taskId === 'old');
-  const route = { address: '10.0.0.7', port: 80, includesStreams };
+  const route = { address: '10.0.0.7', port: 80, includesStreams, morePorts: [], timeoutMs: 0 };
   expect(requestDrain).toEqual(includesStreams === undefined ? undefined : route);
+});
+
+test('the wait for requests covers every route, and a timeout that the task started without', () => {
+  const rowWith = (timeoutMs) => {
+    const moreRoutes = [specs.newHttpRoute({ name: 'admin', port: 81, timeoutMs })];
+    return { current: { spec: { ...shop(), moreRoutes } } };
+  };
+  const task = {
+    slot: 1,
+    desiredState: TaskState.remove,
+    revision: rowWith(0).current,
+    addresses: [{ networkId: 'in', address: '10.0.0.7/24' }],
+  };
+  const service = rowWith(300_000);
+  Object.assign(service.current.spec, autoscaled);
+  const view = { service: () => service, networks: () => [{ id: 'in', spec: { ingress: true } }] };
+  expect(requestDrainOf(view, task)).toMatchObject({
+    port: 80,
+    morePorts: [{ port: 81 }],
+    timeoutMs: 300_000,
+  });
 });

@@ -8,7 +8,11 @@ import { refusalFindings } from '../../../../../manager/reports/problems/refusal
 import { routeFindings } from '../../../../../manager/reports/problems/routes.ts';
 import { NodeState, TaskState } from '../../../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../../../proto/gen/specs.ts';
-import { newTrafficReport, newVersionTraffic } from '../../../../../proto/gen/traffic.ts';
+import {
+  newTrafficReport,
+  newVersionTraffic,
+  newLimitRefusal,
+} from '../../../../../proto/gen/traffic.ts';
 import { trafficHandlers } from '../../../../../proto/rpc/traffic.ts';
 import { trafficReporter } from '../../../../../worker/agent/traffic-reporter.ts';
 import { TrafficMeter } from '../../../../../worker/dataplane/http/traffic-meter.ts';
@@ -16,7 +20,7 @@ import { VirtualClock } from '../../../../lib/fakes/virtual-clock.ts';
 
 const web = {
   id: 'web',
-  current: { version: 2, spec: { name: 'web', route: {}, labels: new Map() } },
+  current: { version: 2, spec: { name: 'web', route: { name: '' }, labels: new Map() } },
 };
 
 function node(
@@ -232,12 +236,27 @@ describe('figures', () => {
 describe('a limit that refuses clients', () => {
   async function refuse(rig, times, everyMs, client = '10.0.0.9') {
     for (let count = 0; count < times; count++) {
-      rig.meter.refused({ limit: 'rate-limit', serviceId: 'web', client });
+      rig.meter.refused(newLimitRefusal({ limit: 'rate-limit', serviceId: 'web', client }));
       await rig.clock.advance(everyMs);
     }
   }
   const problems = ({ view, clock, far }) =>
     refusalFindings({ view, nowMs: clock.nowMs(), refusedClients: far.refusedClients() });
+
+  test('is a problem at once if it is the timeout, unless that has been raised', async () => {
+    const rig = await Rig.start();
+    const meet = async (timeoutMs) => {
+      rig.meter.refused(newLimitRefusal({ limit: 'timeout', serviceId: 'web', timeoutMs }));
+      await rig.clock.advance(2000);
+      return problems(rig);
+    };
+    expect(await meet(60_000)).toEqual([]);
+    expect(await meet(120_000)).toMatchObject([
+      { remedy: expect.stringContaining('shoal.http.timeout') },
+    ]);
+    await rig.clock.advance(180_000);
+    expect(problems(rig)).toEqual([]);
+  });
 
   test('is a problem once it lasts, and for a minute afterwards', async () => {
     const rig = await Rig.start();

@@ -319,6 +319,23 @@ describe('a task (N75)', () => {
     expect([statuses(client), stage.task.isClosed]).toEqual([[504], true]);
   });
 
+  it.each([2000, 300_000])(
+    "gets the route's %i ms, whose label the log names",
+    async (timeoutMs) => {
+      await using stage = await Stage.start(1);
+      await stage.route([route([1], { name: 'ui', timeoutMs })], { accessLog: true });
+      stage.answer = () => undefined;
+      const client = await stage.send(head());
+      await stage.clock.advance(timeoutMs - 1);
+      expect(statuses(client)).toEqual([]);
+      await stage.clock.advance(late);
+      expect(JSON.parse(stage.accessLog[0])).toMatchObject({
+        status: 504,
+        limit: 'shoal.http.ui.timeout',
+      });
+    },
+  );
+
   it('that breaks off its response has the client reset', async () => {
     await using stage = await Stage.start(2);
     stage.answer = ({ peer }) => peer.say(`HTTP/1.1 200 OK\r\n${chunked}\r\n\r\n1\r\na\r\n`);

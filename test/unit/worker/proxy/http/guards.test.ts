@@ -198,7 +198,9 @@ describe('the limit of a client on every route', () => {
     expect(new Set(await each(stage, ...crowd))).toEqual(new Set([200]));
     expect(await each(stage, request('10.0.0.1'), request('10.0.0.2'))).toEqual([refused, 200]);
     const { refusals } = await stage.proxy.nextTraffic(false, never);
-    expect(refusals).toEqual([{ limit, serviceId: '', client: '10.0.0.1' }]);
+    expect(refusals).toEqual([
+      { limit, serviceId: '', route: '', timeoutMs: 0, client: '10.0.0.1' },
+    ]);
   });
 
   it('closes further connections until one has closed', async () => {
@@ -261,4 +263,16 @@ describe('the PROXY protocol', () => {
       result,
     );
   });
+});
+
+it('each route of a service has its own guards and counts', async () => {
+  await using stage = await Stage.start(1);
+  const guards = newRouteGuards({ rateRequests: 1, ratePeriodMs: 60_000 });
+  await stage.route([
+    route([1], { guards }),
+    route([1], { name: 'a', pathPrefix: '/a', guards }),
+    route([1], { name: 'b', pathPrefix: '/b', guards: newRouteGuards({ allow: ['10.1.0.1'] }) }),
+  ]);
+  const requests = ['/', '/', '/a', '/b', '/%62'].map((path) => head(`GET ${path}`));
+  expect(await each(stage, ...requests)).toEqual([200, 429, 200, 403, 400]);
 });

@@ -119,3 +119,15 @@ it('has a metric of the waiting requests', async () => {
   await stage.route(holding([1]));
   expect(await held()).toBe(0);
 });
+
+it("a route without a task does not block the requests that wait on the service's other route", async () => {
+  await using stage = await Stage.start(1);
+  const routes = (tasks) => [
+    route([], { holdsRequests: true }),
+    route(tasks, { holdsRequests: true, name: 'a', pathPrefix: '/a' }),
+  ];
+  await stage.route(routes([]));
+  const clients = [await stage.send(head()), await stage.send(head('GET /a'))];
+  await stage.route(routes([1]));
+  expect(clients.map(statuses)).toEqual([[], [200]]);
+});

@@ -1,0 +1,45 @@
+// The nodes whose release cannot serve a route as its labels ask.
+import { Capability } from '../../../common/pure/capabilities.ts';
+import { defaultHost } from '../../../common/pure/default-host.ts';
+import type { HttpRoute, ServiceSpec } from '../../../proto/gen/specs.ts';
+import type { StoreView } from '../../store/view.ts';
+import { nodeName } from '../../volumes/rules/copies.ts';
+import { labelError, timeoutLabel, RouteLabel } from '../../../common/pure/labels.ts';
+import { shortList } from '../../../proto/http/doctor-report.ts';
+import { hostsOf } from '../../../common/pure/service-routes.ts';
+
+export function nodesWithout(view: StoreView, capability: Capability): string[] {
+  return view
+    .nodes()
+    .filter(({ status }) => status.description?.capabilities.includes(capability) === false)
+    .map(nodeName);
+}
+
+export function olderNodeWarnings(view: StoreView, spec: ServiceSpec): string[] {
+  const warn = (applies: boolean, capability: Capability, text: string): string[] =>
+    (applies ? nodesWithout(view, capability) : []).map(
+      (name) => `node ${name} ${text}: upgrade Shoal there`,
+    );
+  const { defaultRoute, namedRoutes } = Capability;
+  const isDefault = hostsOf(spec).includes(defaultHost);
+  return [
+    ...warn(isDefault, defaultRoute, 'cannot serve the default route and answers 404'),
+    ...warn(spec.moreRoutes.length > 0, namedRoutes, 'cannot serve a service with several routes'),
+    ...warn(Boolean(spec.route?.timeoutMs), namedRoutes, `ignores ${timeoutLabel}`),
+  ];
+}
+
+/** Refuses a name or a timeout that a node cannot serve. What the service has already passes, so that it can still be updated. */
+export function checkNodesServe(
+  view: StoreView,
+  route: HttpRoute,
+  before: readonly HttpRoute[],
+): void {
+  const old = before.find(({ name }) => name === route.name);
+  const isAdded = route.name !== '' && (!old || before.length === 1);
+  const nodes = nodesWithout(view, Capability.namedRoutes);
+  if (nodes.length === 0 || !(isAdded || (route.timeoutMs > 0 && !old?.timeoutMs))) return;
+  throw labelError(
+    `label ${isAdded ? RouteLabel.host : timeoutLabel} needs a newer version of Shoal on every node: upgrade or remove ${shortList(nodes)}`,
+  );
+}
