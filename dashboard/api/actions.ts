@@ -1,5 +1,4 @@
 import type { Node, Service } from '../../proto/http/docker-objects.ts';
-import type { ReleaseStart, RollbackRequest } from '../../proto/http/stacks.ts';
 import { type Client, exactInteger } from './client.ts';
 
 export async function scaleService(client: Client, id: string, replicas: number): Promise<void> {
@@ -54,15 +53,6 @@ export async function rollBackService(
 
 export async function promoteService(client: Client, id: string): Promise<void> {
   await client.post(`/shoal/services/${id}/promote`, {});
-}
-
-export async function rollBackStack(
-  client: Client,
-  name: string,
-  request: RollbackRequest,
-): Promise<ReleaseStart> {
-  const response = await client.post(`/shoal/stacks/${encodeURIComponent(name)}/rollback`, request);
-  return (await response.json()) as ReleaseStart;
 }
 
 export async function setAvailability(

@@ -6,7 +6,7 @@ import { messageOf } from '../api/client.ts';
 import { useSession } from '../api/session.ts';
 import { capitalize } from '../model/format.ts';
 
-interface ActionProps {
+export interface ActionProps {
   /** The text of the button that opens the dialog, and of the one that confirms it. */
   readonly verb: string;
   readonly subject: string;

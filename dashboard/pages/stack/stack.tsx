@@ -22,6 +22,7 @@ import {
 } from '../../model/stacks.ts';
 import { StackActions } from './actions.tsx';
 import { AddressesCard } from './addresses.tsx';
+import { ImagesCard } from './images.tsx';
 import { ProgressCard } from './progress.tsx';
 import { ReleasesCard } from './releases.tsx';
 import { VariablesCard } from './variables.tsx';
@@ -79,6 +80,7 @@ function FoundStack({
         {services.length === 0 ? <Empty>No services.</Empty> : <ServiceTable services={services} />}
       </Card>
       <AddressesCard cluster={cluster} stack={stack} />
+      <ImagesCard key={name} stack={stack} />
       {details.data && <StackVolumesCard stack={details.data} />}
       {mayOperate && latest && <VariablesCard name={name} />}
       {mayReadLogs && services.length > 0 && <LogSearchCard cluster={cluster} stack={stack} />}

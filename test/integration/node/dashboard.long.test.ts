@@ -343,6 +343,52 @@ test("a stack's page follows its releases, and rolls back a running and a finish
   await expectAccessibleAndFitting();
 }, 120_000);
 
+test("a stack's images are checked, and an update sends back what its plan has shown", async () => {
+  const reopen = () => follow(page, 'Stacks', 'blog');
+  // An older daemon lacks the route.
+  await page.route('**/outdated', (route) => route.fulfill({ status: 404, json: {} }));
+  await Promise.all([page.waitForResponse('**/outdated'), reopen()]);
+  await expectAccessibleAndFitting();
+  expect(await card('Images').or(page.getByRole('alert')).count()).toBe(0);
+
+  // The fake engine has no registry.
+  await page.route('**/outdated', (route) => {
+    const State = route.request().method() === 'POST' ? 'outdated' : 'unknown';
+    return route.fulfill({ json: [{ Service: 'api', Tag: 'blog:1', State, Reason: markup }] });
+  });
+  const sealed = { Basis: 'basis', Lookups: 'lookups' };
+  const Questions = [{ ID: 'major/api', Text: markup }];
+  const Checkpoint = {
+    State: 'planned',
+    Expected: false,
+    Reason: 'no space',
+    Volumes: [],
+    Omitted: [],
+  };
+  const Plan = { ...sealed, Questions, Checkpoint, Services: [], Errors: [], Warnings: [] };
+  const requests = [];
+  await page.route('**/shoal/stacks/blog/update', (route) => {
+    requests.push(route.request().postDataJSON());
+    return route.fulfill({ json: { Plan } });
+  });
+  await reopen();
+  await card('Images').getByText(markup).waitFor();
+  expect(await card('Images').getByRole('button').allTextContents()).toEqual(['Check now']);
+  await confirm('Check', card('Images'));
+  await card('Images').getByRole('button', { name: 'Update' }).click();
+  const dialog = page.getByRole('dialog');
+  await dialog.getByText('Checkpoint not expected: no space').waitFor();
+  await expectAccessibleAndFitting();
+  await dialog.getByLabel(markup).check();
+  await dialog.getByRole('button', { name: 'Update' }).click();
+  await dialog.waitFor({ state: 'detached' });
+  expect(requests).toEqual([
+    { Services: ['api'], PlanOnly: true, KnowsConsent: true },
+    { Services: ['api'], ...sealed, Answers: ['major/api'] },
+  ]);
+  await page.unrouteAll();
+});
+
 test('a node is drained and activated', async () => {
   await follow(page, 'Nodes', 'one');
   await confirm('Drain');
