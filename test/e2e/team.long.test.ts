@@ -12,6 +12,7 @@ import { runSteps } from './team/run-steps.ts';
 import { tokenSteps } from './team/token-steps.ts';
 import { variableSteps } from './team/variable-steps.ts';
 import { undoSteps } from './team/undo-steps.ts';
+import { updateSteps } from './team/update-steps.ts';
 
 const cluster = new Cluster({});
 
@@ -53,4 +54,8 @@ describe('a bad migration', () => {
 
 describe('a queue in Redis', { tags: ['long'] }, () => {
   queueSteps(cluster);
+});
+
+describe('image updates', () => {
+  updateSteps(cluster);
 });
