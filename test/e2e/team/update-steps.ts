@@ -45,14 +45,14 @@ class Market {
   async run(line: string, code = 0): Promise<string> {
     const result = await this.#cluster.run(`exec 2>&1; ${line}`, 'market');
     console.log(`$ ${line}\n${result.stdout}`);
-    expect(result.code, line).toBe(code);
+    expect(result).toMatchObject({ code });
     return result.stdout;
   }
 
   async deploy(updates: string): Promise<string> {
     const project = { 'x-shoal': { updates }, services, volumes: { data: {} } };
     await writeFile(this.#cluster.path('market/compose.yaml'), JSON.stringify(project));
-    return await this.run('shoal deploy');
+    return await this.run('shoal deploy --yes');
   }
 
   /** Each run of the migration records its version. */
@@ -70,7 +70,7 @@ class Market {
 
   publishDatabase(major: number): Promise<void> {
     return this.#publish('postgres:latest', (socket, name) =>
-      loadPostgresImage(socket, name, [`ENV PG_MAJOR=${major}`, 'STOPSIGNAL SIGINT']),
+      loadPostgresImage(socket, name, [`ENV PG_MAJOR=${major}`]),
     );
   }
 
@@ -207,7 +207,8 @@ function manualSteps(cluster: Cluster, market: Market): void {
     await expect.poll(() => received('Images'), patience).toMatchObject([{ Tag }]);
     await market.run('shoal stack update market web');
     expect(await market.deploy('notify')).toContain('market is up to date');
-    expect(await market.state()).toEqual({ version: '4', migrations: '1 2 4', rows });
+    // The first deploy after a data rollback repeats the migration.
+    expect(await market.state()).toEqual({ version: '4', migrations: '1 2 2 4', rows });
   });
 
   test('stack update asks before it changes the major version', async () => {
