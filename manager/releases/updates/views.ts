@@ -12,7 +12,7 @@ import type { StoreView } from '../../store/view.ts';
 import { dataRollbackAdvice, failureAdvice } from '../checkpoints/advice.ts';
 import { keptReleases } from '../stack.ts';
 import { hasImage, isChecked, isTried, laterImages, triedText } from './checks.ts';
-import type { TagGroup, TagMember } from './tags.ts';
+import { tagGroups, type TagGroup, type TagMember } from './tags.ts';
 
 export function serviceImage(view: StoreView, group: TagGroup, member: TagMember): ServiceImage {
   const { stack: Stack, tag: Tag, check, setting, schedule } = group;
@@ -39,17 +39,22 @@ export function serviceImage(view: StoreView, group: TagGroup, member: TagMember
   return { ...common, State: 'outdated', Latest: latest.digest, Reason: obstacle };
 }
 
+/** The command names a service, because another tag of the stack may have an image that has failed. */
 export function imageNotice(
+  view: StoreView,
   Stack: string,
   Tag: string,
   { digest: Digest, obstacle }: SeenImage,
 ): ImageNotice {
+  const { members = [] } = tagGroups(view, Stack).find(({ tag }) => tag === Tag) ?? {};
+  const member = members.find(({ row }) => !row.job) ?? members[0];
+  const target = member ? `${Stack} ${member.name}` : Stack;
   const held = obstacle && `. The schedule has not applied it: ${obstacle}`;
   return {
     Stack,
     Tag,
     Digest,
-    Text: `${Tag} has a new image, which "shoal stack update ${Stack}" releases${held}`,
+    Text: `${Tag} has a new image, which "shoal stack update ${target}" releases${held}`,
   };
 }
 

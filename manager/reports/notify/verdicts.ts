@@ -49,7 +49,7 @@ export function newVerdicts(view: StoreView, state: NotifierState): NewVerdicts 
           id: `${id} ${image.digest}`,
           endedAtMs: image.changedAtMs,
         });
-        return isNew(mark) ? { mark, notice: imageNotice(id, tag, image) } : [];
+        return isNew(mark) ? { mark, notice: imageNotice(view, id, tag, image) } : [];
       }),
     ),
   );

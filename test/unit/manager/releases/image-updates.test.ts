@@ -288,7 +288,7 @@ describe('a schedule', () => {
     await rig.live(72);
     expect(Object.values(rig.asked).map((hours) => hours.length)).toEqual([3, 3]);
     expect(new Set(Object.values(rig.asked).flat()).size).toBe(2);
-    const text = 'app:1 has a new image, which "shoal stack update shop" releases';
+    const text = 'app:1 has a new image, which "shoal stack update shop web" releases';
     expect([rig.messages, rig.started]).toEqual([[text, text], []]);
   });
 
