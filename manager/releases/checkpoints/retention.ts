@@ -67,7 +67,7 @@ export function defaultCheckpoint(
 }
 
 /** The checkpoint that undoes the last deploy, if that has failed. Attempts to repair the data by one-offs may follow it. */
-export function checkpointOfFailure(releases: StackReleases): Checkpointed | undefined {
+function checkpointOfFailure(releases: StackReleases): Checkpointed | undefined {
   const last = keptCheckpoints(releases).findLast(({ isCheckpointOnly }) => !isCheckpointOnly);
   return last?.failure && defaultCheckpoint(releases, last);
 }

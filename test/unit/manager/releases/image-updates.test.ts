@@ -114,7 +114,7 @@ class Rig extends ReleasesRig {
     return names.map((name) => this.named(name).current.spec.task.container.image.at(-1)).join('');
   }
 
-  async update(request = {}) {
+  async updateImages(request = {}) {
     this.started.length = 0;
     return await this.finish(await this.api.updates.update(this.caller, 'shop', request));
   }
@@ -153,7 +153,7 @@ describe('outdated', () => {
       BuiltAt: expect.stringContaining('2029-06-01'),
     });
     expect(rig.lookups).toEqual(['db:1', 'app:1']);
-    await expect(rig.update({ Services: ['fixed'] })).rejects.toThrow('given by its digest');
+    await expect(rig.updateImages({ Services: ['fixed'] })).rejects.toThrow('given by its digest');
   });
 
   test.each([
@@ -170,7 +170,7 @@ describe('outdated', () => {
     await rig.live(2);
     expect(rig.findings()).toEqual([expect.stringContaining(cause)]);
     expect(await rig.outdated()).toEqual([expect.stringMatching(`^web unknown .*${cause}`)]);
-    await expect(rig.update()).rejects.toThrow(cause);
+    await expect(rig.updateImages()).rejects.toThrow(cause);
     rig.tags = {};
     expect([await rig.outdated(), rig.findings()]).toEqual([['web up-to-date'], []]);
   });
@@ -179,9 +179,9 @@ describe('outdated', () => {
 describe('stack update', () => {
   test('moves one tag with its migration after a checkpoint, and a deploy keeps that', async () => {
     await rig.schedule(app, { volumes }, { 'app:1': 'b', 'db:1': 'c' });
-    const { Plan } = await rig.update({ Services: ['web'], PlanOnly: true });
+    const { Plan } = await rig.updateImages({ Services: ['web'], PlanOnly: true });
     rig.tags['app:1'] = 'd';
-    const done = await rig.update({ Services: ['web'], Lookups: Plan.Lookups });
+    const done = await rig.updateImages({ Services: ['web'], Lookups: Plan.Lookups });
     expect(done).toMatchObject({ State: 'succeeded', Checkpoint: { State: 'kept' } });
     expect([rig.started, rig.letters('db', 'migrate', 'web')]).toEqual([
       ['migrate app:1', 'web app:1'],
@@ -195,14 +195,14 @@ describe('stack update', () => {
       ...keyed(undefined, { checkpoint: 'required' }),
       options: { Checkpoint: 'off' },
     });
-    expect((await rig.update()).Checkpoint.Required).toBe(true);
-    expect((await rig.update()).Plan.Unchanged).toBe(true);
+    expect((await rig.updateImages()).Checkpoint.Required).toBe(true);
+    expect((await rig.updateImages()).Plan.Unchanged).toBe(true);
   });
 
   test('leaves a stopped service stopped, and runs no migration without its database', async () => {
     await rig.schedule(app, { volumes });
     await rig.stop('web');
-    await rig.update();
+    await rig.updateImages();
     expect([rig.letters('web'), rig.named('web').current.spec.labels.get('shoal.stopped')]).toEqual(
       ['b', 'true'],
     );
@@ -211,13 +211,13 @@ describe('stack update', () => {
     expect(rig.named('web').current.spec.labels.has('shoal.stopped')).toBe(false);
     await rig.stop('db');
     rig.tags['app:1'] = 'c';
-    await expect(rig.update()).rejects.toThrow('migrate: it needs db, which is stopped');
+    await expect(rig.updateImages()).rejects.toThrow('migrate: it needs db, which is stopped');
   });
 
   test('does not run a job that has left the project', async () => {
     await rig.deploy(app, { volumes });
     await rig.schedule({ db: app.db, web: { image: 'app:1' } }, { volumes });
-    await rig.update();
+    await rig.updateImages();
     expect(rig.started).toEqual(['web app:1']);
   });
 
@@ -227,7 +227,7 @@ describe('stack update', () => {
       { db: { ...app.db, environment: { A: '1' } } },
       { volumes, options: { Updates: { Services: Object.keys(app) } } },
     );
-    await rig.update();
+    await rig.updateImages();
     expect(rig.started).toEqual(['migrate app:1', 'web app:1']);
     await rig.rollBack();
     expect(rig.letters('migrate', 'web')).toBe('aa');
@@ -248,12 +248,12 @@ describe('stack update', () => {
         keyed(atOnce),
         { [image]: 'b', 'app:1': 'c' },
       );
-      expect((await rig.update({ PlanOnly: true })).Plan.Questions.map(({ ID }) => ID)).toEqual(
-        ids,
-      );
+      expect(
+        (await rig.updateImages({ PlanOnly: true })).Plan.Questions.map(({ ID }) => ID),
+      ).toEqual(ids);
       await rig.live(2);
       expect(rig.letters('db', 'web')).toBe(ids.length === 0 ? 'bc' : 'ac');
-      await rig.update({ Answers: ids });
+      await rig.updateImages({ Answers: ids });
       expect(rig.letters('db')).toBe('b');
     },
   );
@@ -460,7 +460,7 @@ describe('a schedule', () => {
     for (const letter of 'bcdef') {
       rig.tags['app:1'] = letter;
       await rig.outdated();
-      await (letter < 'd' ? rig.update() : rig.live(1));
+      await (letter < 'd' ? rig.updateImages() : rig.live(1));
     }
     const kept = keptCheckpoints(rig.releases);
     expect(kept.map(({ number }) => number)).toEqual([2, 3, 5, 6]);
