@@ -53,7 +53,7 @@ export function probeWarning(release: Release, part: PartRow): string | undefine
     const route = routesOf(service).find((one) => one.name === routeName);
     const probe = service && route && probeOf(route, service);
     if (!probe || after < (before > 0 && before < 400 ? 400 : 500)) return [];
-    return `GET ${probe.path}${routeName && ` on ${routeTitle(routeName)}`} with status ${after}`;
+    return `GET ${probe.path} with status ${after}${routeName && ` on ${routeTitle(routeName)}`}`;
   });
   if (answers.length === 0) return undefined;
   return `${name} answers ${answers.join(', and ')}. If that lasts, see "shoal service logs ${service?.name}"`;
