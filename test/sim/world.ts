@@ -12,6 +12,7 @@ import { MemoryNetwork } from '../lib/fakes/memory-net.ts';
 import { Autolock } from './faults/autolock.ts';
 import { registryAuth, revealsSecret } from './clients/confidential.ts';
 import { Programs } from './compose/programs.ts';
+import { Registry } from './compose/registry.ts';
 import { Shipping } from './compose/shipping.ts';
 import { Connections } from './network/connections.ts';
 import { ContainerHosts } from './machines/container-hosts.ts';
@@ -90,6 +91,7 @@ export class World {
   /** The programs in the containers of the Compose user. */
   readonly programs: Programs | undefined;
   readonly shipping: Shipping | undefined;
+  readonly registry: Registry;
   readonly ways: Ways;
   readonly peers: PeerNetwork;
   readonly #parts: WorldParts;
@@ -145,6 +147,7 @@ export class World {
       },
     });
     for (const node of this.nodes) this.#traceContainers(node);
+    this.registry = new Registry(this.nodes.map(({ engine }) => engine));
     this.shipping = parts.ships ? new Shipping(this) : undefined;
     this.programs = options.composeSteps > 0 ? new Programs(this) : undefined;
   }
@@ -353,6 +356,7 @@ export class World {
       peers,
       peerSockets: options.probes > 0 ? probeSockets(this, node) : undefined,
       taskSockets: this.programs?.socketsOf(node),
+      registry: this.registry,
       shipping: this.shipping,
       autolock: this.autolock,
       backupStorage: this.#backupStorage,

@@ -5,7 +5,10 @@ import type { Defect } from './project.ts';
 export interface Command {
   readonly words: readonly string[];
   readonly stack: string;
-  readonly defect: Defect | undefined;
+  /** An update gets it once it has written a bad image. */
+  defect: Defect | undefined;
+  /** The value of `x-shoal.updates` in its Compose file. */
+  readonly updates?: string;
   readonly beganMs: number;
   /** When the cluster was next at rest. Infinity until then. */
   overMs: number;
@@ -29,7 +32,7 @@ export function resultOf(command: Command | undefined): (typeof results)[number]
   if (command?.outcome === undefined) return 'idle';
   const { code, text } = command.outcome;
   if (code === undefined) return 'vanished';
-  if (code === 0) return /up to date|nothing to|already/i.test(text) ? 'idle' : 'took effect';
+  if (code === 0) return /is up to date|nothing to|already/i.test(text) ? 'idle' : 'took effect';
   if (command.isDeclined) return 'declined';
   if (!/^release \d+ of|^the .* failed/m.test(text)) return 'refused';
   return command.defect === undefined ? 'failed' : 'took effect';

@@ -40,6 +40,12 @@ export class Instants {
         /damaged the data.*, run ".* --data (--before \d+)"/.exec(text)?.[1].split(' ') ?? [];
   }
 
+  /** Remembers the rows from before a schedule's release that has just ended, and the advice of its message. */
+  noteScheduled(number: number, before: Receipt | undefined, text: string): void {
+    if (before) this.#known.set(String(number), { before, laterRow: this.#nextRow() });
+    this.noteCommand({ code: 0, text });
+  }
+
   /** Runs a command that keeps the data from before its release, or brings such data back. Nothing else may be in progress. */
   async around(command: () => Promise<Outcome>): Promise<Outcome> {
     // A client's insert may still be on its way.

@@ -15,7 +15,22 @@ export interface WalkFault {
   readonly pick: number;
 }
 
+/** Only the simulator has these. */
+type ImageAction =
+  /** The tags of these services move. With `isBad`, the first gets a bad image, unless it is the database. */
+  | {
+      readonly kind: 'publish';
+      readonly roles: readonly ('web' | 'migrate' | 'db')[];
+      readonly isBad: boolean;
+    }
+  /** A deploy sets `x-shoal.updates`. With `hasStaging`, a second stack gets it too. */
+  | { readonly kind: 'setUpdates'; readonly setting: string; readonly hasStaging?: boolean }
+  /** The step lasts until that moment of a schedule's release. */
+  | { readonly kind: 'outdated'; readonly until?: 'lock' | 'start' | 'end' | undefined }
+  | { readonly kind: 'update' };
+
 export type Action =
+  | ImageAction
   | {
       readonly kind: 'deploy' | 'preview';
       readonly edit: Edit;
@@ -94,7 +109,7 @@ const plainKinds = [
 ] as const;
 
 /** Each kind of step, as often as it is drawn. */
-const kinds: readonly Exclude<Action['kind'], 'fault'>[] = [
+const kinds: readonly Exclude<Action['kind'], 'fault' | ImageAction['kind']>[] = [
   ...plainKinds,
   ...Array.from({ length: 14 }, () => 'deploy' as const),
   ...(['preview', 'rollback', 'down', 'drain', 'drain', 'move', 'restore', 'rest'] as const),

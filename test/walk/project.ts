@@ -89,7 +89,12 @@ export function edited(project: Project, { change = {}, add, remove }: Edit): Pr
   return all;
 }
 
-export function composeFile(project: Project, stack: string, defect?: Defect): string {
+export function composeFile(
+  project: Project,
+  stack: string,
+  defect?: Defect,
+  updates = '',
+): string {
   const { web, db, worker, sidecar } = project;
   const migrate = db && project.migrate;
   const afterDatabase = db && {
@@ -123,7 +128,11 @@ export function composeFile(project: Project, stack: string, defect?: Defect): s
     ...(web.volume && { [web.volume]: {} }),
     ...(db?.volume && { [db.volume]: db.isFixedName ? { name: `orders-${db.volume}` } : {} }),
   };
-  return JSON.stringify({ name: stack, services, volumes }, undefined, 2);
+  return JSON.stringify(
+    { name: stack, services, volumes, ...(updates && { 'x-shoal': { updates } }) },
+    undefined,
+    2,
+  );
 }
 
 /** The texts of the files beside `compose.yaml`, by their relative paths. */

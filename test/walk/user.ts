@@ -45,9 +45,14 @@ export class User {
   readonly commands: Command[] = [];
   /** The stacks in which a bad version has succeeded or stayed in place. A rollback can return to it. */
   readonly withBadVersion = new Set<string>();
+  readonly instants: Instants;
+  /** The project's `x-shoal.updates`, or empty. */
+  updates = '';
+  /** Takes the steps that need a registry whose tags move. */
+  actOnImages: ((action: Action, manner: Manner) => Promise<void>) | undefined;
+  commandEnded: (command: Command) => void = () => undefined;
   readonly #cluster: WalkCluster;
   readonly #walk: Walk;
-  readonly #instants: Instants;
   readonly #operations: Operations;
   #rows = 0;
   #hasRepository = false;
@@ -56,7 +61,7 @@ export class User {
   constructor(cluster: WalkCluster, walk: Walk) {
     this.#cluster = cluster;
     this.#walk = walk;
-    this.#instants = new Instants(cluster, () => (this.#rows += 1));
+    this.instants = new Instants(cluster, () => (this.#rows += 1));
     this.#operations = new Operations(cluster, () => this.#activity());
     this.project = walk.project;
   }
@@ -86,7 +91,7 @@ export class User {
   async take({ action, restMs, ...manner }: Step): Promise<void> {
     const before = this.commands.length;
     await this.#act(action, manner);
-    if (action.kind !== 'fault' && action.kind !== 'rest')
+    if (!['fault', 'rest', 'publish'].includes(action.kind))
       this.#cluster.count(`step ${action.kind}: ${resultOf(this.commands.slice(before).at(-1))}`);
     await this.#cluster.sleep(restMs);
   }
@@ -94,6 +99,7 @@ export class User {
   /** Deploys the project. If the verdict advises it, a singleton stops first from then on. */
   async deploy({ stack, defect, flags, isStored }: Change, manner: Manner): Promise<Outcome> {
     const [cluster, project, clients] = [this.#cluster, this.project, this.#clientsOf(stack)];
+    const askedMs = cluster.nowMs();
     const specs = await specsOf(cluster, stack);
     const isAlone = await this.#isAtRest();
     const deploy = {
@@ -105,9 +111,12 @@ export class User {
     if (project.db === undefined) clients.expect('db', false);
     const release = () => this.#release(['deploy', ...flags], manner, { stack, defect, isStored });
     const keepsData = isAlone && flags.includes('--checkpoint');
-    const outcome = await (keepsData ? this.#instants.around(release) : release());
+    const outcome = await (keepsData ? this.instants.around(release) : release());
     const hasWarned = outcome.text.includes('Warning: web answers GET / with status 5');
-    const known = { ...deploy, hasWarned, specs: isAlone ? specs : undefined };
+    const wasUpdated = this.commands.some(
+      ({ words, overMs }) => words[0] === 'scheduled' && overMs >= askedMs,
+    );
+    const known = { ...deploy, hasWarned, specs: isAlone && !wasUpdated ? specs : undefined };
     await judgeVerdict(cluster, clients, known, verdictOf(outcome));
     if (advisesStopFirst(project, verdictOf(outcome)))
       this.project = edited(project, { change: { worker: { stopsFirst: true } } });
@@ -125,7 +134,7 @@ export class User {
     { stack = production, defect, isStored }: Partial<Change> = {},
   ): Promise<Outcome> {
     const ends: (() => void)[] = [];
-    const begun = { beganMs: this.#cluster.nowMs(), overMs: Infinity };
+    const begun = { beganMs: this.#cluster.nowMs(), overMs: Infinity, updates: this.updates };
     const command: Command = { words, stack, defect, ...begun, text: '', isDeclined: false };
     this.commands.push(command);
     const shown = (printed: string): void => void (command.text += printed);
@@ -137,12 +146,13 @@ export class User {
       return saysYes;
     };
     const change = isStored ? { web: { version: '${SITE_VERSION}' } } : {};
-    const file = composeFile(edited(this.project, { change }), stack, defect);
+    const file = composeFile(edited(this.project, { change }), stack, defect, this.updates);
     const files = projectFiles(this.project, defect);
     const outcome = await this.#cluster.shoal(words, { file, files, answer, shown, vanishesAfter });
     command.outcome = outcome;
+    this.commandEnded(command);
     this.#operations.noteCommand(outcome);
-    if (stack === production) this.#instants.noteCommand(outcome);
+    if (stack === production) this.instants.noteCommand(outcome);
     if (outcome.code === 0 && words.includes('--volumes')) this.#operations.forget(stack);
     if (outcome.isStuck)
       this.#cluster.fail('C2', 'a command', `shoal ${words.join(' ')} does not end`);
@@ -178,7 +188,7 @@ export class User {
     const ledger = this.clients.get(production)?.ledger;
     const volume = ledger?.last?.volume;
     const node = 'node' in action ? nodeNames[action.node % nodeNames.length] : '';
-    if (action.kind === 'removeAll') this.#instants.forget();
+    if (action.kind === 'removeAll') this.instants.forget();
     switch (action.kind) {
       case 'fault':
         return this.#cluster.strike(action.fault);
@@ -195,7 +205,7 @@ export class User {
       case 'rollbackData':
       case 'undoData':
         return await this.#rollBackData(
-          action.kind === 'undoData' ? ['--undo'] : this.#instants.advised,
+          action.kind === 'undoData' ? ['--undo'] : this.instants.advised,
           manner,
         );
       case 'stop':
@@ -228,6 +238,11 @@ export class User {
       case 'restore':
         if (volume && !this.#backedUp.has(volume)) await this.#backUp(volume, { saysYes: true });
         return volume && (await this.#restore(volume, manner));
+      case 'publish':
+      case 'setUpdates':
+      case 'outdated':
+      case 'update':
+        return await this.actOnImages(action, manner);
       case 'rest':
         return undefined;
     }
@@ -260,14 +275,14 @@ export class User {
     if (manner.saysYes) this.giveUp(production);
     const command = () =>
       this.#release(['stack', 'rollback', production, '--data', ...flags], manner);
-    const { code } = await ((await this.#isAtRest()) ? this.#instants.around(command) : command());
+    const { code } = await ((await this.#isAtRest()) ? this.instants.around(command) : command());
     if (code !== undefined) clients?.expect('web', wasServing);
   }
 
   async #runOneOff(flags: readonly string[], manner: Manner): Promise<void> {
     const command = () =>
       this.run(['compose', 'run', '--detach', '--rm', ...flags, 'web', 'report'], manner);
-    await (flags[0] && (await this.#isAtRest()) ? this.#instants.around(command) : command());
+    await (flags[0] && (await this.#isAtRest()) ? this.instants.around(command) : command());
   }
 
   /** Checks invariant C12: a preview of `--data-from` has production's rows, and its own rows stay in it. */

@@ -16,7 +16,7 @@ import type { World } from '../world.ts';
 import type { BuiltImages } from './built-images.ts';
 import { streamOf } from './shipping.ts';
 
-const caller = { actor: { kind: 'user', name: 'walk' }, role: 'admin', traceId: 'walk' } as const;
+const caller = { actor: { kind: 'user', name: 'local' }, role: 'admin', traceId: 'walk' } as const;
 /** The requests of a build and a push that the daemon passes on to its engine. */
 const enginePath = /^\/(?:version|info|build|images|distribution)\b/;
 

@@ -1,3 +1,4 @@
+import type { StoreEvent } from '../../../manager/store/events.ts';
 import { endWalk } from '../../walk/ending.ts';
 import { describeStep, type Walk } from '../../walk/plan.ts';
 import { User } from '../../walk/user.ts';
@@ -7,6 +8,8 @@ import { SimWalkCluster } from './cluster.ts';
 import { Downtime } from './downtime.ts';
 import { Replicas } from './replicas.ts';
 import { StopRules } from './stop-rules.ts';
+import { UpdateRules } from './update-rules.ts';
+import { Updates } from './updates.ts';
 
 /** Takes the Compose user's walk through a simulated cluster. It ends with the faults healed and the stacks removed. */
 export class ComposeClient {
@@ -15,6 +18,8 @@ export class ComposeClient {
   readonly #cluster: SimWalkCluster;
   readonly #user: User;
   readonly #walk: Walk;
+  readonly #updates: Updates;
+  readonly #updateRules: UpdateRules;
 
   constructor(world: World, walk: Walk, nemesis: Nemesis) {
     this.#world = world;
@@ -25,6 +30,15 @@ export class ComposeClient {
     this.stops = new StopRules(world, this.#cluster, this.#user, replicas);
     const downtime = new Downtime(world, this.#cluster, this.#user, replicas);
     this.#cluster.visited = (visit) => world.spawn('downtime', () => downtime.note(visit));
+    this.#updates = new Updates(world, this.#cluster, this.#user);
+    this.#updateRules = new UpdateRules(world, this.#user);
+    this.#user.actOnImages = (action, manner) => this.#updates.act(action, manner);
+    this.#user.commandEnded = (command) => this.#updateRules.checkCommand(command);
+  }
+
+  note(event: StoreEvent): void {
+    this.#updates.note(event);
+    this.#updateRules.note(event);
   }
 
   /** @param inspect runs once the faults are healed and the stack serves */

@@ -5,7 +5,6 @@ import { isExcused } from '../../walk/excuses.ts';
 import { disabling, has, hindersManagers, isOn, type StruckFault } from '../../walk/faults.ts';
 import type { User } from '../../walk/user.ts';
 import type { World } from '../world.ts';
-import { variableOf } from './images.ts';
 import type { Process } from './programs.ts';
 import type { Replicas } from './replicas.ts';
 
@@ -160,7 +159,7 @@ export class Downtime {
       if (defect === undefined || command.stack !== stack) return [];
       const runs = this.#replicas
         .runsOf(stack)
-        .filter((run) => run.startedMs >= beganMs && defectOf(run.process) === defect);
+        .filter((run) => run.startedMs >= beganMs && run.process.defect === defect);
       // The probes of a quiet site begin once all its replicas are up.
       const first = runs.at(defect === 'errors' ? -1 : 0);
       const harms = defect === 'errors' || /down until/.test(command.text);
@@ -280,10 +279,6 @@ export class Downtime {
     const hit = new Set(faults.flatMap(({ nodes }) => nodes));
     return 2 * hit.size < this.#world.options.managers ? fault.beganMs : fault.endedMs;
   }
-}
-
-function defectOf({ container }: Process): string {
-  return variableOf(container.body.Env, 'DEFECT');
 }
 
 /** True if the command's plan says that the service will be down, or removes it. */

@@ -1,8 +1,7 @@
-// The images of a walk's projects, and the registry that has them.
+// The images of a walk's projects.
 import { createHash } from 'node:crypto';
 
 import type { EngineImages } from '../../../common/ports/engine-images.ts';
-import { FakeEngineHttp } from '../../lib/api-fixture.ts';
 import type { FakeImage, FakeProgram, FakeProgramInput } from '../../lib/fakes/engine/program.ts';
 import { databases } from '../../walk/project.ts';
 
@@ -23,25 +22,11 @@ export const composeImages: readonly FakeImage[] = [...others, ...Object.keys(da
 export const noPushedImages = {
   list: async () => [],
   find: async () => undefined,
-  lookUp: async (reference) => ({ digest: digestOf(reference), architectures: [] }),
   usesContainerdStore: async () => false,
 } as unknown as EngineImages;
 
 export function variableOf(env: readonly string[] | undefined, name: string): string {
   return env?.find((entry) => entry.startsWith(`${name}=`))?.slice(name.length + 1) ?? '';
-}
-
-/** An engine's HTTP API that looks these images up. */
-export function registryEngine(): FakeEngineHttp {
-  const engine = new FakeEngineHttp();
-  for (const { reference } of composeImages) {
-    const Descriptor = { digest: digestOf(reference) };
-    engine.json(`/distribution/${reference}/json`, { Descriptor, Platforms: [] });
-  }
-  engine.json('/distribution/site:0/json', { message: 'manifest unknown' }, 404);
-  // The leader has to pin this image after its deploy.
-  engine.json('/distribution/worker:1/json', { message: 'i/o timeout' }, 500);
-  return engine;
 }
 
 /** `programs.ts` has the rest of what they do. */

@@ -8,6 +8,7 @@ import {
 } from '../../walk/plan.ts';
 import { oneOf, type SimOptions, firstComposeSeed } from '../runner/options.ts';
 import { edited } from '../../walk/project.ts';
+import { withImageUpdates } from './update-plan.ts';
 
 /** Tests name lower seeds, whose walks must stay as they are. */
 const firstConsoleSeed = firstComposeSeed + 10_000_000;
@@ -24,7 +25,8 @@ export function drawComposeWalk(random: Random, options: SimOptions): Walk | und
     const lastsMs = kind in durations ? oneOf(inner, durations[kind]) : Math.round(usualMs);
     return lastsMs === Infinity ? { kind } : { kind, lastsMs };
   };
-  const walk = drawWalk(random, { steps: options.composeSteps, fault });
+  const drawn = drawWalk(random, { steps: options.composeSteps, fault });
+  const walk = options.imageUpdates > 0 ? withImageUpdates(random.fork('updates'), drawn) : drawn;
   if (options.seed < firstConsoleSeed || random.fork('routes').below(3) > 0) return walk;
   return { ...walk, project: edited(walk.project, { change: { web: { hasConsole: true } } }) };
 }

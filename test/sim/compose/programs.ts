@@ -13,6 +13,7 @@ import type { SimNode } from '../machines/sim-node.ts';
 import type { SimClock } from '../runner/sim-clock.ts';
 import { baseFile } from './built-images.ts';
 import { variableOf } from './images.ts';
+import type { Registry } from './registry.ts';
 import type { Shipping } from './shipping.ts';
 import type { ContainerProbe } from '../../../proto/ports/container-probe.ts';
 
@@ -22,6 +23,7 @@ interface World {
   readonly network: MemoryNetwork;
   readonly clock: SimClock;
   readonly shipping: Shipping | undefined;
+  readonly registry: Registry;
   sleep(durationMs: number): Promise<void>;
   spawn(name: string, job: () => Promise<void>): void;
   fail(invariant: string, detail: string, cause: string): void;
@@ -37,6 +39,8 @@ export interface Process {
   readonly role: Role;
   /** The volume that holds a database's files, or empty. */
   readonly volume: string;
+  /** From its image or its variables, or empty. */
+  readonly defect: string;
   readonly ports: number[];
   /** It has started, and has no defect. */
   isServing: boolean;
@@ -48,6 +52,8 @@ const roles: Readonly<Record<string, Role>> = { site: 'web', migrate: 'migrate',
 const pollMs = 500;
 /** How long a migration waits for its database. */
 const connectMs = 30_000;
+/** What the migration of a bad image writes before it fails. It is no schema, and C13 demands that a data rollback removes it. */
+const damageRow = -0.5;
 const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
 
 /** Runs the programs of a walk's containers: sites, databases, migrations and workers. Checks invariant C10. */
@@ -85,6 +91,12 @@ export class Programs {
 
   get running(): readonly Process[] {
     return [...this.#running.values()];
+  }
+
+  /** What the stack's database holds now; undefined unless exactly one serves. */
+  dataOf(stack: string): Receipt | undefined {
+    const [server, another] = this.#servers(stack, 'db');
+    return server && !another ? this.#receiptOf(server) : undefined;
   }
 
   /** What a node's agent sees of its containers' sockets. */
@@ -160,6 +172,7 @@ export class Programs {
       stack: container.body.Labels?.['com.docker.stack.namespace'] ?? '',
       role: isOneOff ? 'other' : role,
       volume: role === 'db' ? volumeOf(container, databases[image].directory) : '',
+      defect: this.#world.registry.defectOf(Image) ?? variableOf(container.body.Env, 'DEFECT'),
       ports: [],
       isServing: false,
       queued: 0,
@@ -214,7 +227,7 @@ export class Programs {
     const exit = (code: number) => node.engine.exitContainer(container.id, code);
     await sleep(role === 'db' ? 2000 : 200);
     if (role === 'migrate') return exit(await this.#migrate(process, sleep));
-    if (variable('DEFECT') === 'crashes') return exit(1);
+    if (process.defect === 'crashes') return exit(1);
     if (variable('SINGLETON') && this.#servers(process.stack, 'worker').length > 0) return exit(9);
     if (variable('EARLY_PORT')) process.ports.push(Number(variable('EARLY_PORT')));
     await sleep(1000 * Number(variable('START_SECONDS')));
@@ -230,7 +243,7 @@ export class Programs {
   }
 
   /** A schema is a row with a negative number. @returns the exit code */
-  async #migrate({ stack, container }: Process, sleep): Promise<number> {
+  async #migrate({ stack, container, defect }: Process, sleep): Promise<number> {
     await sleep(2000);
     if (variableOf(container.body.Env, 'DEFECT') !== '') return 1;
     for (let waitedMs = 0; waitedMs < connectMs; waitedMs += pollMs) {
@@ -238,8 +251,11 @@ export class Programs {
       if (server === undefined || server.container.stuck) await sleep(pollMs);
       else if (!server.node.space.fits('a row')) return 1;
       else {
-        this.#append(server, -Number(variableOf(container.body.Env, 'SCHEMA')));
-        return 0;
+        this.#append(
+          server,
+          defect ? damageRow : -Number(variableOf(container.body.Env, 'SCHEMA')),
+        );
+        return defect ? 1 : 0;
       }
     }
     return 1;
@@ -265,14 +281,18 @@ export class Programs {
   }
 
   async #insert(process: Process, text: string): Promise<string> {
-    const { node, volume, container } = process;
+    const { node, container } = process;
     await node.storage.pass();
     while (container.isPaused && container.cgroup !== 'thawed') await this.#world.sleep(100);
     if (!this.#running.has(container) || !node.space.fits('a row')) return '';
-    const rows = this.#rowsOf(process);
+    const receipt = this.#receiptOf(process);
     this.#append(process, Number(text));
-    const receipt: Receipt = { rows, node: node.name, volume, image: imageOf(container) };
     return JSON.stringify(receipt);
+  }
+
+  #receiptOf(process: Process): Receipt {
+    const { node, volume, container } = process;
+    return { rows: this.#rowsOf(process), node: node.name, volume, image: imageOf(container) };
   }
 
   #servers(stack: string, role: Role): readonly Process[] {

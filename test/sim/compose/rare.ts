@@ -19,6 +19,12 @@ export const ofCompose: readonly string[] = [
   'a client vanished',
   'a last replica was stopped for a successor',
   'an outage was in status',
+  'a schedule looked up a tag',
+  'a scheduled update succeeded',
+  'a scheduled update failed',
+  'a scheduled update gave way',
+  'a deploy waited for a schedule',
+  'an update by hand succeeded',
   'status was clean',
   'nothing was left',
 ];

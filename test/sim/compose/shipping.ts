@@ -10,12 +10,10 @@ import type { FakeContainer } from '../../lib/fakes/engine/container.ts';
 import { FakeEngine } from '../../lib/fakes/engine/fake-engine.ts';
 import type { Walk } from '../../walk/plan.ts';
 import type { Incarnation } from '../machines/incarnation.ts';
-import { vetoedImages } from '../machines/lookups.ts';
 import type { Machine } from '../machines/machine.ts';
-import { override } from '../planted/override.ts';
 import { oneOf } from '../runner/options.ts';
 import { BuiltImages } from './built-images.ts';
-import { composeImages, noPushedImages } from './images.ts';
+import { composeImages } from './images.ts';
 import { NodeTreeFiles, type TreeWrites } from './trees.ts';
 
 interface World {
@@ -78,7 +76,7 @@ export class Shipping {
 
   workerParts(node: Machine, { life, clock, disk }: Process, folder: string): Partial<WorkerParts> {
     return {
-      engineImages: vetoedImages(node.engine, this.#client(node, life)),
+      engineImages: this.#client(node, life),
       imageArchives: new ImageArchiveFiles(disk, `${folder}/images`),
       treeHost: this.on(node).trees.host(clock, async () => void (await disk.exists('/'))),
     };
@@ -87,7 +85,7 @@ export class Shipping {
   /** The product's client, over a transport that responds only while the daemon runs. */
   #client(node: Machine, life: Incarnation): EngineImages {
     const serve = (call, signal) => life.hold(this.on(node).images.serve(call, signal));
-    const client = new EngineImageClient({
+    return new EngineImageClient({
       request: async (call, signal) => {
         try {
           const text = Buffer.concat(await serve(call, signal)).toString();
@@ -100,7 +98,6 @@ export class Shipping {
       },
       stream: async (call, _silenceMs, signal) => streamOf(await serve(call, signal)),
     });
-    return override<EngineImages>(client, { lookUp: (...all) => noPushedImages.lookUp(...all) });
   }
 }
 

@@ -12,6 +12,7 @@ import { runNodeUpdate } from '../../../cli/commands/node/update.ts';
 import { runDeploy } from '../../../cli/commands/stack/deploy.ts';
 import { runStackRm } from '../../../cli/commands/stack/remove.ts';
 import { runStackRollback } from '../../../cli/commands/stack/stacks.ts';
+import { runOutdated, runStackUpdate } from '../../../cli/commands/stack/updates.ts';
 import { runVolumeBackup } from '../../../cli/commands/volume/backups.ts';
 import { runVolumeAdopt, runVolumeRecover } from '../../../cli/commands/volume/home.ts';
 import { runVolumeMove } from '../../../cli/commands/volume/move.ts';
@@ -44,6 +45,9 @@ const verbs: Record<string, (context: CommandContext, words: string[], args) => 
     deploy: (context, [stack], args) => runDeploy(context, { ...args, stack }, signal),
     'stack rollback': (context, [name, to], args) =>
       runStackRollback(context, { ...args, name, to }, signal),
+    outdated: (context, [stack], args) => runOutdated(context, { ...args, stack }, signal),
+    'stack update': (context, [name, ...services], args) =>
+      runStackUpdate(context, { ...args, name, services }, signal),
     'stack rm': (context, [name], args) => runStackRm(context, { ...args, name }, signal),
     'compose down': (context, services, args) =>
       runComposeDown(context, { ...args, services }, signal),

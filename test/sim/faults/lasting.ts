@@ -1,8 +1,6 @@
 import type { Random } from '../../../common/pure/random.ts';
 import { engineFailure } from '../../lib/fakes/engine/failure.ts';
 import type { EngineVeto } from '../../lib/fakes/engine/fake-engine.ts';
-import { familiarReference } from '../../lib/fakes/engine/program.ts';
-import { composeImages } from '../compose/images.ts';
 import type { Process } from '../compose/programs.ts';
 import { usualPercent } from '../machines/node-space.ts';
 import type { SimNode } from '../machines/sim-node.ts';
@@ -53,13 +51,19 @@ function refuseStarts(world: World, node: SimNode, random: Random): End | undefi
 
 /** Prefers an image that runs on `node`. */
 function withdrawImage(world: World, node: SimNode, random: Random): End | undefined {
-  const all = candidates(world, ({ container }) => tagOf(container.body.Image) !== undefined);
+  const all = candidates(
+    world,
+    ({ container }) => world.registry.find(container.body.Image) !== undefined,
+  );
   if (all.length === 0) return undefined;
   const here = all.filter((one) => one.node === node);
-  const tag = tagOf(oneOf(random, here.length > 0 ? here : all).container.body.Image);
+  const { tag } = world.registry.find(
+    oneOf(random, here.length > 0 ? here : all).container.body.Image,
+  );
   world.trace.add('registry', `withdraws ${tag}`);
   return addVeto(world.nodes, (call, image) => {
-    if ((call !== 'pull' && call !== 'lookup') || tagOf(image) !== tag) return undefined;
+    if ((call !== 'pull' && call !== 'lookup') || world.registry.find(image)?.tag !== tag)
+      return undefined;
     note(world, { name: 'registry' }, `a ${call} was refused`);
     return engineFailure(404, `manifest for ${image} not found: manifest unknown`);
   });
@@ -91,13 +95,6 @@ function candidates(world: World, suits: (process: Process) => boolean): readonl
   const all = world.programs?.running.filter(suits) ?? [];
   const servers = all.filter(({ role }) => role === 'web' || role === 'db');
   return servers.length > 0 ? servers : all;
-}
-
-/** The registry's tag for a reference by tag or by digest. A built image has none. */
-function tagOf(image: string): string | undefined {
-  const name = familiarReference(image).replace(/:[^:/@]+@/, '@');
-  return composeImages.find((one) => one.reference === name || one.repoDigests?.includes(name))
-    ?.reference;
 }
 
 function addVeto(nodes: readonly SimNode[], veto: EngineVeto): End {

@@ -34,7 +34,8 @@ import type { PublishedPorts, ServiceNames } from '../../../worker/proxy/port.ts
 import { DiskOwner } from '../../../worker/disk/disk-owner.ts';
 import { startWorker } from '../../../worker/worker.ts';
 import { productInfo } from '../../lib/api-fixture.ts';
-import { noPushedImages, registryEngine } from '../compose/images.ts';
+import { noPushedImages } from '../compose/images.ts';
+import type { Registry } from '../compose/registry.ts';
 import type { Shipping } from '../compose/shipping.ts';
 import type { MemoryNetwork } from '../../lib/fakes/memory-net.ts';
 import type { Autolock } from '../faults/autolock.ts';
@@ -42,7 +43,6 @@ import type { SimConsensus } from './consensus.ts';
 import { heldDisk } from './held-disk.ts';
 import { Incarnation, ProcessClock } from './incarnation.ts';
 import { joinCluster, renewIdentity } from './joining.ts';
-import { vetoedHttp, vetoedImages } from './lookups.ts';
 import type { Machine } from './machine.ts';
 import { SimManagerRole } from './manager-role.ts';
 import { SimNodeControl } from './node-control.ts';
@@ -97,6 +97,7 @@ export interface DaemonParts {
   readonly peerSockets: PeerSockets | undefined;
   /** Present in runs with a Compose user. */
   readonly taskSockets: TaskSockets | undefined;
+  readonly registry: Registry;
   readonly shipping: Shipping | undefined;
   /**
    * Returns the Raft invariant checker for a cluster incarnation. A forced recovery starts a new
@@ -487,6 +488,11 @@ export class Daemon {
     const { node, random, shipping } = this.#parts;
     const { clock } = this;
     const room = new DiskOwner({ read: node.space.read, clock, log: this.#log });
+    const shipped = shipping?.workerParts(
+      node,
+      { life: this.life, clock, disk: this.#disk },
+      workerFolder,
+    );
     return await startWorker({
       ...session,
       room,
@@ -497,8 +503,10 @@ export class Daemon {
       commands: this.#commands,
       peerSockets: this.#parts.peerSockets,
       taskSockets: this.#parts.taskSockets,
-      engineImages: this.#parts.taskSockets && vetoedImages(node.engine, noPushedImages),
-      ...shipping?.workerParts(node, { life: this.life, clock, disk: this.#disk }, workerFolder),
+      ...shipped,
+      engineImages:
+        this.#parts.taskSockets &&
+        this.#parts.registry.imagesOf(node.engine, shipped?.engineImages ?? noPushedImages),
       publishedPorts: this.#proxy,
       serviceNames: this.#serviceNames,
       disk: this.#disk,
@@ -578,7 +586,7 @@ export class Daemon {
         const shown = api === undefined ? undefined : this.#planted.api(api);
         return { identity: this.identity, api: shown };
       }),
-      engine: vetoedHttp(this.#parts.node.engine, registryEngine()),
+      engine: this.#parts.registry.httpOf(this.#parts.node.engine),
       clock: this.clock,
       log: this.#log,
       random: this.#parts.random.fork('api'),

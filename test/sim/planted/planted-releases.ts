@@ -3,8 +3,9 @@ import { noDecision, type Decider } from '../../../manager/store/decider.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
 import type { Problem } from '../../../proto/http/problems.ts';
 import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
-import type { StackApi } from '../../../proto/ports/stack-api.ts';
+import type { Project, StackApi } from '../../../proto/ports/stack-api.ts';
 import type { Action, Walk } from '../../walk/plan.ts';
+import { applyAtOnce } from '../compose/update-plan.ts';
 import { override } from './override.ts';
 import { noPlantedParts, type PlantedParts } from './planted-parts.ts';
 import { losesStops, withDecider } from './planted.ts';
@@ -21,6 +22,7 @@ export interface PlantedReleaseBug {
 }
 
 const update = { kind: 'deploy', edit: { change: { web: { version: 1 } } }, prune: false } as const;
+const newSite = { kind: 'publish', roles: ['web'], isBad: false } as const;
 const db = { name: 'db', image: 'store:1', version: 0, volume: 'data', backupMode: 'pause' };
 const engineHangs = { kind: 'hungEngine', node: 1, afterMs: 0, lastsMs: 30_000, pick: 0 };
 
@@ -142,6 +144,33 @@ export const plantedReleaseBugs: readonly PlantedReleaseBug[] = [
     parts: () => ({ ...noPlantedParts, engine: hidesPauses }),
     walk: walkOf('uploads', { ...update, checkpoint: true }),
   },
+  {
+    name: 'a deploy that does not end a schedule',
+    invariant: 'C16',
+    cause: 'a release without the key',
+    parts: () =>
+      deploysAs((project) =>
+        project.updates.Schedules.web ? project : { ...project, updates: undefined },
+      ),
+    walk: walkOf(
+      '',
+      { kind: 'setUpdates', setting: applyAtOnce },
+      { kind: 'setUpdates', setting: '' },
+      newSite,
+      { kind: 'outdated' },
+    ),
+  },
+  {
+    name: 'a plain deploy that follows a moved tag',
+    invariant: 'C16',
+    cause: 'a deploy changed an image',
+    parts: () =>
+      deploysAs((project) => ({
+        ...project,
+        services: project.services.map((one) => ({ ...one, pull: true })),
+      })),
+    walk: walkOf('', newSite, update),
+  },
 ];
 
 /** Deploys a site with one replica, and then takes the actions. */
@@ -242,6 +271,13 @@ function reportsAs(real: string, State: string, Cause?: string): PlantedParts {
       const failure = Cause && { Failure: { Service: 'web', Cause, TimedOut: false, TaskIDs: [] } };
       return status.State === real && status.Number > 1 ? { ...status, State, ...failure } : status;
     },
+  }));
+}
+
+function deploysAs(change: (project: Project) => Project): PlantedParts {
+  return withStacks((stacks) => ({
+    deploy: (caller, name, project, ...rest) =>
+      stacks.deploy(caller, name, change(project), ...rest),
   }));
 }
 

@@ -101,6 +101,8 @@ export interface SimOptions {
   readonly volumeClients: number;
   /** The number of commands of the Compose user. Its faults are steps of its walk. */
   readonly composeSteps: number;
+  /** If 1, tags move during the walk, and the user or a schedule updates the images. */
+  readonly imageUpdates: number;
   /** The duration of the phase with faults and client traffic, in virtual milliseconds. */
   readonly chaosMs: number;
   readonly faults: readonly FaultKind[];
@@ -176,6 +178,8 @@ function withComposeUser(options: SimOptions): SimOptions {
     composeSteps: oneOf(random, [6, 8, 12, 16]),
     faults: [...options.faults.filter((kind) => kind !== 'drain'), ...slow, ...lasting],
     probes: oneOf(random, [0, 1, 1]),
+    // Tests rely on the walks of the first million seeds.
+    imageUpdates: Number(options.seed > firstComposeSeed + 1e6 && options.seed % 3 === 0),
     chaosMs: 0,
     maintenance: 0,
     disasters: 0,
@@ -231,6 +235,7 @@ function drawCluster(seed: number): SimOptions {
     jobClients: seed > 1000 ? seededRandom(seed).fork('jobs').below(2) : 0,
     volumeClients: seed > 1000 ? oneOf(seededRandom(seed).fork('volumes'), [0, 0, 1]) : 0,
     composeSteps: 0,
+    imageUpdates: 0,
     maintenance: seed > 1000 ? oneOf(seededRandom(seed).fork('maintenance'), [0, 0, 1]) : 0,
     autolock: oneOf(seededRandom(seed).fork('autolock'), [0, 0, 0, 1]),
     probes: oneOf(seededRandom(seed).fork('probes'), [0, 0, 1]),

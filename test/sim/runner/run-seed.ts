@@ -192,6 +192,7 @@ function newWorld(request: RunRequest, options: SimOptions, { walk }: Plan): Wor
         stops.note(event);
         removed.note(event);
         files.note(event);
+        scenarios.get(world)?.compose?.note(event);
         world.volumeWatch.note(event);
         if (event.table === Table.networks) world.networkIds.add(event.key);
         if (event.table === Table.services && event.after?.current.spec.task?.networks.length)

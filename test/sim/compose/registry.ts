@@ -1,0 +1,91 @@
+import type { EngineImages } from '../../../common/ports/engine-images.ts';
+import { FakeEngineHttp } from '../../lib/api-fixture.ts';
+import type { FakeEngine } from '../../lib/fakes/engine/fake-engine.ts';
+import { familiarReference } from '../../lib/fakes/engine/program.ts';
+import type { Defect } from '../../walk/project.ts';
+import { override } from '../planted/override.ts';
+import { composeImages, digestOf } from './images.ts';
+
+interface Build {
+  readonly tag: string;
+  readonly digest: string;
+  readonly defect?: Defect | undefined;
+}
+
+/** The registry of a walk's images. Its tags can move, but a pull without a digest always gets a tag's first image. */
+export class Registry {
+  /** Called for each lookup that no API request has made. */
+  askedInBackground: (reference: string) => void = () => undefined;
+  /** While false, a request's lookup first returns a bad tag to its last good image, so that only updates meet bad images. */
+  servesBadImages = false;
+  readonly #engines: readonly FakeEngine[];
+  /** Oldest first. */
+  readonly #builds: Build[] = composeImages.map(({ reference: tag }) => ({
+    tag,
+    digest: digestOf(tag),
+  }));
+
+  constructor(engines: readonly FakeEngine[]) {
+    this.#engines = engines;
+  }
+
+  publish(tag: string, defect?: Defect): void {
+    const digest = digestOf(`${tag} ${this.#builds.length}`);
+    const reference = `${tag.split(':')[0]}@${digest}`;
+    const first = composeImages.find((one) => one.reference === tag);
+    this.#builds.push({ tag, digest, defect });
+    for (const engine of this.#engines)
+      engine.addImage({ ...first, reference, repoDigests: [reference] });
+  }
+
+  /** Finds an image by its digest, or else by its tag. Undefined for a built one. */
+  find(reference: string): Build | undefined {
+    const [tag, digest] = familiarReference(reference).split('@');
+    return this.#builds.findLast((one) => (digest ? one.digest === digest : one.tag === tag));
+  }
+
+  defectOf(image: string): Defect | undefined {
+    return image.includes('@') ? this.find(image)?.defect : undefined;
+  }
+
+  /** Adds the registry to a node's port for images. The vetoes of its engine can refuse a lookup. */
+  imagesOf(engine: FakeEngine, images: EngineImages): EngineImages {
+    return override(images, {
+      lookUp: async (reference) => {
+        this.askedInBackground(reference);
+        const [refusal, build] = [engine.refusal('lookup', reference), this.find(reference)];
+        if (refusal || !build) return { refusal: refusal?.message ?? 'manifest unknown' };
+        return { digest: build.digest, architectures: [] };
+      },
+      describeBuild: async (reference, signal) => {
+        const { RepoDigests } = await engine.inspectImage(reference, signal);
+        const database = RepoDigests[0]?.startsWith('store@') ? 'Redis 7' : '';
+        return { created: '', database, fingerprint: RepoDigests.join() };
+      },
+    });
+  }
+
+  /** The engine's HTTP API, through which requests look images up. */
+  httpOf(engine: FakeEngine): FakeEngineHttp {
+    const http = new FakeEngineHttp();
+    return override(http, {
+      request: (request, signal) => {
+        const [path, tag] = /\/distribution\/(.+)\/json/.exec(request.path) ?? [];
+        if (path) http.json(path, ...this.#respond(engine, tag));
+        return http.request(request, signal);
+      },
+    });
+  }
+
+  #respond(engine: FakeEngine, tag: string): [body: object, status: number] {
+    const [refusal, builds] = [engine.refusal('lookup', tag), this.#builds];
+    if (refusal || !this.find(tag))
+      return [{ message: refusal?.message ?? 'manifest unknown' }, 404];
+    // The leader has to pin this image after its deploy. Later, the error would refuse every update.
+    if (tag === 'worker:1' && builds.length === composeImages.length)
+      return [{ message: 'i/o timeout' }, 500];
+    if (this.find(tag).defect && !this.servesBadImages)
+      builds.push(builds.findLast((one) => one.tag === tag && !one.defect));
+    return [{ Descriptor: { digest: this.find(tag).digest }, Platforms: [] }, 200];
+  }
+}
