@@ -17,6 +17,7 @@ import { admitService } from '../services/admission.ts';
 import type { Planned } from './plan.ts';
 import {
   busyText,
+  personsLock,
   knowsPaths,
   putMemory,
   StackLock,
@@ -49,7 +50,7 @@ export async function storeOneOff(
         'unavailable',
         'the cluster is still being restored: see "shoal status"',
       );
-    if (stack?.releases.lock !== undefined || isExpired(stack))
+    if (personsLock(stack) || isExpired(stack))
       throw new ShoalError('conflict', busyText(parts.proposer.view, stack, parts.nowMs()) ?? '');
   };
   const known = parts.proposer.view.row(Table.stacks, name);

@@ -29,7 +29,14 @@ import { endSeedChange } from '../../trees/tree-changes.ts';
 import { objectsOfStack } from './cleanup.ts';
 import { checkNothingNew, isStored } from './contents.ts';
 import { errorText } from './draft.ts';
-import { busyText, putMemory, StackLock, stagingChange, type StagingParts } from './staging.ts';
+import {
+  busyText,
+  personsLock,
+  putMemory,
+  StackLock,
+  stagingChange,
+  type StagingParts,
+} from './staging.ts';
 import { isExpired } from '../../releases/previews.ts';
 import { deadlines } from '../../deadlines.ts';
 import { isDown } from '../../store/node-status.ts';
@@ -90,7 +97,7 @@ export async function removeStack(
     if (isExpired(row) || dataPhaseOf(row) === DataPhase.dataSwapping)
       throw new ShoalError('conflict', busyText(now, row, parts.nowMs()) ?? '');
     if (resumed) checkNothingNew(now, stack, resumed);
-    const held = row?.releases.lock;
+    const held = personsLock(row);
     if (held === undefined || (resumed && held.id.startsWith(lockPrefix))) return [];
     throw lockedError(stack, held.id);
   };

@@ -70,6 +70,7 @@ import { objectIdsOf } from './kept-objects.ts';
 
 /** The reason of the change sets that the timeline leaves out. */
 const stagingReason = 'release staging';
+const scheduledPrefix = 'schedule-';
 const timeoutMsDefault = 600_000;
 /** Bounds of what a client can make the managers store. */
 const answersMax = 100;
@@ -106,6 +107,12 @@ const actions: Readonly<Record<ServicePlan['action'], PartAction>> = {
   orphan: PartAction.partOrphan,
 };
 
+/** The lock of a person's request. Any request may take over that of a schedule, whose writes then fail. */
+export function personsLock(stack: StackRow | undefined): StackRow['releases']['lock'] {
+  const lock = stack?.releases.lock;
+  return lock?.id.startsWith(scheduledPrefix) ? undefined : lock;
+}
+
 /** Says why no release can start now; undefined if one can. */
 export function busyText(
   view: StoreView,
@@ -114,7 +121,7 @@ export function busyText(
 ): string | undefined {
   if (isExpired(stack))
     return `the preview ${stack?.id} has expired and is being removed: try again in a moment, or see "shoal status"`;
-  if (stack?.releases.lock !== undefined)
+  if (stack && personsLock(stack))
     return `another request is changing the stack ${stack.id}: try again in a moment`;
   const active = activeRelease(stack);
   if (stack === undefined || active === undefined) return undefined;
@@ -242,7 +249,8 @@ export function startRelease(
   staged: Staged,
 ): Promise<number> {
   const { plan, creations, services } = staged;
-  const lock = new StackLock(parts, context, plan.Stack);
+  const prefix = staged.release?.isScheduled ? scheduledPrefix : '';
+  const lock = new StackLock(parts, context, plan.Stack, prefix);
   const checkBasis = (view: StoreView): void => {
     if (basisOf(view, plan.Stack, parts) !== plan.Basis) throw stalePlan(plan.Stack);
     staged.confirm?.(view);
@@ -377,7 +385,11 @@ function startChange(
   const back = rollbackTo === 0 ? '' : ` as a rollback to release ${rollbackTo}`;
   return {
     reason: reasonAs('releaseStart', release.number, stack.id, back, release.summary),
-    reads: present.map((row) => readServiceSpec(row.id, row)),
+    reads: [
+      ...present.map((row) => readServiceSpec(row.id, row)),
+      // A deploy that only changes a schedule takes no lock.
+      readOf({ ...homeOf.stackMemory, key: stack.id }, stack.specVersion),
+    ],
     claims: [],
     ops: [
       putMemory(stack, { ...memory, copy, updates: staged.updates }),

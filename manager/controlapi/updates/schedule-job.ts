@@ -43,7 +43,7 @@ import { watchedGroups, type TagGroup } from '../../releases/updates/tags.ts';
 import { fetchRequestOf } from '../../specs/image-fetch.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import { authorizeRemoval, authorizeSpec } from '../access/operator-services.ts';
-import { stalePlan } from '../stacks/staging.ts';
+import { personsLock, stalePlan } from '../stacks/staging.ts';
 import { tokenView } from '../tokens/api-token.ts';
 import { compareBuilds, versionQuestions } from './compare-images.ts';
 import type { Move } from './plan-update.ts';
@@ -194,7 +194,7 @@ export class UpdateScheduler {
       return whyUnauthorized(view, row, nowMs) ?? whyUnhealthy(view, row, problems, nowMs);
     };
     const [stack, wait] = [view.row(Table.stacks, name), whyNotNow()];
-    if (!stack || stack.releases.lock || activeRelease(stack)) return;
+    if (!stack || personsLock(stack) || activeRelease(stack)) return;
     const fit: Move[] = [];
     for (const move of due()) {
       // An obstacle of one tag holds up no other.

@@ -498,6 +498,19 @@ describe('a schedule', () => {
     expect((await rig.plan(app, keyed(atOnce))).AwaitedRelease).toBe(4);
   });
 
+  test('does not undo a deploy that removes the key while its release is staged', async () => {
+    await rig.schedule(app);
+    const submit = rig.proposer.submit.bind(rig.proposer);
+    rig.proposer.submit = async (set, signal) => {
+      if (JSON.stringify(set.ops).includes('"isScheduled":true'))
+        await rig.deploy(app, { volumes });
+      return await submit(set, signal);
+    };
+    await expect(rig.pass()).rejects.toThrow('has changed since the plan');
+    const { schedules } = rig.view.row(Table.stacks, 'shop').memory.updates;
+    expect([schedules.size, rig.releases.history.length]).toEqual([0, 1]);
+  });
+
   describe('of a token', () => {
     const create = (more = {}) =>
       rig.api.tokens.create(rig.caller.context, {
