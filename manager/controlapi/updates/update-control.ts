@@ -110,16 +110,17 @@ export class UpdateControl implements UpdateApi {
       plan.Errors.length > 0
         ? []
         : moves.map((move) => versionQuestions(nodes, move, deadlines.plannedPullMs));
-    const Questions = [...plan.Questions, ...(await Promise.all(asked)).flat()];
-    const tried = moves.filter(({ group, digest }) => isTried(view, group, digest));
-    const Warnings = [
-      ...plan.Warnings,
-      ...tried.map(({ group }) => ({ Message: `${group.tag}: ${triedText}` })),
-    ];
+    const repeats = moves
+      .filter(({ group, digest }) => isTried(view, group, digest))
+      .map(({ group }) => ({
+        ID: `repeat/${group.members.at(-1)?.name}`,
+        Text: `${group.tag}: ${triedText}. Name services to update only those.`,
+      }));
+    const Questions = [...plan.Questions, ...(await Promise.all(asked)).flat(), ...repeats];
     const nothing = { Services: [], Questions: [], Warnings: [], Checkpoint: undefined };
     const planned = {
       ...bare,
-      plan: { ...plan, Questions, Warnings, ...(plan.Unchanged && nothing) },
+      plan: { ...plan, Questions, ...(plan.Unchanged && nothing) },
     };
     if (request.PlanOnly) {
       const expected = await expectCheckpoint(nodes, this.#parts.streams, planned);

@@ -360,6 +360,8 @@ describe('a schedule', () => {
         'web outdated this image has failed or was replaced before',
       );
       expect(rig.messages).toHaveLength(1);
+      await expect(rig.updateImages()).rejects.toThrow('needs an answer');
+      expect((await rig.updateImages({ Answers: ['repeat/web'] })).State).toBe('succeeded');
     },
   );
 
