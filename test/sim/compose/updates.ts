@@ -3,6 +3,7 @@ import { activeRelease, partsOf } from '../../../manager/releases/stack.ts';
 import type { StoreEvent } from '../../../manager/store/events.ts';
 import type { StackRow } from '../../../manager/store/tables/stacks.ts';
 import { PartAction, Table, type Release } from '../../../proto/gen/objects.ts';
+import { UpdateOrder } from '../../../proto/gen/specs.ts';
 import type { Outcome, Receipt, WalkCluster } from '../../walk/cluster.ts';
 import type { Command } from '../../walk/commands.ts';
 import { codeOf } from '../../walk/failure-codes.ts';
@@ -79,8 +80,8 @@ export class Updates {
     )
       .filter(({ spec }) => spec.action === PartAction.partUpdate)
       .map(({ spec: { name, service } }) => {
-        const hasData = service.task.container.mounts.some(({ readOnly }) => !readOnly);
-        return `~ ${name} image ${hasData ? 'down until' : ''}\n`;
+        const stopsFirst = service.update?.order === UpdateOrder.stopFirst;
+        return `~ ${name} image ${stopsFirst ? 'down until' : ''}\n`;
       })
       .join('');
     const times = { beganMs: this.#cluster.nowMs(), overMs: Infinity };
