@@ -95,7 +95,7 @@ function endpointsOf(view: StoreView, service: ServiceRow, ingress: NetworkId): 
     if (address === undefined) continue;
     const specVersion = route === undefined ? 0 : task.revision.version;
     const { id: taskId, nodeId } = task;
-    const portOf = (one: HttpRoute): number => taskPort(one, routesOf(task.revision.spec), spec);
+    const portOf = (one: HttpRoute): number => taskPort(one, task.revision.spec, spec);
     const ports =
       spec.moreRoutes.length > 0
         ? { routePorts: served.map((one) => newTcpPort({ port: portOf(one) })) }
@@ -111,14 +111,18 @@ function endpointsOf(view: StoreView, service: ServiceRow, ingress: NetworkId): 
 }
 
 /**
- * The port on which a task that was created with the routes `own` serves a route of `spec`, or 0. While an update changes the port, an old
- * task keeps its own, but never one that another route guards.
+ * The port on which a task that was created with the spec `old` serves a route of `spec`, or 0. While an update changes the port, an old
+ * task keeps its own, but never one that another route guards or has guarded.
  */
-function taskPort(route: HttpRoute, own: readonly HttpRoute[], spec: ServiceSpec): number {
-  if (own.length === 0 || own.some(({ port }) => port === route.port)) return route.port;
+function taskPort(route: HttpRoute, old: ServiceSpec, spec: ServiceSpec): number {
+  const own = routesOf(old);
+  const isSameSite = (one: HttpRoute): boolean => commonHosts([one], [route]).length > 0;
+  const isUsable = (one: HttpRoute): boolean =>
+    one.port === route.port && (!one.guards || isSameSite(one) || isSameVersion(old, spec));
+  if (own.length === 0 || own.some(isUsable)) return route.port;
   const others = routesOf(spec).filter(({ name }) => name !== route.name);
   const isOnly = own.length === 1 && others.length === 0;
-  const port = own.find((old) => isOnly || commonHosts([old], [route]).length > 0)?.port ?? 0;
+  const port = own.find((one) => isOnly || isSameSite(one))?.port ?? 0;
   return others.some((one) => one.port === port && one.guards) ? 0 : port;
 }
 

@@ -1,3 +1,4 @@
+import { routesOf } from '../../../common/pure/service-routes.ts';
 import { NodeState, Table } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { nodeList } from '../../specs/path-warning.ts';
@@ -56,5 +57,19 @@ export function warnOfOpenDatabases(draft: PlanDraft, members: readonly ServiceP
     if (open === undefined || accepted?.spec.instance === open.instance) continue;
     const Message = `it ${open.cause}: remove "ports", which other services do not need, or publish ${open.loopback}`;
     draft.warnings.push({ Service: name, Message });
+  }
+}
+
+/** A task that stops before its replacement starts, or that has a grace period, does not wait for a route's `timeout`. */
+export function warnOfCutRequests(draft: PlanDraft, members: readonly ServicePlan[]): void {
+  for (const { name, before, restarts, downtime } of members) {
+    if (!before || !restarts) continue;
+    const { spec } = before.current;
+    const graceNs = spec.task?.container?.stopGracePeriodNs;
+    const isLonger = routesOf(spec).some(({ timeoutMs }) => timeoutMs > (graceNs ?? 1e10) / 1e6);
+    const Message =
+      "its update waits for open requests only as long as stop_grace_period, which is shorter than its route's timeout";
+    if (isLonger && (downtime !== 'none' || graceNs !== undefined))
+      draft.warnings.push({ Service: name, Message });
   }
 }

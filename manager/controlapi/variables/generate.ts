@@ -43,10 +43,15 @@ export function requireUnused(view: StoreView, set: string, names: readonly stri
     const list = names.filter(isTaken).join(', ');
     if (list !== '') throw new ShoalError('conflict', `nothing was stored: ${sentence(list)}`);
   };
-  const { values } = storedFor(view, set, set.endsWith('*'));
+  const { pattern, values } = storedFor(view, set, set.endsWith('*'));
   refuse(
     (name) => values.has(name),
     (list) => `${set} already has a stored value of ${list}`,
+  );
+  refuse(
+    () => set.endsWith('*') && pattern !== '' && pattern !== set,
+    () =>
+      `previews that match ${set} would lose the values of ${pattern}; first store those for ${set} too`,
   );
   for (const stack of set.endsWith('*') ? previewsOf(view, set.slice(0, -1)) : [set]) {
     const known = rememberedNames(view, stack);

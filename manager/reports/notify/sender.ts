@@ -121,9 +121,12 @@ export class Sender {
       this.#failures = 0;
       if (this.#notifier.spec.type !== 'heartbeat') this.#nextMs = -Infinity;
     }
-    const done = { test: { ...test, isDone: true, error }, ...(error === '' && healthy) };
+    const done = { ...test, isDone: true, error };
+    const isReported = error === '' || this.#notifier.spec.type === 'email';
     const finish = (state: NotifierState): Change =>
-      state.test?.id === test.id && !state.test.isDone ? done : undefined;
+      state.test?.id === test.id && !state.test.isDone
+        ? { test: done, ...(isReported && this.#health(state, error)) }
+        : undefined;
     await this.#update(error === '' ? 'passed its test' : 'failed its test', finish, signal);
   }
 

@@ -391,6 +391,7 @@ describe('env generate', () => {
       ['deployed with a value of PW', {}, () => deploy(dotenv('PW=hunter2'))],
       ['deployed with a value of PW', {}, () => deploy({ ...dotenv('PW=hunter2'), detach: true })],
       ['did not record', {}, () => deploy({ ...dotenv('PW=hunter2'), isOld: true })],
+      ['lose the values of *', { projectName: 'pr-*' }, () => set('A=1', { projectName: '*' })],
       ['stored value of PW', { projectName: 'pr-*' }, () => set('PW=1', { projectName: '*' })],
       [
         'pr-1 was deployed',

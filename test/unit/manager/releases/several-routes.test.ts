@@ -116,6 +116,32 @@ test.each([
   expect(rig.ports).toMatchObject(ports);
 });
 
+test("an open route that takes a guarded one's port does not reach it on an old task", async () => {
+  const rig = new Rig();
+  await rig.deploy(site([api, { ...ui, allow }]));
+  await rig.start(
+    site(
+      [
+        { ...api, port: 81 },
+        { ...ui, port: 82, allow },
+      ],
+      { image: 'web:hang' },
+    ),
+  );
+  rig.run(5000);
+  expect(rig.ports).toEqual({ 'a.test': [80], 'b.test': [81] });
+});
+
+test.each([
+  ['start-first', false],
+  ['stop-first', true],
+])('the plan of a %s update says that it cuts slow requests: %s', async (order, cuts) => {
+  const [rig, route, deploy] = [new Rig(), { ...api, timeout: '5m' }, { update_config: { order } }];
+  await rig.deploy(site(route, { deploy }));
+  const { Warnings } = await rig.plan(site(route, { deploy, image: 'web:2' }));
+  expect(Warnings.some(({ Message }) => Message.includes('stop_grace_period'))).toBe(cuts);
+});
+
 test('a canary is one on every route', async () => {
   const [rig, labels] = [new Rig(), { 'shoal.update.canary': '10%:manual' }];
   await rig.deploy(site([api, ui], { labels }));

@@ -84,3 +84,12 @@ test.each([
   expect(message).toContain(text);
   expect(message).not.toContain('hush');
 });
+
+test('a failed test shows in the status before any alert has failed', async () => {
+  const rig = await start();
+  [rig.problems, rig.answers.ops] = [[], 'hang'];
+  const tested = rig.api.test(context, 'ops').catch(String);
+  await rig.pass(35);
+  await tested;
+  expect(rig.failures).toHaveLength(1);
+});
