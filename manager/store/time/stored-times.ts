@@ -14,8 +14,8 @@ const names: Readonly<Record<TimeKind, string>> = {
     delaySinceMs endedAtMs failedAtMs failedOverAtMs failingSinceMs limitedSinceMs locationSinceMs
     newBackupAtMs placedAtMs plannedAtMs pushedAtMs releasesAfterMs removingSinceMs runningSinceMs
     seriesMs sinceMs startedAtMs stoppedAtMs updatedAtMs vanishedAtMs verifiedAtMs wallMs writtenAtMs`,
-  countdown: 'deployedAtMs graceUntilMs heldUntilMs queuedAtMs untilMs unusedSinceMs wantedAtMs',
-  retry: 'nextAttemptMs readDueMs',
+  countdown: 'deployedAtMs graceUntilMs queuedAtMs untilMs unusedSinceMs wantedAtMs',
+  retry: 'heldUntilMs nextAttemptMs readDueMs',
   due: 'dueAtMs',
 };
 

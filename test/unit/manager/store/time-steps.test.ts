@@ -6,6 +6,7 @@ import { expect, test } from 'vitest';
 import { systemCalendar as calendar } from '../../../../common/platform/calendar.ts';
 import { clusterEvents } from '../../../../manager/controlapi/events/cluster-events.ts';
 import { encodeSet } from '../../../../manager/proposer/encode-set.ts';
+import { checkpointKeptMs } from '../../../../manager/releases/checkpoints/retention.ts';
 import { Backlog } from '../../../../manager/reports/events/backlog.ts';
 import { EventRecorder } from '../../../../manager/reports/events/recorder.ts';
 import { aboutVolume } from '../../../../manager/reports/risks/finding.ts';
@@ -14,7 +15,7 @@ import { SnapshotInstaller } from '../../../../manager/store/snapshot-installer.
 import { captureSnapshot } from '../../../../manager/store/snapshot.ts';
 import { isSnapshotOf, seriesOf } from '../../../../manager/store/tables/volumes.ts';
 import { lastStepMap, planStep } from '../../../../manager/store/time/step-plan.ts';
-import { timeKinds } from '../../../../manager/store/time/stored-times.ts';
+import { mapTimes, timeKinds } from '../../../../manager/store/time/stored-times.ts';
 import { nextCheckMs, nextReadMs } from '../../../../manager/volumes/rules/backup-checks.ts';
 import { rescheduled } from '../../../../manager/volumes/rules/backup-coverage.ts';
 import { newTimeRecord, newTimeStep } from '../../../../proto/gen/changeset.ts';
@@ -233,4 +234,11 @@ test('every stored time has a kind in stored-times.ts, unless it is no cluster t
     .match(/\w+(?=_ms = )/g)
     .map((name) => name.replaceAll(/_(.)/g, (_, letter) => letter.toUpperCase()));
   expect(fields.filter((name) => !known.includes(name) && !timeKinds.has(`${name}Ms`))).toEqual([]);
+});
+
+test("the week for which a removed stack's releases are held survives a step", () => {
+  const rig = new Rig();
+  const removed = [objects.newRelease({ heldUntilMs: startMs + checkpointKeptMs })];
+  rig.step(0);
+  expect(mapTimes(removed, lastStepMap(rig.store.state.time))).toEqual(removed);
 });
