@@ -72,13 +72,15 @@ export async function runEnvGenerate(
   const { words: Names, flags } = args;
   for (const name of Names) decoded(() => checkVariableName(name));
   if (!/^\d{1,9}$/.test(flags.length ?? '0')) throw usageError('--length must be a whole number');
+  const number = Names.find((one) => /^\d+$/.test(one));
+  if (number) throw usageError(`${number} is no name: did you mean --length ${number}?`);
   const { has, errors } = localVariables(args.options, args.host);
   if (errors.length > 0)
     throw usageError([...errors.map((line) => printable(line)), 'nothing was stored'].join('\n'));
   const taken = Names.filter(has).join(', ');
   if (taken !== '')
     throw new CliError(
-      `nothing was stored: .env or the shell already sets ${taken}; store that value with "shoal env import" or "shoal env set", or remove it there`,
+      `nothing was stored: .env or the shell already sets ${taken}; store that value with "shoal env import" or "shoal env set", or remove it there if it is empty or a placeholder`,
     );
   const name = await nameOf(context, args, signal);
   const Length = flags.length === undefined ? undefined : Number(flags.length);

@@ -61,6 +61,8 @@ function reasonOf(error: NodemailerError, recipients: readonly string[] = []): s
     originalCode: code = error.code ?? 'no valid response',
   } = error;
   const status = /^[45]\d\d(?:[ -]\d\.\d{1,3}\.\d{1,3})?/.exec(response)?.[0].replace('-', ' ');
+  if (code === 'ERR_SSL_WRONG_VERSION_NUMBER')
+    return 'the server does not begin with TLS on this port: use smtp:// for STARTTLS';
   if (status === undefined) return reasons[code] ?? `the SMTP session failed (${code})`;
   const what = recipients.join(', ') || (refused[command.replace(/ .*/, '')] ?? 'the session');
   return `the mail server refused ${what} (${status})`;

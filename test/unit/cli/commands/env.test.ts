@@ -400,6 +400,7 @@ describe('env generate', () => {
       ],
       ['from 16 to 1024', { length: '0' }],
       ['from 16 to 1024', { length: '1025' }],
+      ['did you mean --length 64', { words: ['PW', '64'] }],
       ['whole number', { length: '2x' }],
       ['the encoding must be', { encoding: 'base64' }],
       ["a variable's name", { words: ['PW=hunter2'] }],
