@@ -73,3 +73,19 @@ export function warnOfCutRequests(draft: PlanDraft, members: readonly ServicePla
       draft.warnings.push({ Service: name, Message });
   }
 }
+
+/** A guard covers only its own route's hosts, although another route leads to the same pages. */
+export function warnOfBypassedGuards(draft: PlanDraft, members: readonly ServicePlan[]): void {
+  for (const { name, spec } of members) {
+    const routes = routesOf(spec).filter(({ stripPath }) => !stripPath);
+    for (const { port, path } of routes.filter(({ guards }) => guards)) {
+      const covered = routes.flatMap((one) => (one.guards && one.path === path ? one.hosts : []));
+      const host = routes
+        .filter((one) => !one.guards && one.port === port && path.startsWith(one.path))
+        .flatMap(({ hosts }) => hosts)
+        .find((one) => !covered.includes(one));
+      const Message = `${host}${path} reaches port ${port} without the guards that another route has for that path`;
+      if (host) draft.warnings.push({ Service: name, Message });
+    }
+  }
+}

@@ -44,6 +44,7 @@ import {
 import { askEmptyStarts, type Losses } from '../volumes/empty-start.ts';
 import { warnOfSleepers } from './plan-sleep.ts';
 import {
+  warnOfBypassedGuards,
   warnOfCutRequests,
   warnOfFailingVisits,
   warnOfUntriedRemovals,
@@ -191,6 +192,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   }
   askEmptyStarts(draft, stored, members, context.losses);
   warnOfSleepers(draft, members);
+  warnOfBypassedGuards(draft, members);
   warnOfCutRequests(draft, members);
   warnOfOpenDatabases(draft, members);
   checkVariableChanges(context, members);

@@ -67,6 +67,19 @@ export function goalOfRelease(
   members?: readonly PartRow[],
 ): Goal {
   const found = beforeUpdate(context, release);
+  // The command in a schedule's message may be run days later.
+  const later = appliedReleases(context.stored.row(Table.stacks, context.draft.stack)).find(
+    (one) =>
+      one.number > release.number &&
+      !one.isUpdate &&
+      !one.isCheckpointOnly &&
+      !one.rollbackTo &&
+      !one.isForOneOff,
+  );
+  if (found.length > 0 && later) {
+    const Text = `This also undoes release ${later.number}, a deploy that followed the image update.`;
+    context.draft.questions.push({ ID: 'later-deploy', Text });
+  }
   const parts = found.length > 0 ? found : partsOf(context.stored, release);
   const asFound = (part: PartRow): PartRow => {
     const { service } = (

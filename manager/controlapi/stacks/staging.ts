@@ -70,7 +70,8 @@ import { objectIdsOf } from './kept-objects.ts';
 
 /** The reason of the change sets that the timeline leaves out. */
 const stagingReason = 'release staging';
-const scheduledPrefix = 'schedule-';
+/** A lock's id names its release's checkpoint on the nodes, which take only letters and digits there. */
+const scheduledPrefix = 'schedule';
 const timeoutMsDefault = 600_000;
 /** Bounds of what a client can make the managers store. */
 const answersMax = 100;

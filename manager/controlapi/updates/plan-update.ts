@@ -74,6 +74,11 @@ export function goalOfUpdate({ stored, draft }: PlanContext, moves: readonly Mov
     const dependsOn = recordedDependencies(stored, spec.name, stack).flatMap(([, , on]) =>
       on && all.some((one) => one.name === on.name) ? dependencyOf(on) : [],
     );
+    if (move && isStopped(spec))
+      draft.warnings.push({
+        Service: name,
+        Message: 'it stays stopped, so this release does not try its new image',
+      });
     const next = move ? withImage(spec, `${move.group.tag}@${move.digest}`, []) : spec;
     return { name, spec: next, dependsOn, pull: false, variables: records.get(name) };
   });

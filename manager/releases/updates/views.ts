@@ -1,6 +1,7 @@
 // What users are told about outdated images and a schedule's releases.
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import {
+  Table,
   CheckpointState,
   ReleaseState,
   type Release,
@@ -36,7 +37,13 @@ export function serviceImage(view: StoreView, group: TagGroup, member: TagMember
   const obstacle = isTried(view, group, latest.digest)
     ? triedText
     : laterImages(group).findLast((one) => one.obstacle && schedule.mode === 'apply')?.obstacle;
-  return { ...common, State: 'outdated', Latest: latest.digest, Reason: obstacle };
+  const last = view.row(Table.stacks, Stack)?.releases.history.findLast((one) => one.isScheduled);
+  const isRetried =
+    last?.failure && last.startedAtMs >= latest.sinceMs && schedule.mode === 'apply';
+  const retry = isRetried
+    ? `release ${last.number} has failed; the next day's window tries again`
+    : undefined;
+  return { ...common, State: 'outdated', Latest: latest.digest, Reason: obstacle ?? retry };
 }
 
 /** The command names a service, because another tag of the stack may have an image that has failed. */

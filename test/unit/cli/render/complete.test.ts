@@ -33,6 +33,7 @@ test.each([
       'restore',
       'deploy',
       'stack',
+      'outdated',
       'service',
       'compose',
       'job',

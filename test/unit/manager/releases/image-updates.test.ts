@@ -202,11 +202,14 @@ describe('stack update', () => {
   test('leaves a stopped service stopped, and runs no migration without its database', async () => {
     await rig.schedule(app, { volumes });
     await rig.stop('web');
-    await rig.updateImages();
+    expect((await rig.updateImages()).Plan.Warnings[0].Message).toContain(
+      'does not try its new image',
+    );
     expect([rig.letters('web'), rig.named('web').current.spec.labels.get('shoal.stopped')]).toEqual(
       ['b', 'true'],
     );
     await rig.deploy(app, { volumes });
+    await expect(rig.rollBack({ To: 1 })).rejects.toThrow('also undoes release 3');
     await rig.rollBack({ To: 2 });
     expect(rig.named('web').current.spec.labels.has('shoal.stopped')).toBe(false);
     await rig.stop('db');
@@ -452,6 +455,9 @@ describe('a schedule', () => {
       isDemanded: false,
       pauseLimitMs: 10_000,
     });
+    expect((await rig.outdated())[2]).toContain('release 2 has failed');
+    // The id begins that of the checkpoint, which nodes check.
+    expect(rig.releases.history[1].id).toMatch(/^[a-z\d]+$/);
     rig.checkpointOutcome = { state: CheckpointState.checkpointKept };
     await rig.live(12);
     expect(rig.letters('web')).toBe('b');

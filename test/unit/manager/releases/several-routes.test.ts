@@ -188,6 +188,16 @@ test('a plan warns when a guarded path falls to the open route', async () => {
   ]);
 });
 
+test('a plan warns when a further host reaches a guarded path', async () => {
+  const routes = [
+    { ...api, host: ['a.test', 'www.a.test'] },
+    { ...api, path: '/admin', allow },
+  ];
+  expect((await new Rig().plan(site(routes))).Warnings).toMatchObject([
+    { Message: expect.stringMatching(/^www.a.test\/admin reaches/) },
+  ]);
+});
+
 test('a renamed service gets all routes', async () => {
   const rig = new Rig();
   await rig.deploy({ old: site([api, ui]).web });
