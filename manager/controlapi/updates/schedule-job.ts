@@ -1,7 +1,7 @@
 import type { Log } from '../../../common/ports/log.ts';
 import type { Calendar } from '../../../common/pure/calendar.ts';
 import { tagFixesMajor } from '../../../common/pure/database-versions.ts';
-import { isShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import type { NodeId } from '../../../common/pure/ids.ts';
 import { invariant } from '../../../common/pure/invariant.ts';
 import { dayMs, isWindowOpen } from '../../../common/pure/update-schedule.ts';
@@ -123,6 +123,13 @@ export class UpdateScheduler {
     }
   }
 
+  /** A check that throws must not stop one leader after the other. */
+  #problems(): Promise<readonly Problem[]> {
+    return this.#parts.problems().catch((cause: unknown) => {
+      throw new ShoalError('unavailable', 'cannot list the problems', { cause });
+    });
+  }
+
   /** One lookup serves all stacks that have the tag and the login. */
   async #lookUp(all: readonly TagGroup[], signal: AbortSignal): Promise<void> {
     const {
@@ -185,7 +192,7 @@ export class UpdateScheduler {
       proposer: { view },
       api,
     } = this.#parts;
-    let problems = await this.#parts.problems();
+    let problems = await this.#problems();
     const due = (): readonly DueMove[] =>
       this.#dueMoves().filter(({ group }) => group.stack === name);
     const whyNotNow = (): string | undefined => {
@@ -209,7 +216,7 @@ export class UpdateScheduler {
     const moves = database ? [database] : fit;
     if (moves.length === 0) return;
     // The pulls may have taken long.
-    problems = await this.#parts.problems();
+    problems = await this.#problems();
     const confirm = (): void => {
       const isDue = ({ group, digest }: Move): boolean =>
         due().some((one) => one.group.tag === group.tag && one.digest === digest);

@@ -476,6 +476,13 @@ describe('a schedule', () => {
     expect([...spare.keys()]).toEqual(kept.slice(2).map(({ id }) => id));
   });
 
+  test('logs a check of problems that throws, instead of stopping the manager', async () => {
+    await rig.schedule(app);
+    Object.defineProperty(rig, 'problems', { get: () => expect.fail('a bug') });
+    // The rig's log throws its line.
+    await expect(rig.pass()).rejects.toThrow('retrying: cannot list the problems');
+  });
+
   test('takes one stack at a time, and none during maintenance', async () => {
     await rig.deploy({ web: { image: 'app:1' } }, { ...keyed(atOnce), name: 'blog' });
     await rig.schedule(app);
