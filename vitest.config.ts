@@ -29,7 +29,9 @@ function projectConfig(project: Project): TestProjectInlineConfiguration {
     test: {
       name: project.name,
       include: testFiles(project.name, tier),
-      setupFiles: ['unit', 'sim'].includes(project.name) ? ['test/fixed-seed.ts'] : [],
+      setupFiles: ['unit', 'sim', 'integration'].includes(project.name)
+        ? ['test/fixed-seed.ts']
+        : [],
       tags: [
         { name: 'long', description: 'Only `npm run test:long` runs it.' },
         { name: 'shared', description: 'Needs a file in SHOAL_TEST_REFERENCE.' },

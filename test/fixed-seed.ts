@@ -1,6 +1,4 @@
-// Gives property tests a fixed seed, except in a long run.
+// Gives property tests a fixed seed.
 import { configureGlobal } from 'fast-check';
 
-import { isLongRun } from './lib/long-run.ts';
-
-if (!isLongRun) configureGlobal({ seed: 1 });
+configureGlobal({ seed: Number(process.env['SHOAL_FUZZ_SEED'] ?? 1) });

@@ -1,4 +1,8 @@
-# Installs the programs that a tier of the tests needs. run.sh sources this file.
+# Installs the programs that a tier of the tests needs. run.sh and gate/run-file.sh source this file.
+export PATH="$PWD/node_modules/.bin:$PATH:/usr/local/sbin:/usr/sbin:/sbin"
+
+say() { printf '%s\n' "$*"; }
+loud() { printf '\n*** %s\n' "$*" >&2; }
 
 # Each entry is PROGRAM=PACKAGE or /PATH=PACKAGE. A tier also needs the entries of the tiers before it.
 quick_needs='dockerd=docker.io docker-registry=docker-registry ip=iproute2 iptables=iptables nft=nftables conntrack=conntrack
@@ -67,23 +71,4 @@ prepare_program() {
   say "Installing what the tests need: $2"
   micromamba create -y -q -p "$program_root" -c conda-forge "$2" >&2 ||
     loud "$1 is missing and micromamba could not install it: the tests that use it will fail"
-}
-
-# Sets $current_engine, or fails.
-prepare_current_engine() {
-  [ -z "$current_engine" ] || return 0
-  current_engine="$PWD/node_modules/.cache/engine/bin"
-  run_part install:engine sh test/unstable-programs.sh "${current_engine%/bin}" docker.io containerd runc tini-static
-  [ -x "$current_engine/dockerd" ]
-}
-
-# Sets $current_client, or leaves it empty.
-prepare_current_client() {
-  [ -z "$current_client" ] || return 0
-  client_root="$PWD/node_modules/.cache/docker-cli"
-  if [ -x "$client_root/bin/docker" ] || micromamba create -y -q -p "$client_root" -c conda-forge 'docker-cli>=29' >&2; then
-    current_client="$client_root/bin/docker"
-  else
-    left_out 'client 29: SHOAL_TEST_CLIENT is not set and micromamba could not install docker-cli'
-  fi
 }

@@ -1,4 +1,4 @@
-// A vitest reporter that writes what summary.ts needs. vitest's JSON report omits the errors and the time of hooks.
+// A vitest reporter that writes what summary.ts and the gate need. vitest's JSON report omits the errors and the time of hooks.
 import { writeFileSync } from 'node:fs';
 
 import type { Reporter, TestModule } from 'vitest/node';
@@ -28,9 +28,10 @@ function reportOf(module: TestModule): FileReport {
   const file = module.relativeModuleId;
   const { duration, collectDuration, setupDuration } = module.diagnostic();
   const failed = [...module.children.allTests('failed')];
-  // A test of the long tier is not part of the others, so it does not count as skipped.
+  // A test that the command line leaves to another tier does not count as skipped.
   const skipped = [...module.children.allTests('skipped')].filter(
-    ({ tags }) => !tags.includes('long') || process.env['SHOAL_TEST_TIER'] === 'long',
+    ({ tags }) =>
+      !process.argv.includes(`--tagsFilter=${tags.includes('long') ? '!long' : 'long'}`),
   );
   const sources = [
     { name: file, errors: module.errors() },

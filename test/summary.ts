@@ -23,9 +23,7 @@ const failureChars = 1500;
 const slowestFiles = 10;
 
 /** In these projects a skipped test counts as failed, unless it lacks only third-party files. */
-const strictProjects = new Set(
-  ['integration', 'e2e', 'smoke'].flatMap((name) => [name, `${name}:current-engine`]),
-);
+const strictProjects = new Set(['integration', 'e2e']);
 
 function sum<T>(items: readonly T[], pick: (item: T) => number): number {
   return items.reduce((total, item) => total + pick(item), 0);

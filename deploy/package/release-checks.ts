@@ -5,10 +5,13 @@ export interface Checkout {
   readonly changelog: string;
   /** The output of `git status --porcelain`. */
   readonly changes: string;
+  /** Whether `npm run test:long -- --status` succeeds. */
+  readonly hasPassedGate: boolean;
 }
 
 /** Says why the checkout cannot be released. The list is empty if it can. */
-export function releaseErrors({ version, lockedVersion, changelog, changes }: Checkout): string[] {
+export function releaseErrors(checkout: Checkout): string[] {
+  const { version, lockedVersion, changelog, changes, hasPassedGate } = checkout;
   const [newest, ...older] = changelog
     .split(/^## /m)
     .slice(1)
@@ -31,5 +34,6 @@ export function releaseErrors({ version, lockedVersion, changelog, changes }: Ch
   if (later !== undefined)
     errors.push(`CHANGELOG.md: ${later.version} is already released, so raise the version`);
   if (changes !== '') errors.push('the checkout has uncommitted changes: see "git status"');
+  if (!hasPassedGate) errors.push('this source has not passed the gate: run "npm run test:long"');
   return errors;
 }

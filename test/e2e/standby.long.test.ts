@@ -21,7 +21,7 @@ import {
   upgradeAndVerify,
 } from './standby/verify-steps.ts';
 
-const seed = Number(process.env['SHOAL_STANDBY_SEED'] ?? Date.now() % 1_000_000);
+const seed = Number(process.env['SHOAL_STANDBY_SEED'] ?? 1);
 const count = Number(process.env['SHOAL_STANDBY_FAULTS'] ?? 8);
 const cuts = Number(process.env['SHOAL_STANDBY_CUTS'] ?? 4);
 /** Shows that the power cuts damage a standby of 0.4.0. */

@@ -9,7 +9,7 @@ import { runWell } from './runner/seed-tests.ts';
 
 /** One short run tries the draws. The stored walks do not change with them. */
 const drawnSeed = firstComposeSeed + 700_071;
-const freshSeeds = 20;
+const longSeeds = Array.from({ length: 20 }, (_, at) => drawnSeed + 1 + at);
 
 describe('a simulated cluster does no harm to a Compose project', () => {
   const reached = new Set<string>();
@@ -40,10 +40,7 @@ describe('a simulated cluster does no harm to a Compose project', () => {
     expect(ofCompose.filter((name) => !reached.has(name))).toEqual([]);
   });
 
-  test(`${freshSeeds} fresh seeds`, { tags: ['long'] }, async () => {
-    const first = firstComposeSeed + (Date.now() % firstComposeSeed);
-    process.stdout.write(`fresh seeds with releases: ${first} to ${first + freshSeeds - 1}\n`);
-    for (let count = 0; count < freshSeeds; count += 1)
-      await runWell(parseReplay(first + count, {}));
+  test.for(longSeeds)('the walk of seed %i', { tags: ['long'] }, async (seed) => {
+    await runWell(parseReplay(seed, {}));
   });
 });

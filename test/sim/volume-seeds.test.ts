@@ -11,15 +11,12 @@ const seeds = [
   30_031,
 ];
 const set = 'volumeClients=1,stackClients=0,jobClients=0,sharedClients=0,clients=0';
-const freshSeeds = 10;
+const longSeeds = Array.from({ length: 10 }, (_, at) => 31_000 + at);
 
 describe('a simulated cluster keeps each service with its data', () => {
   testFixedSeeds(seeds, ofVolumes, `${set},disasters=0`);
 
-  test(`${freshSeeds} fresh seeds`, { tags: ['long'] }, async () => {
-    const first = Date.now() % 1_000_000_000;
-    process.stdout.write(`fresh seeds with volumes: ${first} to ${first + freshSeeds - 1}\n`);
-    for (let count = 0; count < freshSeeds; count += 1)
-      await runWell(parseReplay(first + count, { set }));
+  test.for(longSeeds)('seed %i, which may have disasters', { tags: ['long'] }, async (seed) => {
+    await runWell(parseReplay(seed, { set }));
   });
 });

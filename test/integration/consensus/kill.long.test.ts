@@ -9,6 +9,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { NodeClock } from '../../../common/platform/clock.ts';
 import { NodeDisk } from '../../../common/platform/disk.ts';
 import { NodeEntropy } from '../../../common/platform/entropy.ts';
+import { seededRandom } from '../../../common/pure/random.ts';
 import { noPeers } from '../../../manager/consensus/peers.ts';
 import { LocalConsensusPort } from '../../../manager/consensus/local-port.ts';
 import { NodeLogCipher } from '../../../manager/consensus/thread/node-cipher.ts';
@@ -93,12 +94,13 @@ describe('kill -9', () => {
   it('loses nothing acknowledged, changes nothing and keeps the order', async () => {
     const acknowledged = new Map<number, string>();
     const endMs = performance.now() + budgetMs;
+    const random = seededRandom(1);
     let run = 0;
     let withSnapshot = 0;
     while (run < kills || (acknowledged.size < 2000 && performance.now() < endMs)) {
       run += 1;
       const from = run % 5 === 0 ? 'start' : 'leader';
-      const lines = await runAndKill(run, Math.floor(Math.random() * 350), from);
+      const lines = await runAndKill(run, random.below(350), from);
       for (const line of lines.filter((text) => text !== 'leader')) {
         const [index, name] = line.split(' ');
         acknowledged.set(Number(index), name ?? '');

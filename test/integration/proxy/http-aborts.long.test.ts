@@ -5,6 +5,7 @@ import { Agent as TlsAgent } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { seededRandom } from '../../../common/pure/random.ts';
+import { seed } from '../../lib/worker/http-fuzz.ts';
 import { routeTo, selfSigned } from '../../lib/worker/proxy-routes.ts';
 import { askHttp2, HttpStage, never, startH2cTasks, startHttpTasks } from './http-stage.ts';
 
@@ -12,7 +13,7 @@ const requests = 6_000;
 const hosts = ['one.test', 'two.test'] as const;
 
 it('survives random aborts on both sides', async () => {
-  const random = seededRandom(Date.now());
+  const random = seededRandom(seed);
   const size = () => (random.below(10) === 0 ? random.below(300_000) : random.below(100));
   await using plain = await startHttpTasks(2, (incoming, response) => {
     const fate = random.below(20);

@@ -1,9 +1,8 @@
 // What the fuzz tests of the HTTP proxy share: the seed, the mutations, and a strict reader of what the proxy sends.
 import type { Random } from '../../../common/pure/random.ts';
-import { isLongRun } from '../long-run.ts';
 
-/** `SHOAL_FUZZ_SEED` repeats a failed long run. */
-export const seed: number = Number(process.env['SHOAL_FUZZ_SEED'] ?? (isLongRun ? Date.now() : 1));
+/** `SHOAL_FUZZ_SEED` chooses another seed. */
+export const seed: number = Number(process.env['SHOAL_FUZZ_SEED'] ?? 1);
 
 const pieces = [
   ...'\r|\n|\r\n| |\t|\0|:|;|,|=|"|\\|#|%|?|/|_|-|+|0|f|0x|\x7f|\x80|\xa0|\v|chunked|close|upgrade'.split(

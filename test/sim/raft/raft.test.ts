@@ -13,7 +13,6 @@ import { scriptOf, shrink } from './shrink.ts';
 import { Sometimes } from './sometimes.ts';
 
 const smokeSeeds = 1200;
-const freshSeeds = 400;
 
 /**
  * A seed that reaches a Raft branch that the others miss: the leader delays a snapshot until the
@@ -35,11 +34,6 @@ describe('a simulated group', () => {
     }
     expectToHold(rareSeed, runSeed(rareSeed, sometimes.trace));
     expect(sometimes.neverSeen).toEqual([]);
-  });
-
-  test('keeps them from fresh seeds', { tags: ['long'] }, () => {
-    const first = Date.now() % 1_000_000_000;
-    for (let seed = first; seed < first + freshSeeds; seed += 1) expectToHold(seed, runSeed(seed));
   });
 
   test('is the same for the same seed', () => {

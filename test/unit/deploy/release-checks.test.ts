@@ -3,7 +3,13 @@ import { expect, test } from 'vitest';
 import { releaseErrors } from '../../../deploy/package/release-checks.ts';
 
 const changelog = '# Changelog\n\n## [0.10.0] - 2027-01-05\n\n- New.\n\n## [0.9.0]\n\n- Old.\n';
-const ready = { version: '0.10.0', lockedVersion: '0.10.0', changelog, changes: '' };
+const ready = {
+  version: '0.10.0',
+  lockedVersion: '0.10.0',
+  changelog,
+  changes: '',
+  hasPassedGate: true,
+};
 const edited = (from, to) => ({ changelog: changelog.replaceAll(from, to) });
 
 test('a clean checkout with a dated changelog can be released, also with CRLF', () => {
@@ -19,6 +25,7 @@ test.each([
   ['lists no change', edited('- New.', '')],
   ['0.10.0 is already released', edited('0.9.0', '0.10.0')],
   ['uncommitted changes', { changes: ' M README.md\n' }],
+  ['has not passed the gate', { hasPassedGate: false }],
 ])('a release is refused: %s', (cause, change) => {
   expect(releaseErrors({ ...ready, ...change })).toEqual([expect.stringContaining(cause)]);
 });

@@ -15,7 +15,7 @@ import { parseServiceSpec } from '../../../lib/deciders/decider-words.ts';
 import { isLongRun } from '../../../lib/long-run.ts';
 import { allDeciders } from '../../../lib/manager/loop-bench.ts';
 
-const runs = isLongRun ? { numRuns: 500 } : { numRuns: 80, seed: 1 };
+const runs = { numRuns: isLongRun ? 500 : 80 };
 const nodeIds = ['n1', 'n2', 'n3'];
 const minuteMs = 60_000;
 

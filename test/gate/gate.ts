@@ -1,0 +1,106 @@
+// Runs what has not passed on the current source, and reports the state of the record.
+import { join } from 'node:path';
+
+import { attempt } from './attempt.ts';
+import type { Run } from './plan.ts';
+import { isSettled, type Entry, type GateRecord, type Subject } from './record.ts';
+
+export interface Gate {
+  readonly runs: readonly Run[];
+  readonly record: GateRecord;
+  readonly sourceHash: () => string;
+  readonly commit: string;
+  readonly stop: AbortSignal;
+  readonly say: (line: string) => void;
+}
+
+export interface Options {
+  readonly filters?: readonly string[];
+  readonly status?: boolean;
+  readonly minutes?: number;
+  readonly fix?: string;
+}
+
+/** Returns true if every selected run that this machine can run has passed or is carried. */
+export async function runGate(gate: Gate, options: Options): Promise<boolean> {
+  const { filters = [], minutes = Infinity, fix, status } = options;
+  const source = gate.sourceHash();
+  const selected = select(gate.runs, filters);
+  if (fix !== undefined) {
+    if (fix.trim() === '' || filters.length === 0 || status)
+      throw new Error('--fix needs a reason and the files that it concerns, and no --status');
+    const others = gate.runs.filter((run) => !selected.includes(run) && !run.lacks);
+    const subjects = (runs: readonly Run[]) => runs.map((run) => subjectOf(run, source));
+    gate.record.declareFix(fix, subjects(selected), subjects(others));
+  }
+  const endMs = performance.now() + minutes * 60_000;
+  // Untried files go first, so that a failing file cannot use up every --minutes.
+  const queue = selected
+    .map((run) => ({ run, state: gate.record.stateOf(subjectOf(run, source)) }))
+    .filter(({ run, state }) => !status && !run.lacks && !isSettled(state))
+    .toSorted((a, b) => (a.state.tries ?? 0) - (b.state.tries ?? 0));
+  for (const [index, { run }] of queue.entries()) {
+    gate.say(`== ${index + 1} of ${queue.length}: ${run.name}`);
+    await runOne(gate, run, source);
+    if (gate.stop.aborted || performance.now() >= endMs) break;
+  }
+  return report(gate, fix === undefined ? selected : gate.runs, source);
+}
+
+function select(runs: readonly Run[], filters: readonly string[]): readonly Run[] {
+  for (const filter of filters)
+    if (!runs.some(({ name }) => name.includes(filter)))
+      throw new Error(`no file of the long tier matches "${filter}"`);
+  return runs.filter(
+    ({ name }) => filters.length === 0 || filters.some((one) => name.includes(one)),
+  );
+}
+
+function subjectOf(run: Run, source: string): Subject {
+  return { name: run.name, source, test: run.testHash() };
+}
+
+async function runOne(gate: Gate, run: Run, source: string): Promise<void> {
+  const { record, commit, stop } = gate;
+  const subject = subjectOf(run, source);
+  const tries = record.triesOf(subject) + 1;
+  const log = join(record.directory, `${run.name.replaceAll('/', '-')}.${source}.${tries}.log`);
+  const started = { ...subject, commit, startedAt: new Date().toISOString(), tries, log };
+  record.add({ ...started, result: 'unfinished' });
+  const startMs = performance.now();
+  const note = await attempt(run, log, stop);
+  const seconds = Math.round((performance.now() - startMs) / 1000);
+  if (gate.sourceHash() !== source)
+    throw new Error(`the source changed while ${run.name} ran, so its result does not count`);
+  if (stop.aborted) return;
+  const entry: Entry = { ...started, result: note ? 'failed' : 'passed', seconds, note };
+  record.add(entry);
+  gate.say(lineOf(entry));
+}
+
+function lineOf(entry: Entry): string {
+  const { result, seconds, name, tries, note, log } = entry;
+  const time = seconds === undefined ? '' : `${seconds} s`;
+  const remarks = [tries > 1 && `try ${tries}`, note, !isSettled(entry) && log].filter(Boolean);
+  return [result.padEnd(10) + time.padStart(7), name, ...remarks].join('  ');
+}
+
+function report({ record, runs, say }: Gate, shown: readonly Run[], source: string): boolean {
+  const rows = shown.map((run) => {
+    const state = record.stateOf(subjectOf(run, source));
+    return run.lacks && state.result === 'due'
+      ? { ...state, result: 'not run', note: run.lacks }
+      : state;
+  });
+  const groups = ['passed', 'carried', 'not run', 'due', 'unfinished', 'failed'].map((result) => ({
+    result,
+    members: rows.filter((row) => row.result === result),
+  }));
+  say(`\n${shown.length} of the gate's ${runs.length} runs, on source ${source}:`);
+  for (const row of groups.flatMap(({ members }) => members)) say(lineOf(row));
+  const seconds = rows.reduce((sum, row) => sum + (row.seconds ?? 0), 0);
+  const repeated = rows.filter(({ tries }) => tries > 1).length;
+  say(`${(seconds / 60).toFixed(1)} minutes; ${repeated} needed more than one try`);
+  say(groups.map(({ result, members }) => `${members.length} ${result}`).join(', '));
+  return rows.some(isSettled) && rows.every((row) => isSettled(row) || row.result === 'not run');
+}

@@ -1,0 +1,93 @@
+// The gate's record: an append-only log of results, and what it says about a run on one version of the source.
+import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+/** What a result is valid for. */
+export interface Subject {
+  /** The test file, and `@VARIANT` if it has one. */
+  readonly name: string;
+  /** The hash of the product's source. */
+  readonly source: string;
+  /** The hash of the test file and its steps. */
+  readonly test: string;
+}
+
+export interface Entry extends Subject {
+  /** `unfinished` is written before a run starts. `carried` and `due` are written by `--fix`. */
+  readonly result: 'unfinished' | 'passed' | 'failed' | 'carried' | 'due';
+  /** The commit on which the test ran. */
+  readonly commit?: string;
+  readonly startedAt?: string;
+  readonly seconds?: number;
+  /** The number of starts on this source. */
+  readonly tries?: number;
+  readonly log?: string;
+  readonly note?: string;
+}
+
+export const isSettled = ({ result }: Entry): boolean => ['passed', 'carried'].includes(result);
+
+export class GateRecord {
+  readonly directory: string;
+  readonly #path: string;
+  readonly #entries: Entry[];
+
+  constructor(directory: string) {
+    this.directory = directory;
+    this.#path = join(directory, 'record.jsonl');
+    const lines = existsSync(this.#path) ? readFileSync(this.#path, 'utf8').split('\n') : [];
+    this.#entries = lines.flatMap((line, index) => {
+      try {
+        return line === '' ? [] : [JSON.parse(line)];
+      } catch {
+        throw new Error(`${this.#path}: line ${index + 1} is damaged; delete that line`);
+      }
+    });
+  }
+
+  add(entry: Entry): void {
+    mkdirSync(this.directory, { recursive: true });
+    appendFileSync(this.#path, `${JSON.stringify(entry)}\n`, { flush: true });
+    this.#entries.push(entry);
+  }
+
+  stateOf({ name, source, test }: Subject): Entry {
+    const last = this.#of(name).findLast((one) => one.source === source && one.test === test);
+    return last ?? { name, source, test, result: 'due' };
+  }
+
+  triesOf({ name, source }: Subject): number {
+    return this.#of(name).filter((one) => one.source === source && one.result === 'unfinished')
+      .length;
+  }
+
+  /**
+   * Declares that a change of the source concerns only some runs. Each of the others is carried over to the new source if its newest
+   * result is a pass and its test is unchanged.
+   *
+   * @throws unless all the others were attempted on one source, so that scattered passes never add up to a gate
+   */
+  declareFix(reason: string, concerned: readonly Subject[], others: readonly Subject[]): void {
+    const isAttempted = (name: string, source: string) =>
+      this.#of(name).some((one) => one.source === source && one.result !== 'due');
+    const sources = [...new Set(this.#entries.map(({ source }) => source))];
+    if (!sources.some((source) => others.every(({ name }) => isAttempted(name, source))))
+      throw new Error('--fix needs a full attempt on one source, and the record has none');
+    for (const subject of concerned) {
+      const state = this.stateOf(subject);
+      // As the newest entry, this keeps a later fix from carrying an older pass.
+      this.add(state.result === 'carried' ? { ...subject, result: 'due' } : state);
+    }
+    for (const subject of others) {
+      const last = this.#of(subject.name).at(-1);
+      if (this.stateOf(subject).result !== 'due' || !isSettled(last) || last.test !== subject.test)
+        continue;
+      const before = last.note ?? `passed on ${last.commit}`;
+      this.add({ ...last, ...subject, result: 'carried', note: `${before}, before "${reason}"` });
+    }
+  }
+
+  #of(name: string): Entry[] {
+    return this.#entries.filter((entry) => entry.name === name);
+  }
+}

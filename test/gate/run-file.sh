@@ -1,0 +1,51 @@
+#!/bin/sh
+# run-file.sh VARIANT FILE [VITEST OPTION...]: installs what the file and its variant need, and runs it. plan.ts names the variants.
+set -u
+cd "$(dirname "$0")/../.." || exit 1
+. test/programs.sh
+
+tier=long
+variant=$1
+shift
+cache="$PWD/node_modules/.cache"
+
+case $1 in test/integration/* | test/e2e/* | test/bench/*)
+  prepare_engine
+  if [ -n "$lacking" ]; then
+    loud "$lacking"
+    exit 1
+  fi
+  prepare_compose
+  prepare_program traefik traefik
+  prepare_program docker-buildx docker-buildx
+  prepare_program weed seaweedfs
+  ;;
+esac
+
+# from_conda PROGRAM PACKAGE VERSION: installs at least that version in $cache/PACKAGE.
+from_conda() {
+  [ -x "$cache/$2/bin/$1" ] || micromamba create -y -q -p "$cache/$2" -c conda-forge "$2>=$3"
+}
+
+set -e
+set -- vitest run --allowOnly=false --reporter=verbose --reporter=./test/reporter.ts "$@"
+[ "$variant" = current-engine ] || unset SHOAL_TEST_ENGINE SHOAL_TEST_CLIENT
+case $variant in
+current-engine)
+  [ -n "${SHOAL_TEST_ENGINE:-}" ] || sh test/unstable-programs.sh "$cache/engine" docker.io containerd runc tini-static
+  [ -n "${SHOAL_TEST_CLIENT:-}" ] || from_conda docker docker-cli 29
+  export SHOAL_TEST_ENGINE="${SHOAL_TEST_ENGINE:-$cache/engine/bin}"
+  export SHOAL_TEST_CLIENT="${SHOAL_TEST_CLIENT:-$cache/docker-cli/bin/docker}"
+  ;;
+current-nats)
+  sh test/unstable-programs.sh "$cache/nats" nats-server
+  PATH="$cache/nats/bin:$PATH"
+  ;;
+current-restic)
+  from_conda restic restic 0.18
+  PATH="$cache/restic/bin:$PATH"
+  ;;
+rust-coreutils) set -- sh test/with-rust-coreutils.sh "$@" ;;
+esac
+export SHOAL_TEST_TIER="$tier"
+exec "$@"
