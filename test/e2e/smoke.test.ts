@@ -101,7 +101,7 @@ describe('secrets and configs', () => {
 describe('the dashboard and the remote API', () => {
   dashboardSteps(cluster);
   roleSteps(cluster);
-  describe('an admin in the browser', () => {
+  describe('an admin in the browser', { tags: ['long'] }, () => {
     operateSteps(cluster);
   });
 });
