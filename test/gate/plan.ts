@@ -31,7 +31,10 @@ export const lists = {
     'integration/worker/executor/{docker-executor.long,layer-export,uploaded-images}',
   ],
   'current-nats': ['integration/manager/reports/events/publisher'],
-  'current-restic': ['integration/worker/volumes/backup/*'],
+  'current-restic': [
+    'integration/worker/volumes/backup/{*restic,backup-jobs.long,checks,damaged-restore.long}',
+    'integration/worker/volumes/backup/{checkpoints.long,shared-repository,snapshot-files}',
+  ],
   'rust-coreutils': [
     'integration/worker/volumes/{move,archives}*',
     'integration/worker/volumes/backup/{shadow-copies,backup-files,path-files}*',
