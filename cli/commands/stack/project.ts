@@ -20,6 +20,7 @@ import type { PlanQuestion } from '../../../proto/http/stacks.ts';
 import { digestLength } from '../../../common/pure/variables.ts';
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import type { ServiceVariables } from '../../../proto/http/variables.ts';
+import { planQuestion } from '../../../proto/http/plan-questions.ts';
 
 /** No secret, config or seccomp profile may be larger. */
 const maxFileBytes = 1024 * 1024;
@@ -183,17 +184,17 @@ export function pathText({ path, pathClass, reason, volume, tree, large }: Proje
 export function pathQuestions({ path, pathClass, isGuess, volume }: ProjectPath): PlanQuestion[] {
   if (pathClass === 'data')
     return [
-      {
-        ID: `upload/${path}`,
-        Text: `${path} will be uploaded into ${volume}, once. Stop whatever writes to it first. To start empty, set x-shoal.mounts in the service to { ${path}: empty }.`,
-      },
+      planQuestion(
+        `upload/${path}`,
+        `${path} will be uploaded into ${volume}, once. Stop whatever writes to it first. To start empty, set x-shoal.mounts in the service to { ${path}: empty }.`,
+      ),
     ];
   return isGuess === true
     ? [
-        {
-          ID: `config/${path}`,
-          Text: `${path} will be shipped as configuration with every release. If it is data, set x-shoal.mounts in the service to { ${path}: data }.`,
-        },
+        planQuestion(
+          `config/${path}`,
+          `${path} will be shipped as configuration with every release. If it is data, set x-shoal.mounts in the service to { ${path}: data }.`,
+        ),
       ]
     : [];
 }

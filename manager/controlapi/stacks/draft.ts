@@ -6,13 +6,14 @@ import type { PendingView } from '../../store/pending-view.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Change } from '../../proposer/submit.ts';
 import type { StackCopy } from '../../../proto/gen/objects.ts';
+import { planQuestion } from '../../../proto/http/plan-questions.ts';
 
 /** A plan while it is computed: its notes, and a private view on which its changes are tried. */
 export class PlanDraft {
   readonly stack: string;
   readonly errors: PlanNote[] = [];
   readonly warnings: PlanNote[] = [];
-  readonly questions: StackPlan['Questions'][number][] = [];
+  questions: StackPlan['Questions'] = [];
   readonly creates: StackPlan['Creates'][number][] = [];
   /** Computes the change of each of `creates`, followed by the other changes that the staging makes. */
   readonly creations: ((view: StoreView) => Change<unknown>)[] = [];
@@ -23,6 +24,10 @@ export class PlanDraft {
   constructor(stack: string, scratch: PendingView) {
     this.stack = stack;
     this.#scratch = scratch;
+  }
+
+  ask(...question: Parameters<typeof planQuestion>): void {
+    this.questions = [...this.questions, planQuestion(...question)];
   }
 
   /** The store with the changes that were tried so far. */

@@ -21,10 +21,10 @@ export function checkOrigin(
     ...(volumesOfStack(stored, stack).length > 0 ? ['volumes'] : []),
   ];
   if (taken.length === 0) return;
-  draft.questions.push({
-    ID: 'origin',
-    Text: `The stack ${stack} was deployed from ${originText(known)}, but this project is from ${originText(origin)} and would take over its ${taken.join(' and ')}. To keep them apart, name this project with -p NAME, or with "name:" in its Compose file.`,
-  });
+  draft.ask(
+    'origin',
+    `The stack ${stack} was deployed from ${originText(known)}, but this project is from ${originText(origin)} and would take over its ${taken.join(' and ')}. To keep them apart, name this project with -p NAME, or with "name:" in its Compose file.`,
+  );
 }
 
 /** The origin that a stack remembers after a deploy from `given`. Returns `known` itself if that stays. */

@@ -125,16 +125,14 @@ export function goalWithData(
   );
   const goal = goalOfRelease(context, target, members);
   const names = data.volumes.map(({ name }) => name);
-  const ask = (ID: string, Text: string): number =>
-    draft.questions.push({ ID, Text, Consent: 'explicit' });
   draft.errors.push(...dataObstacles(view, draft.stack, data).map((Message) => ({ Message })));
   const Text = `All services stop, and everything written to ${names.join(', ')} since ${timeText(data.atMs)} is set aside until "shoal volume prune".`;
-  draft.questions.push({ ID: `data/${data.before}`, Text });
+  draft.ask(`data/${data.before}`, Text);
   if (stack && !Undo) noteOthers(draft, stack, { data, target, isDefault: !To && !Before });
   if (stack && !isUndoable(stack, data))
     draft.warnings.push({ Message: '--undo will not work: the current data fits no release' });
   if (target.number >= data.before)
-    ask(
+    draft.ask(
       'older-data',
       `No release of that time is kept, so release ${target.number} would run on it.`,
     );
@@ -168,7 +166,7 @@ export function goalWithData(
     return { ...one, recreate: row !== undefined && view.tasksOfService(row.id).some(isLive) };
   });
   for (const name of written.difference(new Set(names)))
-    ask(
+    draft.ask(
       `left-out/${name}`,
       `${name} is not in the checkpoint, so it keeps its current data, which may not match the rest.`,
     );
@@ -194,8 +192,7 @@ function noteOrphans(
     const Text = `${name} was not part of release ${target.number} and has changed since, so its current version would run on that data.`;
     const Message = `no kept release has ${name}, so it does not start: deploy it first`;
     if (!row) draft.warnings.push({ Message });
-    else if (row.current.writtenAtMs > data.atMs)
-      draft.questions.push({ ID: `newer/${name}`, Text, Consent: 'explicit' });
+    else if (row.current.writtenAtMs > data.atMs) draft.ask(`newer/${name}`, Text);
   }
 }
 
@@ -208,10 +205,8 @@ function noteOthers(
   const { data, target, isDefault } = chosen;
   const [later, earlier] = [laterRelease(stack, data), earlierFailure(stack, data.before)];
   const Text = `${later}. This checkpoint is from before release ${data.before}.`;
-  if (later && isDefault)
-    draft.questions.push({ ID: 'older-checkpoint', Text, Consent: 'explicit' });
-  if (earlier && isDefault && target.number >= data.before)
-    draft.questions.push({ ID: 'newer-checkpoint', Text: earlier, Consent: 'explicit' });
+  if (later && isDefault) draft.ask('older-checkpoint', Text);
+  if (earlier && isDefault && target.number >= data.before) draft.ask('newer-checkpoint', earlier);
   else if (earlier) draft.warnings.push({ Message: earlier });
   for (const { number, checkpoint } of keptCheckpoints(stack.releases)) {
     const Message = `--before ${number} would return to a newer checkpoint, of ${timeText(checkpoint.createdAtMs)}`;
@@ -254,7 +249,7 @@ export function goalWithoutData(context: PlanContext, target: Release): Goal {
   const stack = stored.row(Table.stacks, draft.stack);
   if (stack && setAsideBy(stack, target)) {
     const Text = `Release ${target.number} would run on data from before it. To bring its data back too, add --data --undo.`;
-    draft.questions.push({ ID: 'older-data', Text, Consent: 'explicit' });
+    draft.ask('older-data', Text);
   }
   return goalOfRelease(context, target);
 }

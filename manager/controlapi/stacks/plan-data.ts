@@ -9,10 +9,8 @@ import type { StoreView } from '../../store/view.ts';
 export function planData(draft: PlanDraft, transition: Transition): void {
   for (const finding of checkTransition(transition)) {
     const { effect, service: Service, text } = finding;
-    if (effect === 'ask') {
-      const { id: ID, consent: Consent } = finding;
-      draft.questions.push({ ID, Text: text, ...(Consent && { Consent }) });
-    } else (effect === 'refuse' ? draft.errors : draft.warnings).push({ Service, Message: text });
+    if (effect === 'ask') draft.ask(finding.id, text, finding.consent);
+    else (effect === 'refuse' ? draft.errors : draft.warnings).push({ Service, Message: text });
   }
 }
 
@@ -23,5 +21,5 @@ export function askAboutHold(draft: PlanDraft, view: StoreView, data?: DataRollb
   if (!text || (data && mixed.every((one) => data.volumes.some(({ name }) => name === one))))
     return;
   const Text = `${text}. This release starts on the data as it is.`;
-  draft.questions.push({ ID: 'mixed-data', Text, Consent: 'explicit' });
+  draft.ask('mixed-data', Text);
 }

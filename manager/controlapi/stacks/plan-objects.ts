@@ -57,7 +57,7 @@ export function planNetworks(
     }
     if (spec === undefined) {
       const Text = `The external network ${name} does not exist. Create it?`;
-      draft.questions.push({ ID: `network/${name}`, Text });
+      draft.ask(`network/${name}`, Text);
     }
     const wanted = spec
       ? { ...spec, name, labels: ownLabels(draft, spec.labels) }
@@ -164,6 +164,6 @@ export function planExternalVolumes(draft: PlanDraft, { externalVolumes }: Proje
         .some(({ status }) => status.description?.volumes?.deviceVolumes.includes(name)) ||
       services.some((service) => mayMount(service, name));
     const Text = `No node reports the external volume ${name}. Create it empty?`;
-    if (!exists) draft.questions.push({ ID: `volume/${name}`, Text });
+    if (!exists) draft.ask(`volume/${name}`, Text);
   }
 }

@@ -105,11 +105,12 @@ function pathsAt(
 
 /** A node that the constraints exclude matters only if it may have the only data. */
 function askAboutSilentNodes(
-  { view, questions }: PlanDraft,
+  draft: PlanDraft,
   survey: PathSurvey,
   services: readonly ServicePlan[],
   outcomes: ReadonlyMap<string, TrialOutcome>,
 ): void {
+  const { view } = draft;
   for (const node of view.nodes()) {
     const why = survey.answers.get(node.id);
     if (typeof why !== 'string') continue;
@@ -121,7 +122,7 @@ function askAboutSilentNodes(
     });
     if (paths.length === 0) continue;
     const Text = `The node ${nodeName(node)} cannot be asked about ${shortList([...new Set(paths)])} (${why}). If it has data there, the release may start without that data.`;
-    questions.push({ ID: `paths/${node.id}`, Text });
+    draft.ask(`paths/${node.id}`, Text);
   }
 }
 

@@ -78,7 +78,7 @@ export function goalOfRelease(
   );
   if (found.length > 0 && later) {
     const Text = `This also undoes release ${later.number}, a deploy that followed the image update.`;
-    context.draft.questions.push({ ID: 'later-deploy', Text });
+    context.draft.ask('later-deploy', Text);
   }
   const parts = found.length > 0 ? found : partsOf(context.stored, release);
   const asFound = (part: PartRow): PartRow => {

@@ -18,6 +18,7 @@ import type { StoreView } from '../../store/view.ts';
 import { seenDatabases } from '../../volumes/rules/seen-databases.ts';
 import { unlessFailed } from '../images/unless-failed.ts';
 import type { Move } from './plan-update.ts';
+import { planQuestion } from '../../../proto/http/plan-questions.ts';
 
 type Nodes = Pick<ClusterApi, 'channelTo'> & {
   readonly view: StoreView;
@@ -100,15 +101,15 @@ export async function versionQuestions(
         ? 'its node has not pulled the new image yet'
         : 'the version of an image is not known';
     const question = next?.database
-      ? {
-          ID: `major/${name}`,
-          Text: `${name} changes from ${old} to ${next.database}, which may refuse its data or convert it for good.`,
-        }
-      : {
-          ID: `version/${name}`,
-          Text: `${name} runs ${database}, and may get another major version: ${why}.`,
-        };
-    return [{ ...question, Consent: 'explicit' }];
+      ? planQuestion(
+          `major/${name}`,
+          `${name} changes from ${old} to ${next.database}, which may refuse its data or convert it for good.`,
+        )
+      : planQuestion(
+          `version/${name}`,
+          `${name} runs ${database}, and may get another major version: ${why}.`,
+        );
+    return [question];
   };
   if (tagFixesMajor(move.group.tag)) return [];
   const servers = move.group.members.filter(

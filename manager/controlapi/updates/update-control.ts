@@ -49,6 +49,7 @@ import {
   withScheduledLimits,
   type Move,
 } from './plan-update.ts';
+import { planQuestion } from '../../../proto/http/plan-questions.ts';
 
 /** Implements the API for image updates, and starts the releases of `UpdateScheduler`. */
 export class UpdateControl implements UpdateApi {
@@ -112,10 +113,12 @@ export class UpdateControl implements UpdateApi {
         : moves.map((move) => versionQuestions(nodes, move, deadlines.plannedPullMs));
     const repeats = moves
       .filter(({ group, digest }) => isTried(view, group, digest))
-      .map(({ group }) => ({
-        ID: `repeat/${group.members.at(-1)?.name}`,
-        Text: `${group.tag}: ${triedText}. Name services to update only those.`,
-      }));
+      .map(({ group }) =>
+        planQuestion(
+          `repeat/${group.members.at(-1)?.name}`,
+          `${group.tag}: ${triedText}. Name services to update only those.`,
+        ),
+      );
     const Questions = [...plan.Questions, ...(await Promise.all(asked)).flat(), ...repeats];
     const nothing = { Services: [], Questions: [], Warnings: [], Checkpoint: undefined };
     const planned = {

@@ -78,11 +78,10 @@ export function checkVariableChanges(context: Context, members: readonly Service
     warn('defaults replace variables that are no longer set', defaulted);
   }
   for (const [name, services] of losers)
-    draft.questions.push({
-      ID: `unset/${name}`,
-      Text: `${name} is not set, so ${services.join(', ')} would lose its value. Set it in .env or with "shoal env set -p ${draft.stack} ${name}"; ${name}= empties it on purpose.`,
-      Consent: 'explicit',
-    });
+    draft.ask(
+      `unset/${name}`,
+      `${name} is not set, so ${services.join(', ')} would lose its value. Set it in .env or with "shoal env set -p ${draft.stack} ${name}"; ${name}= empties it on purpose.`,
+    );
 }
 
 /** The variables, stored now or then, of which a rollback gives the service neither the stored nor the running value. */

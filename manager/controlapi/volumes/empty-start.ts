@@ -81,7 +81,7 @@ export function askEmptyStarts(
   for (const [row, group] of Map.groupBy(users, (user) => user.row)) {
     const names = group.map(({ name }) => name).join(', ');
     const Text = `${names} will start EMPTY: ${vanishedText(stored, row)} while no service used it. To get it back first, see "shoal volume recover".`;
-    draft.questions.push({ ID: `vanished/${row.id}`, Text });
+    draft.ask(`vanished/${row.id}`, Text);
     const consent = (view: StoreView): Change<void> => {
       const now = volumeRow(view, row.id);
       const change =

@@ -26,6 +26,7 @@ import { verdictDraft } from '../verdict.ts';
 import type { Scope } from './steps.ts';
 import { isEnforced } from '../../../proto/http/stacks.ts';
 import { unchangedBecause } from '../../../common/pure/unchanged-cause.ts';
+import { planQuestion } from '../../../proto/http/plan-questions.ts';
 
 /** Bounds what a rollback of many services adds to its verdict. */
 const verdictLengthMax = 4000;
@@ -79,7 +80,8 @@ export function checkFetched(scope: Scope, fetches: ImageFetches | undefined): D
 
 function blocks(finding: Finding, answers: readonly string[]): boolean {
   if (finding.effect !== 'ask') return finding.effect === 'refuse';
-  return isEnforced(finding.consent) && !answers.includes(finding.id);
+  const { Consent } = planQuestion(finding.id, finding.text, finding.consent);
+  return isEnforced(Consent) && !answers.includes(finding.id);
 }
 
 /**

@@ -13,8 +13,7 @@ export function* containerData({ view, services }: Transition): Iterable<Finding
       const { database, path, directory, mount } = found;
       if (mount === undefined && !mayBeLost && (restarts || action === 'remove')) {
         const text = `${service} will LOSE the ${database} data in ${path}, which lies in its container. To keep it, first stop the service, copy ${directory} into the project with "shoal compose cp", and mount that copy.`;
-        const id = `container/${service}/${path}`;
-        yield { effect: 'ask', id, consent: 'client', service, text };
+        yield { effect: 'ask', id: `container/${service}/${path}`, service, text };
       } else if (!mount || mountsOf(spec).some(({ target }) => target === mount.target))
         yield { effect: 'warn', service, text: `it ${containerCause(found)}: see "shoal risk ls"` };
     }

@@ -34,6 +34,7 @@ import {
 import { leftPgdata } from './pgdata.ts';
 import { copiesOf } from '../rules/copies.ts';
 import { isAtOrBelow } from '../rules/seen-databases.ts';
+import { leaveConsents } from '../../../proto/http/plan-questions.ts';
 
 /** How a service comes to lack `old`. */
 type Loss = { readonly old: DataMount } & (
@@ -136,7 +137,7 @@ function asked(
   if (cause === 'unmounted' && (action === 'remove' || database === undefined)) {
     if (old.volume === '' || isStillMounted(transition, old)) return undefined;
     if (action !== 'remove' && isObserved(view, old.volume))
-      return gainsData(spec, had) ? question : { ...question, consent: 'optional' };
+      return gainsData(spec, had) ? question : { ...question, consent: leaveConsents.guessed };
     const text = `no service of the project mounts ${old.place} any more; its data stays`;
     return { effect: 'warn', service, text };
   }
@@ -145,8 +146,8 @@ function asked(
   const written = mountsOf(before.current.spec).find(
     (one) => containerPathOf(one.target) === old.target,
   );
-  const id = `${cause === 'mode' ? 'mode-volume' : 'mount'}/${service}/${(written ?? old).target}`;
-  return { ...question, id, consent: undefined };
+  const kind = cause === 'mode' ? 'mode-volume' : 'mount';
+  return { ...question, id: `${kind}/${service}/${(written ?? old).target}`, consent: undefined };
 }
 
 /** Tells a mount that was renamed on both sides from one that was only deleted. */
@@ -218,7 +219,9 @@ function undone(
   const text = `the rollback hides what ${change.name} wrote to ${old.target}, which stays in ${whereIs(view, old)}${remedy}`;
   const question = askToLeave(view, change, old, text);
   // Most added services that fail have written nothing.
-  return change.action === 'remove' && question.consent === 'optional' ? undefined : question;
+  return change.action === 'remove' && question.consent === leaveConsents.guessed
+    ? undefined
+    : question;
 }
 
 /** Warns of a newly mounted volume that another stack counts as its own. */

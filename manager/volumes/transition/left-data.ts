@@ -10,6 +10,7 @@ import { hasVanished, holdsData } from '../rules/vanished.ts';
 import { databaseIn } from '../rules/writers.ts';
 import { membersOf, type Finding, type ServiceChange, type Transition } from './transition.ts';
 import { isAtOrBelow } from '../rules/seen-databases.ts';
+import { leaveConsents } from '../../../proto/http/plan-questions.ts';
 
 /** The record of the services that the stack no longer has, or that the transition leaves out or creates again. */
 export function formerData(transition: Transition): readonly DataMount[] {
@@ -51,8 +52,8 @@ export function askToLeave(
   text: string,
 ): Finding & { readonly effect: 'ask' } {
   const isDatabase = isAtOrBelow(old.pgdata, old.target) || databaseOf(view, spec, old);
-  const unseen = isDatabase ? undefined : 'optional';
-  const consent = isObserved(view, old.volume) ? 'explicit' : unseen;
-  const id = `leave/${service}/${old.place}`;
+  const unseen = isDatabase ? undefined : leaveConsents.guessed;
+  const consent = isObserved(view, old.volume) ? leaveConsents.seen : unseen;
+  const id = `leave/${service}/${old.place}` as const;
   return { effect: 'ask', service, id, text, consent, hidesData: true };
 }

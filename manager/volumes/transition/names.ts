@@ -15,6 +15,7 @@ import { exists } from '../../releases/data-record.ts';
 import { shortName } from '../../releases/stack.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { askToLeave, formerData, isMountedBy, isObserved, whereIs } from './left-data.ts';
+import { leaveConsents } from '../../../proto/http/plan-questions.ts';
 
 /** Asks before a new name or host name makes a service start empty. */
 export function* formerNames(transition: Transition): Iterable<Finding> {
@@ -55,7 +56,7 @@ function* askAboutRename(
   const question = askToLeave(view, change, old, text);
   // A partial deploy leaves out services that the project still has.
   const isLikely = hasImage && (hasPath || isNamedAfterIt) && live?.action !== 'orphan';
-  yield isLikely ? question : { ...question, consent: 'optional' };
+  yield isLikely ? question : { ...question, consent: leaveConsents.guessed };
 }
 
 /** A service that takes a former name again finds the data of that time. */

@@ -64,7 +64,6 @@ function commonWriters({ view, kind }: Transition, change: ServiceChange): reado
       {
         effect: 'ask',
         id: `replicas/${service}`,
-        consent: 'optional',
         service,
         text: `If ${service} is a database, ${text}.`,
       },

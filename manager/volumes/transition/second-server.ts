@@ -75,7 +75,6 @@ function* findingsOf(
       effect: 'ask',
       // A stack token must not learn the other service's name, and no id is masked.
       id: `server/${service}/${volume}`,
-      consent: 'optional',
       service,
       text,
     };

@@ -4,6 +4,7 @@ import type { PlannedService, PlanQuestion } from '../../../proto/http/stacks.ts
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { ImagePaths } from '../../../proto/gen/objects.ts';
+import type { QuestionId } from '../../../proto/http/plan-questions.ts';
 
 /** A change to the services that use data. */
 export interface Transition {
@@ -55,8 +56,8 @@ export type Finding = {
   | { readonly effect: 'warn' }
   /** Only a second writer blocks an automatic rollback. */
   | { readonly effect: 'refuse'; readonly isSecondWriter?: boolean }
-  /** Scripts pass `id` to `--accept`: never change its form. */
-  | { readonly effect: 'ask'; readonly id: string; readonly consent?: PlanQuestion['Consent'] }
+  /** Scripts pass `id` to `--accept`: never change its form. `consent` overrides that of its kind. */
+  | { readonly effect: 'ask'; readonly id: QuestionId; readonly consent?: PlanQuestion['Consent'] }
 );
 
 export type Rule = (transition: Transition) => Iterable<Finding>;
