@@ -6,8 +6,10 @@ interface Leaf {
   readonly command: CommandInfo;
 }
 
-/** An option that so many commands have, and so many options that two commands share, are described only once. */
+/** An option that so many commands have is described only once. */
 const repeatsMin = 4;
+/** So many options that two commands share are described only for the first. */
+const sharedMin = 2;
 
 const envFileSection = [
   '## Input and output',
@@ -40,10 +42,11 @@ const envFileSection = [
 export function renderReference(tree: CommandInfo): string {
   const commands = leaves(tree, 'shoal');
   const common = commonOptions(commands.map(({ command }) => command));
+  const usual = commonArguments(commands);
   return [
     '# The command line',
     '',
-    '`shoal` talks to the daemon of this machine over a unix socket. `shoal daemon` runs that daemon; its options are in',
+    '`shoal` talks to a local or remote daemon. `shoal daemon` runs the daemon; its options are in',
     '[Running the daemon](../guides/operations.md#options). This page is generated from the command definitions.',
     '',
     'Results go to standard output; progress, warnings and errors go to standard error. On a terminal progress is drawn in',
@@ -65,8 +68,14 @@ export function renderReference(tree: CommandInfo): string {
     '',
     ...optionTable(common),
     '',
+    'Unless a command says otherwise, these arguments mean:',
+    '',
+    ...[...usual].map(([text, description]) => `- \`${text}\`: ${description}`),
+    '',
+    'Except in `compose ls`, you can write `list` for `ls` and `remove` for `rm`.',
+    '',
     ...commands.flatMap(({ path, command }, at) => [
-      ...section(path, command, common, commands.slice(0, at)),
+      ...section({ path, command }, common, usual, commands.slice(0, at)),
       '',
     ]),
     ...envFileSection,
@@ -112,6 +121,17 @@ function commonOptions(commands: readonly CommandInfo[]): readonly OptionInfo[] 
     .filter((option, _, options) => options.find(({ long }) => long === option.long) === option);
 }
 
+/** The most frequent description of each argument, if at least three commands have it. */
+function commonArguments(commands: readonly Leaf[]): ReadonlyMap<string, string> {
+  const all = commands.flatMap(({ command }) => command.arguments);
+  return new Map(
+    [...Map.groupBy(all, (one) => argumentText(one) + one.description).values()]
+      .filter((same) => same.length >= 3 && same[0].description !== '' && same[0].name !== 'name')
+      .toSorted((a, b) => a.length - b.length)
+      .map(([one]) => [argumentText(one), one.description]),
+  );
+}
+
 function alsoIn(options: readonly OptionInfo[], others: readonly OptionInfo[]): OptionInfo[] {
   const rows = new Set(others.map(optionRow));
   return options.filter((option) => rows.has(optionRow(option)));
@@ -121,7 +141,7 @@ function alsoIn(options: readonly OptionInfo[], others: readonly OptionInfo[]): 
 function optionLines(options: readonly OptionInfo[], earlier: readonly Leaf[]): readonly string[] {
   if (options.length === 0) return [];
   const sharedWith = ({ command }: Leaf) => alsoIn(options, command.options);
-  const model = earlier.find((leaf) => sharedWith(leaf).length >= repeatsMin);
+  const model = earlier.find((leaf) => sharedWith(leaf).length >= sharedMin);
   if (model === undefined) return ['', ...optionTable(options)];
   const shared = sharedWith(model);
   const names = shared.map(({ long }) => `\`${long}\``).join(', ');
@@ -134,9 +154,9 @@ function optionLines(options: readonly OptionInfo[], earlier: readonly Leaf[]): 
 }
 
 function section(
-  path: string,
-  command: CommandInfo,
+  { path, command }: Leaf,
   common: readonly OptionInfo[],
+  usual: ReadonlyMap<string, string>,
   earlier: readonly Leaf[],
 ): readonly string[] {
   const all = command.options.filter(({ long }) => long !== '--help');
@@ -148,14 +168,20 @@ function section(
     ...(options.length > 0 ? ['[options]'] : []),
     ...command.arguments.map(argumentText),
   ];
-  const aliases = command.aliases.map((alias) => `\`${alias}\``).join(', ');
+  const aliases = command.aliases
+    .filter((alias) => !['list', 'remove'].includes(alias))
+    .map((alias) => `\`${alias}\``)
+    .join(', ');
   const also = aliases === '' ? '' : ` Also called ${aliases}.`;
   const about = `${command.description.charAt(0).toUpperCase()}${command.description.slice(1)}.`;
   const explained = command.arguments
-    .filter(({ description, choices }) => description !== '' || choices.length > 0)
+    .filter(
+      (one) => one.description !== (usual.get(argumentText(one)) ?? '') || one.choices.length > 0,
+    )
+    .filter(({ name, description }) => name !== 'name' || !/^name of the \w+$/.test(description))
     .map(
       ({ name, description, choices }) =>
-        `- \`${name}\`: ${description}${choices.length > 0 ? ` (${choices.join(', ')})` : ''}`,
+        `- \`${name}\`: ${description || 'name'}${choices.length > 0 ? ` (${choices.join(', ')})` : ''}`,
     );
   return [
     `## ${path}`,
@@ -174,7 +200,24 @@ function argumentText({ name, isRequired, isVariadic }: ArgumentInfo): string {
 }
 
 function optionTable(options: readonly OptionInfo[]): readonly string[] {
-  const rows = options.filter(({ long }) => long !== '--help').map(optionRow);
+  // `--env-rm` shares the row of `--env-add`. Secrets, configs and networks are removed by another kind of value.
+  const groups = Map.groupBy(
+    options.filter(({ long }) => long !== '--help'),
+    ({ long }) => long.replace(/(?<!-|secret|config|network)-rm$/, '-add'),
+  );
+  const rows = [...groups.values()].map(([option, removal]) =>
+    optionRow(
+      removal
+        ? {
+            ...option,
+            flags: `${option.flags}, ${removal.flags}`,
+            description: option.description
+              .replace(' or change', ', change')
+              .replace(':', ' or remove:'),
+          }
+        : option,
+    ),
+  );
   return ['| option | meaning |', '|---|---|', ...rows];
 }
 

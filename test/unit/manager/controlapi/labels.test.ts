@@ -11,26 +11,27 @@ const introduction = `# Labels
 
 This page is generated from \`common/pure/labels.ts\`. Each name links to the page that explains the label, and any default that depends on the service.
 
-Set a service label with \`--label\`, or under \`deploy.labels\` in a stack file. An unknown \`shoal.*\` label on a service gets a warning. *Level* is the [cluster level](../guides/upgrading.md) that
-introduced the label. *Capability* is what a node must announce to run the service's tasks; a node of an older release may lack it.
+A label belongs on a service unless the table names another object. Set it with \`--label\`, or under \`deploy.labels\` in a stack file. An unknown \`shoal.*\` label on a service gets a warning. *Level* is the [cluster level](../guides/upgrading.md) that
+introduced the label. To run a task with such service labels, a node must announce the capability \`labels\`, and any that follows the level. An older node may lack them.
 
 A duration has the same forms as on [the command line](cli.md). Below level 4, a label takes no days or weeks, and the period of a rate limit takes only a whole number with one unit.
 
-| label | set on | values | default | a change replaces tasks | level | capability |
-|---|---|---|---|---|---|---|
+| label | values | default | a change replaces tasks | level |
+|---|---|---|---|---|
 `;
 
 const code = (text) => `\`${text}\``;
 
 function renderRow({ name, page, on = 'service', values, feature, capability, ...label }) {
   const cells = [
-    `[${code(name)}](${posix.relative('/reference', `/guides/${page}`)})`,
-    on,
+    `[${code(name)}](${posix.relative('/reference', `/guides/${page}`)})${on === 'service' ? '' : ` (${on})`}`,
     typeof values === 'string' ? values : values.map(code).join(', '),
     label.default === undefined ? '' : code(label.default),
     label.replacesTasks ?? 'no',
-    featureLevel[feature],
-    on.startsWith('service') ? ['labels', capability ?? []].flat().map(code).join(', ') : '',
+    [
+      featureLevel[feature],
+      ...(capability && on.startsWith('service') ? [code(capability)] : []),
+    ].join(', '),
   ];
   return `| ${cells.join(' | ')} |\n`;
 }

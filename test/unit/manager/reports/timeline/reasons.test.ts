@@ -107,16 +107,39 @@ test.each([
   expect(entriesOf(reason, [change])).toMatchObject([{ Code }]);
 });
 
+/** True if the sentence only repeats the words of its code, as "secret … was created" does. */
+function repeatsCode([code, text]) {
+  const filler =
+    /^(a|an|the|of|for|from|into|its|was|were|is|are|has|being|service|cluster|node|floating|http|stored)$/;
+  const words = text
+    .replaceAll(/\{\w+\}|'s/g, '')
+    .toLowerCase()
+    .match(/\w+/g);
+  const known = code.replace(/-done$/, '-completed');
+  return words.every(
+    (word) => filler.test(word) || known.includes(word.replace(/(ed|s)$/, '').slice(0, 4)),
+  );
+}
+
 // A released code must not leave this page.
 test('docs/reference/timeline.md lists every code', async () => {
-  const rows = [...new Map([...sentenceCodes(), ...Object.entries(entryCodes)])]
+  const codes = [...new Map([...sentenceCodes(), ...Object.entries(entryCodes)])];
+  const plain = codes
+    .filter(repeatsCode)
+    .map(([code]) => `\`${code}\``)
+    .toSorted();
+  const rows = codes
+    .filter((entry) => !repeatsCode(entry))
+    .map(([code, text]) => [code, text.replace('to 1 replica', 'to … replicas')])
     .map(([code, text]) => `| \`${code}\` | ${text.replaceAll(/\{\w+\}(?: \{where\})?/g, '…')} |\n`)
     .toSorted();
   await expect(`# Timeline codes
 
 Each entry of [\`shoal timeline --json\`](../guides/troubleshooting.md#shoal-timeline) has a \`Code\`. Codes do not change, and later releases add some. The wording of \`Message\` may change.
 
-| code | the entry says |
+These codes name their event: ${plain.join(', ')}.
+
+| other code | the entry says |
 |---|---|
 ${rows.join('')}`).toMatchFileSnapshot('../../../../../docs/reference/timeline.md');
 });
