@@ -30,8 +30,14 @@ export interface Opening {
   readonly ports: readonly PortPair[];
 }
 
+export const apiListeners: string = `ss -Hltnp 'sport = :${defaultApiPort}'`;
+export const ownProcess = '"pid=$(systemctl show -p MainPID --value shoal),"';
+
 /** A part of the script of `inspectHost`. */
 export const firewallFactsScript: string = `
+fact apiusers; ${apiListeners} | grep -v ${ownProcess}
+grep '^ *SHOAL_API_ADDR=.' /etc/default/shoal
+systemctl show -p ExecStart -p Environment shoal | grep -io 'api.addr'
 if systemctl -q is-active firewalld; then
   fact zone; firewall-cmd --get-default-zone
   fact runtime; firewall-cmd --list-all-zones
@@ -89,6 +95,20 @@ export function apiCommands(firewall: HostFirewall, device: string): readonly st
   );
 }
 
+/** The commands that remove the rule of `apiCommands`. In ufw, a rule without Shoal's comment is the user's, and stays. */
+export function apiClosingCommands(firewall: HostFirewall, device: string): readonly string[] {
+  const port = `${defaultApiPort}/tcp`;
+  if (firewall.kind === 'ufw')
+    return firewall.rules.includes(`ufw allow ${port} comment 'Shoal'`)
+      ? [`ufw delete allow ${port}`]
+      : [];
+  const zone = zoneOf(firewall, 0, device);
+  const isOpen = (one: Zone): boolean => one.name === zone && listed(one, 'ports').includes(port);
+  return (['permanent', 'runtime'] as const)
+    .filter((scope) => firewall[scope].some(isOpen))
+    .flatMap((scope) => firewallCmd(scope, zone, [`--remove-port=${port}`]));
+}
+
 /** The commands that remove the rules of `openingCommands` for some peers. In ufw, a rule without Shoal's comment is the user's, and stays. */
 export function closingCommands(
   firewall: HostFirewall,
@@ -126,14 +146,16 @@ function firewallCmd(
   return options.length === 0 ? [] : [[command, ...options].join(' ')];
 }
 
+function listed({ text }: Zone, key: string): readonly string[] {
+  return new RegExp(`^ +${key}: (.*)`, 'm').exec(text)?.[1]?.split(' ') ?? [];
+}
+
 /** firewalld chooses a packet's zone by its source, then by its interface. */
 function zoneOf(
   { runtime, defaultZone }: HostFirewall & { readonly kind: 'firewalld' },
   peer: number,
   device: string,
 ): string {
-  const listed = ({ text }: Zone, key: string): readonly string[] =>
-    new RegExp(`^ +${key}: (.*)`, 'm').exec(text)?.[1]?.split(' ') ?? [];
   const coversPeer = (source: string): boolean => {
     const subnet = parseCidr(source) ?? parseCidr(`${source}/32`);
     return subnet !== undefined && subnetContains(subnet, peer);

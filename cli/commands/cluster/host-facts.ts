@@ -46,6 +46,8 @@ export interface HostFacts {
   /** Without those of containers' networks, and without floating addresses. */
   readonly addresses: readonly HostAddress[];
   readonly firewall: HostFirewall | undefined;
+  /** True if another program listens on the remote API's port, or the daemon has its own `--api-addr`. */
+  readonly needsApiPort: boolean;
   /** The output of `iptables -S`. */
   readonly iptables: string;
   /** What a user whose sudo wants a password lacks to use a context. */
@@ -110,6 +112,7 @@ export async function inspectHost(
     hostname: fact('hostname'),
     machine: fact('machine'),
     nonce: /^[\w-]*/.exec(fact('nonce'))?.[0] ?? '',
+    needsApiPort: fact('apiusers') !== '',
     hasSystemd: fact('systemd') !== '',
     architecture: fact('architecture'),
     version: /^shoal (\S+)/.exec(fact('version'))?.[1] ?? '',

@@ -19,6 +19,8 @@ export interface RunningCluster {
   readonly members: readonly Member[];
   readonly dataPathPort: number;
   readonly hasApi: boolean;
+  /** True if the remote API is on, or has been turned off. */
+  readonly hadApi: boolean;
   readonly tokens: { readonly manager: string; readonly worker: string };
 }
 
@@ -32,6 +34,7 @@ export async function readCluster(api: DaemonApi, signal: AbortSignal): Promise<
     members: (nodes ?? []).map(readMember),
     dataPathPort: swarm?.DataPathPort || defaultDataPathPort,
     hasApi: swarm?.Spec?.Labels?.[apiLabel] === 'on',
+    hadApi: swarm?.Spec?.Labels?.[apiLabel] !== undefined,
     tokens: { manager: swarm?.JoinTokens?.Manager ?? '', worker: swarm?.JoinTokens?.Worker ?? '' },
   };
 }

@@ -81,7 +81,7 @@ function addUp(cluster: Command, run: RunBody): void {
     )
     .option('--no-address-test', 'use the addresses without testing them between the hosts')
     .option('--api', 'serve the remote API on port 2376 of all managers, also of later ones')
-    .option('--no-api', 'turn that off again')
+    .option('--no-api', 'turn that off again, and close the port')
     .option('--no-encrypt', 'do not encrypt the traffic between the nodes of a new cluster')
     .addOption(packageOption())
     .option('--restore <location>', 'bring back a lost cluster from its backup location');

@@ -6,6 +6,7 @@ import type { InfoView } from '../../render/views.ts';
 import { CliError, type CommandContext, DaemonError } from '../context.ts';
 import { lastLine } from '../ssh-port.ts';
 import { waitUntil } from '../waiter.ts';
+import { apiListeners, ownProcess } from './firewall.ts';
 import { installShoal, installTools, logPath, InstallError } from './install.ts';
 import { type Member, readCluster, type RunningCluster } from './membership.ts';
 import { askInfo, orFailure } from './node-hosts.ts';
@@ -25,8 +26,6 @@ const joinHint =
 
 const hostWait = { timeoutMs: deadlines.hostStallMs, isStallLimit: true, expectsRestart: true };
 
-const apiListeners = `ss -Hltnp 'sport = :${defaultApiPort}'`;
-const ownProcess = '"pid=$(systemctl show -p MainPID --value shoal),"';
 /** Succeeds if the daemon listens on the remote API's port, or has an address of its own for it. */
 const servesApiScript = `grep -q '^ *SHOAL_API_ADDR=.' /etc/default/shoal ||
 ${apiListeners} | grep -q ${ownProcess}`;
@@ -161,6 +160,11 @@ export class ClusterBuilder {
       const query = { version: String(Version?.Index) };
       await api.call({ method: 'POST', path: '/swarm/update', query, body }, this.#signal);
     }
+    // The request above may have used that port.
+    await this.#onAll(plan.hosts, async (host) => {
+      for (const line of host.apiClosingCommands)
+        await this.#run(host, `cannot close port ${defaultApiPort}`, line);
+    });
     const managers = plan.hosts.filter(({ role }) => role === 'manager' && (plan.api ?? hasApi));
     const why = `it does not serve the remote API, which needs Shoal 0.5.0 and port ${defaultApiPort}`;
     await this.#onAll(managers, (host) =>

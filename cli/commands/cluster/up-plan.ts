@@ -10,7 +10,13 @@ import type { Ssh } from '../ssh-port.ts';
 import { type AddressInput, type AddressPlan, planAddresses } from './address-plan.ts';
 import { AddressTest } from './address-test.ts';
 import { isPrivate } from './addresses.ts';
-import { type Opening, openingCommands, type PortPair, apiCommands } from './firewall.ts';
+import {
+  type Opening,
+  openingCommands,
+  type PortPair,
+  apiCommands,
+  apiClosingCommands,
+} from './firewall.ts';
 import {
   hostProblems,
   isFailedJoin,
@@ -50,6 +56,7 @@ export interface HostPlan {
   readonly firewallCommands: readonly string[];
   /** Workers open the remote API's port too, so that they can be promoted. */
   readonly apiCommands: readonly string[];
+  readonly apiClosingCommands: readonly string[];
 }
 
 /** The cluster's context. `host` is the address to save, if there is no such context yet. */
@@ -171,6 +178,8 @@ function planHost(
   // A new host's package lists may be empty. A node gets only what apt offers, so that a second run changes nothing.
   const tools = isNew ? host.lackingTools : host.offeredTools;
   const opensApi = input.wishes.api ?? (isNew && survey.cluster?.hasApi);
+  const closesApi =
+    input.wishes.api === false && !isNew && survey.cluster?.hadApi && !host.needsApiPort;
   return {
     destination: host.destination,
     host,
@@ -183,6 +192,7 @@ function planHost(
     isEncrypted: isEncrypted === true,
     admitted,
     apiCommands: opensApi && host.firewall ? apiCommands(host.firewall, device) : [],
+    apiClosingCommands: closesApi && host.firewall ? apiClosingCommands(host.firewall, device) : [],
     firewallCommands: firewallCommandsOf({ host, admitted }, survey.cluster),
   };
 }
@@ -231,9 +241,15 @@ export function stepsOf(plan: HostPlan): readonly string[] {
     tools.length > 0 && 'install tools',
     firewallCommands.length > 0 && `admit the other nodes in ${host.firewall?.kind ?? ''}`,
     plan.apiCommands.length > 0 && `open ${defaultApiPort}/tcp to everyone`,
+    plan.apiClosingCommands.length > 0 && `close ${defaultApiPort}/tcp`,
     isGrantable(host.grant) && `add ${host.grant.user} to the group ${host.grant.group}`,
     isNew && 'join',
   ].filter((step) => step !== false);
+}
+
+/** A script may repeat `--no-api` without `--yes`, so closing the unused port asks nothing. */
+export function needsConsent(plan: HostPlan): boolean {
+  return stepsOf({ ...plan, apiClosingCommands: [] }).length > 0;
 }
 
 /** Turns a plan that would only install optional tools into a warning, so that it needs no confirmation. */
@@ -242,7 +258,7 @@ export function withoutOptionalTools(plan: Plan): Plan {
     ...each,
     tools: each.isEncrypted ? each.tools.filter(isWireGuard) : [],
   }));
-  if (hosts.some((each) => stepsOf(each).length > 0)) return plan;
+  if (hosts.some(needsConsent)) return plan;
   const notes = plan.hosts
     .filter(({ tools }) => tools.length > 0)
     .map(

@@ -15,6 +15,7 @@ import {
   contextName,
   type ContextPlan,
   type Plan,
+  needsConsent,
   planCluster,
   refuseAny,
   renderPlan,
@@ -79,7 +80,7 @@ async function setUp(
   const changes = switchesApi || plan.hosts.some((host) => stepsOf(host).length > 0);
   context.out(`${headline(ports, survey, saved, changes)}\n\n${renderPlan(plan)}\n`);
   if (flags.dryRun === true) return;
-  if (changes)
+  if (switchesApi || plan.hosts.some(needsConsent))
     await confirm(context, { consequences: [], question: 'Continue?', yes: flags.yes }, signal);
   const builder = new ClusterBuilder(context, ports, signal);
   await builder.prepare(plan.hosts);

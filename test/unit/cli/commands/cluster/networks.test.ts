@@ -1,7 +1,11 @@
 import { expect, test } from 'vitest';
 
 import { sharedAddresses } from '../../../../../cli/commands/cluster/addresses.ts';
-import { openingCommands, readFirewall } from '../../../../../cli/commands/cluster/firewall.ts';
+import {
+  apiClosingCommands,
+  openingCommands,
+  readFirewall,
+} from '../../../../../cli/commands/cluster/firewall.ts';
 import { formatIpv4, parseCidr, parseIpv4 } from '../../../../../common/pure/ipv4.ts';
 
 test.each([
@@ -81,4 +85,15 @@ test.each([
 test('a rule that firewalld has only until its next reload becomes permanent', () => {
   const facts = { zone: 'public', runtime: zones(`\t${rule('10.0.0.2')}\n`), permanent: zones() };
   expect(commands(facts, ['10.0.0.2'])).toEqual([expect.stringContaining('--permanent')]);
+});
+
+test("firewalld closes the remote API's port where it is open", () => {
+  const [runtime, permanent] = ['80/tcp 2376/tcp', '12376/tcp 2000-2376/tcp'].map((ports) =>
+    zones(`  ports: ${ports}`),
+  );
+  const firewall = readFirewall((name) => ({ zone: 'public', runtime, permanent })[name] ?? '');
+  expect(apiClosingCommands(firewall, 'eth0')).toEqual([
+    "firewall-cmd --zone='public' --remove-port=2376/tcp",
+  ]);
+  expect(apiClosingCommands(firewall, 'eth1')).toEqual([]);
 });

@@ -364,3 +364,27 @@ test('names old programs, and plain rules that block the other nodes', async () 
     ),
   ]);
 });
+
+test("--no-api removes Shoal's rule from every node on which nothing else needs it", async () => {
+  const machines = new FakeMachines();
+  const own = { ufw: "ufw allow 2376/tcp comment 'Shoal'" };
+  Object.assign(machines.facts, {
+    h1: { ...own },
+    h2: { ...own },
+    h3: { ufw: 'ufw allow 2376/tcp' },
+    h4: { ...own, apiusers: 'SHOAL_API_ADDR=0.0.0.0:2376' },
+  });
+  const closed = () =>
+    ['h1', 'h2', 'h3', 'h4'].filter((host) =>
+      machines.facts[host].ufw.includes('ufw delete allow 2376/tcp'),
+    );
+  await machines.up('h1 h2 h3 h4', { api: true });
+  await machines.up('h1');
+  expect(closed()).toEqual([]);
+  machines.failing.add('h2 firewall');
+  expect((await machines.up('h1', { api: false })).error).toContain('cannot close port 2376');
+  machines.failing.clear();
+  const { out, error } = await machines.up('h1', { api: false, yes: false });
+  expect([out, error]).toEqual([expect.stringContaining('close 2376/tcp'), '']);
+  expect(closed()).toEqual(['h1', 'h2']);
+});
