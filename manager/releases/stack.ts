@@ -143,6 +143,10 @@ export function allReleases(releases: StackReleases | undefined): readonly Relea
   return releases ? [...releases.removed, ...releases.history] : [];
 }
 
+export function lastNumberOf(releases: StackReleases): number {
+  return Math.max(releases.lastNumber, allReleases(releases).at(-1)?.number ?? 0);
+}
+
 function isLapsed({ isRemoved, heldUntilMs }: Release): boolean {
   return isRemoved && heldUntilMs === 0;
 }

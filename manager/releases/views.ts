@@ -130,6 +130,7 @@ function releaseSummary(view: StoreView, stack: StackRow, release: Release): htt
     DataBefore: swapped?.before,
     DataUndoable: swapped && isUndoable(stack, swapped),
     DataAdvice: failureAdvice(stack, release) || (release.failure && ''),
+    SiteFailure: release.siteFailure || undefined,
     Current: release === currentRelease(stack),
     Kept: keptReleases(stack.releases).includes(release),
     Checkpoint: checkpointView(view, release.checkpoint, release.failure !== undefined),

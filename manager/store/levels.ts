@@ -229,6 +229,8 @@ export const featureLevel = {
   memorySaves: 6,
   /** The specs, networks and files that a data rollback needs outlast the removal of their stack. */
   heldReleases: 6,
+  /** A release records the routes that fail after a rollback. */
+  rollbackProbes: 6,
   /** A release that only takes the checkpoint of `compose run --checkpoint`. */
   runCheckpoints: 6,
   /** A pruned service keeps its route while its successor starts. */

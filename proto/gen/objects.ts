@@ -8698,6 +8698,8 @@ export interface StackReleases {
   readonly removed: readonly Release[];
   /** Present from the commit of a `DataRollback` until a release succeeds. Needs the feature `checkpoints`. */
   readonly hold: DataHold | undefined;
+  /** The number of the last release before a removal that left volumes. Needs the feature `heldReleases`. */
+  readonly lastNumber: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -8714,6 +8716,7 @@ export function newStackReleases(fields: Partial<StackReleases> = {}): StackRele
     takesCheckpoints: fields.takesCheckpoints ?? false,
     removed: fields.removed ?? noItems,
     hold: fields.hold,
+    lastNumber: fields.lastNumber ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8764,10 +8767,11 @@ export function writeStackReleases(writer: Writer, value: StackReleases): void {
     writeDataHold(writer, value.hold);
     writer.finish(mark);
   }
+  if (value.lastNumber !== 0) writer.uint32(7760, value.lastNumber, 'StackReleases.lastNumber');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const stackReleasesFields: readonly number[] = [1, 2, 135, 740, 760, 761, 800, 801, 820];
+const stackReleasesFields: readonly number[] = [1, 2, 135, 740, 760, 761, 800, 801, 820, 970];
 
 export function readStackReleases(reader: Reader): StackReleases {
   const value: Draft<StackReleases> = {
@@ -8780,6 +8784,7 @@ export function readStackReleases(reader: Reader): StackReleases {
     takesCheckpoints: false,
     removed: noItems,
     hold: undefined,
+    lastNumber: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8830,6 +8835,9 @@ export function readStackReleases(reader: Reader): StackReleases {
         reader.leave(outerEnd);
         break;
       }
+      case 7760:
+        value.lastNumber = reader.uint32('lastNumber');
+        break;
       default:
         unknown = reader.skip(tag, stackReleasesFields, unknown);
     }
@@ -9240,6 +9248,8 @@ export interface Release {
   readonly isScheduled: boolean;
   /** Cluster time until which a removed release keeps its parts and its undo; 0 afterwards. Needs the feature `heldReleases`. */
   readonly heldUntilMs: number;
+  /** The routes that failed their probes at the end of a rollback. Needs the feature `rollbackProbes`. */
+  readonly siteFailure: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -9275,6 +9285,7 @@ export function newRelease(fields: Partial<Release> = {}): Release {
     isUpdate: fields.isUpdate ?? false,
     isScheduled: fields.isScheduled ?? false,
     heldUntilMs: fields.heldUntilMs ?? 0,
+    siteFailure: fields.siteFailure ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -9352,10 +9363,11 @@ export function writeRelease(writer: Writer, value: Release): void {
   if (value.isUpdate) writer.bool(6768, value.isUpdate);
   if (value.isScheduled) writer.bool(6776, value.isScheduled);
   if (value.heldUntilMs !== 0) writer.uint64(7440, value.heldUntilMs, 'Release.heldUntilMs');
+  if (value.siteFailure !== '') writer.string(7762, value.siteFailure);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150, 750, 760, 761, 762, 800, 801, 820, 830, 845, 846, 847, 930];
+const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150, 750, 760, 761, 762, 800, 801, 820, 830, 845, 846, 847, 930, 970];
 
 export function readRelease(reader: Reader): Release {
   const value: Draft<Release> = {
@@ -9387,6 +9399,7 @@ export function readRelease(reader: Reader): Release {
     isUpdate: false,
     isScheduled: false,
     heldUntilMs: 0,
+    siteFailure: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -9499,6 +9512,9 @@ export function readRelease(reader: Reader): Release {
         break;
       case 7440:
         value.heldUntilMs = reader.uint64('heldUntilMs');
+        break;
+      case 7762:
+        value.siteFailure = reader.string('siteFailure');
         break;
       default:
         unknown = reader.skip(tag, releaseFields, unknown);

@@ -245,6 +245,8 @@ export interface ReleaseSummary {
   readonly DataUndoable?: boolean | undefined;
   /** With `Failure`, or for `compose run --checkpoint`: how to undo what was done to the data. Empty if there is no need or no way. */
   readonly DataAdvice?: string | undefined;
+  /** After a requested or an automatic rollback: the routes that then failed their probes. */
+  readonly SiteFailure?: string | undefined;
   /** True for the release that the stack runs. */
   readonly Current: boolean;
   /** True if a rollback can return to it. */

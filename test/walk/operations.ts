@@ -24,7 +24,7 @@ export class Operations {
     this.#activity = activity;
   }
 
-  /** A removed stack numbers its releases from 1 again. */
+  /** A stack that is removed with its volumes numbers its releases from 1 again. */
   forget(stack: string): void {
     for (const one of this.#judged) if (one.includes(` of ${stack}: `)) this.#judged.delete(one);
   }

@@ -54,9 +54,10 @@ export async function followRelease(
 ): Promise<void> {
   const { Stack } = plan;
   let { Checkpoint } = plan;
+  let SiteFailure: string | undefined;
   const conclude = (Outcome: string, Message: string, exitCode: number = exitCodes.ok): void => {
     const verdict = { Stack, Release: number, Outcome, Message, Checkpoint, Plan: plan };
-    if (flags.json === true) context.out(`${JSON.stringify(verdict)}\n`);
+    if (flags.json === true) context.out(`${JSON.stringify({ ...verdict, SiteFailure })}\n`);
     if (exitCode !== exitCodes.ok) throw new CliError(printable(Message), exitCode);
     if (flags.json !== true) context.out(`${printable(Message)}\n`);
   };
@@ -66,6 +67,11 @@ export async function followRelease(
   const status = await awaitEnd(context, Stack, number, signal);
   for (const { Warning } of status.Services)
     if (Warning !== undefined) context.err(`Warning: ${printable(Warning)}\n`);
+  if (status.SiteFailure) {
+    ({ SiteFailure } = status);
+    const text = `after the rollback, ${SiteFailure}. If that lasts, see "shoal stack logs ${Stack}"`;
+    context.err(`Warning: ${printable(text)}\n`);
+  }
   if (Checkpoint?.State !== 'skipped') ({ Checkpoint } = status);
   if (Checkpoint) context.err(`${printable(checkpointText(Checkpoint))}\n`);
   // Shoal 0.5.0 sends no advice.

@@ -53,6 +53,7 @@ function Verdict({ release }: { readonly release: ReleaseSummary }): VNode {
       )}
       {Failure && <div>{Failure.Cause}</div>}
       {RollbackFailure && <div>The rollback failed too: {RollbackFailure.Cause}</div>}
+      {release.SiteFailure && <div>After the rollback, {release.SiteFailure}.</div>}
       <div class="detail">
         {what} · by {Actor.replace(/^user:/, '')} · <TimeAgo time={release.StartedAt} />
         {release.Origin?.Commit && ` · commit ${release.Origin.Commit.slice(0, 8)}`}

@@ -40,7 +40,7 @@ import { volumeRow } from '../../volumes/rules/users.ts';
 import { isSameUnforced } from '../../releases/exemptions.ts';
 import { stopsStack } from '../../specs/data-hold.ts';
 import { unsavedDataWarning } from '../../volumes/rules/unsaved-data.ts';
-import { partsThatRan } from '../../releases/checkpoints/held.ts';
+import { lacksApplication, partsThatRan } from '../../releases/checkpoints/held.ts';
 import { dataRollbackAdvice } from '../../releases/checkpoints/advice.ts';
 
 /** Chooses a checkpoint, or the data that an earlier rollback has replaced. @throws ShoalError `notFound` */
@@ -64,7 +64,7 @@ export function chooseInstant(
     throw new ShoalError('notFound', message);
   }
   const latest = lastGood(stack.releases)?.number ?? 0;
-  const to = undone?.formerRelease || checkpoint?.release || latest;
+  const to = undone?.formerRelease || request.To || versionOf(view, stack, chosen) || latest;
   if (to === 0)
     throw new ShoalError(
       'notFound',
@@ -96,6 +96,23 @@ export function chooseInstant(
   return { to, data };
 }
 
+/** The release that ran on a checkpoint's data; 0 if none is kept, or if a return to it would leave only the dependencies of a one-off. */
+function versionOf(view: StoreView, stack: StackRow, { checkpoint }: Release): number {
+  const ran = allReleases(stack.releases).find(({ number }) => number === checkpoint?.release);
+  const latest = lastGood(stack.releases);
+  if (
+    !ran ||
+    !latest ||
+    !lacksApplication(view, stack, ran) ||
+    lacksApplication(view, stack, latest)
+  )
+    return checkpoint?.release ?? 0;
+  const names = new Set(partsOf(view, ran).map(({ spec }) => spec.name));
+  return partsThatRan(view, stack, latest).every(({ spec }) => names.has(spec.name))
+    ? ran.number
+    : 0;
+}
+
 function releaseAfterInstant(
   { releases }: StackRow,
   { To, Before, Undo }: RollbackRequest,
@@ -121,7 +138,7 @@ export function goalWithData(
   const members = (stack ? partsThatRan(view, stack, target) : []).filter(
     (part) =>
       part.spec.releaseId === target.id ||
-      (serviceOfPart(view, part)?.current.writtenAtMs ?? Infinity) > data.atMs,
+      (serviceOfPart(view, part)?.current.writtenAtMs ?? Infinity) >= data.atMs,
   );
   const goal = goalOfRelease(context, target, members);
   const names = data.volumes.map(({ name }) => name);
@@ -131,11 +148,7 @@ export function goalWithData(
   if (stack && !Undo) noteOthers(draft, stack, { data, target, isDefault: !To && !Before });
   if (stack && !isUndoable(stack, data))
     draft.warnings.push({ Message: '--undo will not work: the current data fits no release' });
-  if (target.number >= data.before)
-    draft.ask(
-      'older-data',
-      `No release of that time is kept, so release ${target.number} would run on it.`,
-    );
+  if (target.number >= data.before) draft.ask('older-data', olderDataText(stack, target, data));
   for (const volume of data.checkpointId ? data.volumes : []) {
     const Message = unsavedDataWarning(view, volume);
     if (Message) draft.warnings.push({ Message });
@@ -177,6 +190,14 @@ export function goalWithData(
     members.map(({ spec }) => spec.service?.name),
   );
   return { ...goal, services, data };
+}
+
+function olderDataText(stack: StackRow | undefined, target: Release, data: DataRollback): string {
+  const { checkpoint } =
+    allReleases(stack?.releases).find((one) => one.number === data.before) ?? {};
+  const effect = `so release ${target.number} would run on it`;
+  if (!checkpoint?.release) return `No release of that time is kept, ${effect}.`;
+  return `Only the dependencies of "compose run" ran on that data, ${effect}. To remove the other services instead, run "shoal stack rollback ${stack?.id} ${checkpoint.release} --data --before ${data.before}".`;
 }
 
 /** Names the services that the release left alone, and whose specs of that time are not kept. */

@@ -58,6 +58,7 @@ import { storeCommand } from './command.ts';
 import { commandStatus } from '../../releases/commands.ts';
 import type { CommandRequest } from '../../../proto/http/stack-commands.ts';
 import { recordOps } from '../variables/plan-variables.ts';
+import { lacksApplication } from '../../releases/checkpoints/held.ts';
 import { chooseInstant, goalWithData, goalWithoutData } from './plan-data-rollback.ts';
 import { expectCheckpoint } from './expect-checkpoint.ts';
 import { whyUnstoppable, lastCommitted } from '../../releases/data-rollback.ts';
@@ -247,7 +248,7 @@ export class StackControl implements StackApi {
       pathClasses: new Map(),
       pathStates: new Map(),
       origin: target.origin,
-      isForOneOff: target.isForOneOff,
+      isForOneOff: data ? lacksApplication(staging.proposer.view, row, target) : target.isForOneOff,
       rollbackTo: target.number,
       data,
     };

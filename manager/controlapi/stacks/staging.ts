@@ -29,6 +29,7 @@ import { conditionOf } from '../../releases/condition.ts';
 import { volumesOfStack } from '../../releases/stack-volumes.ts';
 import {
   activeRelease,
+  lastNumberOf,
   latestRelease,
   putReleases,
   readReleases,
@@ -354,7 +355,7 @@ function startChange(
     conditionOf(view, row, { sinceRevision: Infinity, nowMs: begun.startedAtMs }).isUp;
   const release = {
     ...begun,
-    number: ((stack.releases.history.at(-1) ?? stack.releases.removed.at(-1))?.number ?? 0) + 1,
+    number: lastNumberOf(stack.releases) + 1,
     summary: shortList(changed.map(({ name }) => name)) || 'no changes',
     timeoutMs: timeoutMs || timeoutMsDefault,
     isExtensible: timeoutMs === 0 && hasFeature(view, 'patientReleases'),

@@ -15,9 +15,11 @@ import {
   isMember,
   keptCheckpoints,
   lastGood,
+  lastNumberOf,
   lastRollbacks,
   partsOf,
 } from '../stack.ts';
+import { volumesOfStack } from '../stack-volumes.ts';
 import { checkpointKeptMs, hasData } from './retention.ts';
 
 /** The members of a release. A service that it has left alone has its part of an earlier release, if one is stored. */
@@ -41,6 +43,20 @@ export function partsThatRan(view: StoreView, stack: StackRow, release: Release)
   });
 }
 
+/** True for the release of a one-off's dependencies, unless a stored version of the application precedes it. */
+export function lacksApplication(
+  view: StoreView,
+  stack: StackRow | undefined,
+  release: Release,
+): boolean {
+  const isApplication = (one: Release): boolean =>
+    one.number < (release.rollbackTo || release.number) &&
+    isGoodVersion(one) &&
+    !one.isForOneOff &&
+    partsOf(view, one).length > 0;
+  return release.isForOneOff && !allReleases(stack?.releases).some(isApplication);
+}
+
 export function heldParts(view: StoreView, stack: StackRow): readonly PartRow[] {
   if (!hasFeature(view, 'heldReleases') || !hasData(view, stack)) return [];
   return heldReleases(stack.releases).flatMap((one) => partsThatRan(view, stack, one));
@@ -58,7 +74,7 @@ export function withoutHistory(
   const timed = held.size > 0 ? [lastGood(releases), ...lastRollbacks(releases)] : [];
   const checkpoints = keptCheckpoints(releases);
   const revert = checkpoints[0] && releases.history.findLast(({ isWithdrawn }) => isWithdrawn);
-  // A printed command names a release, so its number must not be used again.
+  // A data rollback asks about a failure that has followed its checkpoint.
   const latest = held.size > 0 && releases.history.at(-1);
   const removed = releases.history
     .filter((one) => held.has(one.id) || [...timed, ...checkpoints, revert, latest].includes(one))
@@ -70,5 +86,7 @@ export function withoutHistory(
       isRemoved: true,
       heldUntilMs: timed.includes(one) ? nowMs + checkpointKeptMs : 0,
     }));
-  return { history: [], removed };
+  // A printed command names a release, so its number must not be used again for the same data.
+  const goesOn = hasFeature(view, 'heldReleases') && volumesOfStack(view, stack.id).length > 0;
+  return { history: [], removed, lastNumber: goesOn ? lastNumberOf(releases) : 0 };
 }

@@ -57,6 +57,7 @@ import { removeServiceChange } from '../../controlapi/services/service.ts';
 import { nextCleanup } from '../../controlapi/stacks/cleanup.ts';
 import { attempt, errorText } from '../../controlapi/stacks/draft.ts';
 import type { TrafficSource } from '../../orchestrator/update/update-watch.ts';
+import { RollbackProbes } from './rollback-probes.ts';
 import { RouteWatch } from './route-watch.ts';
 import { forwardStep, givingUpStep, restoringStep, undoingStep, type Scope } from './steps.ts';
 import { frozenContainersOf } from '../../store/node-status.ts';
@@ -94,6 +95,7 @@ export class ReleaseDecider implements Decider {
   readonly #traffic: TrafficSource;
   /** By the name of the stack. */
   readonly #routes = new Map<string, RouteWatch>();
+  readonly #rollbacks = new Map<string, RollbackProbes>();
 
   constructor(checks: Scope['checks'], traffic: TrafficSource, images?: ImageFetches) {
     this.#traffic = traffic;
@@ -133,6 +135,7 @@ export class ReleaseDecider implements Decider {
     const name = key.slice(stackKey('').length);
     const stack = view.row(Table.stacks, name);
     if (this.#routes.get(name)?.releaseId !== activeRelease(stack)?.id) this.#routes.delete(name);
+    if (!this.#rollbacks.get(name)?.isFor(activeRelease(stack))) this.#rollbacks.delete(name);
     if (stack === undefined || isRestoring(view)) return noDecision;
     budget.spend(scanCost(view.rowsBy(Table.releaseParts, key).length));
     const next = this.#next(view, stack, now);
@@ -157,7 +160,10 @@ export class ReleaseDecider implements Decider {
     const scope = { view, stack, release, nowMs, checks: this.#checks };
     const extension = nextExtension(scope, this.#images);
     if (extension !== undefined) return extension;
-    if (release.state !== ReleaseState.releaseRunning) return rollBack(scope);
+    const probes =
+      this.#rollbacks.get(stack.id) ?? new RollbackProbes(release, this.#traffic.startProbe);
+    this.#rollbacks.set(stack.id, probes);
+    if (release.state !== ReleaseState.releaseRunning) return rollBack(scope, now, probes);
     if (release.isCheckpointOnly) return awaitCheckpoint(stack, release, nowMs) ?? succeed(scope);
     // A requested rollback is not judged by the routes, because the user may know that both versions fail.
     if (release.rollbackTo === 0 && !this.#routes.has(stack.id))
@@ -170,7 +176,7 @@ export class ReleaseDecider implements Decider {
       awaitCheckpoint(stack, release, nowMs) ??
       awaitData(scope) ??
       fillCopy(scope) ??
-      advance(scope, now, routes)
+      advance(scope, now, probes, routes)
     );
   }
 }
@@ -224,7 +230,7 @@ function awaitProbes({ view, stack, release }: Scope, now: DecideTime, routes?: 
   return { reason: 'release staging', reads: [readReleases(stack)], claims: [], ops };
 }
 
-function advance(scope: Scope, now: DecideTime, routes?: RouteWatch): Next {
+function advance(scope: Scope, now: DecideTime, probes: RollbackProbes, routes?: RouteWatch): Next {
   const { view, stack, release, nowMs } = scope;
   const fail = (fault: ReleaseFault): Draft =>
     verdictDraft(stack, withFinalTally(afterFailure(release, fault, nowMs), all));
@@ -244,7 +250,10 @@ function advance(scope: Scope, now: DecideTime, routes?: RouteWatch): Next {
   if (verdict.outcome === 'fail') return fail(verdict.cause.fault);
   if (verdict.outcome === 'succeed') {
     const probed = routes?.probed(release) ?? [];
-    return succeed({ ...scope, release: { ...release, tally: releaseTally(all), probed } });
+    const siteFailure = release.rollbackTo === 0 ? '' : probes.poll(view, now.nowMs);
+    if (siteFailure === undefined) return nowMs + routePollMs;
+    const tally = releaseTally(all);
+    return succeed({ ...scope, release: { ...release, tally, probed, siteFailure } });
   }
   if (verdict.cause.kind !== 'unready') return nowMs + routePollMs;
   const { draft, refused } = firstAdmitted(open, (part) => forwardStep(scope, part));
@@ -310,7 +319,7 @@ function succeed({ view, stack, release, nowMs }: Scope): Draft {
 }
 
 /** Restores the changed services in the order of their dependencies. The added ones go last, because new tasks may still use them. */
-function rollBack(scope: Scope): Next {
+function rollBack(scope: Scope, now: DecideTime, probes: RollbackProbes): Next {
   const { view, stack, release, nowMs } = scope;
   const parts = partsOf(view, release);
   // A renamed service gives back what it took over before its predecessor returns.
@@ -337,6 +346,8 @@ function rollBack(scope: Scope): Next {
   if (isWaiting) return wakeAtMs(open, deadline.atMs(), nowMs);
   if (removal !== undefined) return removal;
   const result = verdictOf(evidence, nowMs);
+  const siteFailure = result.outcome === 'fail' ? '' : probes.poll(view, now.nowMs);
+  if (siteFailure === undefined) return nowMs + routePollMs;
   const ended: Release =
     result.outcome === 'fail'
       ? {
@@ -349,7 +360,7 @@ function rollBack(scope: Scope): Next {
           state: ReleaseState.releaseRolledBack,
           failure: withUndoneGuards(release.failure, parts),
         };
-  const last = { ...ended, endedAtMs: nowMs, checkpoint: withEffects(view, release) };
+  const last = { ...ended, siteFailure, endedAtMs: nowMs, checkpoint: withEffects(view, release) };
   const verdict = verdictDraft(stack, withFinalTally(last, all));
   return { ...verdict, reads: [...verdict.reads, ...partsOf(view, release).map(readStep)] };
 }

@@ -87,9 +87,12 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
           checkpoints:
             rest.takesCheckpoints ||
             [...rest.removed, ...history].some(({ checkpoint, data }) => checkpoint ?? data),
-          heldReleases: [...rest.removed, ...history].some(
-            (one) => one.heldUntilMs > 0 || one.checkpoint?.ranNoJob,
-          ),
+          rollbackProbes: history.some(({ siteFailure }) => siteFailure !== ''),
+          heldReleases:
+            rest.lastNumber > 0 ||
+            [...rest.removed, ...history].some(
+              (one) => one.heldUntilMs > 0 || one.checkpoint?.ranNoJob,
+            ),
           dataRecords: answers.length > 0,
           checkpointLimits: history.some(({ checkpoint }) => checkpoint?.copyLimitMs),
           previews: preview !== undefined,

@@ -142,3 +142,21 @@ test('without a terminal, amounts are printed every 5 s', async () => {
     'web: starting (0 of 1 task running; copying ./src: 17 of 30 files)\n',
   ]);
 });
+
+test('a site that fails after a rollback is named, also in JSON', async () => {
+  const SiteFailure = 'web does not answer GET /';
+  const lines = [];
+  const context = {
+    api: { call: async () => ({ State: 'succeeded', StartedAt: '', Services: [], SiteFailure }) },
+    clock: { nowMs: () => 0 },
+    openScreen: () => undefined,
+    out: (text) => lines.push(JSON.parse(text)),
+    err: (text) => lines.push(text),
+  };
+  const started = { plan: { Stack: 'shop' }, number: 3 };
+  await followRelease(context, started, { json: true }, new AbortController().signal);
+  expect(lines).toMatchObject([
+    `Warning: after the rollback, ${SiteFailure}. If that lasts, see "shoal stack logs shop"\n`,
+    { Outcome: 'succeeded', SiteFailure },
+  ]);
+});

@@ -258,3 +258,55 @@ test('the checkpoint of a running or unfinished rollback cannot be deleted', asy
   await rig.work();
   await expect(remove()).rejects.toThrow('an unfinished rollback needs it');
 });
+
+test.for(
+  Object.entries({
+    'a failed first release': async (rig) => {
+      await rig.deploy(project('crash'), more);
+      await down(rig);
+    },
+    'a removal with --volumes that keeps some': async (rig) => {
+      await rig.deploy(project(1), more);
+      await down(rig, true);
+    },
+  }),
+)('the numbers go on after %s', async ([, remove]) => {
+  const rig = new Rig();
+  await remove(rig);
+  expect((await rig.deploy(project(1), more)).Number).toBe(2);
+});
+
+test('a stack that has left no volume begins again with release 1', async () => {
+  const rig = new Rig();
+  await rig.deploy({ db: { ...project(1).db, deploy: { replicas: 0 } } }, more);
+  await rig.api.stacks.remove(rig.caller, 'shop', true);
+  expect((await rig.deploy({ web: {} })).Number).toBe(1);
+  await rig.api.stacks.remove(rig.caller, 'shop', false);
+  expect((await rig.deploy({ web: {} })).Number).toBe(1);
+});
+
+test('a data rollback removes the application for a one-off only if that release is named', async () => {
+  const rig = new Rig();
+  await rig.deploy({ db: project(1).db }, { ...more, options: { ForOneOff: true } });
+  await rig.deploy(project(1), more);
+  rig.checkpoint();
+  const removed = ({ Services }) => Services.filter(({ Action }) => Action === 'remove');
+  for (const request of [{}, { Before: 2 }]) {
+    const plan = await rig.planned(request);
+    expect(removed(plan)).toEqual([]);
+    expect(plan.Questions.find(({ ID }) => ID === 'older-data').Text).toContain(
+      '"shoal stack rollback shop 1 --data --before 2"',
+    );
+  }
+  expect(removed(await rig.planned({ To: 1, Before: 2 }))).toHaveLength(2);
+});
+
+test('a data rollback to the time after a one-off is a version of the application', async () => {
+  const rig = await deployed();
+  const db = { ...project(1).db, environment: { A: '1' } };
+  await rig.deploy({ db }, { ...more, options: { ForOneOff: true } });
+  await rig.deploy(app(2), files('new'));
+  expect(await back(rig)).toEqual([...first, 'old', 'old']);
+  await rig.deploy(app(3), files('old'));
+  expect(await rig.rollBack()).toMatchObject({ RollbackTo: 5 });
+});

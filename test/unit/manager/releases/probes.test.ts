@@ -286,3 +286,35 @@ test('a route that begins to fail soon after a release names it', async () => {
   expect(at(60_000).remedy).toContain('"shoal stack rollback shop"');
   for (const ms of [-60_000, 3_600_000]) expect(at(ms).cause).not.toContain('release');
 });
+
+test.each([
+  [200, {}, undefined],
+  [500, {}, 'web answers GET / with status 500'],
+  [0, {}, 'web does not answer GET /'],
+  ['pending', {}, undefined],
+  [500, { 'shoal.http.probe': 'off' }, undefined],
+])('a requested rollback whose busy site gives %s stays (%o)', async (answer, labels, text) => {
+  const rig = Object.assign(new Rig(), { answer: 200 });
+  for (const tag of [200, 204]) await rig.release(site(tag, labels));
+  rig.visit(90);
+  rig.answer = answer;
+  await rig.api.stacks.rollBack(rig.caller, 'shop', {});
+  rig.run(30_000);
+  const { State, SiteFailure } = await rig.status(3);
+  expect([State, SiteFailure]).toEqual(['succeeded', text]);
+  expect(rig.running()).toContain('app app:200');
+});
+
+test.each([
+  [undefined, undefined],
+  [500, 'web answers GET / with status 500'],
+])("a failed release's rollback probes the restored site (%s)", async (answer, text) => {
+  const rig = new Rig();
+  await rig.release(site(200));
+  await rig.start(site(500));
+  rig.run(20_000);
+  rig.answer = answer;
+  rig.run(120_000);
+  const { State, SiteFailure } = await rig.status(2);
+  expect([State, SiteFailure]).toEqual(['rolled-back', text]);
+});

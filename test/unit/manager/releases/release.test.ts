@@ -310,7 +310,7 @@ describe('the verdict', () => {
     const rig = new ReleasesRig();
     await rig.start({ web: { scale: 0 } });
     const view = new PendingView(rig.fixture.store);
-    const decider = new ReleaseDecider({ calendar: systemCalendar });
+    const decider = new ReleaseDecider({ calendar: systemCalendar }, {});
     const now = { nowMs: 0, clusterMs: view.clusterMs };
     const next = () => decider.decide(view, 'stack/shop', now, { spend: () => true }).sets[0];
     view.add({ ...next(), id: 'lost', minLevel: 0 });
