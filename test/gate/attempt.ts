@@ -24,7 +24,7 @@ export async function attempt(
   const limit = AbortSignal.timeout(run.limitMs);
   const exited = once(child, 'exit');
   await Promise.race([exited, once(AbortSignal.any([stop, limit]), 'abort')]);
-  // Also after a normal exit, for what the test left. Test hosts end by themselves when their test is gone.
+  // Also after a normal exit, for what the test left. Engines end by themselves when their test is gone.
   killGroup(child.pid);
   const [code, signal] = await exited;
   if (limit.aborted) return `exceeded its limit of ${run.limitMs / 1000} s`;
