@@ -28,7 +28,8 @@ export function restartsInPlace(view: StoreView, task: TaskRow): boolean {
 export function keepsContainer(view: StoreView, task: TaskRow): boolean {
   const { spec } = task.revision;
   const stack = deployedStack(view, spec);
-  if (stack === undefined || stack.releases.history.length === 0) return false;
+  // A removal empties the history first. The node would take a restart that is under way for a failure.
+  if (!stack?.releases.history.length && task.restart === undefined) return false;
   const levelMax = view.node(task.nodeId)?.status.description?.levelMax ?? 0;
   return (
     hasFeature(view, 'restartsInPlace') &&

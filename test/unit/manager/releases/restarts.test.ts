@@ -555,3 +555,22 @@ test('a failed update names the crash, though the task was shut down while it wa
     'web failed: a new task exited with code 137',
   );
 });
+
+test('a removal that has not reached the service leaves its restarted container alone', async () => {
+  await deploy();
+  node().executor.startHealth = 'starting';
+  change(killed);
+  await pass(5);
+  // The second check runs under the lock, which has emptied the history.
+  const authorizeRemoval = vi
+    .fn<() => Promise<void>>()
+    .mockResolvedValueOnce()
+    .mockRejectedValue(new Error('refused'));
+  const removal = rig.api.stacks.remove({ ...rig.caller, authorizeRemoval }, 'shop', false);
+  await expect(removal).rejects.toThrow('refused');
+  node().feed.add(first().id);
+  await pass(2);
+  change({ health: 'healthy' });
+  await pass(1);
+  expect(tasks()).toMatchObject(restartedOnce);
+});
