@@ -18,6 +18,7 @@ import {
 } from '../../volumes/rules/changes.ts';
 import { volumeRow, tasksMounting } from '../../volumes/rules/users.ts';
 import { dataObstacles, dataProgress, unstoppedTasks, isOnSuspect } from '../data-rollback.ts';
+import { countsFromMs } from '../extensions.ts';
 import { migrationsAfter } from '../missed-jobs.ts';
 import { afterFailure, faultWith } from '../progress.ts';
 import {
@@ -81,7 +82,7 @@ function faultOf(scope: Scope, data: DataRollback): string | undefined {
 /** A suspect node, such as a former leader, soon returns or is given up. */
 function mayRecover({ view, release, nowMs }: Scope, on: { readonly nodeId: string }): boolean {
   const node = view.node(asId<'node'>(on.nodeId));
-  const sinceMs = Math.min(node?.updatedAtMs ?? 0, release.startedAtMs + release.timeoutMs);
+  const sinceMs = Math.min(node?.updatedAtMs ?? 0, countsFromMs(release) + release.timeoutMs);
   return isOnSuspect(view, on) || (isStalled(node) && nowMs < sinceMs + stallMs);
 }
 

@@ -340,11 +340,15 @@ test('long after a removal, the advice names the checkpoint, because the next de
 });
 
 test.for([
-  [5, 'succeeded'],
-  [35, 'rolled-back'],
-])('after an engine is away for %i s, the rollback has %s', async ([seconds, State]) => {
+  [5, 0, 'succeeded'],
+  [35, 0, 'rolled-back'],
+  [5, 12, 'succeeded'],
+  [35, 12, 'rolled-back'],
+])('an engine is away for %i s after %i minutes: %s', async ([seconds, minutes, State]) => {
   const rig = await Rig.after(2);
   await rig.back();
+  // The nodes stage the data only during `work`.
+  for (let minute = 0; minute < minutes; minute += 1) rig.run(60_000);
   rig.nodeDescription('n1', { engineAvailable: false });
   let round = 0;
   const release = await rig.work(() => {
