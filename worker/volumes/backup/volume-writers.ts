@@ -134,16 +134,16 @@ export class VolumeWriters {
     if (id) throw new ShoalError('conflict', `container ${id} is still frozen after a pause`);
   }
 
+  /** Inspects the containers concurrently, because the other nodes of a checkpoint may have paused already. */
   async #writers(
     volumes: Volumes,
     signal: AbortSignal,
     except: readonly string[] = [],
   ): Promise<readonly Writer[]> {
     const { copies, containers, engine, clock } = this.#parts;
-    const writers: Writer[] = [];
-    for (const user of await copies.host.users(signal)) {
+    const writers = (await copies.host.users(signal)).map(async (user): Promise<Writer[]> => {
       const volume = volumes.find(({ name }) => mounts(user, name))?.name;
-      if (volume === undefined || except.includes(user.containerId)) continue;
+      if (volume === undefined || except.includes(user.containerId)) return [];
       try {
         const { containerId: id, containerName } = user;
         // The engine may not answer about a container whose health check a pause has interrupted.
@@ -153,12 +153,13 @@ export class VolumeWriters {
           : (await retryCall(clock, () => engine.inspectContainer(id, signal))).State;
         const status = isHeld === false && Status === 'paused' ? 'running' : Status;
         if (status !== 'created' && status !== 'removing')
-          writers.push({ id, name: containerName, volume, status, startedAt: StartedAt });
+          return [{ id, name: containerName, volume, status, startedAt: StartedAt }];
       } catch (error) {
         if (!isShoalError(error, 'notFound')) throw error;
       }
-    }
-    return writers;
+      return [];
+    });
+    return (await Promise.all(writers)).flat();
   }
 }
 

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
 
+import { deadlines } from '../../../../worker/deadlines.ts';
 import { watchFrozen } from '../../../../worker/volumes/backup/leftover-pauses.ts';
 import { VolumeWriters } from '../../../../worker/volumes/backup/volume-writers.ts';
 import { EngineBackupContainers } from '../../../../worker/volumes/platform/backup/backup-containers.ts';
@@ -67,4 +68,30 @@ test('a thawed container that the engine shows as paused is not copied again', a
     expect.stringContaining('an earlier pause'),
     [],
   ]);
+});
+
+test('a node with many containers and a slow engine pauses before the other nodes give up', async () => {
+  const clock = new VirtualClock();
+  const { signal } = new AbortController();
+  const users = async () =>
+    Array.from({ length: 12 }, (_, at) => ({ containerId: `c${at}`, mounts: ['data'] }));
+  const inspectContainer = async (id) => {
+    await clock.sleep(500, signal);
+    return { State: { Status: id === 'c0' ? 'running' : 'exited' } };
+  };
+  const held = [];
+  const containers = {
+    pause: async (ids) => void held.push(...ids),
+    isHeld: (id) => held.includes(id),
+    resumeLeftovers: async () => [],
+    wasMounted: async () => false,
+  };
+  const parts = { copies: { host: { users } }, containers, engine: { inspectContainer }, clock };
+  const startedMs = clock.nowMs();
+  const read = async () => clock.nowMs() - startedMs;
+  const pause = { limitMs: 2000, prepare: nothing, read, ended: nothing };
+  const waitedMs = new VolumeWriters(parts).paused([{ name: 'data' }], pause, signal);
+  await clock.advance(25_000);
+  expect(held).toEqual(['c0']);
+  expect(await waitedMs).toBeLessThan(deadlines.allPausedMs);
 });
