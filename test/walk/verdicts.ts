@@ -93,7 +93,12 @@ async function checkServes(
   // A scheduled backup may stop the database just now, which C14 bounds.
   const limitMs = serveMs + (!defect && project.db?.backupMode === 'stop' ? aftermathMs : 0);
   let page: string | undefined;
-  for (; cluster.nowMs() < endedMs + limitMs; await cluster.sleep(2000)) {
+  const mayWait = async (waitedMs: number): Promise<boolean> =>
+    waitedMs < limitMs ||
+    (!defect &&
+      waitedMs < limitMs + aftermathMs + 1000 * project.web.startSeconds &&
+      (await wasStoppedByMove(cluster, stack)));
+  for (; await mayWait(cluster.nowMs() - endedMs); await cluster.sleep(2000)) {
     // Visits take turns among the nodes, and C14 judges one that fails alone.
     page = (await clients.page()) ?? (await clients.page());
     if (page === wanted && (!project.db || clients.hasServedSince('db', endedMs)))
@@ -112,6 +117,18 @@ async function checkServes(
   const schema = clients.lackedSchemaAtMs >= beganMs ? 'no schema' : 'unexplained';
   const what = page === wanted ? 'its database is down' : `its site gives ${page ?? 'errors'}`;
   cluster.fail('C3', `succeeded: ${defect ?? schema}`, `${stack} has succeeded, but ${what}`);
+}
+
+/** True if a drain's move has kept the site or its database stopped since the last release ended. C14 bounds that outage. */
+async function wasStoppedByMove(cluster: WalkCluster, stack: string): Promise<boolean> {
+  const endedMs = Date.parse((await cluster.get(`/shoal/stacks/${stack}`))?.Release?.EndedAt);
+  return ((await cluster.get('/shoal/volumes')) ?? []).some(
+    ({ Services, Operation: move }) =>
+      servicesBehind(stack, 'web').some((name) => Services.includes(name)) &&
+      move?.Automatic &&
+      move.StoppedAt &&
+      (!move.EndedAt || Date.parse(move.EndedAt) >= endedMs),
+  );
 }
 
 async function checkRestored(cluster: WalkCluster, { stack, specs }: Deploy): Promise<void> {
