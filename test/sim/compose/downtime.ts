@@ -207,7 +207,8 @@ export class Downtime {
     });
   }
 
-  #ofFault(fault: StruckFault, { stack, node }: Visit, role: Process['role']): readonly Cause[] {
+  #ofFault(fault: StruckFault, visit: Visit, role: Process['role']): readonly Cause[] {
+    const { stack, node } = visit;
     const { kind, beganMs, endedMs } = fault;
     const lacksRegistry = this.#cluster.faultsSince(beganMs).some((one) => has(one, 'registry'));
     const what = lacksRegistry && has(fault, 'silence') ? 'no registry' : kind;
@@ -222,7 +223,7 @@ export class Downtime {
           : { name: 'a container that ended', fromMs: beganMs, what },
       );
     if (isHit && has(fault, 'freeze'))
-      causes.push({ name: 'a pause', fromMs: replicas.pausedMs(stack), what });
+      causes.push({ name: 'a pause', fromMs: replicas.pausedMs(stack, visit.beganMs), what });
     if (isHit && has(fault, ...disabling))
       causes.push(
         replicas.isTied(stack, role) || !this.#hasSpareNode(fault, stack)

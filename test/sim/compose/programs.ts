@@ -46,6 +46,8 @@ export interface Process {
   isServing: boolean;
   /** The connections that wait while it is frozen. */
   queued: number;
+  /** When a request of the site last found this database frozen. */
+  foundFrozenMs?: number;
 }
 
 const roles: Readonly<Record<string, Role>> = { site: 'web', migrate: 'migrate', worker: 'worker' };
@@ -266,6 +268,7 @@ export class Programs {
     if (variable('DEFECT') === 'errors') return response(500, 'defect');
     if (variable('DATABASE') !== '') {
       const server = this.#servers(stack, 'db').find(({ node }) => !node.processes.isPaused);
+      if (server?.container.stuck) server.foundFrozenMs = this.#world.clock.nowMs();
       if (server === undefined || server.container.stuck) return response(503, 'no database');
       if (
         variable('SCHEMA') &&

@@ -95,11 +95,13 @@ export class Replicas {
   }
 
   /** When a visitor first found a container of the stack in its present or last pause. */
-  pausedMs(stack: string): number {
+  pausedMs(stack: string, visitMs: number): number {
+    // The pause may end while the response is on its way.
+    const wasPaused = this.runsOf(stack).some(({ process }) => process.foundFrozenMs >= visitMs);
     const isPaused = this.runsOf(stack).some(({ process }) => process.container.isPaused);
     const sinceMs = this.#pausedMs.get(stack) ?? this.#world.clock.nowMs();
     if (isPaused) this.#pausedMs.set(stack, sinceMs);
-    else if (!this.#pausedMs.delete(stack)) return -Infinity;
+    else if (!this.#pausedMs.delete(stack) && !wasPaused) return -Infinity;
     return sinceMs;
   }
 
