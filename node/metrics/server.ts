@@ -1,18 +1,13 @@
 import * as http from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { pipeline } from 'node:stream/promises';
-import { setTimeout as sleep } from 'node:timers/promises';
-
-import { collectDefaultMetrics, Counter } from 'prom-client';
 
 import type { Clock } from '../../common/ports/clock.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { SingleFlight } from '../../common/run/single-flight.ts';
 import { Slicer } from '../../common/run/slicer.ts';
 import { PrometheusMetrics } from './prometheus.ts';
-
-/** The interval at which prom-client samples the event loop's lag. */
-const lagSampleMs = 10;
+import { startStandardMetrics } from './standard-metrics.ts';
 
 /** A gauge whose value is read at each scrape. */
 export interface MetricSource {
@@ -25,7 +20,8 @@ export interface MetricSource {
 export class MetricsListener implements AsyncDisposable {
   readonly #server: http.Server;
   readonly #metrics: PrometheusMetrics;
-  #standardMetrics: Promise<void> | undefined;
+  /** Set at the first scrape, so that a node that nobody scrapes samples nothing. */
+  #updateStandardMetrics: (() => void) | undefined;
   readonly #refresh: (() => Promise<void>) | undefined;
   readonly #slicer: Slicer;
   /** Requests that arrive during a scrape share its result. */
@@ -81,27 +77,11 @@ export class MetricsListener implements AsyncDisposable {
     });
   }
 
-  /** Their timer for the event loop's lag fires 100 times a second, which a node that nobody scrapes need not pay for. */
-  async #startStandardMetrics(): Promise<void> {
-    const { registry } = this.#metrics;
-    const { user, system } = process.cpuUsage();
-    collectDefaultMetrics({ register: registry });
-    // The library counts CPU time only from now on.
-    const used = { cpu: user + system, cpu_user: user, cpu_system: system };
-    for (const [name, microseconds] of Object.entries(used)) {
-      const counter = registry.getSingleMetric(`process_${name}_seconds_total`);
-      if (counter instanceof Counter) counter.inc(microseconds / 1e6);
-    }
-    // The lag has no value until that timer has fired twice.
-    for (let sample = 0; sample < 3; sample += 1) await sleep(lagSampleMs);
-  }
-
   async #answer(request: http.IncomingMessage, response: http.ServerResponse): Promise<void> {
     if (request.method !== 'GET' || request.url !== '/metrics') {
       response.writeHead(404).end();
       return;
     }
-    await (this.#standardMetrics ??= this.#startStandardMetrics());
     const client = new AbortController();
     response.once('close', () => {
       client.abort();
@@ -112,6 +92,7 @@ export class MetricsListener implements AsyncDisposable {
   }
 
   async #scrape(signal: AbortSignal): Promise<readonly Uint8Array[]> {
+    (this.#updateStandardMetrics ??= startStandardMetrics(this.#metrics.registry))();
     const [, collected] = await Promise.all([
       this.#refresh?.(),
       this.#metrics.collect(this.#slicer, signal),

@@ -1,4 +1,5 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 
 import { NodeClock } from '../../../common/platform/clock.ts';
@@ -31,6 +32,27 @@ test('the CPU counters include the time before the first scrape', async () => {
     const seconds = new RegExp(`^process_${name}_seconds_total (.+)$`, 'm').exec(text)?.[1];
     expect(Number(seconds)).toBeGreaterThanOrEqual(microseconds / 1e6);
   }
+});
+
+test('a scrape starts no fast timer, and the next one shows a stall', async () => {
+  await using listener = new MetricsListener(new NodeClock(), []);
+  const url = `http://127.0.0.1:${await listener.listen('127.0.0.1', 0)}/metrics`;
+  const lags = async () => {
+    const lines = (await (await fetch(url)).text()).matchAll(
+      /^nodejs_eventloop_lag_(\w+)_seconds (.+)$/gm,
+    );
+    return Object.fromEntries(lines.map(([, name, value]) => [name, Number(value)]));
+  };
+  expect(await lags()).toEqual({ min: 0, max: 0, mean: 0, stddev: 0, p50: 0, p90: 0, p99: 0 });
+  const loops = () => performance.nodeTiming.uvMetricsInfo.loopCount;
+  const before = loops();
+  await sleep(2000);
+  expect(loops() - before).toBeLessThan(100);
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1000);
+  await sleep(10);
+  const { min, max } = await lags();
+  expect(min).toBeLessThan(0.4);
+  expect(max).toBeGreaterThan(0.4);
 });
 
 test('a long scrape lets other work run, and concurrent requests share it', async () => {
