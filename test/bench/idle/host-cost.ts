@@ -12,6 +12,9 @@ export interface PartCost {
   readonly percent: number;
   readonly pssMb: number;
   readonly rssMb: number;
+  readonly anonymousMb: number;
+  /** The main process's resident pages of programs and libraries, which other processes share. */
+  readonly fileMb: number;
 }
 
 export interface HostCost extends Readonly<Record<Part, PartCost>> {
@@ -43,6 +46,8 @@ export async function costsOf(
       percent: (100 * (cpuMs(after) - cpuMs(before))) / elapsedMs,
       pssMb: sum(family(after).map(({ pid }) => megabytes(pid, 'Pss'))),
       rssMb: sum(family(after).map(({ pid }) => megabytes(pid, 'Rss'))),
+      anonymousMb: sum(family(after).map(({ pid }) => megabytes(pid, 'Anonymous'))),
+      fileMb: megabytes(own[part], 'Rss') - megabytes(own[part], 'Anonymous'),
     };
   };
   return new Map(

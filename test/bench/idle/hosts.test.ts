@@ -28,8 +28,9 @@ import { costsOf, type HostCost, type Part } from './host-cost.ts';
 
 const isFull = process.env['SHOAL_BENCH'] === 'full';
 const sizes = (process.env['SHOAL_BENCH_HOSTS'] ?? (isFull ? '4,30' : '4')).split(',').map(Number);
-const settleMs = isFull ? 30_000 : 2_000;
-const watchMs = isFull ? 30_000 : 5_000;
+/** A new process compiles and collects for minutes. */
+const settleMs = isFull ? 600_000 : 2_000;
+const watchMs = isFull ? 60_000 : 5_000;
 const managers = Number(process.env['SHOAL_BENCH_MANAGERS'] ?? 3);
 const turns = 6;
 
@@ -76,7 +77,7 @@ test.each(sizes)(
     ];
     progress(`\n${table.map((cells) => `| ${cells.join(' | ')} |`).join('\n')}`);
   },
-  1_800_000,
+  3_600_000,
 );
 
 async function measure(contender: Contender, bed: Testbed, enginesMs: number): Promise<Column> {
@@ -135,25 +136,25 @@ function costRows(
   const of = (isChosen: (host: Host) => boolean): readonly HostCost[] =>
     [...costs].filter(([host]) => isChosen(host)).map(([, cost]) => cost);
   const workers = of(({ number }) => number > managers);
+  const leaders = of(({ name }) => name === leader);
+  const followers = of(({ name, number }) => number <= managers && name !== leader);
+  const byRole = (read: (cost: HostCost) => number, digits: number): string =>
+    [leaders, followers, workers].map((all) => mean(all.map(read)).toFixed(digits)).join(', ');
   const besides = {
+    'MB of a machine: leader, follower, worker': byRole(
+      (one) => one.daemon.fileMb + one.daemon.anonymousMb + one.proxy.anonymousMb,
+      0,
+    ),
     "an idle worker's proxy": costText(workers, 'proxy'),
     "an idle worker's dockerd": costText(workers, 'dockerd'),
   };
   return {
     'idle worker': costText(workers, part),
-    'idle manager': costText(
-      of(({ number }) => number <= managers),
-      part,
-    ),
-    'the leader alone': costText(
-      of(({ name }) => name === leader),
-      part,
-    ),
+    'idle follower': costText(followers, part),
+    'idle leader': costText(leaders, part),
     ...(part === 'daemon' ? besides : {}),
-    'packets a second from an idle worker': mean(
-      workers.map((one) => one.packetsPerSecond),
-    ).toFixed(1),
-    'its conntrack entries': mean(workers.map((one) => one.conntrackEntries)).toFixed(0),
+    'packets a second: leader, follower, worker': byRole((one) => one.packetsPerSecond, 1),
+    "a worker's conntrack entries": mean(workers.map((one) => one.conntrackEntries)).toFixed(0),
   };
 }
 

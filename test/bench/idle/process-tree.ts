@@ -25,8 +25,8 @@ export class ProcessTree {
   }
 }
 
-/** A process's proportional (`Pss`) or resident (`Rss`) set size in MB; 0 if it has ended. */
-export function megabytes(pid: number, field: 'Pss' | 'Rss'): number {
+/** A process's proportional (`Pss`), resident (`Rss`) or anonymous memory in MB; 0 if it has ended. */
+export function megabytes(pid: number, field: 'Pss' | 'Rss' | 'Anonymous'): number {
   const text = readProc(`${String(pid)}/smaps_rollup`);
   return Number(new RegExp(`^${field}: +(\\d+) kB`, 'm').exec(text)?.[1] ?? 0) / 1024;
 }
