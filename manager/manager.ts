@@ -23,6 +23,7 @@ import type { SetRequest } from './proposer/port.ts';
 import { leaderlessMs, type GroupMessage } from './proposer/proposer.ts';
 import { droppedError } from './proposer/submit.ts';
 import { managersOf } from './rpc/peer-managers.ts';
+import { hasFeature } from './store/levels.ts';
 import type { Store } from './store/store.ts';
 import type { StoreView } from './store/view.ts';
 import { watchStaleStore } from './agents/dispatcher/stale-store.ts';
@@ -335,9 +336,10 @@ export class Manager implements AsyncDisposable {
     }
   }
 
-  /** Keeps the peer addresses and the Raft membership in sync with the store's node table. */
+  /** Keeps the peer addresses, the Raft membership and the rate of heartbeats in sync with the store. */
   #followNodes(): void {
     const look = (): void => {
+      if (hasFeature(this.view, 'idleHeartbeats')) this.#parts.consensus.post({ kind: 'mayIdle' });
       this.#components.others.update(managersOf(this.view), this.view);
       this.#components.membership.look();
     };

@@ -156,8 +156,8 @@ export const limits = {
 
   /** Timeout of one request of a join. */
   joinAttemptMs: 5000,
-  /** How long a manager waits for a leader before it rejects a join request. */
-  joinLeaderMs: 3000,
+  /** How long a manager waits for a leader before it rejects a join request: the loss of one, and a split vote. */
+  joinLeaderMs: 4000,
   /** How long an admitted node has for its first session. Its entry is then removed. */
   failedJoinMs: 600_000,
 

@@ -22,7 +22,7 @@ import { outdatedLog } from './wal/failure.ts';
 import { receiveFile, sendFile } from './snapshot-transfer.ts';
 import { runTicks } from './ticks.ts';
 import { Timing } from './timing.ts';
-import type { DriverOptions } from './options.ts';
+import { graceTicks, idleTicks, type DriverOptions } from './options.ts';
 import type { LogCipher } from './wal/cipher.ts';
 import type { WriteAheadLog } from './wal/log.ts';
 import type { SnapshotMark } from './wal/record.ts';
@@ -87,13 +87,14 @@ export class ConsensusDriver {
   #isEnding = false;
   #isOver = false;
   readonly #wakeup = new Wakeup();
+  readonly #leaderChanged = new Wakeup();
 
   /** @param emit sends a message to the main thread. It must not throw or call `post`. */
   constructor(options: DriverOptions, ports: DriverPorts, emit: (message: FromConsensus) => void) {
     this.#options = options;
     this.#ports = ports;
     this.#emit = emit;
-    this.#timing = new Timing(ports.clock);
+    this.#timing = new Timing(ports.clock, graceTicks * options.tickMs);
     this.#delivery = new Delivery((entries) => {
       this.#send({ kind: 'committed', entries });
     });
@@ -148,6 +149,9 @@ export class ConsensusDriver {
       case 'alive':
         this.#watch?.heardMain();
         return;
+      case 'mayIdle':
+        this.#watch?.allowIdling();
+        return;
       case 'readBarrier':
         this.#reads.add(message.requestId);
         return;
@@ -171,7 +175,7 @@ export class ConsensusDriver {
   /** Handles a peer's Raft message. Messages before startup or after shutdown are dropped. */
   receive(message: Envelope): void {
     if (this.#isEnding || this.#isOver || this.#isLeftBehind) return;
-    this.#watch?.heard(message.from);
+    this.#watch?.heard(message);
     this.#timing.received(message);
     this.#member?.receive(message);
   }
@@ -448,20 +452,25 @@ export class ConsensusDriver {
     const { tickMs, raft } = this.#options;
     let ticks = 0;
     this.#spawn('ticks', async (signal) => {
-      const tick = (): boolean => {
-        member.tick();
-        this.#watch?.tick();
-        ticks += 1;
+      const tick = (slept: number): number => {
+        member.tick(slept);
+        this.#watch?.tick(slept);
+        ticks += slept;
         if (ticks >= raft.electionTicks + this.#timing.lagMs / tickMs) {
           ticks = 0;
           this.#reads.askAgain();
         }
         this.#isTicking = !member.isAtRest;
-        return this.#isTicking;
+        if (!this.#isTicking) return 0;
+        return this.#watch?.isIdle === true ? idleTicks : 1;
       };
-      await runTicks({ clock, tickMs, signal }, tick, (lateTicks) => {
-        this.#timing.stalled(lateTicks * tickMs);
-      });
+      await runTicks(
+        { clock, tickMs, interrupt: this.#leaderChanged, signal },
+        tick,
+        (lateTicks) => {
+          this.#timing.stalled(lateTicks * tickMs);
+        },
+      );
     });
   }
 
@@ -474,6 +483,7 @@ export class ConsensusDriver {
     const isSame = now.leader === before.leader && now.self === before.self;
     if (isSame && (now.leader === undefined || now.term === before.term)) return;
     this.#told = now;
+    this.#leaderChanged.notify();
     if (before.self) this.#abandonProposals();
     this.#send({ kind: 'leadership', ...now });
     this.#reads.led(now.leader !== undefined);

@@ -1,5 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
+import type { Message } from '../raft/message.ts';
+import { idleTicks } from './options.ts';
 import type { FromConsensus } from './port.ts';
 import type { RaftMember } from './raft-member.ts';
 import { MainStalls } from './stalls.ts';
@@ -31,6 +33,12 @@ const diskPatience = 2;
 /** Election timeouts for which a peer counts as present after its last message. */
 const heardTimeouts = 4;
 
+/** Election timeouts without work after which a leader is idle. */
+const idleTimeouts = 2;
+
+/** Election timeouts after which an idle leader repeats a report, to see that its main thread answers. */
+const repeatTimeouts = 4;
+
 export interface GroupWatchParts {
   readonly member: RaftMember;
   readonly memberId: number;
@@ -52,7 +60,11 @@ export interface GroupWatchParts {
 export class GroupWatch {
   readonly #parts: GroupWatchParts;
   readonly #heardMs = new Map<number, number>();
-  #toldMs: number;
+  #toldMs = 0;
+  #toldProgress = '';
+  /** True once no member can be of a release that needs a busy leader's rate of heartbeats. */
+  #mayIdle = false;
+  #busyMs = 0;
   #appliedIndex = 0;
   #toldWriteMs = 0;
   #toldHeard = '';
@@ -74,11 +86,25 @@ export class GroupWatch {
 
   constructor(parts: GroupWatchParts) {
     this.#parts = parts;
-    this.#toldMs = parts.clock.nowMs();
   }
 
-  heard(id: number): void {
-    this.#heardMs.set(id, this.#parts.clock.nowMs());
+  allowIdling(): void {
+    this.#mayIdle = true;
+  }
+
+  /** True if nothing needs a tick for `idleTicks`. Elections, writes and stalls are timed by single ticks. */
+  get isIdle(): boolean {
+    const { electionMs, member, tickMs, timing } = this.#parts;
+    if (!this.#mayIdle || this.#awakeMs - this.#busyMs < idleTimeouts * electionMs) return false;
+    return member.leadership.self || timing.heldMs >= idleTicks * tickMs;
+  }
+
+  heard({ from, type, term }: Message): void {
+    const { clock, member } = this.#parts;
+    this.#heardMs.set(from, clock.nowMs());
+    // A leader that campaigns has stepped down, so nobody needs to wait for it.
+    if (type === 'MsgPreVote' && from === member.leadership.leader && term > member.leadership.term)
+      member.forgetLeader();
   }
 
   /** Records that the main thread has applied the log up to `index`. */
@@ -95,18 +121,16 @@ export class GroupWatch {
     if (this.#isAllApplied) this.#mayLead();
   }
 
-  /** Runs the disk and main-thread health checks. Called on every Raft tick. */
-  tick(): void {
-    const { clock, electionMs, tickMs, member } = this.#parts;
-    this.#awakeMs += tickMs;
+  /** Runs the disk and main-thread health checks, `ticks` Raft ticks after the last call. */
+  tick(ticks: number): void {
+    const { electionMs, tickMs, member } = this.#parts;
+    this.#awakeMs += ticks * tickMs;
+    if (this.#isBusy) this.#busyMs = this.#awakeMs;
     this.#timeCommit(this.#awakeMs);
     this.#watchDisk(this.#awakeMs);
     this.#watchLead(this.#awakeMs);
-    const nowMs = clock.nowMs();
-    if (this.#awakeMs % electionMs === 0) this.#tellHeard();
-    if (nowMs - this.#toldMs < electionMs || !member.leadership.self) return;
-    this.#toldMs = nowMs;
-    this.#report();
+    if (this.#awakeMs % electionMs < ticks * tickMs) this.#tellHeard();
+    if (this.#awakeMs - this.#toldMs >= electionMs && member.leadership.self) this.#report();
   }
 
   /** Reports a changed time of a durable write to the main thread. */
@@ -183,6 +207,19 @@ export class GroupWatch {
     return this.#parts.handedOver() <= this.#appliedIndex;
   }
 
+  get #isBusy(): boolean {
+    const { member } = this.#parts;
+    const { lastIndex, leadership } = member;
+    if (leadership.leader === undefined || this.#commitIndex < lastIndex) return true;
+    if (!leadership.self) return false;
+    return (
+      this.#appliedIndex < lastIndex ||
+      member.isTransferring ||
+      this.#main.currentMs(this.#awakeMs) > 0 ||
+      member.progress.some(({ id, matchIndex }) => matchIndex < lastIndex && this.#isActive(id))
+    );
+  }
+
   #mayLead(): void {
     if (this.#hangingMs !== undefined) return;
     this.#hasAskedTransfer = false;
@@ -190,9 +227,11 @@ export class GroupWatch {
   }
 
   #isActive(id: number, timeouts = 1): boolean {
-    const { clock, electionMs, timing } = this.#parts;
+    const { clock, electionMs, tickMs, timing } = this.#parts;
     const silentMs = clock.nowMs() - (this.#heardMs.get(id) ?? -Infinity);
-    return silentMs <= timeouts * electionMs + timing.lagMs;
+    return (
+      silentMs <= timeouts * electionMs + timing.lagMs + (this.#mayIdle ? idleTicks * tickMs : 0)
+    );
   }
 
   #tellHeard(): void {
@@ -202,10 +241,15 @@ export class GroupWatch {
   }
 
   #report(): void {
-    const { emit, member } = this.#parts;
+    const { electionMs, emit, member } = this.#parts;
     const peers = member.progress.map((peer) => ({ ...peer, isActive: this.#isActive(peer.id) }));
     if (peers.length === 0) return;
     const { term } = member.leadership;
+    const progress = JSON.stringify(peers);
+    const isRecent = this.#awakeMs - this.#toldMs < repeatTimeouts * electionMs;
+    if (this.isIdle && isRecent && progress === this.#toldProgress) return;
+    this.#toldMs = this.#awakeMs;
+    this.#toldProgress = progress;
     this.#main.begin('answer', this.#awakeMs);
     emit({ kind: 'progress', term, lastIndex: member.lastIndex, peers });
   }

@@ -7,8 +7,15 @@ import type { StorageOptions } from './storage.ts';
 const raftTickMs = 50;
 /** Election timeout. Raft randomizes it between this value and twice this value. */
 const raftElectionTicks = 10;
-/** Interval of the leader's heartbeats. */
+/** Interval of a busy leader's heartbeats. */
 const raftHeartbeatTicks = 2;
+/** How long an idle member sleeps, and so the interval of an idle leader's heartbeats. */
+export const idleTicks = 10;
+/**
+ * How much longer than an election timeout a leader and its followers wait for each other. They do so
+ * at every cluster level, because a follower may learn of the level later than its leader.
+ */
+export const graceTicks: number = 3 * idleTicks;
 /** Size of the entries in one Raft message, unless a single entry is larger. */
 export const maxRaftMessageBytes = 262_144;
 /** Unacknowledged append messages to one follower, and the size of their entries. */

@@ -42,7 +42,7 @@ export interface PeerProgress {
   readonly id: number;
   /** Highest log index that the follower is known to have; 0 while unknown. */
   readonly matchIndex: number;
-  /** True if the follower sent a message within the last election timeout. */
+  /** True if the follower has answered a recent heartbeat. */
   readonly isActive: boolean;
 }
 
@@ -107,6 +107,8 @@ export type ToConsensus =
   | { readonly kind: 'readBarrier'; readonly requestId: number }
   /** The response to `progress`. A leader whose main thread does not respond steps down. */
   | { readonly kind: 'alive' }
+  /** Every member accepts the slower heartbeats of an idle leader. Sent after `replayed`. */
+  | { readonly kind: 'mayIdle' }
   /** The main thread has applied the log up to `index`. */
   | { readonly kind: 'applied'; readonly index: number }
   /** Flow control: the main thread can accept this many more entries and bytes. */
@@ -150,7 +152,7 @@ export type FromConsensus =
   | { readonly kind: 'members'; readonly index: number; readonly confState: ConfState }
   /**
    * The followers' replication progress. A leader with followers sends it every election timeout,
-   * and the main thread responds with `alive`.
+   * or less often while it is idle. The main thread responds with `alive`.
    */
   | {
       readonly kind: 'progress';

@@ -12,7 +12,7 @@ import { silentTrace } from '../raft/trace.ts';
 import { Configurations } from './configurations.ts';
 import { DurableIndexes } from './durable-indexes.ts';
 import { LogWindow } from './log-window.ts';
-import type { DriverOptions } from './options.ts';
+import { graceTicks, type DriverOptions } from './options.ts';
 import type { Envelope, Peers } from './peers.ts';
 import type { Leadership, PeerProgress } from './port.ts';
 import type { WriteAheadLog } from './wal/log.ts';
@@ -149,6 +149,10 @@ export class RaftMember {
     };
   }
 
+  get isTransferring(): boolean {
+    return this.#node.status().transferee !== none;
+  }
+
   /** True if the log mentions no other member, so all of it commits once this member is leader. */
   get startsAlone(): boolean {
     return this.isAlone && !this.#hasChanges;
@@ -175,14 +179,17 @@ export class RaftMember {
   /**
    * Advances Raft's clock. A sole voter skips ticks during a write, or it would keep campaigning.
    */
-  tick(): void {
+  tick(ticks: number): void {
     if (this.isAlone && this.#writes > 0) return;
     if (!this.leadership.self && !this.#isTimeForElections()) return;
     const { timing, options } = this.#parts;
+    const { isTransferring } = this;
     // The target of a transfer must finish its write in progress, and then write the rest of the log.
-    const catchUpMs = this.#node.status().transferee === none ? 0 : 2 * timing.writeMs;
+    const extraMs = isTransferring ? 2 * timing.writeMs : graceTicks * options.tickMs;
+    const extraTicks = Math.floor((timing.lagMs + extraMs) / options.tickMs);
     this.#do(() => {
-      this.#node.tick(Math.floor((timing.lagMs + catchUpMs) / options.tickMs));
+      // A transfer may have begun at the very end of these ticks.
+      this.#node.tick(extraTicks, isTransferring ? 1 : ticks);
     });
   }
 
@@ -285,6 +292,8 @@ export class RaftMember {
     this.#isYielding = isYielding;
     // A yielding member can be the leader again if no other member could win the election.
     if (!isYielding || !this.leadership.self) return;
+    // The followers begin to count only after their grace period.
+    this.#yieldedTicks = -graceTicks;
     this.#do(() => {
       this.#node.stepDown();
     });
@@ -520,7 +529,8 @@ export class RaftMember {
 
   /** Decides whether this tick counts towards a non-leader's election timeout. */
   #isTimeForElections(): boolean {
-    this.#yieldedTicks = this.#isYielding ? (this.#yieldedTicks + 1) % yieldFactor : 0;
+    this.#yieldedTicks = this.#isYielding ? this.#yieldedTicks + 1 : 0;
+    if (this.#yieldedTicks === yieldFactor) this.#yieldedTicks = 0;
     return this.#yieldedTicks === 0 && !this.#parts.timing.isHeld;
   }
 

@@ -1,31 +1,35 @@
 import type { Clock } from '../../common/ports/clock.ts';
+import type { Wakeup } from '../../common/run/wakeup.ts';
+
+interface TickParts {
+  readonly clock: Clock;
+  readonly tickMs: number;
+  /** Ends a sleep of several ticks, which then do not count. */
+  readonly interrupt: Wakeup;
+  readonly signal: AbortSignal;
+}
 
 /**
- * Maximum ticks made up after the thread stalls. More could start an election while the leader's
- * messages wait unread.
- */
-const ticksAtOnce = 2;
-
-/**
- * Calls `tick` every `tickMs` until it returns false.
+ * Calls `tick` with the number of ticks slept. It returns how many to sleep next, or 0 to end.
  * @param late called with the number of ticks that this thread missed while stalled.
  * @throws the signal's reason once `signal` aborts.
  */
 export async function runTicks(
-  { clock, tickMs, signal }: { clock: Clock; tickMs: number; signal: AbortSignal },
-  tick: () => boolean,
+  { clock, tickMs, interrupt, signal }: TickParts,
+  tick: (ticks: number) => number,
   late: (ticks: number) => void,
 ): Promise<void> {
   let lastMs = clock.nowMs();
-  for (;;) {
-    await clock.sleep(tickMs, signal);
+  for (let ticks = 1; ticks > 0;) {
+    if (ticks > 1 && (await interrupt.waitUpTo({ clock, durationMs: ticks * tickMs, signal })))
+      [ticks, lastMs] = [1, clock.nowMs()];
+    if (ticks === 1) await clock.sleep(tickMs, signal);
     const nowMs = clock.nowMs();
-    const lateTicks = Math.floor((nowMs - lastMs) / tickMs) - 1;
+    const lateTicks = Math.floor((nowMs - lastMs) / tickMs) - ticks;
     if (lateTicks > 0) late(lateTicks);
-    const count = Math.min(ticksAtOnce, Math.max(1, Math.floor((nowMs - lastMs) / tickMs)));
     lastMs = nowMs;
-    for (let made = 0; made < count; made += 1) {
-      if (!tick()) return;
-    }
+    ticks = tick(ticks);
+    // Making up more than one tick could start an election while the leader's messages wait unread.
+    if (lateTicks > 0 && ticks === 1) ticks = tick(1);
   }
 }

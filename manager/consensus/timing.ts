@@ -23,6 +23,7 @@ const lagHalfLifeMs = 30_000;
  */
 export class Timing {
   readonly #clock: Clock;
+  readonly #graceMs: number;
   /** When the disk began the write in progress. */
   #writeBeganMs: number | undefined;
   #writeMs = 0;
@@ -35,8 +36,10 @@ export class Timing {
   #voteMs = 0;
   #heldUntilMs = 0;
 
-  constructor(clock: Clock) {
+  /** @param graceMs how long each message of the leader holds the timer. */
+  constructor(clock: Clock, graceMs: number) {
     this.#clock = clock;
+    this.#graceMs = graceMs;
     this.#termBeganMs = clock.nowMs();
   }
 
@@ -58,6 +61,11 @@ export class Timing {
     return isWriting || nowMs < this.#heldUntilMs;
   }
 
+  /** How much longer the timer is held at least, while the leader stays the same. */
+  get heldMs(): number {
+    return this.#heldUntilMs - this.#clock.nowMs();
+  }
+
   /** Records that this thread ran `lateMs` late. */
   stalled(lateMs: number): void {
     const ms = Math.min(this.lagMs + Math.min(lateMs, stallMsMax), lagMsMax);
@@ -77,7 +85,7 @@ export class Timing {
   /** Records a peer's message. */
   received({ type, term }: Message): void {
     if (term !== this.#term) return;
-    if (type === 'MsgHeartbeat' || type === 'MsgApp') this.#hold(this.lagMs);
+    if (type === 'MsgHeartbeat' || type === 'MsgApp') this.#hold(this.#graceMs + this.lagMs);
     else if (type === 'MsgVoteResp' && !this.#hasLeader)
       this.#voteMs = Math.max(this.#voteMs, this.#clock.nowMs() - this.#termBeganMs);
   }
@@ -85,12 +93,14 @@ export class Timing {
   /** Records the current term and leader. */
   led({ term, leader }: Leadership): void {
     const hasLeader = leader !== undefined;
+    const isNewLeader = hasLeader && (!this.#hasLeader || term !== this.#term);
     if (hasLeader !== this.#hasLeader) {
       this.#hasLeader = hasLeader;
       this.#leaderlessTerms = 0;
       this.#voteMs = 0;
       this.#heldUntilMs = 0;
     }
+    if (isNewLeader) this.#hold(this.#graceMs + this.lagMs);
     if (term === this.#term) return;
     this.#term = term;
     this.#termBeganMs = this.#clock.nowMs();

@@ -104,9 +104,12 @@ export class RawNode {
     return this.#core.log.term(index);
   }
 
-  /** @param extraTicks how much longer than an election timeout a leader waits for its quorum, or for a transfer. */
-  tick(extraTicks = 0): void {
-    tick(this.#core, extraTicks);
+  /**
+   * @param extraTicks how much longer than an election timeout a leader waits for its quorum, or for a transfer.
+   * @param leaderTicks how many ticks this one counts for on a leader, which sends at most one heartbeat for them.
+   */
+  tick(extraTicks = 0, leaderTicks = 1): void {
+    tick(this.#core, extraTicks, leaderTicks);
   }
 
   /** Overrides the randomized election timeout until the next change of term or role. */

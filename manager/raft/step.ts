@@ -147,9 +147,9 @@ function applyDone(core: RaftCore, received: Message): void {
   core.releaseUncommitted(payloadBytes(received.entries));
 }
 
-/** Advances the election and heartbeat timers by one tick. See `RawNode.tick`. */
-export function tick(core: RaftCore, extraTicks = 0): void {
-  if (core.role === 'StateLeader') tickLeader(core, extraTicks);
+/** Advances the election and heartbeat timers. See `RawNode.tick`. */
+export function tick(core: RaftCore, extraTicks = 0, leaderTicks = 1): void {
+  if (core.role === 'StateLeader') tickLeader(core, extraTicks, leaderTicks);
   else tickElection(core);
 }
 
@@ -160,9 +160,9 @@ function tickElection(core: RaftCore): void {
   startElection(core, core.options.preVote ? 'pre-election' : 'election');
 }
 
-function tickLeader(core: RaftCore, extraTicks: number): void {
-  core.heartbeatElapsed += 1;
-  core.electionElapsed += 1;
+function tickLeader(core: RaftCore, extraTicks: number, ticks: number): void {
+  core.heartbeatElapsed += ticks;
+  core.electionElapsed += ticks;
   if (core.electionElapsed >= core.options.electionTicks + extraTicks) {
     core.electionElapsed = 0;
     if (core.options.checkQuorum) stepLocally(core, 'MsgCheckQuorum');

@@ -247,6 +247,8 @@ export const featureLevel = {
   spareImages: 6,
   /** A stack records its schedules for image updates, and what its tags have named. */
   imageUpdates: 6,
+  /** An idle leader sends fewer Raft heartbeats. */
+  idleHeartbeats: 6,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

@@ -4,6 +4,7 @@ import { engineUpgradeSteps } from './lib/engine-upgrade-steps.ts';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 
 import { packageVersion } from '../../common/platform/package-version.ts';
@@ -19,6 +20,7 @@ import { hasRelease, releases, unpackRelease, type Release } from '../lib/releas
 import { outputOf, runCommand } from './lib/clients.ts';
 import { Endurance } from './lib/endurance.ts';
 import { unexplained, type Outage } from './lib/failures.ts';
+import { termOf } from './lib/raft-term.ts';
 import { eventually, shoalProgram } from './lib/shoal-node.ts';
 import { Traffic } from './lib/traffic.ts';
 import { UpgradeStacks } from './lib/upgrade-stacks.ts';
@@ -87,7 +89,10 @@ for (const release of releases) {
 }
 
 function managerSteps(release: Release): void {
+  let term: number;
+
   test('a new manager agrees with an old leader, and refuses the features that it lacks', async () => {
+    console.log(`term ${termOf(swarm.managers)} before the upgrade`);
     await upgrade(bed.host(2));
     expect((await swarm.agreedLeader()).node.program).not.toBe(shoalProgram);
     await expectAgreement();
@@ -110,6 +115,7 @@ function managerSteps(release: Release): void {
     const old = bed.host(3);
     if ((await swarm.agreedLeader()) === old) await restart(old);
     expect(await swarm.agreedLeader()).not.toBe(old);
+    term = termOf(swarm.managers);
     await expectAgreement();
     const { status } = await bed
       .host(1)
@@ -129,6 +135,12 @@ function managerSteps(release: Release): void {
       201,
     );
     await expectAgreement();
+  });
+
+  test('neither the old follower nor the slower heartbeats have caused an election', async () => {
+    await sleep(5000);
+    console.log(`term ${termOf(swarm.managers)} after the upgrade`);
+    expect(termOf(swarm.managers)).toBe(term);
   });
 }
 

@@ -4,6 +4,7 @@ import type { NodeId } from '../../../common/pure/ids.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { Log } from '../../../common/ports/log.ts';
+import { pollDelayMs } from '../../../common/run/poll-delay.ts';
 import { newProbeReport } from '../../../proto/gen/dispatcher.ts';
 import type { HeartbeatRequest, ProbeReport } from '../../../proto/gen/dispatcher.ts';
 import type { ObservedNode } from '../../../proto/gen/managers.ts';
@@ -21,6 +22,8 @@ import { impairmentOf } from '../../lifecycle/node-health.ts';
 
 /** Interval at which the leader checks for expired heartbeats, in milliseconds. */
 const checkPeriodMs = 500;
+/** The same while no node is missed. No grace period is as short. */
+const idlePeriodMs = 1000;
 /** A node id in a probe report that is longer than this is ignored. */
 const nodeIdLengthMax = 64;
 const heartbeatTimeout = 'no heartbeat came in time';
@@ -129,16 +132,21 @@ export class FailureDetector {
     }
     let checkedAtMs = clock.nowMs();
     while (!signal.aborted) {
-      await clock.sleep(checkPeriodMs, signal).catch(() => undefined);
+      const pauseMs = this.#isIdle() ? pollDelayMs(clock, idlePeriodMs) : checkPeriodMs;
+      await clock.sleep(pauseMs, signal).catch(() => undefined);
       // Opening a session needs a read barrier too. While barriers are slow no agent can connect,
-      // so that delay extends all heartbeat deadlines.
-      await proposer.barrier(signal).catch(() => undefined);
-      const lateMs = clock.nowMs() - checkedAtMs - checkPeriodMs;
+      // so that delay extends all heartbeat deadlines. Each barrier costs a round of Raft heartbeats.
+      if (!this.#isIdle()) await proposer.barrier(signal).catch(() => undefined);
+      const lateMs = clock.nowMs() - checkedAtMs - pauseMs;
       // A stall during the writes below is forgiven too.
       checkedAtMs = clock.nowMs();
       if (lateMs > checkPeriodMs) for (const one of [liveness, this.#suspects]) one.forgive(lateMs);
       if (!signal.aborted) await this.#markFailedDown(term, signal);
     }
+  }
+
+  #isIdle(): boolean {
+    return this.#suspects.isEmpty && this.#parts.liveness.areAllPresent(this.#parts.clock.nowMs());
   }
 
   #recordProbes(nodeId: NodeId, probes: ProbeReport | undefined): void {

@@ -10,6 +10,10 @@ interface Wait {
 export class Suspects {
   readonly #waits = new Map<NodeId, Wait>();
 
+  get isEmpty(): boolean {
+    return this.#waits.size === 0;
+  }
+
   /** Starts the wait for a node whose silence was noticed at `silentAtMs`, unless it has begun. */
   add(nodeId: NodeId, nowMs: number, silentAtMs: number): void {
     if (!this.#waits.has(nodeId))

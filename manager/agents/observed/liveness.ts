@@ -54,6 +54,18 @@ export class LivenessTable implements LivenessPort {
     return (this.#entries.get(nodeId)?.beatAtMs ?? -Infinity) > sinceMs + relayJitterMs;
   }
 
+  areAllPresent(nowMs: number): boolean {
+    return this.#entries
+      .values()
+      .every(
+        ({ heardAtMs, periodMs, isLeaving, notBeforeMs, silentSinceMs }) =>
+          nowMs <= heardAtMs + periodMs + relayJitterMs &&
+          nowMs >= notBeforeMs &&
+          !isLeaving &&
+          !silentSinceMs.keys().some((peerId) => this.#entries.has(peerId)),
+      );
+  }
+
   isSuspected(nodeId: NodeId): boolean {
     return this.#entries.values().some(({ silentSinceMs }) => silentSinceMs.has(nodeId));
   }

@@ -26,6 +26,8 @@ export interface LivenessPort {
   report(nodeId: NodeId, nowMs: number, report: ProbeReport): NodeId[];
   /** True if the node has sent a heartbeat after `sinceMs`. */
   hasBeatSince(nodeId: NodeId, sinceMs: number): boolean;
+  /** True if no node is late, leaving, awaited by a new leader, or reported as silent. */
+  areAllPresent(nowMs: number): boolean;
   /** True if any node reports that this one stopped answering its probes. */
   isSuspected(nodeId: NodeId): boolean;
   /**

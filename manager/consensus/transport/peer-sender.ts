@@ -28,6 +28,8 @@ const peerRedialMs = 20;
 const peerRedialMsMax = 1000;
 /** Timeout for connecting to a peer. */
 const peerDialMs = 2000;
+/** How long a peer may leave repeated heartbeats or pre-votes unanswered. */
+const peerSilentMs = 2000;
 
 const redialBackoff = { firstMs: peerRedialMs, maxMs: peerRedialMsMax };
 
@@ -76,6 +78,8 @@ export class PeerSender {
   /** Term and index of the last `MsgAppResp` sent on this stream. */
   #acknowledged: Pick<Message, 'term' | 'index'> = { term: 0, index: 0 };
   #echoTimer: NodeJS.Timeout | undefined;
+  /** The first and the last of the requests since the peer's last message. */
+  #asked: { readonly firstMs: number; readonly lastMs: number } | undefined;
 
   constructor(parts: PeerSenderParts) {
     this.#parts = parts;
@@ -91,6 +95,16 @@ export class PeerSender {
     return this.#isOpen;
   }
 
+  /** True if the stream seems to be cut. TCP's backoff would keep it silent for seconds after the network heals. */
+  get isUnanswered(): boolean {
+    return this.#asked !== undefined && this.#asked.lastMs - this.#asked.firstMs >= peerSilentMs;
+  }
+
+  /** Records a message from the peer. */
+  heard(): void {
+    this.#asked = undefined;
+  }
+
   send(message: Envelope): void {
     const wire = toWire(message);
     if (wire === undefined || this.#isClosed) return;
@@ -101,6 +115,8 @@ export class PeerSender {
       this.#parts.unreachable();
       return;
     }
+    if (this.#isOpen && (message.type === 'MsgHeartbeat' || message.type === 'MsgPreVote'))
+      this.#noteRequest();
     this.#queue.push(wire);
     this.#queueBytes += bytes;
     if (this.#isEcho(message)) this.#planLater();
@@ -128,6 +144,13 @@ export class PeerSender {
       return false;
     }
     return true;
+  }
+
+  /** A gap in the requests, as from a pause of this process, starts the count again. */
+  #noteRequest(): void {
+    const [asked, lastMs] = [this.#asked, performance.now()];
+    const isRepeated = asked !== undefined && lastMs - asked.lastMs < peerSilentMs;
+    this.#asked = { firstMs: isRepeated ? asked.firstMs : lastMs, lastMs };
   }
 
   #planLater(): void {

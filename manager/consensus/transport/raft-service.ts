@@ -15,8 +15,9 @@ import type { ProtocolRange } from './config.ts';
 
 /** Size of one transport frame: the largest entry plus overhead. */
 export const peerFrameBytesMax = 4_194_304;
-/** Interval and timeout of keepalive pings on a peer connection. */
-const peerKeepaliveMs = 1000;
+/** Interval and timeout of keepalive pings. They clear away dead connections; heartbeats detect a lost leader. */
+const peerKeepaliveMs = 10_000;
+const peerKeepaliveAnswerMs = 2000;
 
 /** Versions of the Raft peer protocol that this build supports. */
 export const protocol: ProtocolRange = { min: 1, max: 1 };
@@ -55,8 +56,9 @@ export const raftChannelOptions: ChannelOptions = {
   'grpc.max_receive_message_length': peerFrameBytesMax,
   'grpc.max_send_message_length': peerFrameBytesMax,
   'grpc.keepalive_time_ms': peerKeepaliveMs,
-  'grpc.keepalive_timeout_ms': peerKeepaliveMs,
+  'grpc.keepalive_timeout_ms': peerKeepaliveAnswerMs,
   'grpc.keepalive_permit_without_calls': 1,
+  'grpc.enable_channelz': 0,
   'grpc.enable_http_proxy': 0,
   'grpc.enable_retries': 0,
   'grpc.service_config_disable_resolution': 1,

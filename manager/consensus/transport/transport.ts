@@ -70,6 +70,7 @@ export class GrpcTransport implements Peers, AsyncDisposable {
         this.#refusals.note('self', reason);
       },
       receive: (message) => {
+        this.#senders.get(message.from)?.heard();
         this.#handler?.receive(message);
       },
       receiveSnapshot: async (message, content) => {
@@ -231,7 +232,7 @@ export class GrpcTransport implements Peers, AsyncDisposable {
   #sender(id: number): PeerSender | undefined {
     const address = this.#addresses.get(id);
     const known = this.#senders.get(id);
-    if (known !== undefined && known.address === address) return known;
+    if (known !== undefined && known.address === address && !known.isUnanswered) return known;
     known?.close();
     this.#senders.delete(id);
     const isOut = this.#admission.isLeftBehind || this.#admission.isRemoved(id);

@@ -3,7 +3,7 @@
  * with three managers on real hosts. The leader is either killed or cut off from the network. The
  * baseline is Docker swarm mode on the same hosts.
  *
- * The targets are 0.5 s and 1 s. `SHOAL_BENCH=full` takes the median of ten rounds (three for swarm
+ * The targets are 0.5 s and 3 s. `SHOAL_BENCH=full` takes the median of ten rounds (three for swarm
  * mode, which needs about 21 s each). Results are in docs/development/benchmarks.md.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -21,7 +21,7 @@ const limitMs = 1_800_000;
  * Target failover times in milliseconds. A single round on a busy machine only catches gross
  * regressions.
  */
-const aimsMs: Readonly<Record<Loss, number>> = { killed: 500, 'cut off': 1000 };
+const aimsMs: Readonly<Record<Loss, number>> = { killed: 500, 'cut off': 3000 };
 const slack = isFull ? 1 : 10;
 
 let bed: Testbed;

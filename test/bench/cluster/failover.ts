@@ -22,6 +22,8 @@ export async function measureFailover(swarm: Swarm, loss: Loss, round: string): 
   const others = swarm.managers.filter((host) => host !== leader);
   // Write once through each manager first, so that the measurement does not include a cold start.
   for (const host of others) await mustCreate(swarm, host, `${round}-before-${host.name}`);
+  // The managers become idle, as they mostly are.
+  await sleep(2000);
   const over = new AbortController();
   // A signal takes effect at once. Pulling the cable takes a command, during which the leader still
   // accepts writes.

@@ -1,18 +1,11 @@
 // Elections among managers that are all slow.
-import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 
 import type { Host } from '../../integration/testbed/host.ts';
 import { pauseHost, slowSyncs } from '../../integration/testbed/slow-host.ts';
+import { termOf } from '../lib/raft-term.ts';
 import type { SlowCluster } from './cluster.ts';
-
-/** The last term that any of the managers has logged. */
-function termOf(managers: readonly Host[]): number {
-  const logs = managers.map(({ node }) => readFileSync(node.logPath, 'utf8')).join('\n');
-  const lines = logs.split('\n').filter((line) => line.includes('leadership changed'));
-  return Math.max(...lines.map((line) => Number(/\bterm\D+(\d+)/.exec(line)?.[1])));
-}
 
 /** Creates and removes a config through `host`, and returns the milliseconds that the creation took. */
 async function write(host: Host): Promise<number> {
@@ -26,7 +19,7 @@ async function write(host: Host): Promise<number> {
 }
 
 export function electionSteps(cluster: SlowCluster): void {
-  /** Pauses the leader for 2 s, while clients write through the other managers and ask for the status. */
+  /** Pauses the leader for longer than its followers wait, while clients write through the other managers and ask for the status. */
   async function pauseLeader(): Promise<void> {
     const { managers } = cluster.swarm;
     const leader = await cluster.swarm.agreedLeader();
@@ -36,7 +29,7 @@ export function electionSteps(cluster: SlowCluster): void {
     const [tookMs, status] = await Promise.all([
       Promise.all(others.map(write)),
       others[0].shoal('status'),
-      sleep(2000).then(() => paused[Symbol.asyncDispose]()),
+      sleep(5000).then(() => paused[Symbol.asyncDispose]()),
     ]);
     await write(leader);
     const terms = termOf(managers) - before;
@@ -53,6 +46,15 @@ export function electionSteps(cluster: SlowCluster): void {
         for (const host of cluster.swarm.managers) slowed.use(slowSyncs(host, syncMs));
         await pauseLeader();
       }
+      await cluster.swarm.settled();
+    });
+
+    test('let a write succeed after all managers were cut off', async () => {
+      const { managers } = cluster.swarm;
+      await Promise.all(managers.map((host) => host.cutOff()));
+      await sleep(7000);
+      await Promise.all(managers.map((host) => host.heal()));
+      console.log(`the first write took ${await write(managers[0])} ms`);
       await cluster.swarm.settled();
     });
 

@@ -1,7 +1,9 @@
 // Tests the Raft transport over real sockets with a removed member, an impostor, garbage, a renewed
 // certificate, a moved or dead process, and a snapshot. Only valid messages of members are
 // delivered.
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { connect as connectTcp } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls, type SecureContext } from 'node:tls';
 import {
   ChannelCredentials,
@@ -10,7 +12,7 @@ import {
   type ClientWritableStream,
   type StatusObject,
 } from '@grpc/grpc-js';
-import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { secureContextOf, type NodeCredentials } from '../../../common/platform/tls/credentials.ts';
 import type { NodeId } from '../../../common/pure/ids.ts';
 import { NodeEntropy } from '../../../common/platform/entropy.ts';
@@ -401,6 +403,32 @@ describe('members', () => {
     await hearer.until(() => hearer.messages.length === 1);
     renewed.stream.cancel();
     for (const { client } of [old, renewed]) client.close();
+  });
+
+  it('a member is dialled again only while it leaves heartbeats unanswered', async () => {
+    const heard = new Hearer();
+    await using other = await newTransport(2, heard);
+    other.update([peerOf(1)], []);
+    target.update([peerOf(2)], []);
+    const beat = () => target.send(message({ type: 'MsgHeartbeat', from: 1, to: 2, term: 1 }));
+    const exchange = async () => {
+      beat();
+      other.send(message({ type: 'MsgHeartbeatResp', from: 2, to: 1, term: 1 }));
+      await sleep(100);
+    };
+    while (heard.messages.length === 0 || hearer.messages.length === 0) await exchange();
+    let connections = 0;
+    const count = () => void (connections += 1);
+    subscribe('net.server.socket', count);
+    onTestFinished(() => void unsubscribe('net.server.socket', count));
+    for (let round = 0; round < 25; round += 1) await exchange();
+    expect(connections).toBe(0);
+    const unanswered = () => {
+      beat();
+      return connections;
+    };
+    await expect.poll(unanswered, { timeout: 20_000 }).toBe(1);
+    expect([...hearer.goneIds, ...heard.goneIds]).toEqual([]);
   });
 
   it('a member that nobody has told of is answered where it says that it is', async () => {

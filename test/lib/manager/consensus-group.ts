@@ -86,6 +86,8 @@ export class ConsensusGroup {
   readonly #cuts = new Set<string>();
   /** Milliseconds added to each sync of a member's disk. */
   readonly syncMs = new Map<number, number>();
+  /** The number of Raft messages sent so far. */
+  sent = 0;
   #starts = 0;
 
   constructor({ members = 3, seed = 1, changes = {}, diskMs = 4 }: GroupOptions = {}) {
@@ -323,6 +325,7 @@ export class ConsensusGroup {
   }
 
   #carry(message: Message): void {
+    this.sent += 1;
     if (this.#cuts.has(`${message.from}>${message.to}`)) return;
     this.clock.schedule(this.random.below(5), () => {
       if (this.#cuts.has(`${message.from}>${message.to}`)) return;

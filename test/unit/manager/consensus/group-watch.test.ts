@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { ConsensusGroup } from '../../../lib/manager/consensus-group.ts';
 
 const electionMs = 500;
+const graceMs = 1500;
 
 /** Kills the leader, notifies the other members, and returns how long the election took. */
 async function replaceLeader(seed: number, isHeard: boolean): Promise<number> {
@@ -75,7 +76,7 @@ describe('a member whose thread is always late', () => {
       const hasLeader = (): boolean =>
         group.probe(late).all('leadership').at(-1)?.leader !== undefined;
       group.isolate(late);
-      await group.clock.advance(1.7 * electionMs);
+      await group.clock.advance(graceMs + 1.7 * electionMs);
       expect(hasLeader()).toBe(true);
       await group.clock.advance(2 * electionMs);
       expect(hasLeader()).toBe(false);
@@ -92,7 +93,10 @@ describe('a member whose thread is always late', () => {
     // The member still receives the leader's heartbeats, so it does not campaign.
     expect(group.leader).toBe(first);
     group.crash(first);
-    await group.clock.advanceUntil(() => (group.leader ?? first) !== first, 10 * electionMs);
+    await group.clock.advanceUntil(
+      () => (group.leader ?? first) !== first,
+      graceMs + 10 * electionMs,
+    );
   });
 });
 

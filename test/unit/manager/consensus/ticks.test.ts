@@ -2,6 +2,7 @@
 // clock.
 import { describe, expect, it } from 'vitest';
 import type { Clock } from '../../../../common/ports/clock.ts';
+import { Wakeup } from '../../../../common/run/wakeup.ts';
 import { runTicks } from '../../../../manager/consensus/ticks.ts';
 
 const tickMs = 50;
@@ -30,11 +31,13 @@ async function heardOf(latenesses: readonly number[]): Promise<{ ticks: number; 
   const late: number[] = [];
   let ticks = 0;
   const signal = new AbortController().signal;
-  const tick = (): boolean => {
+  const tick = (): number => {
     ticks += 1;
-    return clock.nowMs() < endMs;
+    return clock.nowMs() < endMs ? 1 : 0;
   };
-  await runTicks({ clock, tickMs, signal }, tick, (count) => late.push(count));
+  await runTicks({ clock, tickMs, interrupt: new Wakeup(), signal }, tick, (count) =>
+    late.push(count),
+  );
   return { ticks, late };
 }
 

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { ConsensusGroup } from '../../../lib/manager/consensus-group.ts';
 
+const graceMs = 1500;
 const seeds = [1, 2, 3, 4, 5, 6];
 
 async function started(seed: number) {
@@ -25,7 +26,7 @@ async function write(group: ConsensusGroup, text: string, durationMs: number): P
 
 describe.each([1000, 1200, 3000])('with durable writes of %i ms', (syncMs) => {
   it.each(['idle', 'busy'])(
-    'a leader that is silent for 2 s while %s costs at most two terms',
+    'a leader that is silent for 3.5 s while %s costs at most two terms',
     async (load) => {
       for (const seed of seeds) {
         const { group, first, others, newTerms } = await started(seed);
@@ -33,7 +34,7 @@ describe.each([1000, 1200, 3000])('with durable writes of %i ms', (syncMs) => {
         if (load === 'busy') await write(group, 'before', 3 * syncMs + seed * 200);
         expect(newTerms()).toBe(0);
         group.isolate(first);
-        await group.clock.advance(2000);
+        await group.clock.advance(graceMs + 2000);
         if (seed % 2 === 0) for (const id of others) group.probe(id).port.gone(first);
         group.heal();
         await write(group, 'after', 8 * syncMs);
@@ -60,7 +61,7 @@ it.each(seeds)('a fast candidate learns to wait for a slow voter (seed %i)', asy
   group.syncMs.set(others[0], 3000);
   group.crash(first);
   group.heal();
-  expect(await group.untilLeader()).toBe(others[1]);
+  expect(await group.untilLeader(graceMs + 10_000)).toBe(others[1]);
   // This network reorders, so a late vote can arrive after the next term has begun.
   expect(newTerms()).toBeLessThanOrEqual(3);
 });
