@@ -67,17 +67,20 @@ function isKeptForReplacement(view: StoreView, { tasks }: Slot, task: TaskRow): 
 }
 
 /**
- * Returns the tasks used to count restart attempts of the newest spec. They are kept even if an
- * undeletable task of another spec fills the history. A task that was moved is not an attempt.
+ * Returns the tasks used to count restart attempts: those of the newest spec, and of one that a
+ * start-first update has left running. They are kept even if an undeletable task of another spec
+ * fills the history. A task that was moved is not an attempt.
  */
 function countedRows({ tasks }: Slot): ReadonlySet<TaskRow> {
-  const newest = tasks.at(-1);
-  const attemptsMax = newest?.revision.spec.task?.restart?.maxAttempts ?? 0;
-  if (newest === undefined || attemptsMax === 0) return new Set();
-  const { version } = newest.revision;
-  const isAttempt = (task: TaskRow): boolean =>
-    task.revision.version === version && task.move === undefined;
-  return new Set(tasks.filter(isAttempt).slice(-attemptsMax - 1));
+  const attemptsOf = ({ revision }: TaskRow): readonly TaskRow[] => {
+    const attemptsMax = revision.spec.task?.restart?.maxAttempts ?? 0;
+    const isAttempt = (task: TaskRow): boolean =>
+      task.revision.version === revision.version && task.move === undefined;
+    return attemptsMax === 0 ? [] : tasks.filter(isAttempt).slice(-attemptsMax - 1);
+  };
+  return new Set(
+    tasks.filter((task) => isWanted(task) || task === tasks.at(-1)).flatMap(attemptsOf),
+  );
 }
 
 /**
