@@ -1,4 +1,4 @@
-import { monitorEventLoopDelay } from 'node:perf_hooks';
+import { createHistogram } from 'node:perf_hooks';
 
 import { collectDefaultMetrics, Counter, Gauge, type Registry } from 'prom-client';
 
@@ -21,27 +21,32 @@ export function startStandardMetrics(registry: Registry): () => void {
 }
 
 function replaceLagGauges(registry: Registry): () => void {
-  const intervals = monitorEventLoopDelay({ resolution: lagSampleMs });
-  intervals.enable();
-  const lagNs = (intervalNs: number): number => Math.max(0, intervalNs - lagSampleMs * 1e6);
+  // The histogram of `monitorEventLoopDelay` would drop the first sample after each reset.
+  const lags = createHistogram();
+  let lastMs = performance.now();
+  setInterval(() => {
+    const nowMs = performance.now();
+    lags.record(Math.max(1, Math.round((nowMs - lastMs - lagSampleMs) * 1e6)));
+    lastMs = nowMs;
+  }, lagSampleMs).unref();
   const statistics = {
-    min: () => lagNs(intervals.min),
-    max: () => lagNs(intervals.max),
-    mean: () => lagNs(intervals.mean),
-    stddev: () => intervals.stddev,
-    p50: () => lagNs(intervals.percentile(50)),
-    p90: () => lagNs(intervals.percentile(90)),
-    p99: () => lagNs(intervals.percentile(99)),
+    min: () => lags.min,
+    max: () => lags.max,
+    mean: () => lags.mean,
+    stddev: () => lags.stddev,
+    p50: () => lags.percentile(50),
+    p90: () => lags.percentile(90),
+    p99: () => lags.percentile(99),
   };
   const gauges = Object.entries(statistics).map(([statistic, readNs]) => {
     const name = `nodejs_eventloop_lag_${statistic}_seconds`;
-    const help = `The ${statistic} of the event loop's delays since the last scrape.`;
+    const help = `The ${statistic} of the event loop's recent delays.`;
     registry.removeSingleMetric(name);
     return { gauge: new Gauge({ name, help, registers: [registry] }), readNs };
   });
   return () => {
-    if (intervals.count === 0) return;
+    if (lags.count === 0) return;
     for (const { gauge, readNs } of gauges) gauge.set(readNs() / 1e9);
-    intervals.reset();
+    lags.reset();
   };
 }

@@ -48,11 +48,10 @@ test('a scrape starts no fast timer, and the next one shows a stall', async () =
   const before = loops();
   await sleep(2000);
   expect(loops() - before).toBeLessThan(100);
+  expect((await lags()).min).toBeLessThan(0.4);
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1000);
   await sleep(10);
-  const { min, max } = await lags();
-  expect(min).toBeLessThan(0.4);
-  expect(max).toBeGreaterThan(0.4);
+  expect((await lags()).max).toBeGreaterThan(0.4);
 });
 
 test('a long scrape lets other work run, and concurrent requests share it', async () => {
