@@ -1,5 +1,5 @@
 // One failover in a cluster of three managers with default settings, two of which are the emulated machines that hold the copies.
-// Needs more than 2 cores: the emulated managers otherwise miss their heartbeats.
+// Needs more than 1 core: each emulated machine keeps one busy.
 import { expect, onTestFinished, test } from 'vitest';
 
 import { MachineCluster, until } from './standby/cluster.ts';

@@ -68,7 +68,7 @@ export function planRuns(cores: number): Run[] {
 function runsOf(file: string, cores: number): Run[] {
   const isIn = (list: keyof typeof lists) =>
     lists[list].some((glob) => matchesGlob(file, `test/${glob}.test.ts`));
-  const need = /^\/\/ (Needs more than (\d+) cores: .+)$/m.exec(readText(file));
+  const need = /^\/\/ (Needs more than (\d+) cores?: .+)$/m.exec(readText(file));
   const run = (variant: string, ...flags: string[]): Run => ({
     name: variant === 'default' ? file : `${file}@${variant}`,
     command: ['sh', 'test/gate/run-file.sh', variant, file, ...flags],

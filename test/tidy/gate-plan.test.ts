@@ -27,8 +27,11 @@ test('every long file runs, and of a file of CI only the tagged tests', () => {
   expect(runOf('test/e2e/package.test.ts')).toBeUndefined();
 });
 
-test('two cores leave out only one file', () => {
-  const names = runs.filter(({ lacks }) => lacks).map(({ name }) => name);
+test('two cores leave out no file, and one core only one', () => {
+  expect(runs.filter(({ lacks }) => lacks)).toEqual([]);
+  const names = planRuns(1)
+    .filter(({ lacks }) => lacks)
+    .map(({ name }) => name);
   expect(names).toEqual(['test/e2e/standby-leader.long.test.ts']);
 });
 
