@@ -21,8 +21,9 @@ const limitMs = 1_800_000;
  * Target failover times in milliseconds. A single round on a busy machine only catches gross
  * regressions.
  */
-const aimsMs: Readonly<Record<Loss, number>> = { killed: 500, 'cut off': 3000 };
-const slack = isFull ? 1 : 10;
+const aimsMs: Readonly<Record<Loss, number>> = isFull
+  ? { killed: 500, 'cut off': 3000 }
+  : { killed: 5000, 'cut off': 10_000 };
 
 let bed: Testbed;
 let shoal: Swarm;
@@ -55,7 +56,7 @@ test.for<Loss>(['killed', 'cut off'])(
     const list = times.map((value) => Math.round(value)).join(' ');
     console.log(`leader ${loss}: median ${median(times).toFixed(0)} ms (${list})`);
     mediansMs.set(loss, median(times));
-    expect(median(times)).toBeLessThan(aimsMs[loss] * slack);
+    expect(median(times)).toBeLessThan(aimsMs[loss]);
   },
 );
 

@@ -36,6 +36,7 @@ export function electionSteps(cluster: SlowCluster): void {
     console.log(`${terms} new terms; writes took ${tookMs.join(' and ')} ms\n${status.stdout}`);
     expect(status.stdout).toContain('(leader');
     expect(status.stdout).not.toContain('--force-new-cluster');
+    expect(terms).toBeGreaterThanOrEqual(1);
     expect(terms).toBeLessThanOrEqual(3);
   }
 
