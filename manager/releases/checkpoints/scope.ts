@@ -3,7 +3,6 @@ import { Capability } from '../../../common/pure/capabilities.ts';
 import {
   newCheckpointVolume,
   newOmittedData,
-  VolumeOperationKind,
   CheckpointState,
   DataPhase,
   type Checkpoint,
@@ -73,12 +72,9 @@ export function checkpointScope(
   };
 }
 
-/** True while a backup that stops its tasks holds one of the volumes. That obstacle passes by itself. */
-export function isInBackup(view: StoreView, { volumes }: CheckpointScope): boolean {
-  return volumes.some(
-    ({ name }) =>
-      activeOperation(volumeRow(view, name))?.kind === VolumeOperationKind.operationBackup,
-  );
+/** True while a move, a restore or a backup that stops its tasks holds one of the volumes. That obstacle passes by itself. */
+export function isInOperation(view: StoreView, { volumes }: CheckpointScope): boolean {
+  return volumes.some(({ name }) => activeOperation(volumeRow(view, name)));
 }
 
 function omissionOf(

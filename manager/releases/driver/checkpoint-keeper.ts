@@ -19,7 +19,7 @@ import { jobNodeOf, NodeJobs, type NodeJobParts } from '../../volumes/backup/nod
 import { jobsByNode, takeCheckpoint } from '../../volumes/backup/take-checkpoint.ts';
 import { isReporting } from '../../volumes/rules/copies.ts';
 import { copiesOn } from '../checkpoints/retention.ts';
-import { scopeOfRelease, isInBackup, type CheckpointScope } from '../checkpoints/scope.ts';
+import { scopeOfRelease, isInOperation, type CheckpointScope } from '../checkpoints/scope.ts';
 import { checkpointDraft, takingRelease } from '../checkpoints/steps.ts';
 import { withCopies, lastGood } from '../stack.ts';
 import { repeatable, runStep } from '../../leader/node-step.ts';
@@ -28,7 +28,7 @@ import { asId } from '../../../common/pure/ids.ts';
 import { ProgressMarks } from '../../../common/pure/progress-text.ts';
 import { releaseActivities, type NodeChannels } from '../../controlapi/stacks/activities.ts';
 
-const backupPollMs = 2000;
+const operationPollMs = 2000;
 /** A release that has no image to fetch begins its checkpoint sooner. */
 const prepareAfterMs = 2500;
 const progressPollMs = 10_000;
@@ -113,7 +113,7 @@ export class CheckpointKeeper {
       ? release.timeoutMs
       : checkpointLimits(release.checkpoint).copyLimitMs;
     const key = release.checkpoint?.isDemanded ? '--timeout' : 'x-shoal.checkpoint-timeout';
-    const text = `it took more than ${durationMs / 1000} s, or a backup held a volume that long: ${key} sets this limit`;
+    const text = `it took more than ${durationMs / 1000} s, or a backup, move or restore held a volume that long: ${key} sets this limit`;
     const late = (): Error => new ShoalError('timeout', text);
     const limit = { ...this.#parts, durationMs, signal, error: late };
     let outcome: Partial<Checkpoint>;
@@ -154,11 +154,16 @@ export class CheckpointKeeper {
     const { proposer, clock } = this.#parts;
     const { isDemanded = false } = release.checkpoint ?? {};
     const scope = (): CheckpointScope => scopeOfRelease(proposer.view, stack, release);
+    const awaitOperations = async (): Promise<void> => {
+      while (isInOperation(proposer.view, scope())) await clock.sleep(operationPollMs, signal);
+    };
+    // A move changes the nodes.
+    await awaitOperations();
     const nodes = scope().volumes;
     const step = { ...repeatable, nodes, conflictRetries: isDemanded ? 10 : 1, signal };
     let attempts = 0;
     return await runStep(this.#parts, step, async () => {
-      while (isInBackup(proposer.view, scope())) await clock.sleep(backupPollMs, signal);
+      await awaitOperations();
       const { volumes, omitted, obstacle } = scope();
       const mayPass = volumes.some(({ nodeId }) => isStalled(proposer.view.node(asId(nodeId))));
       if (obstacle !== undefined || volumes.length === 0)

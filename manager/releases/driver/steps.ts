@@ -8,6 +8,7 @@ import type { Op } from '../../../proto/gen/changeset.ts';
 import { newServiceJob, PartAction, StepState, type Release } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { putJob, withRunsReplaced } from '../../orchestrator/job/runs.ts';
+import { isStopped } from '../../store/replicas.ts';
 import {
   partsOf,
   predecessorsOf,
@@ -85,7 +86,9 @@ function endHold(stack: StackRow, serviceId: string): readonly Op[] {
 function untouched(row: ServiceRow | undefined, before: ServiceSpec): ServiceRow {
   if (row === undefined) throw new ShoalError('conflict', 'it was removed during the release');
   if (isSameSpec({ ...row.current.spec, mode: before.mode }, before)) return row;
-  throw new ShoalError('conflict', 'it was updated by someone else during the release');
+  const isStop = isStopped(row.current.spec) && !isStopped(before);
+  const change = isStop ? 'stopped by a command' : 'updated by someone else';
+  throw new ShoalError('conflict', `it was ${change} during the release`);
 }
 
 /** The next step that gives a part's service its old spec again. @throws ShoalError if that is not admitted */

@@ -331,23 +331,23 @@ test('a suspect node delays the checkpoint', async () => {
   expect((await rig.verdict(started)).Checkpoint.State).toBe('kept');
 });
 
-test('a backup that begins after the plan delays the checkpoint', async () => {
+test.each(['Backup', 'Move'])('%s after the plan delays the checkpoint', async (kind) => {
   const rig = await deployed();
-  const backUp = (state) => {
+  const operate = (state) => {
     const operation = newVolumeOperation({
       id: 'b',
-      kind: VolumeOperationKind.operationBackup,
+      kind: VolumeOperationKind[`operation${kind}`],
       state,
     });
     rig.fixture.change({ ops: [putOperation('shop_data', operation)] });
   };
   rig.lead();
   const started = await rig.start(app(2), mode('required'));
-  backUp(VolumeOperationState.operationPreparing);
+  operate(VolumeOperationState.operationPreparing);
   rig.run();
   await sleep(20);
   expect([(await rig.status(started.Release)).Checkpoint.State, rig.jobs]).toEqual(['taking', []]);
-  backUp(VolumeOperationState.operationDone);
+  operate(VolumeOperationState.operationDone);
   expect(await rig.verdict(started)).toMatchObject({
     State: 'succeeded',
     Checkpoint: { State: 'kept' },

@@ -126,6 +126,18 @@ test('a rollback does not start a service that was stopped during the release', 
   ]);
 });
 
+test('a release names the stop of a service that it has not written yet', async () => {
+  const rig = new ReleasesRig();
+  await rig.deploy({ web: { image: 'web:1' } });
+  const started = await rig.start({ web: { image: 'web:2' } });
+  await rig.api.stacks.command(rig.caller, 'shop', {
+    Verb: 'stop',
+    Waves: [[rig.named('web').id]],
+  });
+  rig.run();
+  expect((await rig.status(started.Release)).Failure.Cause).toContain('stopped by a command');
+});
+
 test('an explicit timeout holds, and the plan warns', async () => {
   const more = { options: { TimeoutSeconds: 90 } };
   const { rig, Warnings } = await silent({ worker: worker(1) }, { worker: worker(2) }, more);
