@@ -14,6 +14,8 @@ import { fillMirror, mirrorAddress, useMirror } from '../servers/example-images.
 import { installOnLaptop } from '../servers/laptop.ts';
 
 const commandLimitMs = 900_000;
+/** The progress of a slow build. A reader's terminal erases these lines, and a dumb one keeps them. */
+const buildProgress = /(?<=^building (\S+) .*\n)(?: {2}\1: .*\n)+/gm;
 
 /** A text of the pages, and what stands for it in the testbed. */
 type StandIn = readonly [example: string, real: string];
@@ -91,7 +93,7 @@ export class Reader {
     this.#directory = (await readFile(lastDirectory, 'utf8')).trim();
     const screen = this.#standIns.reduce(
       (text, [example, real]) => text.replaceAll(real, example),
-      stripVTControlCharacters(output).replaceAll('\r', ''),
+      stripVTControlCharacters(output).replaceAll('\r', '').replaceAll(buildProgress, ''),
     );
     return { code: this.#lastCode, screen };
   }
