@@ -5,7 +5,6 @@
  */
 import { describe } from 'vitest';
 
-import { loadSiteImage } from './careless/site.ts';
 import { addressSteps } from './internet/address-steps.ts';
 import { encryptionSteps } from './internet/encryption-steps.ts';
 import { floatingSteps } from './internet/floating-steps.ts';
@@ -14,7 +13,7 @@ import { switchSteps } from './internet/switch-steps.ts';
 import { Cluster } from './lib/project-cluster.ts';
 import { cloneSteps } from './internet/clone-steps.ts';
 
-const cluster = new Cluster({ site: loadSiteImage });
+const cluster = new Cluster({});
 
 describe('floating address', () => {
   floatingSteps(cluster);

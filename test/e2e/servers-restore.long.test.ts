@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Registry } from '../integration/lib/registry.ts';
 import { startS3, type S3Server } from '../integration/lib/s3-server.ts';
 import { outsideAddress } from '../integration/testbed/network.ts';
-import type { Server } from '../integration/testbed/server.ts';
+import type { Server, ServerKind } from '../integration/testbed/server.ts';
 import { Servers } from '../integration/testbed/servers.ts';
 import { Pebble } from '../lib/peers/pebble.ts';
 import { root } from '../tidy/repository.ts';
@@ -38,14 +38,16 @@ async function get({ address }: Server, path: string) {
   return result.stdout + result.stderr;
 }
 
-async function bootBlankServers() {
-  servers = await Promise.all([bed.add({}), bed.add({}), bed.add({})]);
+async function bootServers(kind: ServerKind) {
+  servers = await Promise.all([bed.add(kind), bed.add(kind), bed.add(kind)]);
   await Promise.all(servers.map(useMirror));
 }
 
 beforeAll(async () => {
   bed = started.use(await Servers.start([]));
-  await bootBlankServers();
+  await bootServers({ hasEngine: true });
+  // An engine that was still starting has missed the mirror.
+  await Promise.all(servers.map((server) => server.must('systemctl restart docker')));
   await installOnLaptop(bed);
   const target = { address: bed.server(2).address, port: 80 };
   pebble = started.use(
@@ -85,7 +87,7 @@ describe('the example project', { timeout: 600_000 }, () => {
   test('is lost with its servers, and a wrong password restores nothing', async () => {
     await Promise.all(servers.map((server) => server.close()));
     await fs.rm(atHome('visits'), { recursive: true });
-    await bootBlankServers();
+    await bootServers({});
     await fs.writeFile(atHome('wrong'), 'another password\n');
     expect(
       await run(`cluster up --yes --restore ${s3.location} ${access('wrong')} ${hosts()}`),
