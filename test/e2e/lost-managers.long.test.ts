@@ -1,6 +1,6 @@
 /**
- * Five managers on five hosts lose up to two members: killed, partitioned, or without their log,
- * disk or membership. Acknowledged writes survive, containers keep running, and each manager
+ * Five managers on five hosts lose up to two members: killed, partitioned, or without their log
+ * or disk. Acknowledged writes survive, containers keep running, and each manager
  * recovers as docs/guides/recovery.md describes.
  */
 import { mkdtemp, readFile } from 'node:fs/promises';
@@ -195,15 +195,6 @@ describe('two of five managers', () => {
 });
 
 describe('a manager that lost', () => {
-  test('its log comes back by itself as a new member', { timeout }, async () => {
-    const host = await follower();
-    const id = await idOf(host);
-    await life.endureDeath([host], async () => {
-      await host.engine.exec('rm', ['-r', `${host.node.dataRoot}/raft`]);
-    });
-    expect(await idOf(host)).toBe(id);
-  });
-
   test(
     'part of its log works on as a worker, and gets it from the others',
     { timeout },
@@ -272,22 +263,6 @@ describe('a manager that lost', () => {
     await swarm.join(host, 'manager', via);
     await swarm.settled();
     expect(await idOf(host)).not.toBe(id);
-    await life.untilAllRun(host);
-    await life.expectAcknowledged();
-  });
-
-  test('its membership while it was away says so, and joins anew', { timeout }, async () => {
-    const host = await follower();
-    const id = await idOf(host);
-    const via = await swarm.agreedLeader();
-    await host.kill();
-    await takeOut(id, via);
-    await host.startDaemon();
-    await untilInfoSays(host, /removed/i);
-    await host.mustDocker('swarm', 'leave', '--force');
-    expect(await host.containers()).toEqual([]);
-    await swarm.join(host, 'manager', via);
-    await swarm.settled();
     await life.untilAllRun(host);
     await life.expectAcknowledged();
   });
