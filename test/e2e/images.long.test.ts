@@ -19,7 +19,6 @@ import { loadTestImage, testImage } from '../integration/lib/test-image.ts';
 import { findDockerClients, outputOf, runCommand, type CommandResult } from './lib/clients.ts';
 import type { DockerClient } from './lib/clients.ts';
 import { eventually, ShoalNode } from './lib/shoal-node.ts';
-import { maxRegistryLookupsAtOnce } from '../../node/httpapi/registry-lookups.ts';
 
 const open = '127.0.0.1:5000';
 const closed = '127.0.0.1:5001';
@@ -525,9 +524,8 @@ describe('a registry that is silent', () => {
       (await registry.log()).length > before ? true : undefined,
     );
     const asked = (await registry.log()).slice(before);
-    expect(names.filter((name) => asked.includes(`/v2/${name}/`)).length).toBeLessThanOrEqual(
-      maxRegistryLookupsAtOnce,
-    );
+    // After a pause, a registry gets four lookups until it responds.
+    expect(names.filter((name) => asked.includes(`/v2/${name}/`)).length).toBeLessThanOrEqual(4);
   }, 60_000);
 });
 
