@@ -25,14 +25,14 @@ secrets: { key: { file: key } }
 configs: { large: { file: large } }
 `;
 const findVolume =
-  'dir=$(dirname $(docker -H "unix://$1" volume inspect -f {{.Mountpoint}} till_data))';
+  'dir=$(dirname $(docker -H "unix://$1" volume inspect -f {{.Mountpoint}} kiosk_data))';
 const mountDisk = `truncate -s 3G "$2"; mkfs.ext4 -q -m 0 -d "$dir" "$2"; mount -o loop "$2" "$dir"
   head -c 70M /dev/urandom >"$dir/_data/uploads"`;
 const damaging = 'MIGRATE="echo damaged >/data/orders; exit 1"';
 
-function tillOn(cluster: Cluster) {
+function kioskOn(cluster: Cluster) {
   const run = async (line: string, hasFailed = false) => {
-    const { code, stdout } = await cluster.run(`exec 2>&1; ${line}`, 'till');
+    const { code, stdout } = await cluster.run(`exec 2>&1; ${line}`, 'kiosk');
     console.log(`$ ${line}\n${stdout}`);
     expect(code !== 0).toBe(hasFailed);
     return stdout;
@@ -43,37 +43,40 @@ function tillOn(cluster: Cluster) {
     follow: (text: string) => run(`${/damaged the data, run "(.*?)"/.exec(text)[1]} --yes`),
     state: async () =>
       (
-        await cluster.exec('till_web', 'echo $(cat /code /site/page /run/secrets/key /data/orders)')
+        await cluster.exec(
+          'kiosk_web',
+          'echo $(cat /code /site/page /run/secrets/key /data/orders)',
+        )
       ).trim(),
   };
 }
 
 export function heldSteps(cluster: Cluster): void {
-  const { run, edit, follow, state } = tillOn(cluster);
+  const { run, edit, follow, state } = kioskOn(cluster);
   let number = '';
 
   beforeAll(async () => {
     await loadBusyboxImage(cluster.bed.host(1).engine.socketPath);
     for (const folder of ['app', 'site'])
-      await mkdir(cluster.path(`till/${folder}`), { recursive: true });
-    await writeFile(cluster.path('till/compose.yaml'), compose);
-    await writeFile(cluster.path('till/app/Dockerfile'), `FROM ${busyboxImage}\nCOPY code /\n`);
-    await writeFile(cluster.path('till/large'), 'x'.repeat(1_000_000));
+      await mkdir(cluster.path(`kiosk/${folder}`), { recursive: true });
+    await writeFile(cluster.path('kiosk/compose.yaml'), compose);
+    await writeFile(cluster.path('kiosk/app/Dockerfile'), `FROM ${busyboxImage}\nCOPY code /\n`);
+    await writeFile(cluster.path('kiosk/large'), 'x'.repeat(1_000_000));
     await edit('v1');
     await run('shoal deploy --yes');
-    await cluster.exec('till_web', 'echo first >/data/orders');
+    await cluster.exec('kiosk_web', 'echo first >/data/orders');
   }, 300_000);
 
   test('after down and a bad deploy, the printed command brings everything back', async () => {
     await run('shoal compose down');
-    expect(await run('shoal secret ls; shoal stack ls; shoal network ls')).not.toContain('till');
+    expect(await run('shoal secret ls; shoal stack ls; shoal network ls')).not.toContain('kiosk');
     await edit('v2');
     await follow(await run(`${damaging} shoal deploy --checkpoint --yes`, true));
     expect(await state()).toBe('v1 v1 v1 first');
   });
 
   test('the undo survives down', async () => {
-    await run('shoal compose down; shoal stack rollback till --data --undo --yes');
+    await run('shoal compose down; shoal stack rollback kiosk --data --undo --yes');
     expect(await state()).toBe('v1 v1 v1 damaged');
   });
 
@@ -81,30 +84,30 @@ export function heldSteps(cluster: Cluster): void {
     await edit('v1');
     await run('MIGRATE=: WEB=/bin/false shoal deploy --checkpoint --yes', true);
     expect(await run('shoal deploy --yes')).toContain('up to date');
-    await cluster.exec('till_web', 'echo second >/data/orders');
+    await cluster.exec('kiosk_web', 'echo second >/data/orders');
     const text = await follow(await run(`${damaging} shoal deploy --checkpoint --yes`, true));
     number = /returns to before release (\d+)/.exec(text)[1];
     expect(await state()).toBe('v1 v1 v1 second');
   });
 
   test('a prune names the checkpoint that a move has left behind, and a command deletes it', async () => {
-    const { host } = await cluster.container('till_web');
-    await run(`shoal volume move till_data ${cluster.bed.hosts.find((one) => one !== host).name}`);
-    const line = `with the checkpoint from before release ${number} of till`;
+    const { host } = await cluster.container('kiosk_web');
+    await run(`shoal volume move kiosk_data ${cluster.bed.hosts.find((one) => one !== host).name}`);
+    const line = `with the checkpoint from before release ${number} of kiosk`;
     expect(await run('shoal volume prune </dev/null', true)).toContain(line);
-    await run(`shoal stack rm-checkpoint till ${number} --yes`);
+    await run(`shoal stack rm-checkpoint kiosk ${number} --yes`);
     expect(await run('shoal volume prune --yes')).not.toContain(line);
   });
 
   test('a migration that fills the disk keeps its checkpoint, and status names it', async () => {
-    const { engine, node } = (await cluster.container('till_web')).host;
+    const { engine, node } = (await cluster.container('kiosk_web')).host;
     const onVolume = (script: string) =>
       engine.exec('sh', [
         '-ec',
         `${findVolume}; ${script}`,
         'disk',
         engine.socketPath,
-        `${node.directory}/till.ext4`,
+        `${node.directory}/kiosk.ext4`,
       ]);
     await run('shoal compose stop');
     await onVolume(mountDisk);
@@ -118,6 +121,6 @@ export function heldSteps(cluster: Cluster): void {
     } finally {
       await onVolume('umount --lazy "$dir"');
     }
-    await run('shoal stack history till; shoal compose down --volumes --yes');
+    await run('shoal stack history kiosk; shoal compose down --volumes --yes');
   });
 }
