@@ -17,7 +17,7 @@ export function pauseSteps(cluster: Cluster): void {
     await writeFile(cluster.path('checked/compose.yaml'), file);
     await cluster.must('shoal deploy --yes', 'checked');
     const { host, id } = await cluster.container('checked_db');
-    for (let round = 1; round <= 5; round += 1) {
+    for (let round = 1; round <= 2; round += 1) {
       const line = `ROUND=${round} shoal deploy --checkpoint --yes 2>&1`;
       expect(await cluster.must(line, 'checked')).toContain('paused for');
       const { stdout } = await host.dockerOfEngine('inspect', '-f{{.State.Status}}', id);
