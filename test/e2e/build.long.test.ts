@@ -90,6 +90,7 @@ function shoal(
       SHOAL_TOKEN: tokens.admin,
       DOCKER_HOST: `unix://${laptop.engine.socketPath}`,
       DOCKER_CONFIG: directory,
+      NODE_COMPILE_CACHE: join(dirname(shoalProgram), '../node_modules/.cache/shoal'),
       ...env,
     },
   );

@@ -56,6 +56,7 @@ function shoal(client: number, manager: number, args: string[], env = {}) {
     SHOAL_HOST: `unix://${bed.host(manager).node.socketPath}`,
     DOCKER_HOST: `unix://${engine.socketPath}`,
     DOCKER_CONFIG: directory,
+    NODE_COMPILE_CACHE: join(dirname(shoalProgram), '../node_modules/.cache/shoal'),
     ...env,
   });
 }
