@@ -16,6 +16,7 @@ import { startDockerd, type Dockerd } from '../integration/lib/dockerd.ts';
 import { loadTestImage, testImage } from '../integration/lib/test-image.ts';
 import { findDockerClients, outputOf, type DockerClient } from './lib/clients.ts';
 import { unexplained, type Outage } from './lib/failures.ts';
+import { refuseDns } from './lib/no-dns.ts';
 import { eventually, ShoalNode } from './lib/shoal-node.ts';
 import { curl, Traffic } from './lib/traffic.ts';
 
@@ -26,6 +27,7 @@ beforeAll(async () => {
   configPath = join(await mkdtemp(join(tmpdir(), 'shoal-engine-config-')), 'daemon.json');
   await writeFile(configPath, '{}');
   engine = await startDockerd({ args: ['--config-file', configPath] });
+  await refuseDns(engine);
   await loadTestImage(engine.socketPath);
 });
 

@@ -12,12 +12,14 @@ import { loadTestImage, testImage } from '../integration/lib/test-image.ts';
 import { findDockerClients, outputOf, runCommand, type DockerClient } from './lib/clients.ts';
 import { LogFollower } from './lib/log-follower.ts';
 import { curl } from './lib/traffic.ts';
+import { refuseDns } from './lib/no-dns.ts';
 import { eventually, ShoalNode } from './lib/shoal-node.ts';
 
 let engine: Dockerd;
 
 beforeAll(async () => {
   engine = await startDockerd();
+  await refuseDns(engine);
   await loadTestImage(engine.socketPath);
 });
 
