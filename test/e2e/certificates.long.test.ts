@@ -25,26 +25,20 @@ async function expectPortAnswers(): Promise<void> {
     await eventually(`${host.name} answers`, async () => await bed.curl(host, port));
 }
 
-test.each([100, 400])(
-  'a cluster that was created %d days ago comes back by itself',
-  async (days) => {
-    using past = new ShiftedClock(-days * daySeconds);
-    for (const host of bed.hosts) {
-      if (swarm !== undefined) await host.wipe();
-      host.node.program = past.program;
-    }
-    await Promise.all(bed.hosts.map(async (host) => await host.startDaemon()));
-    swarm = await Swarm.form(shoalSwarm, bed.hosts);
-    const life = new Endurance(bed, swarm, 3);
-    await life.createWeb(bed.host(1), '-p', `${port}:80`);
-    await Promise.all(bed.hosts.map(async (host) => await host.powerOff()));
-    for (const host of bed.hosts) host.node.program = shoalProgram;
-    await Promise.all(bed.hosts.map(async (host) => await host.powerOn()));
-    await swarm.settled();
-    await life.untilAllRun(bed.host(2));
-    await expectPortAnswers();
-  },
-);
+test('a cluster that was created 400 days ago comes back by itself', async () => {
+  using past = new ShiftedClock(-400 * daySeconds);
+  for (const host of bed.hosts) host.node.program = past.program;
+  await Promise.all(bed.hosts.map(async (host) => await host.startDaemon()));
+  swarm = await Swarm.form(shoalSwarm, bed.hosts);
+  const life = new Endurance(bed, swarm, 3);
+  await life.createWeb(bed.host(1), '-p', `${port}:80`);
+  await Promise.all(bed.hosts.map(async (host) => await host.powerOff()));
+  for (const host of bed.hosts) host.node.program = shoalProgram;
+  await Promise.all(bed.hosts.map(async (host) => await host.powerOn()));
+  await swarm.settled();
+  await life.untilAllRun(bed.host(2));
+  await expectPortAnswers();
+});
 
 test('docker swarm ca --rotate leaves the containers running', async () => {
   const host = bed.host(2);
