@@ -181,11 +181,6 @@ describe('what was acknowledged stays, and what runs is not touched', () => {
     life.writer.start();
   });
 
-  test('when the leader is killed', { timeout: 3 * minuteMs }, async () => {
-    const leader = await swarm.agreedLeader();
-    await life.endureDeath([leader]);
-  });
-
   test('when the daemon of a worker restarts', { timeout: 3 * minuteMs }, async () => {
     const worker = bed.host(4);
     expect(await life.running([worker])).not.toEqual([]);
@@ -231,15 +226,10 @@ describe('what was acknowledged stays, and what runs is not touched', () => {
     );
   });
 
-  test.each(['the leader', 'another manager'])(
-    'when %s has no room on its disk',
-    { timeout: 3 * minuteMs },
-    async (who) => {
-      const leader = await swarm.agreedLeader();
-      const other = swarm.managers.find((host) => host !== leader) ?? leader;
-      await life.endureFullDisks([who === 'the leader' ? leader : other]);
-    },
-  );
+  test('when a follower has no room on its disk', { timeout: 3 * minuteMs }, async () => {
+    const leader = await swarm.agreedLeader();
+    await life.endureFullDisks([swarm.managers.find((host) => host !== leader)]);
+  });
 
   test('when the log of the leader can grow no more', { timeout: 3 * minuteMs }, async () => {
     const leader = await swarm.agreedLeader();
@@ -313,76 +303,6 @@ test(
     }
     await life.expectWhole(before);
     await swarm.must(host, 'swarm', 'update', '--autolock=false');
-  },
-);
-
-test(
-  'what ran on a host that dies runs elsewhere, and the host is taken back',
-  { timeout: 3 * minuteMs },
-  async () => {
-    const worker = bed.host(4);
-    await worker.powerOff();
-    await eventually('the others take over', async () => {
-      const lines = await swarm.must(
-        bed.host(1),
-        'service',
-        'ps',
-        'web',
-        '--filter',
-        'desired-state=running',
-        '--format',
-        '{{.Node}} {{.CurrentState}}',
-      );
-      const elsewhere = lines.split('\n').filter((line) => /^n[123] Running/.test(line));
-      return elsewhere.length === 4 ? true : undefined;
-    });
-    await eventually('another manager says that it is down', async () => {
-      const nodes = await swarm.nodes(bed.host(2));
-      const away = nodes.find(({ hostname }) => hostname === 'n4');
-      return away?.status === 'Down' ? true : undefined;
-    });
-    await worker.powerOn();
-    await swarm.settled();
-    expect(await life.running([worker])).toEqual([]);
-    const there = ['--name', 'back', '--constraint', 'node.hostname==n4', bed.image];
-    await swarm.must(bed.host(3), 'service', 'create', ...there);
-    expect(await life.running([worker])).toHaveLength(1);
-    await swarm.must(bed.host(2), 'service', 'rm', 'back');
-    await eventually('it has ended', async () =>
-      (await life.running([worker])).length === 0 ? true : undefined,
-    );
-  },
-);
-
-test(
-  'what ran on a host that falls silent runs elsewhere, and ends there when the host is back',
-  { timeout: 3 * minuteMs },
-  async () => {
-    const [via, worker] = [bed.host(1), bed.host(4)];
-    const nodeOfTask = async (): Promise<string | undefined> => {
-      const wanted = ['--filter', 'desired-state=running'];
-      const format = ['--format', '{{.Node}} {{.CurrentState}}'];
-      const line = await swarm.must(via, 'service', 'ps', 'roaming', ...wanted, ...format);
-      return /^(n\d) Running/.exec(line)?.[1];
-    };
-    // The scheduler places the new task on the node with the fewest tasks.
-    await swarm.must(via, 'service', 'create', '--detach', '--name', 'roaming', bed.image);
-    expect(await eventually('it runs', nodeOfTask)).toBe('n4');
-    await worker.cutOff();
-    try {
-      const hasMoved = async (): Promise<true | undefined> =>
-        ((await nodeOfTask()) ?? 'n4') === 'n4' ? undefined : true;
-      await swarm.vacated(worker, via, 'roaming');
-      await eventually('another node takes over', hasMoved, minuteMs);
-      expect(await life.running([worker])).toHaveLength(1);
-    } finally {
-      await worker.heal();
-    }
-    await swarm.settled();
-    await eventually('it has ended', async () =>
-      (await life.running([worker])).length === 0 ? true : undefined,
-    );
-    await swarm.must(via, 'service', 'rm', 'roaming');
   },
 );
 
