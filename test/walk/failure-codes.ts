@@ -28,3 +28,8 @@ export function codeOf(text = ''): FailureCode {
 export function nodesIn(text: string): readonly string[] {
   return text.match(/\bn\d+\b/g) ?? [];
 }
+
+/** A failure without the note on hidden data that may precede it, which names nodes too. */
+export function withoutHiddenData(text: string): string {
+  return text.replace(/the rollback hides .*\); /, '');
+}

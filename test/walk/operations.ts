@@ -2,7 +2,7 @@ import type { StackSummary } from '../../proto/http/stacks.ts';
 import type { ClusterVolume } from '../../proto/http/volumes.ts';
 import type { Outcome, WalkCluster } from './cluster.ts';
 import { aftermathMs, isExcused } from './excuses.ts';
-import { codeOf } from './failure-codes.ts';
+import { codeOf, withoutHiddenData } from './failure-codes.ts';
 
 /** What the user knows about the commands whose effects may still go on. */
 export interface Activity {
@@ -37,7 +37,9 @@ export class Operations {
       if (Checkpoint?.State === 'skipped') this.#judge('checkpoint', id, Checkpoint.Reason);
       const failure = RollbackFailure ?? (RollbackTo === undefined ? undefined : Failure);
       if (failure === undefined) continue;
-      this.#judge('rollback', id, failure.Cause, { services: [`${Name}_${failure.Service}`] });
+      this.#judge('rollback', id, withoutHiddenData(failure.Cause), {
+        services: [`${Name}_${failure.Service}`],
+      });
     }
   }
 

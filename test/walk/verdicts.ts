@@ -2,7 +2,7 @@
 import type { StackClients } from './clients.ts';
 import type { Outcome, WalkCluster } from './cluster.ts';
 import { aftermathMs, isExcused } from './excuses.ts';
-import { codeOf } from './failure-codes.ts';
+import { codeOf, withoutHiddenData } from './failure-codes.ts';
 import { nodesOf, servicesBehind } from './placement.ts';
 import type { Defect, Project } from './project.ts';
 
@@ -65,8 +65,8 @@ export async function judgeVerdict(
   }
   const { stack, project, defect, beganMs } = deploy;
   if (defect !== undefined) cluster.reached('a bad version failed');
-  // The note on hidden data and the figures of the traffic may name nodes too.
-  const [text] = verdict.replace(/the rollback hides .*\); /, '').split(/; \d+ requests? served/);
+  // The figures of the traffic may name nodes too.
+  const [text] = withoutHiddenData(verdict).split(/; \d+ requests? served/);
   const facts = {
     text,
     isGood: defect === undefined,
