@@ -15,6 +15,7 @@ import { describeDifference, expectedOf } from './as-swarm-mode/compare.ts';
 import { readScripts } from './as-swarm-mode/read-scripts.ts';
 import { isFor, Side, type Results } from './as-swarm-mode/side.ts';
 import { findDockerClients } from './lib/clients.ts';
+import { refuseDns } from './lib/no-dns.ts';
 import { ShoalNode } from './lib/shoal-node.ts';
 
 const image = 'web:1';
@@ -32,12 +33,7 @@ let engineMajor = 0;
 /** Starts an engine whose registry lookups fail at once instead of hanging. */
 async function startEngine(): Promise<Dockerd> {
   const engine = await startDockerd();
-  await engine.exec('sh', [
-    '-c',
-    'echo nameserver 127.0.0.1 >"$1" && mount --bind "$1" /etc/resolv.conf',
-    'names',
-    `${engine.logPath}.resolv`,
-  ]);
+  await refuseDns(engine);
   await engine.halt('SIGTERM');
   await engine.start();
   await loadTestImage(engine.socketPath, image);

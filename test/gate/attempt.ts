@@ -32,11 +32,8 @@ export async function attempt(
   const [file]: FileReport[] = existsSync(report) ? JSON.parse(readFileSync(report, 'utf8')) : [];
   if (file?.withoutShared > 0) return 'SHOAL_TEST_REFERENCE lacks its files';
   if (file === undefined || file.passed === 0) return 'no test ran';
-  return file.skipped > 0 && !maySkip(run) ? `${file.skipped} skipped` : undefined;
+  return file.skipped > 0 ? `${file.skipped} skipped` : undefined;
 }
-
-/** This benchmark measures its baseline only at full size. */
-const maySkip = ({ name }: Run): boolean => name === 'test/bench/cluster/failover.test.ts';
 
 function killGroup(pid: number): void {
   try {

@@ -39,12 +39,57 @@ export async function runGate(gate: Gate, options: Options): Promise<boolean> {
     .map((run) => ({ run, state: gate.record.stateOf(subjectOf(run, source)) }))
     .filter(({ run, state }) => !status && !run.lacks && !isSettled(state))
     .toSorted((a, b) => (a.state.tries ?? 0) - (b.state.tries ?? 0));
-  for (const [index, { run }] of queue.entries()) {
-    gate.say(`== ${index + 1} of ${queue.length}: ${run.name}`);
-    await runOne(gate, run, source);
-    if (gate.stop.aborted || performance.now() >= endMs) break;
-  }
+  const mayStart = () => !gate.stop.aborted && performance.now() < endMs;
+  await runQueue(
+    gate,
+    queue.map(({ run }) => run),
+    source,
+    mayStart,
+  );
   return report(gate, fix === undefined ? selected : gate.runs, source);
+}
+
+/** Runs a heavy file alone, and light files two at a time. The first file always starts. */
+async function runQueue(
+  gate: Gate,
+  queue: readonly Run[],
+  source: string,
+  mayStart: () => boolean,
+): Promise<void> {
+  const running = new Map<Run, Promise<unknown>>();
+  const errors: unknown[] = [];
+  const hasRoom = (next: Run) =>
+    running.size === 0 ||
+    (running.size === 1 && [next, ...running.keys()].every((one) => one.isLight));
+  for (const [index, run] of queue.entries()) {
+    while (!hasRoom(run)) await Promise.race(running.values());
+    if (errors.length > 0 || (index > 0 && !mayStart())) break;
+    gate.say(`== ${index + 1} of ${queue.length}: ${run.name}`);
+    const ended = runOne(gate, run, source).catch((error: unknown) => errors.push(error));
+    running.set(
+      run,
+      ended.then(() => running.delete(run)),
+    );
+  }
+  await Promise.all(running.values());
+  if (errors.length > 0) throw errors[0];
+}
+
+/** The time during which at least one of the files ran. */
+function elapsedMs(rows: readonly Pick<Entry, 'startedAt' | 'seconds'>[]): number {
+  const periods = rows
+    .filter(({ seconds }) => seconds > 0)
+    .map(({ startedAt, seconds }) => [
+      Date.parse(startedAt),
+      Date.parse(startedAt) + seconds * 1000,
+    ])
+    .toSorted(([a], [b]) => a - b);
+  let [totalMs, lastMs] = [0, 0];
+  for (const [startMs, endMs] of periods) {
+    totalMs += Math.max(0, endMs - Math.max(startMs, lastMs));
+    lastMs = Math.max(lastMs, endMs);
+  }
+  return totalMs;
 }
 
 function select(runs: readonly Run[], filters: readonly string[]): readonly Run[] {
@@ -98,9 +143,8 @@ function report({ record, runs, say }: Gate, shown: readonly Run[], source: stri
   }));
   say(`\n${shown.length} of the gate's ${runs.length} runs, on source ${source}:`);
   for (const row of groups.flatMap(({ members }) => members)) say(lineOf(row));
-  const seconds = rows.reduce((sum, row) => sum + (row.seconds ?? 0), 0);
   const repeated = rows.filter(({ tries }) => tries > 1).length;
-  say(`${(seconds / 60).toFixed(1)} minutes; ${repeated} needed more than one try`);
+  say(`${(elapsedMs(rows) / 60_000).toFixed(1)} minutes; ${repeated} needed more than one try`);
   say(groups.map(({ result, members }) => `${members.length} ${result}`).join(', '));
   return rows.some(isSettled) && rows.every((row) => isSettled(row) || row.result === 'not run');
 }

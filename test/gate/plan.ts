@@ -10,6 +10,8 @@ export interface Run {
   readonly name: string;
   readonly command: readonly string[];
   readonly limitMs: number;
+  /** It uses at most about one core, so another light file may run beside it. */
+  readonly isLight?: boolean;
   readonly testHash: () => string;
   /** Why this machine cannot run the file. */
   readonly lacks?: string;
@@ -44,16 +46,23 @@ export const lists = {
     // Their long steps build on the steps that CI has run on the default engine.
     'e2e/{main-job,smoke,careless,project-data,upgrade}',
     // Some of their steps need the containerd image store.
-    'e2e/{image-stores,team}.long',
+    'e2e/{image-stores,small-disks,team}.long',
+    // CI tests builds, encryption, the API and the Compose verbs on the default engine.
+    'e2e/{api-answers,as-compose,build,encrypted-networks}.long',
   ],
   /** Their tagged tests build on the untagged ones. */
   whole: ['integration/node/backup'],
-  /** At their small size these print figures and enforce no bound, so only `npm run bench` runs them. */
-  unbounded: ['bench/{cluster-up,dashboard,floating,push,standby,task-streams,overlay/*}'],
+  /** These also check behaviour or bound memory. The other benchmarks only measure speed, which does not gate a release. */
+  benchmarks: [
+    'bench/{backup/checkpoint,backup/database,cluster/large-store,fleet/fleet,raft/raft}',
+    'bench/{history,http/http,pass-through,proxy/proxy}',
+  ],
+  /** These emulate machines or generate load, and run alone. */
+  heavy: ['e2e/{servers,servers-clients,standby*}.long', 'bench/**/*'],
   /** These may take two hours instead of 30 minutes. */
   slow: [
     'e2e/{smoke,careless,project-data,upgrade}',
-    'e2e/{servers*,standby*,slow,team,tutorial,lost-managers}.long',
+    'e2e/{servers*,standby*,internet,slow,team,tutorial,lost-managers}.long',
   ],
 };
 
@@ -62,7 +71,8 @@ const variants = ['current-engine', 'current-nats', 'current-restic', 'rust-core
 export function planRuns(cores: number): Run[] {
   return projects
     .flatMap((project) => testFiles(project, undefined).toSorted())
-    .flatMap((file) => runsOf(file, cores));
+    .flatMap((file) => runsOf(file, cores))
+    .toSorted((a, b) => Number(b.isLight) - Number(a.isLight));
 }
 
 function runsOf(file: string, cores: number): Run[] {
@@ -73,11 +83,13 @@ function runsOf(file: string, cores: number): Run[] {
     name: variant === 'default' ? file : `${file}@${variant}`,
     command: ['sh', 'test/gate/run-file.sh', variant, file, ...flags],
     limitMs: (isIn('slow') ? 120 : 30) * 60_000,
+    isLight: !isIn('heavy'),
     testHash: () => hashOf(withSteps(file)),
     lacks: need && cores <= Number(need[2]) ? need[1] : undefined,
   });
   const others = variants.filter(isIn).map((variant) => run(variant));
-  if (isIn('unbounded') || isIn('currentEngineOnly')) return others;
+  if ((file.startsWith('test/bench/') && !isIn('benchmarks')) || isIn('currentEngineOnly'))
+    return others;
   const text = withSteps(file).map(readText).join('\n');
   if (
     tierOf(file) === 'long' ||

@@ -9,6 +9,11 @@ variant=$1
 shift
 cache="$PWD/node_modules/.cache"
 
+# Two files may start at once, and only one may install.
+mkdir -p "$cache"
+exec 9>"$cache/gate.lock"
+flock 9
+
 case $1 in test/integration/* | test/e2e/* | test/bench/*)
   prepare_engine
   if [ -n "$lacking" ]; then
@@ -47,5 +52,6 @@ current-restic)
   ;;
 rust-coreutils) set -- sh test/with-rust-coreutils.sh "$@" ;;
 esac
+flock -u 9
 export SHOAL_TEST_TIER="$tier"
-exec "$@"
+exec "$@" 9>&-

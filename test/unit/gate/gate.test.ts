@@ -21,8 +21,8 @@ beforeEach(() => {
 async function gate(source: string, options = {}, files = {}, parts = {}) {
   const lines: string[] = [];
   const runs = ['a', 'b', 'c'].map((name) => {
-    const { script = pass, hash = '1', limitMs = 50_000, lacks } = files[name] ?? {};
-    return { name, command: ['sh', '-c', script], limitMs, lacks, testHash: () => hash };
+    const { script = pass, hash = '1', limitMs = 50_000, ...more } = files[name] ?? {};
+    return { name, command: ['sh', '-c', script], limitMs, ...more, testHash: () => hash };
   });
   const ok = await runGate(
     {
@@ -48,6 +48,17 @@ test('it continues with untried files, then failed ones, and counts the tries', 
   const text = expect.stringMatching(/^passed +\d+ s +b +try 2$/m);
   expect(await gate('v1')).toEqual({ ok: true, ran: 'cb', text });
   expect(await gate('v1')).toEqual({ ok: true, ran: '', text });
+});
+
+test('two light files run at once, and a heavy one waits for both', async () => {
+  const meets = (own, other) =>
+    `cd ${directory}; touch ${own}; until [ -e ${other} ]; do sleep 0.1; done; sleep 0.2; touch ${own}-ended; ${pass}`;
+  const files = {
+    a: { script: meets('a', 'b'), isLight: true },
+    b: { script: meets('b', 'a-ended'), isLight: true },
+    c: { script: `[ -e ${directory}/b-ended ] && ${pass}` },
+  };
+  expect(await gate('v1', {}, files)).toMatchObject({ ok: true, ran: 'abc' });
 });
 
 test('a changed test runs again, and all do on a changed source', async () => {
