@@ -84,7 +84,7 @@ for (const release of releases) {
     else homeSteps();
     if (release.level === 1) oldBridgeSteps();
     else engineUpgradeSteps(() => bed, port);
-    upgradedSteps();
+    upgradedSteps(release);
   });
 }
 
@@ -315,7 +315,7 @@ function oldBridgeSteps(): void {
   });
 }
 
-function upgradedSteps(): void {
+function upgradedSteps(release: Release): void {
   test('a service reads a secret and reaches another node by name on an overlay network', async () => {
     const [manager, worker] = [bed.host(1), bed.host(4)];
     await loadBusyboxImage(worker.engine.socketPath);
@@ -350,7 +350,14 @@ function upgradedSteps(): void {
 
   test('each host counts the requests of two routes apart, which no older proxy does', async () => {
     const labels = ['host=a.test', 'rate-limit=1/h', 'b.host=b.test', 'b.rate-limit=1/h'];
-    await createService('sites', ...labels.map((one) => `--label=shoal.http.${one}`), bed.image);
+    // No other node reaches a task on an ingress bridge of 0.1.0, which n1 and n2 still have.
+    const mode = `--mode=${release.level === 1 ? 'global' : 'replicated'}`;
+    await createService(
+      'sites',
+      mode,
+      ...labels.map((one) => `--label=shoal.http.${one}`),
+      bed.image,
+    );
     for (const { address } of bed.hosts)
       for (const site of ['a.test', 'b.test']) {
         const curl = [
