@@ -11,7 +11,7 @@ import {
   loadRabbitImage,
   loadSqliteImage,
 } from '../integration/lib/database-images.ts';
-import { releases } from '../lib/releases.ts';
+import { releases, type Release } from '../lib/releases.ts';
 import { Cluster } from './lib/project-cluster.ts';
 import { backupSteps } from './project-data/backup-steps.ts';
 import {
@@ -19,7 +19,7 @@ import {
   hostPathSteps,
   vanishedDataSteps,
 } from './project-data/empty-start-steps.ts';
-import { importSteps } from './project-data/import-steps.ts';
+import { importSteps, largeUploadStep } from './project-data/import-steps.ts';
 import { postgresLedger, rabbitLedger, sqliteLedger } from './project-data/ledger.ts';
 import { linkSteps } from './project-data/link-steps.ts';
 import { originSteps } from './project-data/origin-steps.ts';
@@ -47,7 +47,7 @@ for (const release of releases.filter(({ level }) => level >= 3)) {
     upgradeSteps(cluster, release);
     if (release.level === 3) separateUploadSteps(cluster);
     else sharedUploadSteps(cluster);
-    projectSteps(cluster);
+    projectSteps(cluster, release);
   });
 }
 
@@ -63,7 +63,7 @@ describe('a fresh deploy', () => {
   });
 });
 
-function projectSteps(cluster: Cluster): void {
+function projectSteps(cluster: Cluster, release?: Release): void {
   const ledgers = [
     postgresLedger(cluster, 5432),
     postgresLedger(cluster, 5433),
@@ -96,8 +96,12 @@ function projectSteps(cluster: Cluster): void {
   restartSteps(cluster);
   writerSteps(cluster);
   vanishedDataSteps(cluster);
-  backupSteps(cluster);
-  hostPathSteps(cluster);
+  // These steps use nothing that an earlier release has deployed.
+  if (release === undefined) {
+    backupSteps(cluster);
+    hostPathSteps(cluster);
+    largeUploadStep(cluster);
+  }
   originSteps(cluster);
   importSteps(cluster);
   replacementSteps(cluster);

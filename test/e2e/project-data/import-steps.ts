@@ -20,7 +20,9 @@ export function importSteps(cluster: Cluster): void {
     expect(await cluster.refusal(half)).toMatch(/archive/);
     expect((await cluster.container('books_db')).id).toBe(id);
   });
+}
 
+export function largeUploadStep(cluster: Cluster): void {
   test('a deploy uploads a ./data that is too large for a file tree', async () => {
     await writeApp(cluster, 'atlas', { volumes: ['./data:/data'] });
     await commit(cluster, 'atlas', 'https://git.example/acme/atlas.git');
