@@ -12,6 +12,6 @@ function keptSeeds(): string[] {
   return text.split('\n').filter((line) => /^\d/.test(line));
 }
 
-test.each(keptSeeds())('seed %s, which once failed', async (line) => {
+test.each(keptSeeds())('seed %s, which once failed', { tags: ['long'] }, async (line) => {
   await runWell(parseReplayLine(line));
 });
