@@ -72,3 +72,8 @@ prepare_program() {
   micromamba create -y -q -p "$program_root" -c conda-forge "$2" >&2 ||
     loud "$1 is missing and micromamba could not install it: the tests that use it will fail"
 }
+
+# Node.js writes its compile cache at a clean exit, and most tests kill their daemons.
+prepare_compile_cache() {
+  NODE_OPTIONS=--import=./node/daemon/manager-code.ts cli/shoal daemon --help >/dev/null
+}

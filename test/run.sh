@@ -74,8 +74,7 @@ fi
 for project in $other_projects; do run_project "$project" "$@"; done
 if [ -z "$lacking" ]; then
   case $files in *e2e/project-data*) prepare_compose ;; esac
-  # Fills the compile cache. Node.js writes it at a clean exit, and most tests kill their daemons.
-  NODE_OPTIONS=--import=./node/daemon/manager-code.ts cli/shoal daemon --help >/dev/null
+  prepare_compile_cache
   for project in $engine_projects; do run_project "$project" "$@"; done
 else
   left_out "$engine_projects. $lacking"
