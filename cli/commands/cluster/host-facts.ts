@@ -145,3 +145,8 @@ function readAddresses(text: string): readonly HostAddress[] {
     },
   );
 }
+
+/** The device that has a node's address. Behind NAT none has it, and the first one counts. */
+export function deviceOf({ addresses }: HostFacts, address: number | undefined): string {
+  return (addresses.find((each) => each.address === address) ?? addresses[0])?.device ?? '';
+}

@@ -3,8 +3,8 @@ import { parseIpv4 } from '../../../common/pure/ipv4.ts';
 import { CliError } from '../context.ts';
 import { reasonOf } from '../outage.ts';
 import { isPrivate } from './addresses.ts';
-import { closingCommands } from './firewall.ts';
-import { type HostFacts, inspectHost } from './host-facts.ts';
+import { apiClosingCommands, closingCommands } from './firewall.ts';
+import { deviceOf, type HostFacts, inspectHost } from './host-facts.ts';
 import { readCluster } from './membership.ts';
 import { askInfo, orFailure } from './node-hosts.ts';
 import { recordedDestination } from './rm-target.ts';
@@ -43,7 +43,8 @@ export async function surveyRemoval(roll: Roll, subject: Subject): Promise<Remov
     orFailure(inspectOwn(roll, subject)),
     ...others.map((other) => orFailure(inspect(other))),
   ]);
-  const pairs = clusterPorts(await readCluster(roll.context.api, signal));
+  const cluster = await readCluster(roll.context.api, signal);
+  const pairs = clusterPorts(cluster);
   const taken = new Set([
     ...others.map(({ address }) => parseIpv4(address)),
     ...rest.flatMap(addressesOf),
@@ -56,11 +57,12 @@ export async function surveyRemoval(roll: Roll, subject: Subject): Promise<Remov
   );
   const changeOn = (where: RollNode, host: HostFacts | CliError | undefined): FirewallChange[] => {
     if (host instanceof CliError || host?.firewall === undefined) return [];
-    const commands = closingCommands(
-      host.firewall,
-      pairs,
-      (peer) => where === node || peers.has(peer),
-    );
+    const closesApi = where === node && cluster.hadApi && !host.needsApiPort;
+    const device = deviceOf(host, parseIpv4(where.address));
+    const commands = [
+      ...closingCommands(host.firewall, pairs, (peer) => where === node || peers.has(peer)),
+      ...(closesApi ? apiClosingCommands(host.firewall, device) : []),
+    ];
     return commands.length === 0 ? [] : [{ node: where, destination: host.destination, commands }];
   };
   const unreached = others.flatMap(({ name }, index) => {

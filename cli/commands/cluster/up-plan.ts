@@ -24,6 +24,7 @@ import {
   memberOf,
   needsInstallation,
 } from './host-checks.ts';
+import { deviceOf } from './host-facts.ts';
 import { hostWarnings } from './host-warnings.ts';
 import type { ClusterPorts, ShoalPackages } from './ports.ts';
 import { grantWarning, isGrantable } from './socket-access.ts';
@@ -122,7 +123,7 @@ export async function planCluster(
     hosts: plans.filter((each) => survey.hosts.includes(each.host) || stepsOf(each).length > 0),
     isEncrypted,
     api: wishes.api,
-    warnings: [...ofHosts, ...(fresh.length === 0 ? [] : warnings)],
+    warnings: [...ofHosts, ...apiWarnings(input), ...(fresh.length === 0 ? [] : warnings)],
   };
 }
 
@@ -172,8 +173,7 @@ function planHost(
   const peers = [...new Set(everyAddress)]
     .filter((peer) => peer !== undefined)
     .filter((peer) => peer !== address);
-  const { device = '' } =
-    host.addresses.find((each) => each.address === address) ?? host.addresses[0] ?? {};
+  const device = deviceOf(host, address);
   const admitted = { device, peers };
   // A new host's package lists may be empty. A node gets only what apt offers, so that a second run changes nothing.
   const tools = isNew ? host.lackingTools : host.offeredTools;
@@ -205,20 +205,30 @@ export function firewallCommandsOf(
   return openingCommands(host.firewall, { ...admitted, ports: clusterPorts(cluster) });
 }
 
-function networkWarnings(
-  { survey: { cluster }, test, isEncrypted }: AddressInput,
-  chosen: AddressPlan,
-): readonly string[] {
+/** A warning for each node that ssh has not reached. `byHand` says what its firewall needs. */
+function unreachedWarnings({ survey, test }: AddressInput, byHand: string): string[] {
+  return (survey.cluster?.members ?? [])
+    .filter((one) => !isFailedJoin(one, test.hosts))
+    .filter(({ id }) => !test.hosts.some(({ info }) => info?.nodeId === id))
+    .map(
+      ({ id, hostname }) =>
+        `node ${hostname || id} was not reached over ssh. If it has a firewall, name it in another run, or ${byHand}`,
+    );
+}
+
+function apiWarnings(input: AddressInput): readonly string[] {
+  const { api } = input.wishes;
+  if (api === undefined || (!api && !input.survey.cluster?.hadApi)) return [];
+  return unreachedWarnings(input, `${api ? 'open' : 'close'} ${defaultApiPort}/tcp there`);
+}
+
+function networkWarnings(input: AddressInput, chosen: AddressPlan): readonly string[] {
+  const [{ test, isEncrypted }, { cluster }] = [input, input.survey];
   const portList = clusterPorts(cluster).map(
     ({ first, protocol }) => `${first}-${first + 1}/${protocol}`,
   );
   const members = (cluster?.members ?? []).filter((one) => !isFailedJoin(one, test.hosts));
-  const warnings = members
-    .filter(({ id }) => !test.hosts.some(({ info }) => info?.nodeId === id))
-    .map(
-      ({ id, hostname }) =>
-        `node ${hostname || id} was not reached over ssh. If it has a firewall, name it in another run, or admit the new nodes to ${portList.join(' and ')}`,
-    );
+  const warnings = unreachedWarnings(input, `admit the new nodes to ${portList.join(' and ')}`);
   const addresses = [...chosen.addresses.values()];
   if (isEncrypted === false && members.length + addresses.length > 1 && !addresses.every(isPrivate))
     warnings.push(

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 
 import { runClusterRm } from '../../../../../cli/commands/cluster/rm.ts';
+import { apiLabel } from '../../../../../common/pure/labels.ts';
 import { RollRig } from '../../../../lib/cli/roll-rig.ts';
 
 const rule = (peer) => `allow from 10.0.0.${peer} to any port 2377:2378 proto tcp`;
@@ -142,3 +143,15 @@ test.each(['w1', '10.0.0.4'])(
     expect(rig.log).toEqual(['demote m3', 'remove m3']);
   },
 );
+
+test("closes the remote API's port on the removed node only", async () => {
+  const rig = new RemovalRig();
+  const { onRequest } = rig;
+  rig.onRequest = (request, node) =>
+    request.path === '/swarm'
+      ? { Spec: { Labels: { [apiLabel]: 'on' } } }
+      : onRequest(request, node);
+  for (const name of ['m1', 'w1']) rig.node(name).ufw = "ufw allow 2376/tcp comment 'Shoal'";
+  expect(await rig.rm('w1')).toBe('');
+  expect(rig.log.filter((line) => line.includes('ufw'))).toEqual(['w1: ufw delete allow 2376/tcp']);
+});

@@ -388,3 +388,13 @@ test("--no-api removes Shoal's rule from every node on which nothing else needs 
   expect([out, error]).toEqual([expect.stringContaining('close 2376/tcp'), '']);
   expect(closed()).toEqual(['h1', 'h2']);
 });
+
+test('--no-api names a node whose firewall it cannot reach', async () => {
+  const machines = new FakeMachines();
+  await machines.up('h1 h2', { api: true });
+  machines.failing.add('h2 ssh');
+  expect((await machines.up('h1')).out).not.toContain('2376');
+  expect((await machines.up('h1', { api: false })).out).toMatch(
+    /WARNING: node h2 was not reached.* close 2376\/tcp there/,
+  );
+});
