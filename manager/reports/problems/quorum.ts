@@ -18,8 +18,11 @@ export function quorumFindings(sources: ProblemSources): readonly Finding[] {
   const all = view
     .nodes()
     .filter((node) => node.lifecycle.role === NodeRole.manager && !isFailedJoin(node));
+  // Any change of a node's row renews `isConnecting`, but a voter has connected before.
+  const isJoining = (node: NodeRow): boolean =>
+    hasLeader && isConnecting(node, nowMs) && !consensus?.voters.includes(node.lifecycle.raftId);
   const { slow = [], lost = [] } = Object.groupBy(
-    all.filter((node) => !isReachable(node) && !(hasLeader && isConnecting(node, nowMs))),
+    all.filter((node) => !isReachable(node) && !isJoining(node)),
     ({ lifecycle }) => (consensus?.heard.includes(lifecycle.raftId) === true ? 'slow' : 'lost'),
   );
   const managers = { all, slow, lost };

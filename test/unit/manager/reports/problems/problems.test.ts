@@ -437,6 +437,15 @@ describe('the cluster', () => {
     expect(rig.kinds({ isReachable, hasLeader: false })).toEqual(['no-leader']);
   });
 
+  test('only a manager that does not vote yet gets time to connect', () => {
+    const rig = new Rig();
+    for (const id of ['n1', 'n2', 'n3']) rig.nodeRole(id, specs.NodeRole.manager);
+    const kinds = (voters) =>
+      rig.kinds({ consensus: { voters, heard: [] }, isReachable: ({ id }) => id !== 'n3' });
+    expect(kinds([])).toEqual([]);
+    expect(kinds([rig.view.node('n3').lifecycle.raftId])).toEqual(['quorum-at-risk']);
+  });
+
   test('slow managers are told from missing ones', () => {
     const rig = new Rig();
     for (const id of ['n1', 'n2', 'n3']) rig.nodeRole(id, specs.NodeRole.manager);
