@@ -47,21 +47,24 @@ export function serviceImage(view: StoreView, group: TagGroup, member: TagMember
 }
 
 /** The command names a service, because another tag of the stack may have an image that has failed. */
+export function updateCommand(view: StoreView, stack: string, tag: string): string {
+  const { members = [] } = tagGroups(view, stack).find((one) => one.tag === tag) ?? {};
+  const member = members.find(({ row }) => !row.job) ?? members[0];
+  return `shoal stack update ${member ? `${stack} ${member.name}` : stack}`;
+}
+
 export function imageNotice(
   view: StoreView,
   Stack: string,
   Tag: string,
   { digest: Digest, obstacle }: SeenImage,
 ): ImageNotice {
-  const { members = [] } = tagGroups(view, Stack).find(({ tag }) => tag === Tag) ?? {};
-  const member = members.find(({ row }) => !row.job) ?? members[0];
-  const target = member ? `${Stack} ${member.name}` : Stack;
   const held = obstacle && `. The schedule has not applied it: ${obstacle}`;
   return {
     Stack,
     Tag,
     Digest,
-    Text: `${Tag} has a new image, which "shoal stack update ${target}" releases${held}`,
+    Text: `${Tag} has a new image, which "${updateCommand(view, Stack, Tag)}" releases${held}`,
   };
 }
 

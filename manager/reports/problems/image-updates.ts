@@ -1,14 +1,19 @@
 import { dayMs } from '../../../common/pure/update-schedule.ts';
 import { Table } from '../../../proto/gen/objects.ts';
+import { dueImage, triedText } from '../../releases/updates/checks.ts';
 import { whyUnauthorized } from '../../releases/updates/obstacles.ts';
 import { watchedGroups } from '../../releases/updates/tags.ts';
+import { updateCommand } from '../../releases/updates/views.ts';
 import type { Finding, ProblemSources } from './finding.ts';
 
 const failingMsMin = 3 * dayMs;
+/** The next day's window may find that an obstacle has passed. */
+const heldMsMin = dayMs;
 
-/** Update schedules whose lookups keep failing, or that have lost their rights. */
+/** Update schedules whose lookups keep failing, that have lost their rights, or that hold an image back. */
 export function imageUpdateFindings({ view, nowMs }: ProblemSources): readonly Finding[] {
-  return watchedGroups(view).flatMap(({ stack: id, tag, check, schedule }): Finding[] => {
+  return watchedGroups(view).flatMap((group): Finding[] => {
+    const { stack: id, tag, check, schedule } = group;
     const about = {
       kind: 'image-updates-failing',
       subject: { Type: 'stack', ID: id, Name: id },
@@ -20,14 +25,16 @@ export function imageUpdateFindings({ view, nowMs }: ProblemSources): readonly F
     }
     const stack = view.row(Table.stacks, id);
     const why = stack && schedule.mode === 'apply' && whyUnauthorized(view, stack, nowMs);
-    return why
-      ? [
-          {
-            ...about,
-            cause: `${id} gets no image updates, because ${why}`,
-            remedy: 'deploy the stack again',
-          },
-        ]
-      : [];
+    if (why) {
+      const cause = `${id} gets no image updates, because ${why}`;
+      return [{ ...about, cause, remedy: 'deploy the stack again' }];
+    }
+    // A failed image has had its own problem, and a person may have rolled it back on purpose.
+    const held = dueImage(view, group, nowMs);
+    if (!held?.obstacle || held.obstacle === triedText) return [];
+    if (nowMs < held.changedAtMs + heldMsMin) return [];
+    const cause = `the schedule of ${id} holds back a new image of ${tag}: ${held.obstacle}`;
+    const remedy = `run "${updateCommand(view, id, tag)}", or set x-shoal.updates to notify`;
+    return [{ ...about, cause, remedy, sinceMs: held.changedAtMs + heldMsMin }];
   });
 }

@@ -446,6 +446,16 @@ describe('a schedule', () => {
     expect([rig.started, rig.messages]).toEqual([[], [expect.stringContaining(text)]]);
   });
 
+  test('an image that is held back for a day is a problem until it is released', async () => {
+    await rig.schedule(app, keyed(atOnce, { checkpoint: 'off' }));
+    await rig.live(12);
+    expect(rig.findings()).toEqual([]);
+    await rig.live(18);
+    expect(rig.findings()).toEqual([expect.stringMatching(/holds back .*app:1.*turned off/)]);
+    await rig.updateImages();
+    expect(rig.findings()).toEqual([]);
+  });
+
   test('changes nothing if its checkpoint fails, and tries again the next day', async () => {
     await rig.schedule(app, keyed(atOnce, { checkpoint: 'required', 'checkpoint-pause': '1m' }));
     rig.checkpointOutcome = { state: CheckpointState.checkpointSkipped, reason: 'too slow' };
