@@ -10,9 +10,10 @@ import { changedNothing } from '../../common/pure/unchanged-cause.ts';
 export function releaseSentence(stack: string, release: Release): string {
   const [cause, secondCause] = [release.failure?.cause, release.rollbackFailure?.cause];
   const tally = tallyText(release.tally);
+  const but = release.siteFailure && ` (but ${release.siteFailure})`;
   const predicates: Readonly<Record<ReleaseState, string>> = {
     [ReleaseState.releaseRunning]: 'is in progress',
-    [ReleaseState.releaseSucceeded]: tally === '' ? 'succeeded' : `succeeded (${tally})`,
+    [ReleaseState.releaseSucceeded]: `succeeded${tally && ` (${tally})`}${but}`,
     [ReleaseState.releaseRollingBack]: `failed and is being rolled back: ${cause}`,
     [ReleaseState.releaseRolledBack]: `was rolled back: ${cause}`,
     [ReleaseState.releaseFailed]: `failed${changedNothing(cause) ? '' : ' and stays in place'}: ${cause}`,

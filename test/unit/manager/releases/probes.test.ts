@@ -7,6 +7,8 @@ import { routeFindings } from '../../../../manager/reports/problems/routes.ts';
 import { newTaskReadiness, newTaskStatus, TaskState } from '../../../../proto/gen/objects.ts';
 import { putValue } from '../../../lib/manager/store-fixture.ts';
 import { TrafficMeter } from '../../../../worker/dataplane/http/traffic-meter.ts';
+import { releaseSentence } from '../../../../manager/releases/verdict.ts';
+import { Table } from '../../../../proto/gen/objects.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
 const site = (tag, labels = {}, keys = {}) => ({
@@ -302,6 +304,8 @@ test.each([
   rig.run(30_000);
   const { State, SiteFailure } = await rig.status(3);
   expect([State, SiteFailure]).toEqual(['succeeded', text]);
+  const release = rig.view.row(Table.stacks, 'shop').releases.history.at(-1);
+  expect(/\(but (.*)\)/.exec(releaseSentence('shop', release))?.[1]).toBe(text);
   expect(rig.running()).toContain('app app:200');
 });
 
