@@ -1,4 +1,5 @@
 // The default timeout of a release starts again after a grace period, a copy of data, and a pull or a copy of files that advances.
+import { asId } from '../../common/pure/ids.ts';
 import {
   newReleaseExtension,
   RestartPhase,
@@ -46,11 +47,13 @@ export function extensionFor(
   part: PartRow,
   image: MissingImage | undefined,
 ): Draft | undefined {
-  const { stack, release, nowMs } = moment;
+  const { view, stack, release, nowMs } = moment;
   const { name } = part.spec;
   const lastMs = Math.max(countsFromMs(release, part), part.updatedAtMs);
   if (!release.isExtensible || nowMs < lastMs + extensionStepMs) return undefined;
-  const isCopying = copiedVolumes(moment.view, stack, release).length > 0;
+  const isCopying = copiedVolumes(view, stack, release).some(
+    ({ nodeId }) => !isStalled(view.node(asId<'node'>(nodeId))),
+  );
   const isTransferring =
     nowMs <= part.updatedAtMs + transferMsMax && (isCopying || isPulling(moment, part, image));
   if (!isTransferring && !awaitsStop(moment, part)) return undefined;

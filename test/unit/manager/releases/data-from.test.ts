@@ -12,13 +12,14 @@ import { neededCapabilities } from '../../../../manager/scheduler/filters/capabi
 import { restoreJob } from '../../../../manager/volumes/backup/restore-runner.ts';
 import { activeOperation, putOperation } from '../../../../manager/volumes/rules/changes.ts';
 import {
+  Impairment,
   newVolumeCopy,
   newVolumeInventory,
   NodeState,
   Table,
   VolumeOperationState,
 } from '../../../../proto/gen/objects.ts';
-import { activeRelease } from '../../../../manager/releases/stack.ts';
+import { latestRelease } from '../../../../manager/releases/stack.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
 const data = { type: 'volume', source: 'data', target: '/files' };
@@ -113,9 +114,32 @@ it('extends the timeout for a copy by at most six hours', async () => {
     rig.advance(299_000);
     ReleasesRig.prototype.run.call(rig, 1000);
   }
-  const { extensions, startedAtMs } = activeRelease(rig.view.row(Table.stacks, 'staging'));
+  const { extensions, startedAtMs, failure } = latestRelease(rig.view.row(Table.stacks, 'staging'));
   expect(Math.round((extensions[0].atMs - startedAtMs) / 3_600_000)).toBe(6);
+  expect(failure.cause).toContain('--timeout');
 });
+
+it.each([
+  ['an explicit timeout', { TimeoutSeconds: 60 }, Impairment.unimpaired],
+  ['the default timeout on a stalled disk', {}, Impairment.diskStalled],
+])(
+  'a copy that hangs fails at %s, and the next deploy repeats it',
+  async (_, options, impairment) => {
+    const rig = await production();
+    await rig.start({ app }, staging({ ...copying, ...options }));
+    ReleasesRig.prototype.run.call(rig, 5000);
+    rig.nodeDescription(rig.homeOf('shop_data'), { impairment });
+    for (let minute = 0; minute < 11; minute += 1) {
+      rig.advance(60_000);
+      ReleasesRig.prototype.run.call(rig, 1000);
+    }
+    const { failure } = latestRelease(rig.view.row(Table.stacks, 'staging'));
+    expect(failure.cause).toMatch(/not copied to staging_data.*--timeout/);
+    rig.nodeDescription(rig.homeOf('shop_data'), { impairment: Impairment.unimpaired });
+    expect((await rig.deploy({ app }, staging())).State).toBe('succeeded');
+    expect(rig.jobs).toHaveLength(2);
+  },
+);
 
 it('stays isolated over updates, rollbacks and a removal, until each limit is lifted', async () => {
   const rig = await production();
