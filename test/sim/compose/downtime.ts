@@ -79,7 +79,10 @@ export class Downtime {
 
   async note(visit: Visit): Promise<void> {
     const { stack, beganMs, page } = visit;
-    if (page?.status === 200) return void this.#outages.delete(stack);
+    if (page?.status === 200) {
+      this.#replicas.noteServed(stack);
+      return void this.#outages.delete(stack);
+    }
     const nowMs = this.#world.clock.nowMs();
     const outage = this.#outages.get(stack) ?? { sinceMs: beganMs, lastMs: beganMs - 1000 };
     const seconds = Math.round((nowMs - outage.lastMs) / 1000);

@@ -105,6 +105,12 @@ export class Replicas {
     return sinceMs;
   }
 
+  /** A visit that succeeds while nothing is paused shows that a later pause is a new one. */
+  noteServed(stack: string): void {
+    if (!this.runsOf(stack).some(({ process }) => process.container.isPaused))
+      this.#pausedMs.delete(stack);
+  }
+
   #since(stack: string, role: Role, sinceMs: number): readonly Run[] {
     const runs = this.runsOf(stack, role);
     const earlier = runs.filter(({ startedMs }) => startedMs <= sinceMs);
