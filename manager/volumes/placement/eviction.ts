@@ -34,6 +34,8 @@ import { checkVolumes } from '../transition/check.ts';
 
 /** The pause after an automatic move has failed. It grows with each further failure. */
 const retryMs = 30_000;
+/** The pause after a first failure that has left the tasks stopped, because their home takes no new ones. */
+const urgentRetryMs = 2000;
 const failuresKeptMax = 10;
 
 /** Volumes that move together, and their home. */
@@ -65,7 +67,9 @@ export function planEviction(view: StoreView, volume: VolumeRow, now: DecideTime
   const failed = group.volumes.find(isStranded)?.operation;
   const hasTried = failed !== undefined && failed.toNodeId !== '';
   const failedNodeIds = [...(failed?.failedNodeIds ?? []), ...(hasTried ? [failed.toNodeId] : [])];
-  const delay = { sinceMs: failed?.endedAtMs ?? 0, delayMs: retryMs * failedNodeIds.length };
+  const isUrgent = hasTried && failed.stoppedAtMs > 0 && failedNodeIds.length === 1;
+  const delayMs = isUrgent ? urgentRetryMs : retryMs * failedNodeIds.length;
+  const delay = { sinceMs: failed?.endedAtMs ?? 0, delayMs };
   const restMs = hasTried ? remainingMs(delay, now) : 0;
   if (restMs > 0) return { ...noDecision, wakeAtMs: now.nowMs + restMs };
   return attempt(group, failedNodeIds.slice(-failuresKeptMax), now);

@@ -171,7 +171,8 @@ export class HomesRig extends DeciderRig {
   /** The keeper's steps of a volume's operation. */
   stopForOperation(name = 'data') {
     const state = VolumeOperationState.operationStopping;
-    this.#commit([putOperation(name, { ...this.volume(name).operation, state })]);
+    const stoppedAtMs = this.fixture.wallMs;
+    this.#commit([putOperation(name, { ...this.volume(name).operation, state, stoppedAtMs })]);
   }
 
   finishOperation(name = 'data') {

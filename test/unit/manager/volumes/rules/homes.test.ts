@@ -616,6 +616,16 @@ describe('leaving a home', () => {
     expect(rig.running('db')).toEqual(['1@n1']);
   });
 
+  test('a move that fails with its task stopped is repeated within seconds', () => {
+    const rig = withDatabase();
+    rig.nodeSpec('n1', drain);
+    rig.run();
+    rig.stopForOperation();
+    rig.failOperation('n2 is full');
+    rig.run(3000);
+    expect(rig.volume().operation.toNodeId).toBe('n3');
+  });
+
   test('constraints that no node meets stop the task, with the reason', () => {
     const rig = withDatabase();
     rig.change('db', { constraints: ['node.labels.ssd==yes'] });
