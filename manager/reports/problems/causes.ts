@@ -1,7 +1,7 @@
 // Decides which problem causes which. Lost data and a lost quorum have no rule, so they always stand alone.
 import { asId } from '../../../common/pure/ids.ts';
 import type { Steps } from '../../../common/pure/steps.ts';
-import { TaskState } from '../../../proto/gen/objects.ts';
+import { TaskState, VolumeOperationKind } from '../../../proto/gen/objects.ts';
 import { problemId, transitionKinds, type ProblemKind } from '../../../proto/http/problems.ts';
 import { tieOf } from '../../lifecycle/tie.ts';
 import { servicesOfStack, stackOf } from '../../releases/stack.ts';
@@ -13,6 +13,7 @@ import { isJobSpec } from '../../store/job.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { outageMs } from '../../traffic/route-judge.ts';
+import { boundUses } from '../../volumes/rules/mounts.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { idOf, nodeSubject, type Finding, type ProblemSources } from './finding.ts';
 import { isStalled } from '../../lifecycle/node-health.ts';
@@ -167,6 +168,11 @@ export function hasEndedWithCause({ view, nowMs }: ProblemSources, finding: Find
 
 /** True if the task's slot ran until Shoal stopped it after `atMs`, as for a backup. That stop explains no older problem. */
 function wasStoppedAfter(view: StoreView, task: TaskRow, atMs: number): boolean {
+  // The task history may be off.
+  const operations = boundUses(view, task).map(({ name }) => volumeRow(view, name)?.operation);
+  const { operationBackup } = VolumeOperationKind;
+  if (operations.some((one) => one?.kind === operationBackup && one.stoppedAtMs > atMs))
+    return true;
   return slotTasks(view, task).some(
     (old) =>
       old.runningSinceMs > 0 &&

@@ -176,7 +176,10 @@ function followNewest(view: StoreView, volume: VolumeRow, now: DecideTime): Draf
   const operation = activeOperation(volume);
   if (operation !== undefined) {
     const state = VolumeOperationState.operationFailed;
-    const error = `a newer copy was found on ${nodeName(node)}`;
+    const found = homeNode(view, volume)
+      ? 'a newer copy'
+      : `node ${volume.home.nodeName} was removed, and the volume`;
+    const error = `${found} was found on ${nodeName(node)}`;
     ops.push(putOperation(name, { ...operation, state, error, endedAtMs: now.clusterMs }));
   }
   return draftOf(view, { action: 'volume found', name, node }, ops);
