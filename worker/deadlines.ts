@@ -83,8 +83,8 @@ export const deadlines = {
   resumeMs: 10_000,
   /** The most that `pauseLimitMs` allows. */
   pauseMaxMs: 3_600_000,
-  /** The leader confirms that all nodes of a checkpoint have paused. The containers then continue, and the checkpoint fails. */
-  allPausedMs: 5000,
+  /** The leader confirms that all nodes of a checkpoint have paused, for which a slow engine needs several calls. The containers then continue, and the checkpoint fails. */
+  allPausedMs: 15_000,
   /** An exclusive lock goes, while the volume's tasks may be stopped. The backup then fails. */
   markerLockMs: 60_000,
   /** An exclusive lock goes, while the volume's tasks run. The backup then fails. */

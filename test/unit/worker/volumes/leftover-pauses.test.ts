@@ -1,6 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
 
-import { deadlines } from '../../../../worker/deadlines.ts';
 import { watchFrozen } from '../../../../worker/volumes/backup/leftover-pauses.ts';
 import { VolumeWriters } from '../../../../worker/volumes/backup/volume-writers.ts';
 import { EngineBackupContainers } from '../../../../worker/volumes/platform/backup/backup-containers.ts';
@@ -93,5 +92,5 @@ test('a node with many containers and a slow engine pauses before the other node
   const waitedMs = new VolumeWriters(parts).paused([{ name: 'data' }], pause, signal);
   await clock.advance(25_000);
   expect(held).toEqual(['c0']);
-  expect(await waitedMs).toBeLessThan(deadlines.allPausedMs);
+  expect(await waitedMs).toBeLessThan(5000);
 });
