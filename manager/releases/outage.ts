@@ -46,6 +46,8 @@ export function outagesOf(sources: OutageSources, stack: StackRow): readonly Out
   const written = partsOf(view, release).filter(({ step }) => step !== undefined);
   const changedAtMs = Math.min(...written.map(({ updatedAtMs }) => updatedAtMs));
   if (nowMs < changedAtMs + noticeMs) return [];
+  // The clock of the manager that has started the release may be ahead of the leader's.
+  const startedAtMs = Math.min(release.startedAtMs, changedAtMs);
   const all = progressOf(view, release, nowMs);
   const remedy = remedyOf(view, stack, release, all);
   return all.flatMap((progress) => {
@@ -64,7 +66,7 @@ export function outagesOf(sources: OutageSources, stack: StackRow): readonly Out
       ? downSinceMs(sources, progress, tasks)
       : nowMs - Math.max(...failing.map(({ forMs }) => forMs));
     // A route that failed before the first change has another cause.
-    if (sinceMs < release.startedAtMs || nowMs < sinceMs + noticeMs) return [];
+    if (sinceMs < startedAtMs || nowMs < sinceMs + noticeMs) return [];
     const hosts = routesOf(service.current.spec)
       .filter(({ name }) => lacksTasks || failing.some(({ route = '' }) => route === name))
       .flatMap((route) => route.hosts);
