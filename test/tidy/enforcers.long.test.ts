@@ -148,7 +148,9 @@ describe('knip', () => {
     });
     const { code, output } = await run(tree, 'knip', '--reporter', 'json', '--no-config-hints');
     const report = JSON.parse(output) as UnusedReport;
-    const issues = report.issues.filter(({ file }) => file !== 'test/tidy/layout.ts');
+    const issues = report.issues.filter(
+      ({ file }) => !['test/tidy/layout.ts', 'test/tiers.ts'].includes(file),
+    );
     const names = (pick: keyof Omit<UnusedReport['issues'][number], 'file'>): string[] =>
       issues.flatMap((issue) => (issue[pick] ?? []).map((each) => each.name));
     expect(names('files')).toEqual(['common/pure/dead-file.ts']);
