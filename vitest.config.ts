@@ -38,7 +38,7 @@ function projectConfig(project: Project): TestProjectInlineConfiguration {
       ],
       pool: 'forks',
       // Modules hold no state, and loading them again for each file takes longer than the tests.
-      isolate: !['unit', 'sim'].includes(project.name),
+      isolate: project.name !== 'unit',
       testTimeout: project.testTimeoutMs,
       // A log of a run should show the whole difference.
       chaiConfig: { truncateThreshold: 0 },

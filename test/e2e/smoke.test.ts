@@ -83,7 +83,7 @@ describe('a task on another node', () => {
 describe('a volume', () => {
   volumeSteps(cluster);
 });
-describe('drain and rebalance', { tags: ['long'] }, () => {
+describe('drain and rebalance', () => {
   moveSteps(cluster);
 });
 describe('a service under update', () => {

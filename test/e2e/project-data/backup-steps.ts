@@ -49,7 +49,7 @@ export function backupSteps(cluster: Cluster): void {
     expect(contents).toMatchObject([[{ Content: 'command' }], [{ Content: 'files' }]]);
   });
 
-  test('a manual backup over a corrupt pack can be restored', { tags: ['long'] }, async () => {
+  test('a manual backup over a corrupt pack can be restored', async () => {
     const [before, pack] = [await sum(), largestPack()];
     writeFileSync(pack, readFileSync(pack).fill(0, 1000, 2000));
     await cluster.must('shoal volume backup blog_uploads');

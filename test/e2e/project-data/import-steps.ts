@@ -23,21 +23,17 @@ export function importSteps(cluster: Cluster): void {
 }
 
 export function largeUploadStep(cluster: Cluster): void {
-  test(
-    'a deploy uploads a ./data that is too large for a file tree',
-    { tags: ['long'] },
-    async () => {
-      await writeApp(cluster, 'atlas', { volumes: ['./data:/data'] });
-      await commit(cluster, 'atlas', 'https://git.example/acme/atlas.git');
-      const fill = 'create table tiles as select randomblob(1e6) from generate_series(1, 300)';
-      const sum = await cluster.must(
-        `mkdir data; sqlite3 data/db '${fill}'; md5sum <data/db`,
-        'atlas',
-      );
-      await cluster.must('shoal deploy --yes', 'atlas');
-      expect(await cluster.exec('atlas_app', 'md5sum </data/db')).toBe(sum);
-      await cluster.must('shoal stack rm --volumes --yes atlas');
-      expect(await cluster.must('shoal volume ls')).not.toContain('atlas');
-    },
-  );
+  test('a deploy uploads a ./data that is too large for a file tree', async () => {
+    await writeApp(cluster, 'atlas', { volumes: ['./data:/data'] });
+    await commit(cluster, 'atlas', 'https://git.example/acme/atlas.git');
+    const fill = 'create table tiles as select randomblob(1e6) from generate_series(1, 300)';
+    const sum = await cluster.must(
+      `mkdir data; sqlite3 data/db '${fill}'; md5sum <data/db`,
+      'atlas',
+    );
+    await cluster.must('shoal deploy --yes', 'atlas');
+    expect(await cluster.exec('atlas_app', 'md5sum </data/db')).toBe(sum);
+    await cluster.must('shoal stack rm --volumes --yes atlas');
+    expect(await cluster.must('shoal volume ls')).not.toContain('atlas');
+  });
 }
