@@ -1,4 +1,4 @@
-/** Releases write a multiple of the size of two hosts' disks, and nobody prunes. */
+/** Releases write five times the size of two hosts' disks, and nobody prunes. */
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -11,8 +11,7 @@ import { outputOf, runCommand } from './lib/clients.ts';
 
 /** In MiB. On each host, a release adds a built and a pulled layer, an archive and a checkpoint. The build cache is extra. */
 const size = { disk: 900, layer: 20, data: 90, buildStage: 60 };
-const multiple = Number(process.env['SHOAL_DISK_MULTIPLE'] ?? 2);
-const releases = 1 + Math.ceil((multiple * size.disk) / (3 * size.layer + size.data));
+const releases = 1 + Math.ceil((5 * size.disk) / (3 * size.layer + size.data));
 const slowly = { timeout: 120_000, interval: 1000 };
 
 let bed, folder, environment, registry;

@@ -22,7 +22,7 @@ import {
 } from './standby/verify-steps.ts';
 
 const seed = Number(process.env['SHOAL_STANDBY_SEED'] ?? 1);
-const count = Number(process.env['SHOAL_STANDBY_FAULTS'] ?? 5);
+const count = Number(process.env['SHOAL_STANDBY_FAULTS'] ?? 8);
 const cuts = Number(process.env['SHOAL_STANDBY_CUTS'] ?? 4);
 /** Shows that the power cuts damage a standby of 0.4.0. */
 const staysOld = process.env['SHOAL_STANDBY_UPGRADE'] === 'no';

@@ -141,6 +141,7 @@ describe('knip', () => {
   test('finds a dead file, a dead export, an unlisted and an unused package', async () => {
     const tree = plant({
       'common/pure/dead-file.ts': 'export const a: number = 1;\n',
+      'test/gate/main.ts': "import { tierOf } from '../tiers.ts';\ntierOf('');\n",
       'common/pure/half-used.ts':
         'export const used: number = 1;\nexport const dead: number = 2;\n',
       'cli/main.ts':
@@ -148,9 +149,7 @@ describe('knip', () => {
     });
     const { code, output } = await run(tree, 'knip', '--reporter', 'json', '--no-config-hints');
     const report = JSON.parse(output) as UnusedReport;
-    const issues = report.issues.filter(
-      ({ file }) => !['test/tidy/layout.ts', 'test/tiers.ts'].includes(file),
-    );
+    const issues = report.issues.filter(({ file }) => file !== 'test/tidy/layout.ts');
     const names = (pick: keyof Omit<UnusedReport['issues'][number], 'file'>): string[] =>
       issues.flatMap((issue) => (issue[pick] ?? []).map((each) => each.name));
     expect(names('files')).toEqual(['common/pure/dead-file.ts']);

@@ -79,19 +79,9 @@ async function checkNoProblem(cluster: WalkCluster, user: User): Promise<void> {
     if (await until(cluster, settleMs / 3, isClean)) return cluster.reached('status was clean');
     await followRemedies(cluster, user);
   }
-  if (await until(cluster, await crashesShownMs(cluster), isClean)) return;
   const problems = await problemsOf(cluster);
   if (problems === undefined) cluster.fail('C7', slownessOf(cluster) ?? 'no answer', 'no answer');
   for (const problem of problems ?? []) cluster.fail('C7', problem.Kind, textOf([problem]));
-}
-
-/** For how much longer `status` shows the crashes that faults have caused, if it shows nothing else. */
-async function crashesShownMs(cluster: WalkCluster): Promise<number> {
-  const sinceMs = cluster.nowMs() - 600_000;
-  const faults = cluster.faultsSince(sinceMs).filter(({ services }) => services);
-  const isCaused = ({ Kind, Subject }: Problem) =>
-    Kind === 'service-crashing' && faults.some(({ services }) => services.includes(Subject.Name));
-  return (await problemsOf(cluster))?.every(isCaused) ? 600_000 : 0;
 }
 
 /** Removes the replaced containers that `status` names. */

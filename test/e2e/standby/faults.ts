@@ -174,16 +174,16 @@ const killLeader =
 
 const kill = 'kill --kill-whom=main --signal KILL';
 
-/** The first eight are one of each family. Other steps also cause the last three of them. */
+/** The first eight are one of each family. */
 export const faults: Readonly<Record<string, Fault>> = {
+  'power-home': power('home'),
+  'cut-pair': cutPair,
   'isolate-home': isolation('home'),
   'disk-home': diskError('home'),
   'kill-home-daemon': daemon('home', kill),
   'kill-leader-cut-pair': killLeader(cutPair),
-  'cold-both': powerOfBoth(true),
-  'power-home': power('home'),
-  'cut-pair': cutPair,
   'resync-power-home': duringResync(powerOfSource),
+  'cold-both': powerOfBoth(true),
   'disk-standby': diskError('standby'),
   'home-from-managers': cutFromManagers('home'),
   'power-standby': power('standby'),

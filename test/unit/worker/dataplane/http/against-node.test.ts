@@ -44,7 +44,6 @@ const tolerated = new RegExp(
     /[ \t]\r\n|;[ \t\r;]|[ \t];|[ \t]=|=[ \t]/, // White space at the end of a line or in a chunk extension, or an empty extension.
     /HTTP\/(?!1\.[01])\d\.\d|HTTP\/1\.[01] (?: |\d+\t)/, // Another version, or other white space in the status line.
     /(?:Content-Length: [^]*){2}\r\n\r\nhello$|Content-Length: 5, ?5/, // A repeated length.
-    /^HTTP\/1\.[01] [23]04[^]*Content-Length: (\d+)\r[^]*Content-Length: \1\r/, // The same in a response without a body.
   ]
     .map(({ source }) => source)
     .join('|'),
