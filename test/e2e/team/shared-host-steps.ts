@@ -177,6 +177,9 @@ function refusalSteps(cluster: Cluster, both: Neighbours): void {
     expect(await routes()).toContain('172.20.');
     await both.asToken(both.guest());
     await expect.poll(routes, patience).not.toContain('172.20.');
+    // The route goes with the bridge, and the node then updates its rules.
+    const subnets = () => cluster.bed.host(1).engine.exec('nft', ['list set ip shoal nets']);
+    await expect.poll(async () => (await subnets()).stdout, patience).not.toContain('172.20.');
     await cluster.exec('house_web', `busybox ping -c 1 -W 5 ${database}`);
   });
 
