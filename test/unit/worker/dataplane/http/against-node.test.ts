@@ -43,7 +43,6 @@ const tolerated = new RegExp(
     /[^\t\r\n -~\x80-\xff]/, // A control character.
     /[ \t]\r\n|;[ \t\r;]|[ \t];|[ \t]=|=[ \t]/, // White space at the end of a line or in a chunk extension, or an empty extension.
     /HTTP\/(?!1\.[01])\d\.\d|HTTP\/1\.[01] (?: |\d+\t)/, // Another version, or other white space in the status line.
-    /(?:Content-Length: [^]*){2}\r\n\r\nhello$|Content-Length: 5, ?5/, // A repeated length.
   ]
     .map(({ source }) => source)
     .join('|'),
@@ -183,8 +182,21 @@ async function readRequestsWithNode(input: Buffer): Promise<Message[]> {
   return messages;
 }
 
+/** A response may repeat its length (RFC 9112, section 6.3), which Node refuses. The proxy must read it as Node reads it with one. */
+function withOneLength(input: Buffer): Buffer {
+  const seen = new Set<number>();
+  const isNew = (length: string) => seen.size < seen.add(Number(length)).size;
+  const text = input.toString('latin1').replace(/\S[^]*?\r\n\r\n/, (head) =>
+    head.replace(/\r\n(content-length:[ \t]*)(\d+(?:, ?\d+)*)(?=\r\n)/gi, (_, name, list) => {
+      const lengths = list.split(',').filter(isNew);
+      return lengths.length === 0 ? '' : `\r\n${name}${lengths.join()}`;
+    }),
+  );
+  return Buffer.from(text, 'latin1');
+}
+
 async function readResponseWithNode(input: Buffer): Promise<Message[]> {
-  const socket = socketWith(input);
+  const socket = socketWith(withOneLength(input));
   const incoming: IncomingMessage[] = [];
   const sent = request({ createConnection: () => socket }, (one) => incoming.push(one));
   sent.on('error', () => undefined).end();
