@@ -8,7 +8,7 @@ import type { Task } from '../../proto/http/docker-objects.ts';
 import { runCommand } from '../e2e/lib/clients.ts';
 import { releaseMs } from '../walk/cluster.ts';
 import type { Outcome, Page, Receipt, Session, WalkCluster } from '../walk/cluster.ts';
-import { endWalk } from '../walk/ending.ts';
+import { pruneIfAdvised, endWalk } from '../walk/ending.ts';
 import type { StruckFault } from '../walk/faults.ts';
 import { isKnownFailure } from '../walk/known-failures.ts';
 import { describeStep, drawWalk, type Step, type WalkFault } from '../walk/plan.ts';
@@ -57,7 +57,9 @@ export async function takeWalk(soak: WalkHosts, options: WalkOptions): Promise<v
   cluster.say(`walk ${seed}: ${JSON.stringify(walk.project)}`);
   try {
     await cluster.fill();
-    for (const step of walk.steps) {
+    for (const [index, step] of walk.steps.entries()) {
+      const next = walk.steps.slice(index).find(({ action }) => action.kind.endsWith('Data'));
+      if (next?.action.kind !== 'undoData') await pruneIfAdvised(cluster, user);
       cluster.say(describeStep(step));
       await user.take(step);
       if (step.action.kind === 'removeAll') await cluster.fill();

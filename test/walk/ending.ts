@@ -13,7 +13,7 @@ const agreeing = { saysYes: true };
 const settleMs = 180_000;
 /** The commands of remedies that change something. The user skips the others. */
 const repairs =
-  /^(?:volume (?:adopt|recover|move|backup|prune|rm)|node update|compose start|job run|backup --now)\b/;
+  /^(?:volume (?:adopt|recover|move|backup|prune|rm)|stack rm-checkpoint|node update|compose start|job run|backup --now)\b/;
 
 /**
  * Checks invariants C2 and C7 to C9.
@@ -92,7 +92,15 @@ async function removeKept(cluster: WalkCluster): Promise<void> {
       cluster.removeContainer(Subject.Name, id);
 }
 
+/** Deletes the old copies of volumes if the warning of a full disk advises it. */
+export async function pruneIfAdvised(cluster: WalkCluster, user: User): Promise<void> {
+  const problems = await checkedProblems(cluster);
+  if (problems?.some(({ Cause }) => Cause.includes('"shoal volume prune" frees')))
+    await user.run(['volume', 'prune'], agreeing);
+}
+
 async function followRemedies(cluster: WalkCluster, user: User): Promise<void> {
+  await pruneIfAdvised(cluster, user);
   await removeKept(cluster);
   for (const problem of (await problemsOf(cluster)) ?? []) {
     const command = commandOf(problem);

@@ -13,6 +13,8 @@ const replyMs = 1000;
 const movedShare = 0.03;
 /** The pause after a measurement that no request has asked for: `factor` times as long as it took, and at least `minMs`. */
 const pause = { minMs: 30_000, factor: 10 };
+/** Old copies of volumes are named from this share of what is used. */
+const oldCopiesShare = 0.01;
 const subjects: Readonly<Record<string, string>> = {
   'old-copies': 'old copies of volumes use',
   'build-cache': 'the build cache uses',
@@ -49,8 +51,9 @@ export class DiskUse {
     const largest = full.flatMap(({ path, lacksInodes }) =>
       largestUser(this.#ofFull.get(path), lacksInodes ? 'inodes' : 'bytes'),
     );
+    const prunable = full.flatMap(({ path }) => pruneAdvice(this.#ofFull.get(path)));
     const hint = `"shoal node df ${this.#parts.hostname}" shows what you can free`;
-    return full.length === 0 ? [] : [...new Set(largest), hint];
+    return full.length === 0 ? [] : [...new Set([...largest, ...prunable]), hint];
   }
 
   async reportDisks({ maxAgeMs }: { readonly maxAgeMs: number }): Promise<DisksReport> {
@@ -110,15 +113,27 @@ function hasMoved(before: DiskReport | undefined, { size, free }: DiskReading): 
   );
 }
 
-/** Whole numbers, because a warning in which only digits change is stored less often. */
 function largestUser(disk: DiskReport | undefined, by: 'bytes' | 'inodes'): readonly string[] {
   const sorted = disk?.users.toSorted((left, right) => right[by] - left[by]) ?? [];
   const user = sorted[0]?.kind === 'volumes' ? sorted.find(({ name }) => name) : sorted[0];
   if (disk === undefined || user === undefined) return [];
   const { kind, name, bytes, inodes } = user;
-  const size =
-    bytes < 2 ** 33 ? `${Math.round(bytes / 2 ** 20)}MiB` : `${Math.round(bytes / 2 ** 30)}GiB`;
+  const size = wholeSize(bytes);
   const all = kind === 'images' && by === 'inodes' ? 'images, containers and build cache' : kind;
   const subject = name ? `volume ${name} uses` : (subjects[kind] ?? `${all} use`);
   return [`${subject} ${by === 'bytes' ? size : `${inodes} inodes`} of the disk of ${disk.path}`];
+}
+
+/** Each move and restore leaves an old copy, which only the user may delete. */
+function pruneAdvice(disk: DiskReport | undefined): readonly string[] {
+  const bytes = disk?.users.find(({ kind }) => kind === 'old-copies')?.bytes ?? 0;
+  if (disk === undefined || bytes <= oldCopiesShare * disk.usedBytes) return [];
+  return [`if you will undo no restore, "shoal volume prune" frees ${wholeSize(bytes)}`];
+}
+
+/** A warning in which only digits change is stored less often. */
+function wholeSize(bytes: number): string {
+  return bytes < 2 ** 33
+    ? `${Math.round(bytes / 2 ** 20)}MiB`
+    : `${Math.round(bytes / 2 ** 30)}GiB`;
 }

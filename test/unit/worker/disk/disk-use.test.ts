@@ -15,7 +15,7 @@ const users = [
 /** A measurement takes a minute. */
 function start() {
   const clock = new VirtualClock();
-  const node = { walks: 0, used: 86, full: [], error: undefined };
+  const node = { walks: 0, used: 86, full: [], error: undefined, users };
   const use = new DiskUse({
     clock,
     hostname: 'n1',
@@ -25,7 +25,7 @@ function start() {
       node.walks += 1;
       await clock.sleep(60_000, signal);
       if (node.error) throw node.error;
-      return new Map([[1, { path: '/d', usedBytes: node.used, usedInodes: 0, users }]]);
+      return new Map([[1, { path: '/d', usedBytes: node.used, usedInodes: 0, users: node.users }]]);
     },
   });
   void use.run(new AbortController().signal);
@@ -56,6 +56,14 @@ test('a node measures when a disk becomes nearly full, and when its use has move
     'checkpoints use 70 inodes of the disk of /d',
     hint,
   ]);
+});
+
+test('a full disk names old copies that are not its largest user', async () => {
+  const { clock, node, use } = start();
+  node.users = [...users, { kind: 'old-copies', name: '', bytes: 2 ** 30, inodes: 1 }];
+  node.full = [{ path: '/d' }];
+  await clock.advance(100_000);
+  expect(use.warnings[1]).toBe('if you will undo no restore, "shoal volume prune" frees 1024MiB');
 });
 
 test('requests share a slow measurement, and get its result or its error later', async () => {
