@@ -13,6 +13,7 @@ import type { ServiceRow } from '../store/rows.ts';
 import { isLive, isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { serviceCondition } from './current-condition.ts';
+import { networkGuests } from './network-guests.ts';
 import { activeRelease } from './stack.ts';
 
 /** How long a failed command is reported, unless another request follows. */
@@ -77,7 +78,9 @@ export function awaitedBy(
     return activeRelease(deployedStack(view, spec)) && 'the release in progress';
   if (isAction(step, 'await-up')) {
     const condition = serviceCondition(view, service, nowMs);
-    return condition.State === 'failed' || hasReached(condition, 'up')
+    // The port may be that of a sidecar, which a later step starts.
+    const needsGuest = condition.Cause === 'not-listening' && networkGuests(view, spec).size > 0;
+    return needsGuest || condition.State === 'failed' || hasReached(condition, 'up')
       ? undefined
       : `${spec.name} to start`;
   }

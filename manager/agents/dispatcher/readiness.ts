@@ -9,6 +9,7 @@ import {
   type TcpPort,
 } from '../../../proto/gen/objects.ts';
 import { slotIdOf, slotIn } from '../../orchestrator/slot/slot.ts';
+import { networkGuests } from '../../releases/network-guests.ts';
 import { activeRelease, stackOf } from '../../releases/stack.ts';
 import { isDeployed } from '../../specs/deployed.ts';
 import { obstacleCauses, publishedTargets, servedTargets } from '../../specs/readiness.ts';
@@ -20,7 +21,7 @@ import type { StoreView } from '../../store/view.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { servesTraffic } from '../../specs/serving.ts';
 import { sharedServices } from '../../specs/shares.ts';
-import { isHealthAwaited, networkGuests } from './sharing.ts';
+import { isHealthAwaited } from './sharing.ts';
 import { mayMigrate } from '../../lifecycle/tie.ts';
 import { awaitedProbes } from '../../releases/route-probes.ts';
 import { routesOf } from '../../../common/pure/service-routes.ts';

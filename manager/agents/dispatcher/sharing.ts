@@ -1,13 +1,12 @@
 // What a node needs to know about tasks that share a namespace or volumes.
 import { containerPathOf } from '../../../common/pure/image-volumes.ts';
-import { isTargetOf } from '../../../common/pure/share-targets.ts';
 import type { Assignment } from '../../../proto/gen/dispatcher.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec, Share } from '../../../proto/gen/specs.ts';
 import { activeRelease, partsOf } from '../../releases/stack.ts';
 import { deployedStack } from '../../specs/deployed.ts';
 import { isOpenToOperators } from '../../specs/privileged.ts';
-import { sharedServices, sharesOf, sharingServices } from '../../specs/shares.ts';
+import { sharedServices } from '../../specs/shares.ts';
 import { dependenciesOf, dependentsKey } from '../../store/dependency-label.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -42,19 +41,6 @@ export function withSharing(view: StoreView, task: TaskRow, given: Assignment): 
     operatorVolumes,
     spec: { ...given.spec, container: { ...container, mounts, shares } },
   };
-}
-
-/** The names of the services that run in the network namespace of `spec`, or will once its release has written them. */
-export function networkGuests(view: StoreView, spec: ServiceSpec): ReadonlySet<string> {
-  const release = activeRelease(deployedStack(view, spec));
-  const others = [
-    ...sharingServices(view).map(({ current }) => current.spec),
-    ...(release ? partsOf(view, release).flatMap((part) => part.spec.service ?? []) : []),
-  ];
-  const joins = (share: Share): boolean => share.kind === 'network' && isTargetOf(share, spec);
-  return new Set(
-    others.filter((one) => !one.oneOff && sharesOf(one).some(joins)).map(({ name }) => name),
-  );
 }
 
 /** True if the managers hold another service back until a task of `spec` is ready, and not only started. */

@@ -10,7 +10,7 @@ import { serviceFindings } from '../../../../manager/reports/problems/services.t
 import { routeFindings } from '../../../../manager/reports/problems/routes.ts';
 import { seedChange, uploadChange } from '../../../../manager/trees/tree-changes.ts';
 import { context } from '../../../lib/manager/control-rig.ts';
-import { newSeed, newTaskStatus, NodeState, TaskState } from '../../../../proto/gen/objects.ts';
+import { newSeed, newTaskReadiness, newTaskStatus, NodeState, TaskState } from '../../../../proto/gen/objects.ts';
 import { putValue } from '../../../lib/manager/store-fixture.ts';
 import { ReleasesRig, requestOf } from '../../../lib/manager/releases-rig.ts';
 import { JsonFields } from '../../../../common/pure/json-fields.ts';
@@ -117,6 +117,25 @@ it('restarts in order after one request, with a new leader at every step', async
   rig.run(60_000);
   expect([rig.started, rig.running().length]).toEqual([['db db:1', 'web web:1'], 2]);
   expect((await rig.api.stacks.get(context, 'shop')).Commands).toEqual([]);
+});
+
+it.each([
+  ['starts a sidecar', { network_mode: 'service:db' }, false],
+  ['holds back another dependent', {}, true],
+])('%s while the port of its dependency is closed', async (_, more, isHeld) => {
+  const rig = new ReleasesRig();
+  await rig.deploy({ ...pair, web: { ...pair.web, ...more } });
+  await command(rig, 'stop', ['web', 'db']);
+  rig.run(60_000);
+  rig.playsNodes = false;
+  await command(rig, 'start', ['db', 'web']);
+  rig.run(1000);
+  const { id } = rig.view.tasksOfService(rig.named('db').id).at(-1);
+  const readiness = newTaskReadiness({ obstacle: 'port' });
+  const value = newTaskStatus({ state: TaskState.starting, readiness });
+  rig.fixture.change({ ops: [putValue(id, { kind: 'taskStatus', value })] });
+  rig.run(5000);
+  expect(rig.named('web').current.spec.labels.has(VerbLabel.stopped)).toBe(isHeld);
 });
 
 it('reports a slow restart, and ends it although a release is rolled back meanwhile', async () => {
