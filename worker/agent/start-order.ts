@@ -86,7 +86,7 @@ export class StartOrder {
     const services = Map.groupBy(this.#dependenciesOf(task), (one) => one.assignment.serviceName);
     for (const [service, replicas] of services) {
       this.#waits.set(task, { sinceMs, service });
-      const needsHealth = task.assignment.startOrder?.afterHealthy.includes(service) === true;
+      const needsHealth = awaitsReadiness(task.assignment, service);
       const phases = await Promise.all(
         replicas.map((one) => this.#phase(one, needsHealth, signal)),
       );
@@ -142,6 +142,13 @@ export class StartOrder {
       return false;
     }
   }
+}
+
+/** A sidecar's target may be ready only once the sidecar listens. The share itself waits for the health check. */
+function awaitsReadiness({ startOrder, spec }: Assignment, service: string): boolean {
+  const share = spec?.container?.shares.find(({ kind }) => kind === 'network');
+  if (share?.service === service && share.awaitsHealth) return false;
+  return startOrder?.afterHealthy.includes(service) === true;
 }
 
 /** True for a task that should run. One that the outage has ended stands for its replacement, until the managers have decided on that. */

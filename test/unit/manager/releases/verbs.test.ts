@@ -10,7 +10,13 @@ import { serviceFindings } from '../../../../manager/reports/problems/services.t
 import { routeFindings } from '../../../../manager/reports/problems/routes.ts';
 import { seedChange, uploadChange } from '../../../../manager/trees/tree-changes.ts';
 import { context } from '../../../lib/manager/control-rig.ts';
-import { newSeed, newTaskReadiness, newTaskStatus, NodeState, TaskState } from '../../../../proto/gen/objects.ts';
+import {
+  newSeed,
+  newTaskReadiness,
+  newTaskStatus,
+  NodeState,
+  TaskState,
+} from '../../../../proto/gen/objects.ts';
 import { putValue } from '../../../lib/manager/store-fixture.ts';
 import { ReleasesRig, requestOf } from '../../../lib/manager/releases-rig.ts';
 import { JsonFields } from '../../../../common/pure/json-fields.ts';
