@@ -17,4 +17,3 @@ export function networkGuests(view: StoreView, spec: ServiceSpec): ReadonlySet<s
     others.filter((one) => !one.oneOff && sharesOf(one).some(joins)).map(({ name }) => name),
   );
 }
-
