@@ -1,5 +1,5 @@
 // The nftables table in a container's network namespace that sends its queries for 127.0.0.11 past
-// the engine's resolver. It rewrites headers and uses no NAT, which would need `route_localnet` and
+// the engine's resolver. It rewrites headers, because NAT alone would need `route_localnet` and
 // thereby open the container's loopback ports to its neighbours.
 
 const table = 'ip shoal_dns';
@@ -36,4 +36,21 @@ export function redirectScript(redirect: Redirect | undefined): string {
   }
 }
 `;
+}
+
+/**
+ * The `ip` and `nft` scripts for a container with remapped users, in whose namespace recent kernels rewrite no headers.
+ * The route gives the queries a source outside loopback, so this NAT needs no `route_localnet`. It ends with the address.
+ */
+export function natScripts({ address, gateway }: Redirect): Record<'ip' | 'nft', string> {
+  return {
+    ip: `route replace local ${engineResolver} dev lo src ${address} table main\n`,
+    nft: `${redirectScript(undefined)}table ${table} {
+  chain queries {
+    type nat hook output priority -105;
+    ip saddr ${address} ip daddr ${engineResolver} ${dns} dnat to ${gateway}
+  }
+}
+`,
+  };
 }

@@ -1,5 +1,5 @@
 import type { Clock } from '../../../common/ports/clock.ts';
-import type { Commands } from '../../../common/ports/commands.ts';
+import type { CommandResult, Commands } from '../../../common/ports/commands.ts';
 import type { ContainerDetails, EngineApi } from '../../../common/ports/engine-api.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
@@ -7,7 +7,11 @@ import { parseIpv4 } from '../../../common/pure/ipv4.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { pollDelayMs } from '../../../common/run/poll-delay.ts';
 import type { Topology } from '../../../proto/gen/dispatcher.ts';
-import { redirectScript, type Redirect } from '../../dataplane/kernel/resolver-redirect.ts';
+import {
+  natScripts,
+  redirectScript,
+  type Redirect,
+} from '../../dataplane/kernel/resolver-redirect.ts';
 import type { TaskNetworks } from '../networks.ts';
 
 /** Interval at which failed containers are tried again, and the topology is looked at. */
@@ -109,18 +113,29 @@ export class ResolverRedirects {
       this.#applied.delete(id);
       return;
     }
-    const input = redirectScript(redirect);
     const applied = `${state.StartedAt} ${redirect?.address}`;
     if (this.#applied.get(id) === applied) return;
-    const args = [`--net=/proc/${state.Pid}/ns/net`, 'nft', '-f', '-'];
-    const { exitCode, stderr } = await this.#parts.commands.run(
-      { program: 'nsenter', args, input },
-      signal,
-    );
+    const { exitCode, stderr } = await this.#write(state.Pid, redirect, signal);
     if (exitCode === 0) this.#applied.set(id, applied);
     // The namespace is gone when the container has ended meanwhile.
     else if (stderr.includes('/ns/net: No such')) this.#applied.delete(id);
     else throw new ShoalError('unavailable', stderr.split('\n', 1)[0] ?? '');
+  }
+
+  async #write(
+    pid: number,
+    redirect: Redirect | undefined,
+    signal: AbortSignal,
+  ): Promise<CommandResult> {
+    const run = (input: string, ...command: string[]): Promise<CommandResult> => {
+      const args = [`--net=/proc/${pid}/ns/net`, ...command, '-'];
+      return this.#parts.commands.run({ program: 'nsenter', args, input }, signal);
+    };
+    const result = await run(redirectScript(redirect), 'nft', '-f');
+    if (redirect === undefined || !result.stderr.includes('Operation not permitted')) return result;
+    const { ip, nft } = natScripts(redirect);
+    const routed = await run(ip, 'ip', '-batch');
+    return routed.exitCode === 0 ? await run(nft, 'nft', '-f') : routed;
   }
 
   /** Undefined for a container that needs the engine's resolver, for the names of a local network or for links. */
