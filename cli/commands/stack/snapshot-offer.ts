@@ -1,6 +1,7 @@
 import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { EmptyVolume, StackPlan } from '../../../proto/http/stacks.ts';
 import type { VolumeSnapshot } from '../../../proto/http/volume-backups.ts';
 import { operationName } from '../../../proto/http/volumes.ts';
@@ -117,6 +118,7 @@ export class SnapshotOffer {
    */
   async afterRelease(known: readonly string[], signal: AbortSignal): Promise<void> {
     const { plan, flags } = this.#deploy;
+    if (flags.restore === true) this.#nameUnrestored(known);
     if (plan.EmptyVolumes === undefined || plan.Unchanged) return;
     if (flags.restore === false || flags.detach === true) return;
     try {
@@ -128,6 +130,18 @@ export class SnapshotOffer {
       if (!(error instanceof CliError) || flags.restore === true) throw error;
       this.#say(`WARNING: cannot look for snapshots of the images' volumes: ${error.message}`);
     }
+  }
+
+  #nameUnrestored(known: readonly string[]): void {
+    if (this.#deploy.plan.EmptyVolumes === undefined) {
+      this.#say('WARNING: --restore has restored nothing: the cluster has no backup repository');
+      return;
+    }
+    const kept = known.filter((name) => !this.#empty.some(({ Name }) => Name === name));
+    if (kept.length > 0)
+      this.#say(
+        `WARNING: --restore has not restored ${shortList(kept)}, because it fills only new or empty volumes. "shoal volume restore NAME" replaces a volume's data.`,
+      );
   }
 
   async #newImageVolumes(

@@ -20,6 +20,7 @@ async function deploy({
   found = [snapshot],
   hangs = false,
   after = [],
+  known = [],
   paths = [],
 }) {
   const clock = new VirtualClock({ wallStartMs: Date.parse('2026-01-01T12:00:01Z') });
@@ -53,7 +54,7 @@ async function deploy({
     err((await offer.find(signal)).join('\n'));
     seen.filled = [...(await offer.choose(signal))];
     await offer.restore(signal);
-    await offer.afterRelease([], signal);
+    await offer.afterRelease(known, signal);
   };
   const ended = steps().catch(String);
   await clock.advance(100_000);
@@ -72,6 +73,8 @@ test.each([
 
 test.each([
   [{}, '"shoal volume restore pg 4f1c09ab"'],
+  [{ flags: { restore: true }, plan: { EmptyVolumes: [] }, known: ['pg'] }, 'not restored pg,'],
+  [{ flags: { restore: true }, plan: { EmptyVolumes: undefined } }, 'no backup repository'],
   [{ typed: 'n' }, 'WARNING: pg will start EMPTY'],
   [{ typed: 'y', flags: { yes: true } }, 'WARNING: pg will start EMPTY'],
   [{ typed: 'y', plan: { MayRestore: false } }, 'as an admin'],
