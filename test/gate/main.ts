@@ -34,6 +34,8 @@ try {
   };
   process.exitCode = (await runGate(gate, { ...values, filters, minutes })) ? 0 : 1;
 } catch (error) {
-  console.error(error.message);
+  const usage = 'usage: npm run test:long -- [--status] [--minutes N] [--fix REASON] [FILTER...]';
+  const isUnknown = error.code === 'ERR_PARSE_ARGS_UNKNOWN_OPTION';
+  console.error(isUnknown ? `${error.message.split('. ')[0]}\n${usage}` : error.message);
   process.exitCode = 1;
 }
