@@ -1,6 +1,6 @@
 // What stands in the way of `stack rollback --data`, and what it waits for.
 import { asId } from '../../common/pure/ids.ts';
-import { DataPhase, type DataRollback, type Release } from '../../proto/gen/objects.ts';
+import { DataPhase, Table, type DataRollback, type Release } from '../../proto/gen/objects.ts';
 import { shortList } from '../../proto/http/doctor-report.ts';
 import { isStalled, healthOf } from '../lifecycle/node-health.ts';
 import { mustStop } from '../lifecycle/overlap.ts';
@@ -124,4 +124,18 @@ export function firstAttempt({ releases }: StackRow, data: DataRollback): Releas
 
 export function isUndoable(stack: StackRow, data: DataRollback): boolean {
   return data.formerRelease > 0 || firstAttempt(stack, data) !== undefined;
+}
+
+/** Warns a user who brings back one volume's part of what a data rollback has set aside. */
+export function rollbackNotes(view: StoreView, volume: string, replacedId: string): string[] {
+  return view.rows(Table.stacks).flatMap((stack) => {
+    const release = allReleases(stack.releases).find(
+      ({ data }) => data?.keepAs === replacedId && data.volumes.some(({ name }) => name === volume),
+    );
+    if (release?.data === undefined) return [];
+    const note = `Release ${release.number} of ${stack.id} set that data aside, so it may not fit the running version or the other volumes.`;
+    return release === lastCommitted(stack) && isUndoable(stack, release.data)
+      ? `${note} "shoal stack rollback ${stack.id} --data --undo" brings them back together, but not after this command.`
+      : note;
+  });
 }

@@ -323,7 +323,7 @@ export class BackupControl implements VolumeBackupApi {
 function noHome(name: string): ShoalError {
   return new ShoalError(
     'notFound',
-    `${describeVolume(name)} has no home, so it has no backups: see "shoal volume ls", and the label shoal.volumes`,
+    `${describeVolume(name)} has no home, so it has no backups: see "shoal volume ls" for its full name, and the label shoal.volumes`,
   );
 }
 

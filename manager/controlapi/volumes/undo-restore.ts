@@ -9,6 +9,7 @@ import type {
   UndoResponse,
 } from '../../../proto/http/volume-restores.ts';
 import type { ClusterVolume } from '../../../proto/http/volumes.ts';
+import { rollbackNotes } from '../../releases/data-rollback.ts';
 import {
   activeOperation,
   failOperation,
@@ -55,7 +56,11 @@ export async function undoRestore(
   const Content = kept.find(({ ID }) => ID === chosen);
   if (Content === undefined) throw notAtHome(parts.proposer.view, survey.volume, chosen);
   const timeMs = parseRfc3339(Content.Time ?? '') ?? Infinity;
-  const Consequences = [...consequences, ...missedJobNotes(parts.proposer.view, name, timeMs)];
+  const Consequences = [
+    ...consequences,
+    ...rollbackNotes(parts.proposer.view, name, Content.ID),
+    ...missedJobNotes(parts.proposer.view, name, timeMs),
+  ];
   const id = isDryRun ? '' : parts.newSetId();
   if (!isDryRun)
     await submitChange(parts, context, (view) => {

@@ -1,4 +1,4 @@
-import { ReleaseState, Table } from '../../../proto/gen/objects.ts';
+import { DataPhase, ReleaseState, Table } from '../../../proto/gen/objects.ts';
 import { isSettled, messageOf, progressOf } from '../../releases/progress.ts';
 import {
   latestRelease,
@@ -110,7 +110,10 @@ function findingOf({ view, nowMs }: ProblemSources, stack: StackRow): Finding | 
   if (isOld || release.isWithdrawn || servicesOfStack(view, id).length === 0) return undefined;
   const advice = failureAdvice(stack, release);
   const back = advice && `; but first, ${advice}`;
-  const remedy = `read "shoal stack logs ${id}", fix the cause, and deploy again${back}`;
+  const remedy =
+    release.data && release.data.phase < DataPhase.dataSwapping
+      ? 'the stack keeps its version and its data: if you can fix the cause, repeat the rollback'
+      : `read "shoal stack logs ${id}", fix the cause, and deploy again${back}`;
   const cause = releaseSentence(id, release);
   return { kind: 'release-failed', subject, cause, remedy, sinceMs: release.failedAtMs };
 }

@@ -99,7 +99,7 @@ export class VolumeRestore {
       if (replacedId === '') return await this.#stageCheckpoint(volume, job, signal);
       if (volume === undefined || !ids.includes(replacedId))
         throw refusal(
-          `the replaced content ${replacedId} of volume ${name} is no longer on the node`,
+          `the replaced content ${replacedId} of volume ${name} is no longer on the node: it was pruned or already brought back, and "shoal volume inspect" lists what is kept`,
         );
       await files.discard(volume);
       await files.stageReplaced(volume, operationId, replacedId, keepAs);

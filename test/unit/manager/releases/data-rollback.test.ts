@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { checkpointDraft } from '../../../../manager/releases/checkpoints/steps.ts';
 import { expendableOn } from '../../../../manager/releases/checkpoints/retention.ts';
+import { rollbackNotes } from '../../../../manager/releases/data-rollback.ts';
 import { latestRelease } from '../../../../manager/releases/stack.ts';
 import { releaseFindings } from '../../../../manager/reports/problems/releases.ts';
 import { putHome } from '../../../../manager/volumes/rules/changes.ts';
@@ -57,6 +58,9 @@ test('an undo brings back the replaced data with its code, which a plain rollbac
   await rig.back();
   await rig.work();
   expect((await rig.planned({ Data: false })).Questions).toMatchObject([{ ID: 'older-data' }]);
+  const notes = (volume) => rollbackNotes(rig.view, volume, rig.jobs[0].keepAs).join();
+  expect(notes('shop_data')).toMatch(/^Release 3 of shop .*rollback shop --data --undo/);
+  expect(notes('other')).toBe('');
   await expect(rig.back()).rejects.toThrow('Release 3 has already rolled the data back');
   await rig.back({ Undo: true });
   expect(await rig.work()).toMatchObject({ State: 'succeeded', RollbackTo: 2 });
@@ -95,6 +99,7 @@ test('a full disk stops nothing, the other staged copy goes, and the checkpoint 
   rig.faults = { 'stage shop_uploads': 'diskFull' };
   await rig.back();
   expect((await rig.work()).Failure.Cause).toMatch(/^nothing was changed.*n2.*diskFull/);
+  expect(releaseFindings(rig)[0].remedy).toContain('repeat the rollback');
   expect([rig.started, rig.running()]).toEqual([[], second]);
   expect(rig.jobs.map(({ kind }) => kind)).toEqual(['stage', 'discard', 'discard']);
   const checkpoints = [newCheckpointCopy({ id: 'c2', name: 'shop_data', isDiskLow: true })];
