@@ -151,10 +151,10 @@ describe.each(findDockerClients())('with docker $version', (client) => {
     await logs.until('its end', (text) => /web\.2\S* +\| listening/.test(text));
     outputOf(await docker('service', 'update', '--detach', '--env-add=SAY=5', 'web'));
     await logs.until('tasks of the update', (text) => (text.match(/line 5/g) ?? []).length === 2);
-    expect(await engineStreams()).toBeGreaterThan(before);
+    expect(await logReaders()).toBeGreaterThanOrEqual(2);
     await logs[Symbol.asyncDispose]();
     await eventually('the engine is let go', async () =>
-      (await engineStreams()) <= before ? true : undefined,
+      (await logReaders()) === 0 && (await engineStreams()) <= before ? true : undefined,
     );
   });
 
@@ -269,7 +269,14 @@ async function say(how: 'say' | 'complain', word: string): Promise<void> {
   outputOf(await runCommand([...engine.inside, 'curl', '-sS', '-m', '5', url], {}));
 }
 
-/** Counts the open connections to the engine. */
+/** Counts the log files that the engine has open for reading. */
+async function logReaders(): Promise<number> {
+  const script = `pid=$(ss -Hxlp src "$0" | grep -oP 'pid=\\K\\d+' | head -1)
+    find /proc/$pid/fd -lname '*-json.log*' ! -perm -u=w | wc -l`;
+  return Number((await engine.exec('sh', ['-c', script, engine.socketPath])).stdout);
+}
+
+/** Counts the open connections to the engine, including the idle ones of a pool. */
 async function engineStreams(): Promise<number> {
   const { stdout } = await engine.exec('ss', ['-Hxn', 'state', 'connected']);
   return stdout.split('\n').filter((line) => line.includes(engine.socketPath)).length;
