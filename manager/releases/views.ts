@@ -249,8 +249,7 @@ function untriedWarning(release: Release, { part, service }: PartProgress): { Wa
   const { served = 0, failed = 0, unanswered = 0 } = traffic.tally ?? {};
   const isUntried =
     traffic.startedAtMs >= release.startedAtMs && served + failed + unanswered === 0;
-  const isProbed =
-    release.siteFailure !== '' || probedOf(release, part).some(({ after }) => after > 0);
+  const isProbed = probedOf(release, part).some(({ after }) => after > 0);
   if (!isUntried || isProbed || hasHealthCheck(service.current.spec)) return {};
   return {
     Warning: `${part.spec.name} had no request during its update and has no health check, so only its port was checked`,

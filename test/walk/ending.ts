@@ -13,7 +13,7 @@ const agreeing = { saysYes: true };
 const settleMs = 180_000;
 /** The commands of remedies that change something. The user skips the others. */
 const repairs =
-  /^(?:volume (?:adopt|recover|move|backup|prune|rm)|stack rm-checkpoint|node update|compose start|job run|backup --now)\b/;
+  /^(?:volume (?:adopt|recover|move|backup|prune|rm)|node update|compose start|job run|backup --now)\b/;
 
 /**
  * Checks invariants C2 and C7 to C9.

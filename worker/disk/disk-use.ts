@@ -13,8 +13,6 @@ const replyMs = 1000;
 const movedShare = 0.03;
 /** The pause after a measurement that no request has asked for: `factor` times as long as it took, and at least `minMs`. */
 const pause = { minMs: 30_000, factor: 10 };
-/** Old copies of volumes are named from this share of what is used. */
-const oldCopiesShare = 0.01;
 const subjects: Readonly<Record<string, string>> = {
   'old-copies': 'old copies of volumes use',
   'build-cache': 'the build cache uses',
@@ -124,11 +122,13 @@ function largestUser(disk: DiskReport | undefined, by: 'bytes' | 'inodes'): read
   return [`${subject} ${by === 'bytes' ? size : `${inodes} inodes`} of the disk of ${disk.path}`];
 }
 
-/** Each move and restore leaves an old copy, which only the user may delete. */
+/** Each move and restore leaves an old copy, which only the user may delete. Freeing less than `movedShare` would not end this advice. */
 function pruneAdvice(disk: DiskReport | undefined): readonly string[] {
   const bytes = disk?.users.find(({ kind }) => kind === 'old-copies')?.bytes ?? 0;
-  if (disk === undefined || bytes <= oldCopiesShare * disk.usedBytes) return [];
-  return [`if you will undo no restore, "shoal volume prune" frees ${wholeSize(bytes)}`];
+  if (disk === undefined || bytes <= movedShare * disk.bytes) return [];
+  return [
+    `"shoal volume prune" frees ${wholeSize(bytes)}, but deletes the old copies on all nodes, so no restore or data rollback can then be undone`,
+  ];
 }
 
 /** A warning in which only digits change is stored less often. */

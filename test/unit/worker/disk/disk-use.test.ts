@@ -25,7 +25,9 @@ function start() {
       node.walks += 1;
       await clock.sleep(60_000, signal);
       if (node.error) throw node.error;
-      return new Map([[1, { path: '/d', usedBytes: node.used, usedInodes: 0, users: node.users }]]);
+      return new Map([
+        [1, { path: '/d', bytes: 100, usedBytes: node.used, usedInodes: 0, users: node.users }],
+      ]);
     },
   });
   void use.run(new AbortController().signal);
@@ -63,7 +65,9 @@ test('a full disk names old copies that are not its largest user', async () => {
   node.users = [...users, { kind: 'old-copies', name: '', bytes: 2 ** 30, inodes: 1 }];
   node.full = [{ path: '/d' }];
   await clock.advance(100_000);
-  expect(use.warnings[1]).toBe('if you will undo no restore, "shoal volume prune" frees 1024MiB');
+  expect(use.warnings[1]).toBe(
+    '"shoal volume prune" frees 1024MiB, but deletes the old copies on all nodes, so no restore or data rollback can then be undone',
+  );
 });
 
 test('requests share a slow measurement, and get its result or its error later', async () => {
