@@ -104,6 +104,12 @@ const excuses = {
       hit('slow')({ nodes, faults: faults.filter(({ endedMs }) => endedMs === Infinity) }),
     'a clock has jumped in the last hour': ({ kind, faults }) =>
       kind === 'clock-wrong' && faults.some((one) => has(one, 'clock')),
+    // docs/reference/problems.md promises this problem for that long.
+    'three faults have crashed the service, the last within ten minutes': (facts) => {
+      const hits = facts.faults.filter(({ services }) => services?.includes(facts.nodes[0]));
+      const isRecent = hits.some(({ beganMs }) => facts.nowMs - beganMs <= 600_000);
+      return facts.kind === 'service-crashing' && hits.length >= 3 && isRecent;
+    },
   },
   // The causes that have a bound are in test/sim/compose/downtime.ts.
   C14: {
