@@ -1,6 +1,8 @@
 // The stored commands of a stack: what they wait for, and how a later request takes their services over.
 import { asId } from '../../common/pure/ids.ts';
 import type { CommandStep, StackCommand } from '../../proto/gen/objects.ts';
+import type { ServiceSpec } from '../../proto/gen/specs.ts';
+import type { ServiceCondition } from '../../proto/http/conditions.ts';
 import { shortList } from '../../proto/http/doctor-report.ts';
 import type { CommandAction, CommandStatus } from '../../proto/http/stack-commands.ts';
 import { hasReached } from '../../proto/http/stop-start.ts';
@@ -12,6 +14,7 @@ import { isStopped } from '../store/replicas.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import { isLive, isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
+import { runtimeDependencies } from './compose-dependencies.ts';
 import { serviceCondition } from './current-condition.ts';
 import { networkGuests } from './network-guests.ts';
 import { activeRelease } from './stack.ts';
@@ -67,7 +70,7 @@ export function withoutServices(
 /** What a due step waits for; undefined if it can be taken. */
 export function awaitedBy(
   view: StoreView,
-  { verb }: StackCommand,
+  { verb, steps }: StackCommand,
   step: CommandStep,
   nowMs: number,
 ): string | undefined {
@@ -78,11 +81,9 @@ export function awaitedBy(
     return activeRelease(deployedStack(view, spec)) && 'the release in progress';
   if (isAction(step, 'await-up')) {
     const condition = serviceCondition(view, service, nowMs);
-    // The port may be that of a sidecar, which a later step starts.
-    const needsGuest = condition.Cause === 'not-listening' && networkGuests(view, spec).size > 0;
-    return needsGuest || condition.State === 'failed' || hasReached(condition, 'up')
-      ? undefined
-      : `${spec.name} to start`;
+    if (condition.State === 'failed' || hasReached(condition, 'up')) return undefined;
+    const later = steps.filter(({ wave }) => wave > step.wave);
+    return yieldsToSidecar(view, spec, condition, later) ? undefined : `${spec.name} to start`;
   }
   const running = view
     .tasksOfService(service.id)
@@ -99,6 +100,29 @@ export function awaitedBy(
   const isStopping =
     isAction(step, 'await-stop') && isStopped(spec) && running.length > stalled.length;
   return isStopping ? `${spec.name} to stop` : undefined;
+}
+
+/**
+ * True if a `later` step starts a sidecar of `target`, which may need that sidecar to open its port or to pass its health check.
+ * The health check still comes first if a service up to the sidecar's wave depends on it.
+ */
+function yieldsToSidecar(
+  view: StoreView,
+  target: ServiceSpec,
+  { Cause }: ServiceCondition,
+  later: readonly CommandStep[],
+): boolean {
+  const guests = networkGuests(view, target);
+  const starts = later.flatMap((step) => {
+    const spec = view.service(asId<'service'>(step.serviceId))?.current.spec;
+    return spec !== undefined && isAction(step, 'start') ? { spec, wave: step.wave } : [];
+  });
+  const last = starts.findLast(({ spec }) => guests.has(spec.name));
+  if (last === undefined) return false;
+  const isHealthAwaited = starts
+    .flatMap(({ spec, wave }) => (wave <= last.wave ? runtimeDependencies(view, spec) : []))
+    .some(({ name, condition }) => name === target.name && condition === 'healthy');
+  return Cause === 'not-listening' || !isHealthAwaited;
 }
 
 export function commandStatus(

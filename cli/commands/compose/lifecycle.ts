@@ -14,6 +14,7 @@ import { deployedOf, type FoundStack, serviceOf, type StackService } from './fin
 import { type Dependencies, dependenciesOf, withRestarted } from './selection.ts';
 import { awaitServices } from './await-start.ts';
 import { beginCommand, type Command } from './command.ts';
+import { afterSidecars, listSidecars } from './sidecars.ts';
 
 export interface StopFlags {
   /** Seconds, in place of the services' grace periods. */
@@ -58,8 +59,11 @@ export async function runComposeStart(
   const names = withDependencies(dependencies, args.services);
   const services = await chosen(context, { found, args, names, verb: 'start' }, signal);
   requireCurrentManager(found, 'start');
-  const waves = inWaves(dependencies, services);
-  await bringUp(context, { found, verb: 'start', waves, flags: args.flags }, signal);
+  await bringUp(
+    context,
+    { found, verb: 'start', services, dependencies, flags: args.flags },
+    signal,
+  );
   report(context, services, 'started');
 }
 
@@ -74,8 +78,11 @@ export async function runComposeRestart(
   const dependencies = knownDependencies(args);
   const names = withRestarted(args.flags.deps ? dependencies : new Map(), args.services);
   const services = await chosen(context, { found, args, names, verb: 'restart' }, signal);
-  const waves = inWaves(dependencies, services);
-  await bringUp(context, { found, verb: 'restart', waves, flags: args.flags }, signal);
+  await bringUp(
+    context,
+    { found, verb: 'restart', services, dependencies, flags: args.flags },
+    signal,
+  );
   report(context, services, 'restarted');
 }
 
@@ -157,13 +164,20 @@ function hasProjectFiles(spec: Sparse<ServiceSpec>): boolean {
   );
 }
 
+interface BringUp extends Omit<Command, 'waves'> {
+  readonly services: readonly StackService[];
+  readonly dependencies: Dependencies;
+}
+
 async function bringUp(
   context: CommandContext,
-  command: Command,
+  { services: all, dependencies, ...command }: BringUp,
   signal: AbortSignal,
 ): Promise<void> {
-  const { waves, flags } = command;
-  const finish = await beginCommand(context, command, signal);
+  const { found, flags } = command;
+  const sidecars = await listSidecars(context, found, signal);
+  const waves = inWaves(afterSidecars(dependencies, sidecars), all);
+  const finish = await beginCommand(context, { ...command, waves }, signal);
   let untilMs = context.clock.nowMs() + 1000 * (flags.waitTimeout || startSeconds);
   for (const services of waves) {
     const stopMs = context.clock.nowMs();

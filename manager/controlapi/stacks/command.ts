@@ -15,9 +15,10 @@ import type { CommandAction, CommandRequest } from '../../../proto/http/stack-co
 import { hasExited } from '../../../proto/http/stop-start.ts';
 import type { ReleaseCaller } from '../../../proto/ports/stack-api.ts';
 import { submitChange } from '../../proposer/submit.ts';
-import { isKept, withoutServices } from '../../releases/commands.ts';
+import { isAction, isKept, withoutServices } from '../../releases/commands.ts';
 import { serviceCondition } from '../../releases/current-condition.ts';
 import { activeRelease, putReleases, servicesOfStack, stackOf } from '../../releases/stack.ts';
+import { sharedServices } from '../../specs/shares.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { createOp, homeOf, readOf } from '../../store/ops.ts';
 import { isStopped } from '../../store/replicas.ts';
@@ -63,6 +64,15 @@ export async function storeCommand(
     if (actions.some((one) => one !== 'await-up')) await authorize(parts.nodes, caller, row);
     const step = newCommandStep({ serviceId: row.id, specVersion: row.current.version, wave });
     steps.push(...actions.map((action) => ({ ...step, action })));
+    // A target's own wave does not wait for a port that its sidecar may open, so the sidecar's wave does.
+    const target = sharedServices(view, row.current.spec).find(
+      ({ share }) => share.kind === 'network',
+    );
+    const awaited = steps.find(
+      (one) => one.serviceId === target?.service.id && isAction(one, 'await-up'),
+    );
+    if (awaited && awaited.wave < wave && actions.includes('await-up'))
+      steps.push({ ...awaited, wave });
     if (verb !== 'down' && verb !== 'remove') continue;
     await caller.authorizeRemoval(row.id);
     steps.push({ ...step, action: 'remove', wave: waves.length });

@@ -52,7 +52,7 @@ export function nextCommandStep(
     const error = service && faultOf(view, service, step, nowMs);
     if (!error) return stored(stack, next, service ? marking(service, command, step) : noChange);
     // The wave is finished, so that nothing stays stopped that was to start again.
-    const steps = next.steps.filter(({ wave }) => wave === step.wave);
+    const steps = next.steps.filter((one) => one.wave === step.wave && !isAction(one, 'await-up'));
     return stored(stack, { ...next, steps, error }, noChange);
   }
   return undefined;

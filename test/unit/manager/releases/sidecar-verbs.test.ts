@@ -1,0 +1,110 @@
+// `compose start` and `restart` with sidecars, from the CLI to the agent's task runners.
+import { afterEach, beforeEach, expect, test } from 'vitest';
+
+import * as lifecycle from '../../../../cli/commands/compose/lifecycle.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
+import { context } from '../../../lib/manager/control-rig.ts';
+import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+import { RunnerNode } from '../../../lib/manager/runner-node.ts';
+
+let rig, clock, node, file, printed;
+/** The service of each container that has started since the deploy. */
+let started;
+/** Says whether the target's port accepts connections. */
+let isOpen;
+
+const nameOf = (taskId) => node.assignments.get(taskId).serviceName.replace('shop_', '');
+const runs = (name) =>
+  [...node.executor.containers].some(([id, one]) => one.state === 'running' && nameOf(id) === name);
+
+beforeEach(async () => {
+  rig = Object.assign(new ReleasesRig(), { playsNodes: false });
+  clock = Object.assign(new VirtualClock(), { wallMs: () => rig.fixture.wallMs });
+  node = new RunnerNode(rig, clock, 'n1');
+  await node.group[Symbol.asyncDispose]();
+  [printed, started, isOpen] = ['', [], () => runs('app')];
+  node.sockets = { listeners: async () => [], accepts: async () => isOpen() };
+  const start = node.executor.start.bind(node.executor);
+  node.executor.start = (task, ...rest) => {
+    started.push(nameOf(task.taskId));
+    return start(task, ...rest);
+  };
+  node.executor.missingCheckProgram = async () => '';
+  node.start();
+});
+afterEach(() => node.group[Symbol.asyncDispose]());
+
+async function pass(seconds) {
+  for (let step = 0; step < 2 * seconds; step += 1) {
+    await clock.settle();
+    rig.advance(500);
+    await clock.advance(500);
+    node.exchange();
+    rig.run();
+  }
+}
+
+async function deploy(services) {
+  const more = { restart: 'always', deploy: { placement: { constraints: ['node.id==n1'] } } };
+  const all = Object.entries(services).map(([name, keys]) => [
+    name,
+    { image: `${name}:1`, ...more, ...keys },
+  ]);
+  file = Buffer.from(JSON.stringify({ name: 'shop', services: Object.fromEntries(all) }));
+  const { Release } = await rig.start(Object.fromEntries(all));
+  await pass(60);
+  expect((await rig.status(Release)).State).toBe('succeeded');
+  started.length = 0;
+}
+
+async function call({ method, path, body, query }) {
+  if (method === 'POST') return { ID: await rig.api.stacks.command(rig.caller, 'shop', body) };
+  if (path.includes('/stacks/')) return await rig.api.stacks.get(context, 'shop');
+  if (path.endsWith('/conditions')) return await rig.api.problems.conditions(context);
+  const services = rig.view.services().map(({ id, current: { spec } }) => ({
+    ID: id,
+    Spec: { Name: spec.name, Labels: Object.fromEntries(spec.labels), Mode: { Replicated: {} } },
+  }));
+  if (path !== '/services') return services.find(({ ID }) => path.endsWith(ID)) ?? [];
+  const { id } = JSON.parse(query.filters);
+  return services.filter(({ ID }) => id === undefined || JSON.stringify(id).includes(ID));
+}
+
+function compose(verb, services = [], options = {}) {
+  const client = {
+    api: { call },
+    clock: { nowMs: () => clock.nowMs(), sleep: () => pass(0.5) },
+    err: (text) => (printed += text),
+    openScreen: () => undefined,
+  };
+  const isFile = (path) => path === '/shop/compose.yaml';
+  const host = { directory: '/shop', variable: () => undefined, isFile, read: () => file };
+  const args = { options, host, services, flags: { deps: true, waitTimeout: 120 } };
+  return lifecycle[`runCompose${verb}`](client, args, context.signal);
+}
+
+const after = (name, condition = 'service_started') => ({ depends_on: { [name]: { condition } } });
+const vpn = { 'x-shoal': { route: { host: 'a.test', port: 80 } } };
+const app = { network_mode: 'service:vpn', ...after('vpn') };
+
+test.each([
+  ['a sidecar', {}, ['vpn', 'app']],
+  ['two sidecars', { second: app }, ['vpn', 'app', 'second']],
+  [
+    'a sidecar and its dependency',
+    { api: after('vpn'), app: { ...app, ...after('api') } },
+    ['vpn', 'api', 'app'],
+  ],
+])("a start lets only %s pass the target's closed port", async (_, more, early) => {
+  await deploy({ vpn, client: after('vpn'), app, ...more });
+  await compose('Stop');
+  const openAtMs = clock.nowMs() + 60_000;
+  let before;
+  isOpen = () => {
+    if (clock.nowMs() >= openAtMs) before ??= started.toSorted();
+    return before !== undefined;
+  };
+  await compose('Start');
+  expect([before, started.at(-1)]).toEqual([early.toSorted(), 'client']);
+  expect(printed).not.toContain('compose start');
+});
