@@ -6,6 +6,7 @@ import { listTasks } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { checkWith, type Observation, waitFor } from '../waiter.ts';
 import type { StackService } from './find-stack.ts';
+import type { Sidecar } from './sidecars.ts';
 
 /** What a service waits for is shown only after this time. */
 const silentMs = 3000;
@@ -14,12 +15,14 @@ interface Start {
   readonly services: readonly StackService[];
   readonly goal: 'up' | 'ready';
   readonly untilMs: number;
+  /** The sidecars that stay stopped. */
+  readonly stopped: readonly Sidecar[];
 }
 
 /** Waits for services that were started outside a release. @throws CliError if one fails, or is late */
 export async function awaitServices(
   context: CommandContext,
-  { services, goal, untilMs }: Start,
+  { services, goal, untilMs, stopped }: Start,
   signal: AbortSignal,
 ): Promise<void> {
   const startMs = context.clock.nowMs();
@@ -34,17 +37,30 @@ export async function awaitServices(
       const { State, Cause } = condition;
       if (hasReached(condition, goal)) continue;
       result = undefined;
+      const advice = Cause === 'not-listening' ? sidecarAdvice(Name, stopped) : undefined;
       if (State === 'failed' || nowMs >= untilMs) {
         const what = State === 'failed' ? 'has failed' : 'is not ready in time';
         const why = await reasonOf(context, condition, signal);
-        throw new CliError(printable(`${Name} ${what}: ${why}; see "shoal compose logs ${Name}"`));
+        const next = advice ?? `see "shoal compose logs ${Name}"`;
+        throw new CliError(printable(`${Name} ${what}: ${why}; ${next}`));
       }
       if (Cause !== 'monitoring' && nowMs - startMs >= silentMs)
-        lines.set(ID, `${Name}: ${await reasonOf(context, condition, signal)}`);
+        lines.set(
+          ID,
+          `${Name}: ${await reasonOf(context, condition, signal)}${advice ? `; ${advice}` : ''}`,
+        );
     }
     return { result, lines };
   };
   await waitFor(context, { observe, advice: () => checkWith('compose ps -a') }, signal);
+}
+
+function sidecarAdvice(service: string, stopped: readonly Sidecar[]): string | undefined {
+  const names = stopped.filter(({ target }) => target === service).map(({ name }) => name);
+  if (names.length === 0) return undefined;
+  const subject =
+    names.length === 1 ? `sidecar ${names[0]} is` : `sidecars ${names.join(', ')} are`;
+  return `its ${subject} stopped: run "shoal compose start ${names.join(' ')}"`;
 }
 
 async function reasonOf(

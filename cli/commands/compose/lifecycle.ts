@@ -177,15 +177,18 @@ async function bringUp(
   const { found, flags } = command;
   const sidecars = await listSidecars(context, found, signal);
   const waves = inWaves(afterSidecars(dependencies, sidecars), all);
+  const stopped = sidecars.filter(
+    (one) => one.isStopped && !all.some(({ Name }) => Name === one.name),
+  );
   const finish = await beginCommand(context, { ...command, waves }, signal);
   let untilMs = context.clock.nowMs() + 1000 * (flags.waitTimeout || startSeconds);
   for (const services of waves) {
     const stopMs = context.clock.nowMs();
     await finish(services);
     untilMs += context.clock.nowMs() - stopMs;
-    await awaitServices(context, { services, goal: 'up', untilMs }, signal);
+    await awaitServices(context, { services, goal: 'up', untilMs, stopped }, signal);
   }
-  await awaitServices(context, { services: waves.flat(), goal: 'ready', untilMs }, signal);
+  await awaitServices(context, { services: waves.flat(), goal: 'ready', untilMs, stopped }, signal);
 }
 
 function report(context: CommandContext, services: readonly StackService[], outcome: string): void {

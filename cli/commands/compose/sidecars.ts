@@ -1,7 +1,7 @@
 // The services of a stack that run in the network of another.
 import { ShareLabel } from '../../../common/pure/labels.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
-import { withDependencies } from '../../../proto/http/stop-start.ts';
+import { hasStopMark, withDependencies } from '../../../proto/http/stop-start.ts';
 import type { CommandContext } from '../context.ts';
 import { askList } from '../resources.ts';
 import type { FoundStack } from './find-stack.ts';
@@ -10,6 +10,7 @@ import type { FoundStack } from './find-stack.ts';
 export interface Sidecar {
   readonly name: string;
   readonly target: string;
+  readonly isStopped: boolean;
 }
 
 export async function listSidecars(
@@ -22,7 +23,9 @@ export async function listSidecars(
     const [type, fullName] = service?.Spec?.Labels?.[ShareLabel.network]?.split(':') ?? [];
     const name = stack?.Services.find(({ ID }) => ID === service?.ID)?.Name;
     const target = stack?.Services.find(({ ServiceName }) => ServiceName === fullName)?.Name;
-    return type === 'service' && name && target ? { name, target } : [];
+    return type === 'service' && name && target
+      ? { name, target, isStopped: hasStopMark(service?.Spec) }
+      : [];
   });
 }
 

@@ -108,3 +108,12 @@ test.each([
   expect([before, started.at(-1)]).toEqual([early.toSorted(), 'client']);
   expect(printed).not.toContain('compose start');
 });
+
+test('a start names the stopped sidecar that may open the port', async () => {
+  await deploy({ vpn, app });
+  await compose('Stop');
+  const advice = 'its sidecar app is stopped: run "shoal compose start app"';
+  await expect(compose('Start', ['vpn'])).rejects.toThrow(advice);
+  expect(printed).toContain(advice);
+  await compose('Start', ['app']);
+});
