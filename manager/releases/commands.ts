@@ -8,6 +8,7 @@ import type { CommandAction, CommandStatus } from '../../proto/http/stack-comman
 import { hasReached } from '../../proto/http/stop-start.ts';
 import { isStalled } from '../lifecycle/node-health.ts';
 import { deployedStack } from '../specs/deployed.ts';
+import { joinedServiceIds } from '../specs/shares.ts';
 import { isKeptStopped } from '../specs/stopped.ts';
 import { nodeIs } from '../store/node-status.ts';
 import { isStopped } from '../store/replicas.ts';
@@ -84,6 +85,15 @@ export function awaitedBy(
     if (condition.State === 'failed' || hasReached(condition, 'up')) return undefined;
     const later = steps.filter(({ wave }) => wave > step.wave);
     return yieldsToSidecar(view, spec, condition, later) ? undefined : `${spec.name} to start`;
+  }
+  if (isAction(step, 'start')) {
+    // A sidecar would join the container that is about to stop.
+    const targets = joinedServiceIds(view, spec);
+    const isEarly = steps.some(
+      (one) =>
+        one.wave === step.wave && isAction(one, 'await-stop') && targets.includes(one.serviceId),
+    );
+    return isEarly ? `the target of ${spec.name} to stop` : undefined;
   }
   const running = view
     .tasksOfService(service.id)

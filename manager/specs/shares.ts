@@ -27,6 +27,13 @@ export function sharedServices(
   });
 }
 
+/** The ids of the services whose namespaces `spec` joins. The node restarts its container after each start of theirs. */
+export function joinedServiceIds(view: StoreView, spec: ServiceSpec): readonly string[] {
+  return sharedServices(view, spec).flatMap(({ service, share }) =>
+    share.kind === 'volumes' ? [] : service.id,
+  );
+}
+
 /** The services that share something of another service or of a container. */
 export function sharingServices(view: StoreView): readonly ServiceRow[] {
   return view.rowsBy(Table.services, sharesKey);

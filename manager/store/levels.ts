@@ -249,6 +249,8 @@ export const featureLevel = {
   imageUpdates: 6,
   /** An idle leader sends fewer Raft heartbeats. */
   idleHeartbeats: 6,
+  /** `compose restart` stops a sidecar in the wave of its target, and starts it in a later one. */
+  sidecarRestarts: 6,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

@@ -18,8 +18,9 @@ import { submitChange } from '../../proposer/submit.ts';
 import { isAction, isKept, withoutServices } from '../../releases/commands.ts';
 import { serviceCondition } from '../../releases/current-condition.ts';
 import { activeRelease, putReleases, servicesOfStack, stackOf } from '../../releases/stack.ts';
-import { sharedServices } from '../../specs/shares.ts';
+import { joinedServiceIds, sharedServices } from '../../specs/shares.ts';
 import { isJobSpec } from '../../store/job.ts';
+import { hasFeature } from '../../store/levels.ts';
 import { createOp, homeOf, readOf } from '../../store/ops.ts';
 import { isStopped } from '../../store/replicas.ts';
 import type { ServiceRow } from '../../store/rows.ts';
@@ -63,7 +64,11 @@ export async function storeCommand(
     const actions = actionsOf(parts, row, request, wave === waves.length - 1);
     if (actions.some((one) => one !== 'await-up')) await authorize(parts.nodes, caller, row);
     const step = newCommandStep({ serviceId: row.id, specVersion: row.current.version, wave });
-    steps.push(...actions.map((action) => ({ ...step, action })));
+    const stopWave = verb === 'restart' ? restartWave(view, row, wave, steps) : wave;
+    const startAt = actions.indexOf('start');
+    steps.push(
+      ...actions.map((action, at) => ({ ...step, action, wave: at < startAt ? stopWave : wave })),
+    );
     // A target's own wave does not wait for a port that its sidecar may open, so the sidecar's wave does.
     const target = sharedServices(view, row.current.spec).find(
       ({ share }) => share.kind === 'network',
@@ -98,6 +103,18 @@ export async function storeCommand(
     return { ...stagingChange([op]), reads, reason: reasonAs('stackCommand', stack, verb) };
   });
   return command.id;
+}
+
+/** The wave in which a restart stops the service. A sidecar stops with its target, or its node would start it once more. */
+function restartWave(
+  view: StoreView,
+  { current }: ServiceRow,
+  ownWave: number,
+  earlier: readonly CommandStep[],
+): number {
+  const targets = hasFeature(view, 'sidecarRestarts') ? joinedServiceIds(view, current.spec) : [];
+  const stops = earlier.filter((one) => isAction(one, 'stop') && targets.includes(one.serviceId));
+  return Math.min(ownWave, ...stops.map(({ wave }) => wave));
 }
 
 /** Only a release starts what a failed data rollback keeps stopped. */

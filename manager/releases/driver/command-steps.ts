@@ -51,11 +51,22 @@ export function nextCommandStep(
     const next = { ...rest, changedAtMs: nowMs };
     const error = service && faultOf(view, service, step, nowMs);
     if (!error) return stored(stack, next, service ? marking(service, command, step) : noChange);
-    // The wave is finished, so that nothing stays stopped that was to start again.
-    const steps = next.steps.filter((one) => one.wave === step.wave && !isAction(one, 'await-up'));
-    return stored(stack, { ...next, steps, error }, noChange);
+    return stored(stack, { ...next, steps: stepsAfterFault(next, step), error }, noChange);
   }
   return undefined;
+}
+
+/** The rest of the wave, and the starts of the sidecars that a restart has stopped early: nothing stays stopped that was to start again. */
+function stepsAfterFault(
+  { verb, steps }: StackCommand,
+  { wave }: CommandStep,
+): readonly CommandStep[] {
+  const isBegun = ({ serviceId }: CommandStep): boolean =>
+    !steps.some((one) => one.serviceId === serviceId && one.wave > wave && isAction(one, 'stop'));
+  return steps.filter(
+    (one) =>
+      !isAction(one, 'await-up') && (one.wave === wave || (verb === 'restart' && isBegun(one))),
+  );
 }
 
 function faultOf(

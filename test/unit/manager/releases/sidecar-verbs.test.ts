@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import * as lifecycle from '../../../../cli/commands/compose/lifecycle.ts';
+import { isStopped } from '../../../../manager/store/replicas.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 import { context } from '../../../lib/manager/control-rig.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
@@ -116,4 +117,37 @@ test('a start names the stopped sidecar that may open the port', async () => {
   await expect(compose('Start', ['vpn'])).rejects.toThrow(advice);
   expect(printed).toContain(advice);
   await compose('Start', ['app']);
+});
+
+test.each([
+  ['with', {}],
+  ['without', { projectName: 'shop' }],
+])("a restart %s the project's files starts a sidecar once", async (_, options) => {
+  await deploy({ vpn, app });
+  const stop = node.executor.stop.bind(node.executor);
+  node.executor.stop = async (id, ...rest) => {
+    if (nameOf(id) === 'vpn') await clock.sleep(5000, context.signal);
+    return await stop(id, ...rest);
+  };
+  isOpen = () => true;
+  await compose('Restart', [], options);
+  expect(started).toEqual(['vpn', 'app']);
+});
+
+test('a restart starts a sidecar that the health check of its target needs', async () => {
+  await deploy({ vpn: { healthcheck: { test: ['CMD', 'true'] } }, app });
+  node.executor.startHealth = 'starting';
+  const Waves = [[rig.named('vpn').id], [rig.named('app').id]];
+  await rig.api.stacks.command(rig.caller, 'shop', { Verb: 'restart', Waves });
+  await pass(20);
+  expect(started).toEqual(['vpn', 'app']);
+});
+
+test('a restart that fails leaves no sidecar stopped', async () => {
+  await deploy({ vpn, app: { ...app, ...after('vpn', 'service_healthy') } });
+  node.executor.startHealth = 'starting';
+  node.crashes = ({ serviceName }) => serviceName === 'shop_vpn';
+  await expect(compose('Restart')).rejects.toThrow('vpn has failed');
+  await pass(5);
+  expect(isStopped(rig.named('app').current.spec)).toBe(false);
 });
