@@ -1,6 +1,6 @@
 // The stored commands of a stack: what they wait for, and how a later request takes their services over.
 import { asId } from '../../common/pure/ids.ts';
-import type { CommandStep, StackCommand } from '../../proto/gen/objects.ts';
+import { Table, type CommandStep, type StackCommand } from '../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import type { ServiceCondition } from '../../proto/http/conditions.ts';
 import { shortList } from '../../proto/http/doctor-report.ts';
@@ -122,7 +122,11 @@ function yieldsToSidecar(
   { Cause }: ServiceCondition,
   later: readonly CommandStep[],
 ): boolean {
-  const guests = networkGuests(view, target);
+  const guests = new Set(networkGuests(view, target));
+  // The sidecar of a sidecar has the same network.
+  for (const name of guests)
+    for (const { current } of view.named(Table.services, name))
+      for (const inner of networkGuests(view, current.spec)) guests.add(inner);
   const starts = later.flatMap((step) => {
     const spec = view.service(asId<'service'>(step.serviceId))?.current.spec;
     return spec !== undefined && isAction(step, 'start') ? { spec, wave: step.wave } : [];

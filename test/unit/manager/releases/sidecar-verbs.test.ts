@@ -110,6 +110,13 @@ test.each([
   expect(printed).not.toContain('compose start');
 });
 
+test("a start reaches the sidecar of a sidecar, which opens the target's port", async () => {
+  await deploy({ vpn, outer: app, app: { network_mode: 'service:outer', ...after('outer') } });
+  await compose('Stop');
+  await compose('Start');
+  expect(started).toEqual(['vpn', 'outer', 'app']);
+});
+
 test('a start names the stopped sidecar that may open the port', async () => {
   await deploy({ vpn, app });
   await compose('Stop');
