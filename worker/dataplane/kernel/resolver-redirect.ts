@@ -41,6 +41,7 @@ export function redirectScript(redirect: Redirect | undefined): string {
 /**
  * The `ip` and `nft` scripts for a container with remapped users, in whose namespace recent kernels rewrite no headers.
  * The route gives the queries a source outside loopback, so this NAT needs no `route_localnet`. It ends with the address.
+ * The route may outlast the table: the engine's resolver answers that source too.
  */
 export function natScripts({ address, gateway }: Redirect): Record<'ip' | 'nft', string> {
   return {
