@@ -1,7 +1,11 @@
 // `compose start` and `restart` with sidecars, from the CLI to the agent's task runners.
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import * as lifecycle from '../../../../cli/commands/compose/lifecycle.ts';
+import {
+  runComposeRestart,
+  runComposeStart,
+  runComposeStop,
+} from '../../../../cli/commands/compose/lifecycle.ts';
 import { isStopped } from '../../../../manager/store/replicas.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 import { context } from '../../../lib/manager/control-rig.ts';
@@ -81,7 +85,7 @@ function compose(verb, services = [], options = {}) {
   const isFile = (path) => path === '/shop/compose.yaml';
   const host = { directory: '/shop', variable: () => undefined, isFile, read: () => file };
   const args = { options, host, services, flags: { deps: true, waitTimeout: 120 } };
-  return lifecycle[`runCompose${verb}`](client, args, context.signal);
+  return verb(client, args, context.signal);
 }
 
 const after = (name, condition = 'service_started') => ({ depends_on: { [name]: { condition } } });
@@ -98,32 +102,32 @@ test.each([
   ],
 ])("a start lets only %s pass the target's closed port", async (_, more, early) => {
   await deploy({ vpn, client: after('vpn'), app, ...more });
-  await compose('Stop');
+  await compose(runComposeStop);
   const openAtMs = clock.nowMs() + 60_000;
   let before;
   isOpen = () => {
     if (clock.nowMs() >= openAtMs) before ??= started.toSorted();
     return before !== undefined;
   };
-  await compose('Start');
+  await compose(runComposeStart);
   expect([before, started.at(-1)]).toEqual([early.toSorted(), 'client']);
   expect(printed).not.toContain('compose start');
 });
 
 test("a start reaches the sidecar of a sidecar, which opens the target's port", async () => {
   await deploy({ vpn, outer: app, app: { network_mode: 'service:outer', ...after('outer') } });
-  await compose('Stop');
-  await compose('Start');
+  await compose(runComposeStop);
+  await compose(runComposeStart);
   expect(started).toEqual(['vpn', 'outer', 'app']);
 });
 
 test('a start names the stopped sidecar that may open the port', async () => {
   await deploy({ vpn, app });
-  await compose('Stop');
+  await compose(runComposeStop);
   const advice = 'its sidecar app is stopped: run "shoal compose start app"';
-  await expect(compose('Start', ['vpn'])).rejects.toThrow(advice);
+  await expect(compose(runComposeStart, ['vpn'])).rejects.toThrow(advice);
   expect(printed).toContain(advice);
-  await compose('Start', ['app']);
+  await compose(runComposeStart, ['app']);
 });
 
 test.each([
@@ -137,7 +141,7 @@ test.each([
     return await stop(id, ...rest);
   };
   isOpen = () => true;
-  await compose('Restart', [], options);
+  await compose(runComposeRestart, [], options);
   expect(started).toEqual(['vpn', 'app']);
 });
 
@@ -154,7 +158,7 @@ test('a restart that fails leaves no sidecar stopped', async () => {
   await deploy({ vpn, app: { ...app, ...after('vpn', 'service_healthy') } });
   node.executor.startHealth = 'starting';
   node.crashes = ({ serviceName }) => serviceName === 'shop_vpn';
-  await expect(compose('Restart')).rejects.toThrow('vpn has failed');
+  await expect(compose(runComposeRestart)).rejects.toThrow('vpn has failed');
   await pass(5);
   expect(isStopped(rig.named('app').current.spec)).toBe(false);
 });
