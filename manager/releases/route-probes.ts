@@ -8,12 +8,23 @@ import {
 } from '../../proto/gen/objects.ts';
 import type { RouteProbe } from '../../proto/gen/routes.ts';
 import { isGoodStatus, probeOf } from '../specs/route-probe.ts';
-import { servesTraffic } from '../specs/serving.ts';
-import type { TaskRow } from '../store/rows.ts';
-import type { PartRow } from '../store/tables/stacks.ts';
+import { isServing, servesTraffic } from '../specs/serving.ts';
+import type { ServiceRow, TaskRow } from '../store/rows.ts';
+import type { PartRow, StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
-import { activeRelease, partsOf, stackOf } from './stack.ts';
+import { activeRelease, latestRelease, partsOf, serviceOfPart, stackOf } from './stack.ts';
 import { routesOf, routeTitle } from '../../common/pure/service-routes.ts';
+
+/** Stands for a probe without a response. */
+export const gatewayTimeout = 504;
+
+/** A route that has failed every probe since the end of a rollback. */
+export interface FailedProbe {
+  readonly release: Release;
+  readonly stored: ProbedRoute;
+  readonly service: ServiceRow;
+  readonly probe: RouteProbe;
+}
 
 export function probedOf({ probed }: Release, { spec }: PartRow): readonly ProbedRoute[] {
   return probed.filter(({ service }) => service === spec.name);
@@ -46,8 +57,26 @@ export function awaitedProbes(
     .flatMap((route) => probeOf(route, revision.spec) ?? []);
 }
 
-/** Names a bad status that has not failed the release. */
+/** The routes that still fail after the stack's latest release, if that ended in a rollback. A service without a serving task cannot be probed. */
+export function failedProbes(view: StoreView, stack: StackRow): readonly FailedProbe[] {
+  const release = latestRelease(stack);
+  if (!release?.siteFailure) return [];
+  // The parts of a failed release are not kept.
+  const parts = stack.releases.history.flatMap((one) => partsOf(view, one));
+  return release.probed.flatMap((stored) => {
+    const part = parts.findLast(({ spec }) => spec.name === stored.service);
+    const service = part && serviceOfPart(view, part);
+    if (service === undefined || isGoodStatus(stored.after)) return [];
+    const route = routesOf(service.current.spec).find(({ name }) => name === stored.route);
+    const probe = route && probeOf(route, service.current.spec);
+    const isUp = view.tasksOfService(service.id).some((task) => isServing(view, task));
+    return probe && isUp ? { release, stored, service, probe } : [];
+  });
+}
+
+/** Names a bad status that has not failed the release, unless `siteFailure` does. */
 export function probeWarning(release: Release, part: PartRow): string | undefined {
+  if (release.siteFailure !== '') return undefined;
   const { name, service } = part.spec;
   const answers = probedOf(release, part).flatMap(({ route: routeName, before, after }) => {
     const route = routesOf(service).find((one) => one.name === routeName);

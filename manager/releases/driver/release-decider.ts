@@ -28,6 +28,7 @@ import { releaseTally, withFinalTally } from '../release-traffic.ts';
 import { nextSharedHomes } from '../shared-homes.ts';
 import {
   activeRelease,
+  latestRelease,
   partsOf,
   predecessorsOf,
   putRelease,
@@ -57,6 +58,7 @@ import { removeServiceChange } from '../../controlapi/services/service.ts';
 import { nextCleanup } from '../../controlapi/stacks/cleanup.ts';
 import { attempt, errorText } from '../../controlapi/stacks/draft.ts';
 import type { TrafficSource } from '../../orchestrator/update/update-watch.ts';
+import { failedProbes } from '../route-probes.ts';
 import { RollbackProbes } from './rollback-probes.ts';
 import { RouteWatch } from './route-watch.ts';
 import { forwardStep, givingUpStep, restoringStep, undoingStep, type Scope } from './steps.ts';
@@ -78,6 +80,8 @@ const logGraceMs = 3000;
 const commandPollMs = 200;
 /** No event announces the outcome of a probe. */
 const routePollMs = 200;
+/** The pause between the probes of a route that fails after a rollback. */
+const reprobeMs = 10_000;
 
 /** The next change set, or the cluster time at which to look again. */
 type Next = Draft | number | undefined;
@@ -135,7 +139,7 @@ export class ReleaseDecider implements Decider {
     const name = key.slice(stackKey('').length);
     const stack = view.row(Table.stacks, name);
     if (this.#routes.get(name)?.releaseId !== activeRelease(stack)?.id) this.#routes.delete(name);
-    if (!this.#rollbacks.get(name)?.isFor(activeRelease(stack))) this.#rollbacks.delete(name);
+    if (!this.#rollbacks.get(name)?.isFor(latestRelease(stack))) this.#rollbacks.delete(name);
     if (stack === undefined || isRestoring(view)) return noDecision;
     budget.spend(scanCost(view.rowsBy(Table.releaseParts, key).length));
     const next = this.#next(view, stack, now);
@@ -153,16 +157,19 @@ export class ReleaseDecider implements Decider {
     const step = activeRelease(stack)?.data ? undefined : nextCommandStep(view, stack, nowMs);
     if (step !== undefined) return step;
     const release = activeRelease(stack);
-    if (release === undefined)
-      return (
-        nextRecord(view, stack) ?? nextCleanup(view, stack, nowMs) ?? nextExpiry(view, stack, nowMs)
-      );
+    if (release === undefined) {
+      const chore =
+        nextRecord(view, stack) ??
+        nextCleanup(view, stack, nowMs) ??
+        nextExpiry(view, stack, nowMs);
+      if (typeof chore === 'object') return chore;
+      const probing = this.#probeAgain(view, stack, now);
+      return typeof probing === 'object' ? probing : earlier(chore, probing);
+    }
     const scope = { view, stack, release, nowMs, checks: this.#checks };
     const extension = nextExtension(scope, this.#images);
     if (extension !== undefined) return extension;
-    const probes =
-      this.#rollbacks.get(stack.id) ?? new RollbackProbes(release, this.#traffic.startProbe);
-    this.#rollbacks.set(stack.id, probes);
+    const probes = this.#probesOf(stack, release);
     if (release.state !== ReleaseState.releaseRunning) return rollBack(scope, now, probes);
     if (release.isCheckpointOnly) return awaitCheckpoint(stack, release, nowMs) ?? succeed(scope);
     // A requested rollback is not judged by the routes, because the user may know that both versions fail.
@@ -178,6 +185,26 @@ export class ReleaseDecider implements Decider {
       fillCopy(scope) ??
       advance(scope, now, probes, routes)
     );
+  }
+
+  #probesOf({ id }: StackRow, release: Release): RollbackProbes {
+    const probes = this.#rollbacks.get(id) ?? new RollbackProbes(release, this.#traffic.startProbe);
+    this.#rollbacks.set(id, probes);
+    return probes;
+  }
+
+  /** Stores that a route has recovered after a rollback, which ends its problem on every manager. */
+  #probeAgain(view: StoreView, stack: StackRow, now: DecideTime): Next {
+    const failing = failedProbes(view, stack);
+    for (const failed of failing) {
+      const { release, stored } = failed;
+      const after = this.#probesOf(stack, release).repeat(view, failed, now.nowMs);
+      if (after === undefined) continue;
+      const probed = release.probed.map((one) => (one === stored ? { ...one, after } : one));
+      const ops = [putRelease(stack, { ...release, probed })];
+      return { reason: 'release staging', reads: [readReleases(stack)], claims: [], ops };
+    }
+    return failing.length > 0 ? now.clusterMs + reprobeMs : undefined;
   }
 }
 
@@ -249,11 +276,10 @@ function advance(scope: Scope, now: DecideTime, probes: RollbackProbes, routes?:
   );
   if (verdict.outcome === 'fail') return fail(verdict.cause.fault);
   if (verdict.outcome === 'succeed') {
-    const probed = routes?.probed(release) ?? [];
-    const siteFailure = release.rollbackTo === 0 ? '' : probes.poll(view, now.nowMs);
-    if (siteFailure === undefined) return nowMs + routePollMs;
+    const results = routes ? { probed: routes.probed(release) } : probes.poll(view, now.nowMs);
+    if (results === undefined) return nowMs + routePollMs;
     const tally = releaseTally(all);
-    return succeed({ ...scope, release: { ...release, tally, probed, siteFailure } });
+    return succeed({ ...scope, release: { ...release, tally, ...results } });
   }
   if (verdict.cause.kind !== 'unready') return nowMs + routePollMs;
   const { draft, refused } = firstAdmitted(open, (part) => forwardStep(scope, part));
@@ -346,8 +372,8 @@ function rollBack(scope: Scope, now: DecideTime, probes: RollbackProbes): Next {
   if (isWaiting) return wakeAtMs(open, deadline.atMs(), nowMs);
   if (removal !== undefined) return removal;
   const result = verdictOf(evidence, nowMs);
-  const siteFailure = result.outcome === 'fail' ? '' : probes.poll(view, now.nowMs);
-  if (siteFailure === undefined) return nowMs + routePollMs;
+  const results = result.outcome === 'fail' ? {} : probes.poll(view, now.nowMs);
+  if (results === undefined) return nowMs + routePollMs;
   const ended: Release =
     result.outcome === 'fail'
       ? {
@@ -360,7 +386,7 @@ function rollBack(scope: Scope, now: DecideTime, probes: RollbackProbes): Next {
           state: ReleaseState.releaseRolledBack,
           failure: withUndoneGuards(release.failure, parts),
         };
-  const last = { ...ended, siteFailure, endedAtMs: nowMs, checkpoint: withEffects(view, release) };
+  const last = { ...ended, ...results, endedAtMs: nowMs, checkpoint: withEffects(view, release) };
   const verdict = verdictDraft(stack, withFinalTally(last, all));
   return { ...verdict, reads: [...verdict.reads, ...partsOf(view, release).map(readStep)] };
 }

@@ -1,17 +1,25 @@
 import { routesOf, routeTitle } from '../../../common/pure/service-routes.ts';
-import { PartAction, type Release } from '../../../proto/gen/objects.ts';
+import {
+  newProbedRoute,
+  PartAction,
+  type ProbedRoute,
+  type Release,
+} from '../../../proto/gen/objects.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
+import type { RouteProbe } from '../../../proto/gen/routes.ts';
 import { isGoodStatus, probeOf } from '../../specs/route-probe.ts';
 import { hasFeature } from '../../store/levels.ts';
+import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { StartProbe } from '../../traffic/route-probes.ts';
 import { RouteTrial } from '../../traffic/route-trial.ts';
+import { gatewayTimeout, type FailedProbe } from '../route-probes.ts';
 import { partsOf, serviceOfPart } from '../stack.ts';
 
 /** A node that does not respond delays the verdict by at most this time. */
 const waitMsMax = 10_000;
 
-/** Probes each route once at the end of a rollback. A failure is only reported: undoing the rollback would bring back a version known to be bad. */
+/** Probes each route at the end of a rollback, and a failing one until it passes. A failure is only reported: undoing the rollback would bring back a version known to be bad. */
 export class RollbackProbes {
   readonly #release: Release;
   readonly #start: StartProbe | undefined;
@@ -28,12 +36,13 @@ export class RollbackProbes {
     return release?.id === this.#release.id && release.state === this.#release.state;
   }
 
-  /** Describes the routes that fail; empty if none does. Undefined while a probe is under way. */
-  poll(view: StoreView, nowMs: number): string | undefined {
+  /** The results, as fields of the release. Undefined while a probe is under way. */
+  poll(view: StoreView, nowMs: number): Partial<Release> | undefined {
     const parts = partsOf(view, this.#release);
-    if (!hasFeature(view, 'rollbackProbes') || !parts.some(({ step }) => step)) return '';
+    if (!hasFeature(view, 'rollbackProbes') || !parts.some(({ step }) => step)) return {};
     this.#untilMs ??= nowMs + waitMsMax;
     const failures: string[] = [];
+    const probed: ProbedRoute[] = [];
     let isOpen = false;
     for (const part of parts) {
       const service = serviceOfPart(view, part);
@@ -41,15 +50,31 @@ export class RollbackProbes {
       if (service === undefined || isPruned) continue;
       const { spec } = service.current;
       for (const probe of routesOf(spec).flatMap((route) => probeOf(route, spec) ?? [])) {
-        const key = `${part.id}/${probe.route}`;
-        const trial = this.#trials.get(key) ?? new RouteTrial(probe, this.#start);
-        this.#trials.set(key, trial);
+        const trial = this.#trial(service, probe);
         if (trial.poll(view, service, nowMs, false)) isOpen = true;
-        else if (trial.status !== undefined && !isGoodStatus(trial.status))
-          failures.push(`${part.spec.name} ${answerText(trial)}`);
+        if (trial.status === undefined) continue;
+        const after = trial.status || gatewayTimeout;
+        probed.push(newProbedRoute({ service: part.spec.name, route: probe.route, after }));
+        if (!isGoodStatus(after)) failures.push(`${part.spec.name} ${answerText(trial)}`);
       }
     }
-    return isOpen && nowMs < this.#untilMs ? undefined : shortList(failures);
+    if (isOpen && nowMs < this.#untilMs) return undefined;
+    return { siteFailure: shortList(failures), probed };
+  }
+
+  /** Probes a failing route again. Returns its status once that is good. */
+  repeat(view: StoreView, { service, probe }: FailedProbe, nowMs: number): number | undefined {
+    const trial = this.#trial(service, probe);
+    trial.poll(view, service, nowMs, true);
+    return isGoodStatus(trial.status) ? trial.status : undefined;
+  }
+
+  /** A `service update` may change the probe, which then needs a new trial. */
+  #trial({ id }: ServiceRow, probe: RouteProbe): RouteTrial {
+    const key = JSON.stringify([id, probe]);
+    const trial = this.#trials.get(key) ?? new RouteTrial(probe, this.#start);
+    this.#trials.set(key, trial);
+    return trial;
   }
 }
 

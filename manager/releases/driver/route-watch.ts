@@ -42,14 +42,11 @@ import { RouteTrial } from '../../traffic/route-trial.ts';
 import { trafficWindowMsMax, type TrafficReading } from '../../traffic/traffic-view.ts';
 import { faultWith, isSettled, type PartProgress, type ReleaseEvidence } from '../progress.ts';
 import { noticeMs } from '../outage.ts';
-import { statusBefore } from '../route-probes.ts';
+import { gatewayTimeout, statusBefore } from '../route-probes.ts';
 import { isMember, partsOf, serviceOfPart, servicesOfStack } from '../stack.ts';
 import { routesOf, routeTitle } from '../../../common/pure/service-routes.ts';
 import { routeLabel } from '../../../common/pure/route-names.ts';
 import { commonHosts, formerRoute } from '../../specs/routes.ts';
-
-/** Stands for a probe without a response. */
-const gatewayTimeout = 504;
 
 interface Moment {
   readonly view: StoreView;

@@ -1,5 +1,6 @@
 import { Table } from '../../../proto/gen/objects.ts';
 import { isBeingRestarted } from '../../releases/commands.ts';
+import { failedProbes, type FailedProbe } from '../../releases/route-probes.ts';
 import {
   activeRelease,
   currentRelease,
@@ -15,6 +16,8 @@ import type { StoreView } from '../../store/view.ts';
 import { failuresOf, type FailingRoute, type FailureStreak } from '../../traffic/failing-routes.ts';
 import { counted, listed } from '../timeline/names.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
+import { ProbeLabel } from '../../../common/pure/labels.ts';
+import { routeLabel } from '../../../common/pure/route-names.ts';
 import { routeTitle } from '../../../common/pure/service-routes.ts';
 
 /** A route that begins to fail within this time after a release names it. A quiet site's first visitor may come late. */
@@ -22,9 +25,9 @@ const afterReleaseMs = 1_800_000;
 
 type Text = Pick<Finding, 'cause' | 'remedy'>;
 
-/** Reports the routes that fail too many requests, or all of their few. */
+/** Reports the routes that fail too many requests, all of their few, or their probes after a rollback. */
 export function routeFindings({ view, nowMs, failingRoutes = [] }: ProblemSources): Finding[] {
-  return failingRoutes.flatMap((route): Finding[] => {
+  const ofVisitors = failingRoutes.flatMap((route): Finding[] => {
     const service = view.service(route.serviceId);
     if (service === undefined) return [];
     if (isStopped(service.current.spec) && !isBeingRestarted(view, service)) return [];
@@ -38,6 +41,19 @@ export function routeFindings({ view, nowMs, failingRoutes = [] }: ProblemSource
         : nowMs - route.windowMs;
     return [{ ...text, kind: 'route-failing', subject, sinceMs, lastMs }];
   });
+  const probed = view.rows(Table.stacks).flatMap((stack) => failedProbes(view, stack));
+  return [...ofVisitors, ...probed.map(probeFinding)];
+}
+
+function probeFinding({ release, service, probe: { route, path } }: FailedProbe): Finding {
+  const { spec } = service.current;
+  return {
+    kind: 'route-failing',
+    subject: serviceSubject(service),
+    cause: `${routeTitle(route)} of service ${spec.name} has failed GET ${path} since the rollback in release ${release.number} of ${stackOf(spec)}`,
+    remedy: `look for the cause with "shoal stack logs ${stackOf(spec)}"; if that page need not work, set the label ${routeLabel(ProbeLabel.path, route)} to another path, or "off"`,
+    sinceMs: release.endedAtMs,
+  };
 }
 
 /** True for the failing route of a service that is down, which has the better cause. */

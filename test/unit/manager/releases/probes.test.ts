@@ -322,3 +322,44 @@ test.each([
   const { State, SiteFailure } = await rig.status(2);
   expect([State, SiteFailure]).toEqual(['rolled-back', text]);
 });
+
+test.each([
+  ['requested', 500],
+  ['requested', 0],
+  ['automatic', 500],
+])(
+  'status names a site that fails after a rollback (%s, %i) until it passes',
+  async (how, status) => {
+    const rig = Object.assign(new Rig(), { answer: 200 });
+    const routed = (host, labels) => ({ labels: { 'shoal.http.host': host, ...labels } });
+    const project = (tag) => ({
+      web: { image: `web:${tag}`, deploy: routed('a.test') },
+      unprobed: { image: `web:${tag}`, deploy: routed('b.test', { 'shoal.http.probe': 'off' }) },
+    });
+    await rig.release(project(1));
+    if (how === 'requested') {
+      await rig.release(project(2));
+      await rig.api.stacks.rollBack(rig.caller, 'shop', {});
+    } else {
+      await rig.start({ ...project(2), app: { image: 'app:crash' } });
+      rig.run(1000);
+    }
+    rig.answer = status;
+    rig.run(300_000);
+    const number = how === 'requested' ? 3 : 2;
+    const problems = () => routeFindings({ view: rig.view, nowMs: rig.fixture.wallMs });
+    const cause = `the route of service shop_web has failed GET / since the rollback in release ${number} of shop`;
+    expect(problems()).toMatchObject([{ kind: 'route-failing', cause }]);
+    const { Services, SiteFailure } = await rig.status(number);
+    expect(Services.flatMap((one) => one.Warning ?? [])).toEqual(
+      how === 'requested' ? [expect.stringMatching(/^unprobed .* only its port was checked$/)] : [],
+    );
+    rig.newLeader();
+    rig.answer = 200;
+    rig.run(30_000);
+    expect([problems(), (await rig.status(number)).SiteFailure]).toEqual([[], SiteFailure]);
+    const sent = rig.probes.length;
+    rig.run(60_000);
+    expect(rig.probes).toHaveLength(sent);
+  },
+);
