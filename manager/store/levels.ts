@@ -231,6 +231,8 @@ export const featureLevel = {
   heldReleases: 6,
   /** A release records the routes that fail after a rollback. */
   rollbackProbes: 6,
+  /** A volume's restore records the time and the size of its snapshot. */
+  restoredBackups: 6,
   /** A release that only takes the checkpoint of `compose run --checkpoint`. */
   runCheckpoints: 6,
   /** A pruned service keeps its route while its successor starts. */

@@ -7619,6 +7619,8 @@ export interface VolumeOperation {
   readonly rollbackOf: string;
   /** A restore reads this copy of another volume on its node. Needs the feature `checkpoints`. */
   readonly source: CheckpointCopy | undefined;
+  /** The backup that has `snapshot`. Needs the feature `restoredBackups`. */
+  readonly restored: BackupSuccess | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -7646,6 +7648,7 @@ export function newVolumeOperation(fields: Partial<VolumeOperation> = {}): Volum
     missedRuns: fields.missedRuns ?? noItems,
     rollbackOf: fields.rollbackOf ?? '',
     source: fields.source,
+    restored: fields.restored,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -7687,10 +7690,15 @@ export function writeVolumeOperation(writer: Writer, value: VolumeOperation): vo
     writeCheckpointCopy(writer, value.source);
     writer.finish(mark);
   }
+  if (value.restored !== undefined) {
+    const mark = writer.begin(7762);
+    writeBackupSuccess(writer, value.restored);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeOperationFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 160, 190, 191, 280, 300, 610, 820, 840];
+const volumeOperationFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 160, 190, 191, 280, 300, 610, 820, 840, 970];
 
 export function readVolumeOperation(reader: Reader): VolumeOperation {
   const value: Draft<VolumeOperation> = {
@@ -7714,6 +7722,7 @@ export function readVolumeOperation(reader: Reader): VolumeOperation {
     missedRuns: noItems,
     rollbackOf: '',
     source: undefined,
+    restored: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -7779,6 +7788,12 @@ export function readVolumeOperation(reader: Reader): VolumeOperation {
       case 6722: {
         const outerEnd = reader.enter('source');
         value.source = readCheckpointCopy(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 7762: {
+        const outerEnd = reader.enter('restored');
+        value.restored = readBackupSuccess(reader);
         reader.leave(outerEnd);
         break;
       }

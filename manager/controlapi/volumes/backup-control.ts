@@ -23,6 +23,7 @@ import type {
   SnapshotFile,
 } from '../../../proto/http/volume-backups.ts';
 import { isSnapshotDamaged } from '../../volumes/rules/backup-checks.ts';
+import { restoredBackup } from '../../volumes/rules/backup-coverage.ts';
 import { backupRepository, retentionInForce, storedBackups } from '../../volumes/rules/backups.ts';
 import { backupMethod, isExtraDump } from '../../volumes/rules/backup-method.ts';
 import { homeNode, isReporting } from '../../volumes/rules/copies.ts';
@@ -159,7 +160,7 @@ export class BackupControl implements VolumeBackupApi {
     const { mode, hasExtraDump } = backupMethod(this.#view, name);
     const { unsaved } = volume.backups?.success ?? { unsaved: '' };
     return {
-      ...backupStatus(volume.backups),
+      ...backupStatus(volume.backups, restoredBackup(this.#view, volume)),
       Keep: formatRetention(keep),
       ExtraDump: hasExtraDump || undefined,
       Unread: backupRepository(this.#view)?.spec.skipsReading || undefined,

@@ -1,6 +1,10 @@
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { BackupSnapshot, SnapshotEntry } from '../../../proto/gen/backups.ts';
-import { newBackupState, type BackupState } from '../../../proto/gen/objects.ts';
+import {
+  newBackupState,
+  type BackupState,
+  type BackupSuccess,
+} from '../../../proto/gen/objects.ts';
 import type {
   BackupStatus,
   BackupVerification,
@@ -12,8 +16,11 @@ import { isLatestDamaged } from '../../volumes/rules/backup-checks.ts';
 import { describeDamage } from '../../volumes/rules/backup-damage.ts';
 import { errorWithOutput } from '../../volumes/rules/command-output.ts';
 
-export function backupStatus(state: BackupState = newBackupState({})): BackupStatus {
-  const { success } = state;
+export function backupStatus(
+  state: BackupState = newBackupState({}),
+  restored?: BackupSuccess,
+): BackupStatus {
+  const { success = restored } = state;
   return {
     Schedule: state.schedule,
     DueAt: state.dueAtMs === 0 ? undefined : formatRfc3339(state.dueAtMs),

@@ -2,6 +2,7 @@ import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
+import { newBackupSuccess } from '../../../proto/gen/objects.ts';
 import { newInspectVolumesRequest } from '../../../proto/gen/volumes.ts';
 import type { RestoreRequest, RestoreResponse } from '../../../proto/http/volume-backups.ts';
 import { nodeVolumesClient } from '../../../proto/rpc/volumes.ts';
@@ -70,6 +71,10 @@ export class RestoreStarter {
         const startedAtMs = Math.max(view.clusterMs, Math.floor(wallMs()));
         const stack = hasFeature(view, 'restoreUndo') ? Stack : '';
         const missedRuns = runsAfter(view, name, snapshot.timeMs);
+        const { timeMs: atMs, sizeBytes } = snapshot;
+        const restored = hasFeature(view, 'restoredBackups')
+          ? newBackupSuccess({ snapshot: snapshot.id, atMs, sizeBytes })
+          : undefined;
         return {
           reason: reasonWith('volume restore', `${name} from snapshot ${snapshot.id.slice(0, 8)}`),
           reads: readVolume(view, name),
@@ -80,6 +85,7 @@ export class RestoreStarter {
             startedAtMs,
             stack,
             missedRuns,
+            restored,
           }),
           result: undefined,
         };

@@ -32,6 +32,7 @@ import type { StoreView } from '../../store/view.ts';
 export type NodeAnswer = readonly CopyDetails[] | string;
 import { backupStatus } from './backup-views.ts';
 import { lacksData } from '../../../common/pure/vanished-data.ts';
+import { restoredBackup } from '../../volumes/rules/backup-coverage.ts';
 import { lacksFiles } from '../../volumes/rules/backup-method.ts';
 import { lostBackup } from '../../volumes/rules/lost-backup.ts';
 import { leftCopies } from '../../volumes/rules/standby/figures.ts';
@@ -147,6 +148,7 @@ function volumeView(
   const sizes = counted.flatMap(({ Size }) => Size ?? []);
   const { Last, Verification } = backupStatus(
     row && !lacksFiles(view, row) ? row.backups : undefined,
+    row && restoredBackup(view, row),
   );
   const isMeasured = sizes.length > 0 && sizes.length === counted.length;
   return {

@@ -1,7 +1,7 @@
 import { BackupLabel } from '../../../common/pure/labels.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
-import { Table, type BackupState } from '../../../proto/gen/objects.ts';
+import { Table, type BackupState, type BackupSuccess } from '../../../proto/gen/objects.ts';
 import type { VolumeProblem } from '../../../proto/http/volume-problem.ts';
 import { backupSettingsOf } from '../../volumes/rules/backup-labels.ts';
 import { otherOwnerRemedy, ownedByOther } from '../../volumes/rules/location-owner.ts';
@@ -20,7 +20,7 @@ import type { StoreView } from '../../store/view.ts';
 import { checkFindings } from './backup-check-problems.ts';
 import { errorWithOutput } from '../../volumes/rules/command-output.ts';
 import { lostBackup } from '../../volumes/rules/lost-backup.ts';
-import { backupCoverage } from '../../volumes/rules/backup-coverage.ts';
+import { backupCoverage, restoredBackup } from '../../volumes/rules/backup-coverage.ts';
 
 /** How long after its scheduled time a backup that has not ended is overdue. */
 const overdueAfterMs = 3_600_000;
@@ -38,13 +38,19 @@ export function backupProblems(view: StoreView, nowMs: number): readonly VolumeP
   const repository = backupRepository(view);
   let gone: ReadonlySet<string> | undefined;
   const isGone = (name: string): boolean => (gone ??= goneVolumes(view)).has(name);
-  const ofVolumes = view.rows(Table.volumes).flatMap(({ id, backups }) => {
+  const ofVolumes = view.rows(Table.volumes).flatMap((row) => {
+    const { id, backups } = row;
     const own = sources.get(id) ?? [];
     const about = { Volume: id, Services: namesOf(own) };
     if (repository === undefined)
       return own[0]?.schedule ? [{ ...about, ...withoutRepository(id) }] : [];
     const Remedy = `remove the cause, then run "shoal volume backup ${shellQuote(id)}"`;
-    const findings = findingsOf(backups, describeVolume(id), nowMs).filter(() => !isGone(id));
+    const findings = findingsOf(
+      backups,
+      describeVolume(id),
+      nowMs,
+      restoredBackup(view, row),
+    ).filter(() => !isGone(id));
     return [...checkFindings(view, id), ...findings].map((finding) => ({
       ...about,
       Remedy,
@@ -95,9 +101,14 @@ function onLostNodes(view: StoreView): readonly VolumeProblem[] {
   });
 }
 
-function findingsOf(state: BackupState | undefined, what: string, nowMs: number): Finding[] {
+function findingsOf(
+  state: BackupState | undefined,
+  what: string,
+  nowMs: number,
+  restored?: BackupSuccess,
+): Finding[] {
   if (state === undefined) return [];
-  const { error, failures, failedAtMs, success, dueAtMs, schedule } = state;
+  const { error, failures, failedAtMs, success = restored, dueAtMs, schedule } = state;
   const findings: Finding[] = [];
   const endedAtMs = failures > 0 ? failedAtMs : (success?.atMs ?? 0);
   if (error !== '' && (schedule !== '' || nowMs - endedAtMs < failureShownMs)) {

@@ -2,9 +2,10 @@
 import { BackupLabel } from '../../../common/pure/labels.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
-import type { BackupState } from '../../../proto/gen/objects.ts';
+import type { BackupState, BackupSuccess } from '../../../proto/gen/objects.ts';
 import {
   exclusions,
+  restoredBackup,
   successAtLocation,
   type Coverage,
 } from '../../volumes/rules/backup-coverage.ts';
@@ -34,7 +35,7 @@ export function volumeBackupRisks(sources: RiskSources): readonly RiskFinding[] 
     const lack =
       lacksFiles(view, volume, one) && !isRehearsal(view)
         ? `has no current backup of its files: its last snapshot holds only the output of ${BackupLabel.command}`
-        : lackOf(sources, volume.backups, schedule);
+        : lackOf(sources, volume.backups, schedule, restoredBackup(view, volume));
     if (lack === undefined) return [];
     const why = exclusion && isLeftOut(one) ? ` (${exclusions[exclusion]})` : '';
     const lost = lostBackup(view, volume);
@@ -79,10 +80,11 @@ function lackOf(
   { view, nowMs }: RiskSources,
   state: BackupState | undefined,
   schedule: string,
+  restored?: BackupSuccess,
 ): string | undefined {
   if (isRehearsal(view)) return undefined;
   const { seriesMs = 0, dueAtMs = 0, failures = 0, success } = state ?? {};
-  const last = successAtLocation(view, state);
+  const last = successAtLocation(view, state) ?? restored;
   if (last === undefined) {
     if (success !== undefined) return 'has no backup at the present location';
     if (failures > 0) return 'has no backup: every attempt has failed';

@@ -2,7 +2,12 @@
 import type { Calendar } from '../../../common/pure/calendar.ts';
 import { BackupLabel } from '../../../common/pure/labels.ts';
 import { belongsToSystem } from '../../../common/pure/system-paths.ts';
-import { Table, type BackupState, type BackupSuccess } from '../../../proto/gen/objects.ts';
+import {
+  Table,
+  VolumeOperationState,
+  type BackupState,
+  type BackupSuccess,
+} from '../../../proto/gen/objects.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
@@ -128,6 +133,20 @@ export function successAtLocation(
 ): BackupSuccess | undefined {
   const sinceMs = backupRepository(view)?.spec.locationSinceMs ?? Infinity;
   return state?.success !== undefined && state.success.atMs >= sinceMs ? state.success : undefined;
+}
+
+/**
+ * The backup at the present location that the volume's last operation has restored. A removal forgets a volume's backups,
+ * so reports fall back to this one. Schedules, checks and the retention ignore it, because it is of an earlier series.
+ */
+export function restoredBackup(
+  view: StoreView,
+  { operation, backups }: VolumeRow,
+): BackupSuccess | undefined {
+  if (operation?.state !== VolumeOperationState.operationDone) return undefined;
+  const sinceMs = backupRepository(view)?.spec.locationSinceMs ?? Infinity;
+  const isCurrent = operation.startedAtMs >= Math.max(sinceMs, backups?.seriesMs ?? 0);
+  return isCurrent ? operation.restored : undefined;
 }
 
 /** What the stored state of a volume's or the cluster's backups should say. */

@@ -18,7 +18,7 @@ import { isHostPath } from './policy.ts';
 import { strayImages } from './standby/stray.ts';
 import { slotsBoundTo } from './users.ts';
 import { isLatestDamaged } from './backup-checks.ts';
-import { successAtLocation } from './backup-coverage.ts';
+import { restoredBackup, successAtLocation } from './backup-coverage.ts';
 import { backupRepository } from './backups.ts';
 import { lostBackupNote } from './lost-backup.ts';
 
@@ -86,9 +86,10 @@ export function recoverCommands(view: StoreView, row: VolumeRow): string {
   return ([backup, stale].filter(Boolean).join(' or ') || recover(spare, 'empty')) + note;
 }
 
-/** True if a backup went to the current location, and no check has found it missing or damaged. */
-export function hasSnapshot(view: StoreView, { backups }: VolumeRow): boolean {
-  return successAtLocation(view, backups) !== undefined && !isLatestDamaged(backups?.checks);
+/** True if a backup is at the current location, and no check has found it missing or damaged. */
+export function hasSnapshot(view: StoreView, row: VolumeRow): boolean {
+  const last = successAtLocation(view, row.backups) ?? restoredBackup(view, row);
+  return last !== undefined && !isLatestDamaged(row.backups?.checks);
 }
 
 /** Ends advice about a lost volume. The repository may hold snapshots that the store does not know. */

@@ -91,6 +91,27 @@ describe('a database', () => {
     expect(await open(rig, 'volume')).toEqual(only('no backup at the present location'));
   });
 
+  test('that was removed has the backup from which it was restored, and soon gets its own', async () => {
+    const lost = await withDatabase();
+    await lost.setRepository({ Password: 'master' });
+    const { Last } = await lost.backUp();
+    const rig = new BackupsRig();
+    for (const entry of lost.repositories) rig.repositories.set(...entry);
+    await rig.pass(minuteMs);
+    await rig.setRepository({ Password: 'master', Schedule });
+    await rig.restore({ To: 'n2' });
+    await rig.deploy({}, { constraints: ['node.id==n2'] });
+    await rig.fill('data');
+    expect(await open(rig, 'volume')).toEqual([]);
+    const [listed] = await rig.api.volumes.list(admin, { measure: false });
+    const shown = [listed.LastBackup, (await rig.backups.status(admin, 'data')).Last];
+    expect(shown).toMatchObject([Last, Last]);
+    await rig.pass(2 * minuteMs);
+    expect((await rig.backups.status(admin, 'data')).Last.Snapshot).not.toBe(Last.Snapshot);
+    await rig.setRepository({ Location: 's3:host/other' });
+    expect(await open(rig, 'volume')).toEqual(only('no backup at the present location'));
+  });
+
   test('is not covered by a manual snapshot', async () => {
     const rig = await withDatabase();
     await rig.setRepository();
