@@ -1,5 +1,6 @@
 // Plans `stack rollback --data`: the instant to return to, and what the user must agree to.
 import { ShoalError } from '../../../common/pure/errors.ts';
+import { asId } from '../../../common/pure/ids.ts';
 import { nextReplacedId } from '../../../common/pure/replaced-content.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import {
@@ -11,6 +12,7 @@ import {
   type DataRollback,
   type Release,
 } from '../../../proto/gen/objects.ts';
+import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { RollbackRequest } from '../../../proto/http/stacks.ts';
 import { defaultCheckpoint } from '../../releases/checkpoints/retention.ts';
 import {
@@ -34,6 +36,8 @@ import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isLive } from '../../store/task-state.ts';
 import { serviceNamed } from '../services/service.ts';
+import { askNodes } from '../volumes/survey.ts';
+import type { Nodes } from './local-images.ts';
 import type { Goal, PlanContext } from './plan.ts';
 import { goalOfRelease } from './rollback.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
@@ -94,6 +98,32 @@ export function chooseInstant(
     formerRelease: stack.releases.hold ? 0 : latest,
   });
   return { to, data };
+}
+
+/**
+ * Refuses an undo whose data is gone, which only the nodes know. They check again before anything stops, so no response is no error.
+ * @throws ShoalError `failedPrecondition`
+ */
+export async function checkReplacedData(
+  nodes: Nodes,
+  { volumes, replacedId, keepAs }: DataRollback,
+): Promise<void> {
+  if (replacedId === '') return;
+  const holders = volumes.flatMap(({ nodeId }) => nodes.view.node(asId<'node'>(nodeId)) ?? []);
+  const query = { names: volumes.map(({ name }) => name), measure: false };
+  const answers = await askNodes(nodes, holders, query, nodes.signal);
+  const gone = volumes.flatMap(({ name, nodeId }) => {
+    const copies = answers.get(nodeId);
+    if (typeof copies !== 'object') return [];
+    const { replaced = [] } = copies.find(({ copy }) => copy?.name === name) ?? {};
+    // A volume that an earlier attempt has swapped has `keepAs` instead.
+    return replaced.some(({ id }) => id === replacedId || id === keepAs) ? [] : name;
+  });
+  if (gone.length > 0)
+    throw new ShoalError(
+      'failedPrecondition',
+      `nothing was changed: the replaced data of ${shortList(gone)} is no longer on the node, because "shoal volume prune" has deleted it or it was already brought back. "shoal volume inspect NAME" lists what is kept`,
+    );
 }
 
 /** The release that ran on a checkpoint's data; 0 if none is kept, or if a return to it would leave only the dependencies of a one-off. */

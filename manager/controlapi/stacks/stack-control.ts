@@ -59,7 +59,12 @@ import { commandStatus } from '../../releases/commands.ts';
 import type { CommandRequest } from '../../../proto/http/stack-commands.ts';
 import { recordOps } from '../variables/plan-variables.ts';
 import { lacksApplication } from '../../releases/checkpoints/held.ts';
-import { chooseInstant, goalWithData, goalWithoutData } from './plan-data-rollback.ts';
+import {
+  checkReplacedData,
+  chooseInstant,
+  goalWithData,
+  goalWithoutData,
+} from './plan-data-rollback.ts';
 import { expectCheckpoint } from './expect-checkpoint.ts';
 import { whyUnstoppable, lastCommitted } from '../../releases/data-rollback.ts';
 import { deletionDraft } from '../../releases/checkpoints/retention.ts';
@@ -239,6 +244,8 @@ export class StackControl implements StackApi {
       { stack, runsJobs: false, accepted: request.HostPaths },
       goalOf,
     );
+    if (data && checked.plan.Errors.length === 0)
+      await checkReplacedData(this.#planner.nodes(caller.context), data);
     if (request.PlanOnly === true)
       return {
         Plan: withTarget(this.#planner.shown(checked, request.TimeoutSeconds), target, data),

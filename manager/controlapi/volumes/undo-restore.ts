@@ -91,7 +91,7 @@ function notAtHome(
 ): ShoalError {
   if (id === undefined)
     return refused(
-      `volume ${Name} has no restore to undo: no available node keeps content that one has replaced`,
+      `volume ${Name} has no restore to undo: no available node keeps content that one has replaced. "shoal volume prune" deletes such content`,
     );
   const holder = Copies.find(({ Replaced }) => Replaced?.some(({ ID }) => ID === id));
   if (holder === undefined)

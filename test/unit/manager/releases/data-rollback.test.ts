@@ -68,6 +68,24 @@ test('an undo brings back the replaced data with its code, which a plain rollbac
   expect(rig.running()).toEqual(second);
 });
 
+test('an undo is refused before its plan if a prune has deleted the replaced data', async () => {
+  const rig = await Rig.after(2);
+  await rig.back();
+  await rig.work();
+  const kept = {
+    shop_data: [{ id: rig.jobs[0].keepAs }],
+    shop_uploads: [{ id: rig.jobs[0].keepAs }],
+  };
+  rig.answerCall = (_, { names }) => ({
+    copies: names.map((name) => ({ copy: { name }, replaced: kept[name] })),
+  });
+  expect((await rig.planned({ Undo: true })).Errors).toEqual([]);
+  kept.shop_uploads = [];
+  await expect(rig.planned({ Undo: true })).rejects.toThrow(
+    /^nothing was changed: the replaced data of shop_uploads is no longer .*"shoal volume prune"/,
+  );
+});
+
 test('after repeated failures, status names the command, which returns to before the first', async () => {
   const rig = await Rig.after('crash', 'crash');
   expect(releaseFindings(rig)[0].remedy).toContain(
