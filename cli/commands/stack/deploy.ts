@@ -120,7 +120,7 @@ async function deployProject(
   using images = new ProjectImages({ context, docker, disk, locate, stack: name, mode });
   const planning = { name, body, prepared, images, isPlanOnly: flags.plan === true };
   const plan = withoutLeftOut(await buildAndPlan(context, planning, signal), project);
-  const offer = new SnapshotOffer(context, { plan, paths, flags });
+  const offer = new SnapshotOffer(context, { plan, paths, flags, known: known.Volumes });
   printPlan(context, plan, { ...prepared, lines, offers: await offer.find(signal) }, flags);
   const consent = await acceptAndUpload(
     context,
@@ -142,7 +142,7 @@ async function deployProject(
     signal,
   ).catch(nameWaitingVariables(context, host, signal));
   if (isQuiet && flags.detach !== true) await printUrls(context, started.Plan, signal);
-  await offer.afterRelease(known.Volumes, signal);
+  await offer.afterRelease(signal);
   if (flags.detach !== true) await warnOfMissingCertificates(context, started.Plan, signal);
   return plan;
 }

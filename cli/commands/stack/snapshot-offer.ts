@@ -25,6 +25,8 @@ interface Deploy {
   readonly plan: StackPlan;
   readonly paths: readonly ProjectPath[];
   readonly flags: OfferFlags;
+  /** The stack's volumes before the release. */
+  readonly known?: readonly string[];
 }
 
 interface Candidate extends EmptyVolume {
@@ -56,15 +58,17 @@ export class SnapshotOffer {
     const { flags } = this.#deploy;
     const idle = this.#empty.filter(({ OperationID }) => OperationID === undefined);
     this.#offers = flags.restore === false ? [] : await this.#lookUp(idle, signal);
-    return this.#offers.flatMap((offer) => {
+    const lines = this.#offers.flatMap((offer) => {
       const fate =
         flags.restore === true && isRestorable(offer)
           ? `will not ${this.#start(offer)}: it gets`
           : `would ${this.#start(offer)}, although the backup repository has`;
-      return [`${offer.Name} ${fate} ${this.#describe(offer)}`, offer.snapshot.Warning ?? []]
-        .flat()
-        .map((line) => printable(line));
+      return [
+        `${offer.Name} ${fate} ${this.#describe(offer)}`,
+        offer.snapshot.Warning ?? [],
+      ].flat();
     });
+    return [...lines, ...this.#unrestored()].map((line) => printable(line));
   }
 
   /**
@@ -112,13 +116,9 @@ export class SnapshotOffer {
       else this.#warn(offer, `will ${this.#start(offer)}`);
   }
 
-  /**
-   * Covers the volumes that only an image declares, which are not known before the release has pulled it.
-   * @param known the stack's volumes before the release
-   */
-  async afterRelease(known: readonly string[], signal: AbortSignal): Promise<void> {
-    const { plan, flags } = this.#deploy;
-    if (flags.restore === true) this.#nameUnrestored(known);
+  /** Covers the volumes that only an image declares, which are not known before the release has pulled it. */
+  async afterRelease(signal: AbortSignal): Promise<void> {
+    const { plan, flags, known = [] } = this.#deploy;
     if (plan.EmptyVolumes === undefined || plan.Unchanged) return;
     if (flags.restore === false || flags.detach === true) return;
     try {
@@ -132,16 +132,17 @@ export class SnapshotOffer {
     }
   }
 
-  #nameUnrestored(known: readonly string[]): void {
-    if (this.#deploy.plan.EmptyVolumes === undefined) {
-      this.#say('WARNING: --restore has restored nothing: the cluster has no backup repository');
-      return;
-    }
+  /** Says what `--restore` leaves alone. */
+  #unrestored(): readonly string[] {
+    const { plan, flags, known = [] } = this.#deploy;
+    if (flags.restore !== true || plan.Errors.length > 0) return [];
+    if (plan.EmptyVolumes === undefined)
+      return ['--restore restores nothing: the cluster has no backup repository'];
     const kept = known.filter((name) => !this.#empty.some(({ Name }) => Name === name));
-    if (kept.length > 0)
-      this.#say(
-        `WARNING: --restore has not restored ${shortList(kept)}, because it fills only new or empty volumes. "shoal volume restore NAME" replaces a volume's data.`,
-      );
+    if (kept.length === 0) return [];
+    return [
+      `--restore does not restore ${shortList(kept)}, because it fills only new or empty volumes. "shoal volume restore NAME" replaces a volume's data`,
+    ];
   }
 
   async #newImageVolumes(

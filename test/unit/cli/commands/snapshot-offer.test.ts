@@ -48,13 +48,15 @@ async function deploy({
       plan: { Stack: 'shop', Errors: [], EmptyVolumes: [volume], MayRestore: true, ...plan },
       paths,
       flags,
+      known,
     },
   );
   const steps = async () => {
-    err((await offer.find(signal)).join('\n'));
+    seen.planned = (await offer.find(signal)).join('\n');
+    err(seen.planned);
     seen.filled = [...(await offer.choose(signal))];
     await offer.restore(signal);
-    await offer.afterRelease(known, signal);
+    await offer.afterRelease(signal);
   };
   const ended = steps().catch(String);
   await clock.advance(100_000);
@@ -73,7 +75,7 @@ test.each([
 
 test.each([
   [{}, '"shoal volume restore pg 4f1c09ab"'],
-  [{ flags: { restore: true }, plan: { EmptyVolumes: [] }, known: ['pg'] }, 'not restored pg,'],
+  [{ flags: { restore: true }, plan: { EmptyVolumes: [] }, known: ['pg'] }, 'not restore pg,'],
   [{ flags: { restore: true }, plan: { EmptyVolumes: undefined } }, 'no backup repository'],
   [{ typed: 'n' }, 'WARNING: pg will start EMPTY'],
   [{ typed: 'y', flags: { yes: true } }, 'WARNING: pg will start EMPTY'],
@@ -86,6 +88,15 @@ test.each([
     restores: [],
     text: expect.stringContaining(warning),
   });
+});
+
+test.each([
+  [{ EmptyVolumes: [volume] }, /^--restore does not restore files, because/m],
+  [{ EmptyVolumes: undefined }, /no backup repository/],
+  [{ Errors: [{ Message: 'invalid' }] }, /^$/],
+])('the plan says what --restore leaves alone: %j', async (plan, line) => {
+  const { planned } = await deploy({ flags: { restore: true }, known: ['pg', 'files'], plan });
+  expect(planned).toMatch(line);
 });
 
 test.each([
