@@ -5,7 +5,11 @@ import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { createOp } from '../../../../../manager/store/ops.ts';
 import {
   CopyState,
+  DataPhase,
+  newCheckpointVolume,
   newDataHold,
+  newDataRollback,
+  newRelease,
   newStack,
   newStackReleases,
   newVolumeCopy,
@@ -63,6 +67,25 @@ describe('an undo', () => {
     [{ levelMax: 3 }, '', 'needs Shoal 0.4.0'],
   ])('is refused with %j and "%s"', async (options, id, message) => {
     await expect((await setUp(options)).undo(id)).rejects.toThrow(message);
+  });
+
+  test.each([
+    [second, true],
+    [first, false],
+  ])("of %s warns that it breaks the undo of a stack's rollback: %s", async (id, warns) => {
+    const { rig, undo } = await setUp();
+    const data = newDataRollback({
+      phase: DataPhase.dataSwapped,
+      keepAs: second,
+      formerRelease: 2,
+      volumes: [newCheckpointVolume({ name: 'data', nodeId: 'n2' })],
+    });
+    const releases = newStackReleases({ history: [newRelease({ number: 3, endedAtMs: 1, data })] });
+    rig.fixture.change({
+      ops: [createOp({ kind: 'stack', value: newStack({ id: 'shop', releases }) })],
+    });
+    const { Consequences } = await undo(id);
+    expect(Consequences.join().includes('"shoal stack rollback shop --data --undo"')).toBe(warns);
   });
 
   test.each([
