@@ -13,7 +13,7 @@ import {
   type Release,
 } from '../../../proto/gen/objects.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
-import type { RollbackRequest } from '../../../proto/http/stacks.ts';
+import type { RollbackRequest, StackPlan } from '../../../proto/http/stacks.ts';
 import { defaultCheckpoint } from '../../releases/checkpoints/retention.ts';
 import {
   dataObstacles,
@@ -100,15 +100,12 @@ export function chooseInstant(
   return { to, data };
 }
 
-/**
- * Refuses an undo whose data is gone, which only the nodes know. They check again before anything stops, so no response is no error.
- * @throws ShoalError `failedPrecondition`
- */
-export async function checkReplacedData(
+/** Warns of an undo whose data is gone, which only the nodes know. The release still starts and fails, because scripts expect its exit code. */
+export async function replacedDataWarnings(
   nodes: Nodes,
   { volumes, replacedId, keepAs }: DataRollback,
-): Promise<void> {
-  if (replacedId === '') return;
+): Promise<StackPlan['Warnings']> {
+  if (replacedId === '') return [];
   const holders = volumes.flatMap(({ nodeId }) => nodes.view.node(asId<'node'>(nodeId)) ?? []);
   const query = { names: volumes.map(({ name }) => name), measure: false };
   const answers = await askNodes(nodes, holders, query, nodes.signal);
@@ -119,11 +116,8 @@ export async function checkReplacedData(
     // A volume that an earlier attempt has swapped has `keepAs` instead.
     return replaced.some(({ id }) => id === replacedId || id === keepAs) ? [] : name;
   });
-  if (gone.length > 0)
-    throw new ShoalError(
-      'failedPrecondition',
-      `nothing was changed: the replaced data of ${shortList(gone)} is no longer on the node, because "shoal volume prune" has deleted it or it was already brought back. "shoal volume inspect NAME" lists what is kept`,
-    );
+  const Message = `this undo will fail and change nothing: the replaced data of ${shortList(gone)} is gone, because "shoal volume prune" has deleted it or it was already brought back. "shoal volume inspect NAME" lists what is kept`;
+  return gone.length === 0 ? [] : [{ Message }];
 }
 
 /** The release that ran on a checkpoint's data; 0 if none is kept, or if a return to it would leave only the dependencies of a one-off. */

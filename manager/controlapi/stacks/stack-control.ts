@@ -60,10 +60,10 @@ import type { CommandRequest } from '../../../proto/http/stack-commands.ts';
 import { recordOps } from '../variables/plan-variables.ts';
 import { lacksApplication } from '../../releases/checkpoints/held.ts';
 import {
-  checkReplacedData,
   chooseInstant,
   goalWithData,
   goalWithoutData,
+  replacedDataWarnings,
 } from './plan-data-rollback.ts';
 import { expectCheckpoint } from './expect-checkpoint.ts';
 import { whyUnstoppable, lastCommitted } from '../../releases/data-rollback.ts';
@@ -244,12 +244,12 @@ export class StackControl implements StackApi {
       { stack, runsJobs: false, accepted: request.HostPaths },
       goalOf,
     );
-    if (data && checked.plan.Errors.length === 0)
-      await checkReplacedData(this.#planner.nodes(caller.context), data);
-    if (request.PlanOnly === true)
-      return {
-        Plan: withTarget(this.#planner.shown(checked, request.TimeoutSeconds), target, data),
-      };
+    if (request.PlanOnly === true) {
+      const plan = withTarget(this.#planner.shown(checked, request.TimeoutSeconds), target, data);
+      const nodes = this.#planner.nodes(caller.context);
+      const gone = data ? await replacedDataWarnings(nodes, data) : [];
+      return { Plan: { ...plan, Warnings: [...plan.Warnings, ...gone] } };
+    }
     const staged = {
       ...checked,
       pathClasses: new Map(),

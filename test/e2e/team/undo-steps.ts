@@ -160,7 +160,7 @@ function laterSteps(cluster: Cluster): void {
     await cluster.must('shoal volume prune --yes');
     const { id } = await cluster.container('forum_db');
     expect((await run('shoal stack rollback forum --data --undo --yes')).stdout).toMatch(
-      /nothing was changed.*no longer on the node/,
+      /this undo will fail[^]*nothing was changed.*no longer on the node/,
     );
     expect((await cluster.container('forum_db')).id).toBe(id);
     await cluster.must('shoal stack rm forum --volumes --yes');

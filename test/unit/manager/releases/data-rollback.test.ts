@@ -68,7 +68,7 @@ test('an undo brings back the replaced data with its code, which a plain rollbac
   expect(rig.running()).toEqual(second);
 });
 
-test('an undo is refused before its plan if a prune has deleted the replaced data', async () => {
+test('the plan of an undo says that a prune has deleted the replaced data', async () => {
   const rig = await Rig.after(2);
   await rig.back();
   await rig.work();
@@ -79,10 +79,12 @@ test('an undo is refused before its plan if a prune has deleted the replaced dat
   rig.answerCall = (_, { names }) => ({
     copies: names.map((name) => ({ copy: { name }, replaced: kept[name] })),
   });
-  expect((await rig.planned({ Undo: true })).Errors).toEqual([]);
+  const warnings = async () =>
+    (await rig.planned({ Undo: true })).Warnings.map(({ Message }) => Message).join('\n');
+  expect(await warnings()).not.toContain('will fail');
   kept.shop_uploads = [];
-  await expect(rig.planned({ Undo: true })).rejects.toThrow(
-    /^nothing was changed: the replaced data of shop_uploads is no longer .*"shoal volume prune"/,
+  expect(await warnings()).toMatch(
+    /^this undo will fail .* replaced data of shop_uploads is gone.*"shoal volume prune"/m,
   );
 });
 
