@@ -11,6 +11,8 @@ import { outputOf, runCommand } from './lib/clients.ts';
 
 /** In MiB. On each host, a release adds a built and a pulled layer, an archive and a checkpoint. The build cache is extra. */
 const size = { disk: 900, layer: 20, data: 90, buildStage: 60 };
+/** The containerd store of n2 keeps each layer also compressed, which is this much more for the images of six releases. */
+const compressedLayers = 6 * 2 * size.layer;
 const releases = 1 + Math.ceil((5 * size.disk) / (3 * size.layer + size.data));
 const slowly = { timeout: 120_000, interval: 1000 };
 
@@ -69,7 +71,9 @@ async function versionsOn(host) {
 }
 
 beforeAll(async () => {
-  const systemDisk = { bytes: size.disk * 2 ** 20 };
+  const systemDisk = (number) => ({
+    bytes: (size.disk + (number === 2 ? compressedLayers : 0)) * 2 ** 20,
+  });
   bed = await Testbed.start({ hosts: 3, withDaemons: false, systemDisk, containerdHosts: [2] });
   const [manager, worker, outside] = bed.hosts;
   const home = dirname(manager.node.directory);

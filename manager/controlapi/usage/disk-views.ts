@@ -32,7 +32,7 @@ export function diskViews(
     checkpoints:
       oldest &&
       `"shoal stack rm-checkpoint ${oldest.id} ${oldest.number}" deletes the oldest; you can then not return to its data`,
-    images: `these include the images and archives of kept releases; "docker image rm IMAGE" on ${Hostname} deletes one of your own`,
+    images: `these include the images and archives of kept releases, and the images of as many ended tasks as "docker swarm update --task-history-limit" allows; "docker image rm IMAGE" on ${Hostname} deletes one of your own`,
     containers: `"docker ps --all --size" on ${Hostname} shows which have written outside of volumes`,
     logs: 'the log option "max-size" of a service limits those of its new containers',
     'build-cache': `"docker builder prune --all" on ${Hostname} deletes it; the next build is slower`,

@@ -24,7 +24,7 @@ interface TestbedOptions {
   /** Gives each data root a file system of its own, of this size, that can be filled up. */
   readonly diskBytes?: number;
   /** Instead, gives each host one file system for the data of both the engine and Shoal, as most servers have. */
-  readonly systemDisk?: Disk;
+  readonly systemDisk?: Disk | ((number: number) => Disk);
   /** The numbers of the hosts that start the `dockerd` of the PATH even if SHOAL_TEST_ENGINE is set, for a test that upgrades it. */
   readonly oldEngines?: readonly number[];
   /** The numbers of the hosts whose engines prefer the containerd image store; see `DockerdOptions`. */
@@ -192,6 +192,7 @@ export class Testbed implements AsyncDisposable {
     if (client === undefined) throw new Error('there is no docker command');
     const directory = join(this.#directory, `n${String(number)}`);
     await mkdir(directory);
+    const { systemDisk } = options;
     const host = await Host.open({
       number,
       network: this.#network,
@@ -202,7 +203,7 @@ export class Testbed implements AsyncDisposable {
       prefersContainerd: options.containerdHosts?.includes(number),
       client,
       diskBytes: options.diskBytes,
-      systemDisk: options.systemDisk,
+      systemDisk: typeof systemDisk === 'function' ? systemDisk(number) : systemDisk,
     });
     this.hosts.push(host);
     return host;
