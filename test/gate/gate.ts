@@ -18,12 +18,14 @@ export interface Options {
   readonly filters?: readonly string[];
   readonly status?: boolean;
   readonly minutes?: number;
+  /** How many light files run at once. */
+  readonly jobs?: number;
   readonly fix?: string;
 }
 
 /** Returns true if every selected run that this machine can run has passed or is carried. */
 export async function runGate(gate: Gate, options: Options): Promise<boolean> {
-  const { filters = [], minutes = Infinity, fix, status } = options;
+  const { filters = [], minutes = Infinity, jobs = 2, fix, status } = options;
   const source = gate.sourceHash();
   const selected = select(gate.runs, filters);
   if (fix !== undefined) {
@@ -43,24 +45,22 @@ export async function runGate(gate: Gate, options: Options): Promise<boolean> {
   await runQueue(
     gate,
     queue.map(({ run }) => run),
-    source,
-    mayStart,
+    { source, jobs, mayStart },
   );
   return report(gate, fix === undefined ? selected : gate.runs, source);
 }
 
-/** Runs a heavy file alone, and light files two at a time. The first file always starts. */
+/** Runs a heavy file alone, and light files `jobs` at a time. The first file always starts. */
 async function runQueue(
   gate: Gate,
   queue: readonly Run[],
-  source: string,
-  mayStart: () => boolean,
+  { source, jobs, mayStart }: { source: string; jobs: number; mayStart: () => boolean },
 ): Promise<void> {
   const running = new Map<Run, Promise<unknown>>();
   const errors: unknown[] = [];
   const hasRoom = (next: Run) =>
     running.size === 0 ||
-    (running.size === 1 && [next, ...running.keys()].every((one) => one.isLight));
+    (running.size < jobs && [next, ...running.keys()].every((one) => one.isLight));
   for (const [index, run] of queue.entries()) {
     while (!hasRoom(run)) await Promise.race(running.values());
     if (errors.length > 0 || (index > 0 && !mayStart())) break;

@@ -1,4 +1,4 @@
-// `npm run test:long -- [--status] [--minutes N] [--fix REASON] [FILTER...]`: the release gate, as CONTRIBUTING.md describes it.
+// `npm run test:long -- [OPTION...] [FILTER...]`: the release gate, as CONTRIBUTING.md describes it.
 import { execFileSync } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
@@ -20,21 +20,38 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => s
 try {
   const { values, positionals: filters } = parseArgs({
     allowPositionals: true,
-    options: { status: { type: 'boolean' }, minutes: { type: 'string' }, fix: { type: 'string' } },
+    options: {
+      status: { type: 'boolean' },
+      save: { type: 'boolean' },
+      minutes: { type: 'string' },
+      jobs: { type: 'string', default: '2' },
+      fix: { type: 'string' },
+    },
   });
   const minutes = Number(values.minutes ?? Infinity);
   if (!(minutes > 0)) throw new Error(`--minutes ${values.minutes}: give a positive number`);
+  if (!/^[1-9]\d*$/.test(values.jobs))
+    throw new Error(`--jobs ${values.jobs}: give a whole number above 0`);
   const gate = {
     runs: planRuns(availableParallelism()),
-    record: new GateRecord('.gate'),
+    record: new GateRecord('.gate', 'test/gate/record.jsonl'),
     sourceHash,
     commit: execFileSync('git', ['describe', '--always', '--dirty'], { encoding: 'utf8' }).trim(),
     stop: stop.signal,
     say: console.log,
   };
-  process.exitCode = (await runGate(gate, { ...values, filters, minutes })) ? 0 : 1;
+  if (values.save) gate.record.save();
+  const options = {
+    ...values,
+    status: values.status || values.save,
+    filters,
+    minutes,
+    jobs: Number(values.jobs),
+  };
+  process.exitCode = (await runGate(gate, options)) ? 0 : 1;
 } catch (error) {
-  const usage = 'usage: npm run test:long -- [--status] [--minutes N] [--fix REASON] [FILTER...]';
+  const usage =
+    'usage: npm run test:long -- [--status] [--save] [--minutes N] [--jobs N] [--fix REASON] [FILTER...]';
   const isUnknown = error.code === 'ERR_PARSE_ARGS_UNKNOWN_OPTION';
   console.error(isUnknown ? `${error.message.split('. ')[0]}\n${usage}` : error.message);
   process.exitCode = 1;

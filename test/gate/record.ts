@@ -1,5 +1,12 @@
 // The gate's record: an append-only log of results, and what it says about a run on one version of the source.
-import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 
 /** What a result is valid for. */
@@ -30,19 +37,22 @@ export const isSettled = ({ result }: Entry): boolean => ['passed', 'carried'].i
 export class GateRecord {
   readonly directory: string;
   readonly #path: string;
+  readonly #savedPath: string;
   readonly #entries: Entry[];
 
-  constructor(directory: string) {
+  /** @param savedPath the part of the record that is in the repository */
+  constructor(directory: string, savedPath: string) {
     this.directory = directory;
     this.#path = join(directory, 'record.jsonl');
-    const lines = existsSync(this.#path) ? readFileSync(this.#path, 'utf8').split('\n') : [];
-    this.#entries = lines.flatMap((line, index) => {
-      try {
-        return line === '' ? [] : [JSON.parse(line)];
-      } catch {
-        throw new Error(`${this.#path}: line ${index + 1} is damaged; delete that line`);
-      }
-    });
+    this.#savedPath = savedPath;
+    this.#entries = [savedPath, this.#path].flatMap(readEntries);
+  }
+
+  /** Moves the results of this checkout into the repository, without the paths of their logs. */
+  save(): void {
+    const lines = this.#entries.map((entry) => `${JSON.stringify({ ...entry, log: undefined })}\n`);
+    writeFileSync(this.#savedPath, lines.join(''), { flush: true });
+    rmSync(this.#path, { force: true });
   }
 
   add(entry: Entry): void {
@@ -90,4 +100,15 @@ export class GateRecord {
   #of(name: string): Entry[] {
     return this.#entries.filter((entry) => entry.name === name);
   }
+}
+
+function readEntries(path: string): Entry[] {
+  const lines = existsSync(path) ? readFileSync(path, 'utf8').split('\n') : [];
+  return lines.flatMap((line, index) => {
+    try {
+      return line.trim() === '' ? [] : [JSON.parse(line)];
+    } catch {
+      throw new Error(`${path}: line ${index + 1} is damaged; delete that line`);
+    }
+  });
 }

@@ -27,7 +27,7 @@ async function gate(source: string, options = {}, files = {}, parts = {}) {
   const ok = await runGate(
     {
       runs,
-      record: new GateRecord(directory),
+      record: new GateRecord(directory, join(directory, 'saved.jsonl')),
       sourceHash: () => source,
       commit: source,
       stop: new AbortController().signal,
@@ -59,6 +59,24 @@ test('two light files run at once, and a heavy one waits for both', async () => 
     c: { script: `[ -e ${directory}/b-ended ] && ${pass}` },
   };
   expect(await gate('v1', {}, files)).toMatchObject({ ok: true, ran: 'abc' });
+});
+
+test('--jobs 1 runs light files one after the other', async () => {
+  const alone = `mkdir ${directory}/busy && sleep 0.2 && rmdir ${directory}/busy && ${pass}`;
+  const light = { script: alone, isLight: true };
+  expect(await gate('v1', { jobs: 1 }, { a: light, b: light })).toMatchObject({ ok: true });
+});
+
+test('another checkout continues from a saved record', async () => {
+  const saved = join(directory, 'saved.jsonl');
+  await gate('v1', {}, failing);
+  new GateRecord(directory, saved).save();
+  expect(readFileSync(saved, 'utf8')).not.toContain('.log');
+  const text = expect.stringMatching(/^passed +\d+ s +b +try 2$/m);
+  for (const checkout of [join(directory, 'other'), directory]) {
+    const record = new GateRecord(checkout, saved);
+    expect(await gate('v1', {}, {}, { record })).toEqual({ ok: true, ran: 'b', text });
+  }
 });
 
 test('a changed test runs again, and all do on a changed source', async () => {
