@@ -13,6 +13,7 @@ import { withDeadline } from '../../common/run/deadline.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { DataPlaneFacts } from '../../proto/gen/diagnosis.ts';
+import { standbyReportFor } from './older-managers.ts';
 import { reportOf, statusIn } from './task-reports.ts';
 import type { Assignment, NodeNetwork, SessionMessage } from '../../proto/gen/dispatcher.ts';
 import {
@@ -475,7 +476,7 @@ export class Agent implements AsyncDisposable {
     return describe({
       ...description,
       floating: floating?.reports ?? [],
-      standby: standbys?.report,
+      standby: standbyReportFor(this.#parts.journal.content.topology, standbys?.report),
       frozenContainers: volumes?.frozen.ids ?? [],
       deadTasks: processes?.deadTasks ?? [],
       impairment: this.impairment,

@@ -6,10 +6,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
+import { featureLevel } from '../../../manager/store/levels.ts';
 import { createOp } from '../../../manager/store/ops.ts';
 import { stateHash } from '../../../manager/store/snapshot.ts';
 import { Store } from '../../../manager/store/store.ts';
 import { newNode, newNodeStatus, type NodeDescription } from '../../../proto/gen/objects.ts';
+import { standbyReportFor } from '../../../worker/agent/older-managers.ts';
 import { filledMessage } from '../../lib/contract.ts';
 import { hasRelease, releases, unpackRelease } from '../../lib/releases.ts';
 import { putValue, StoreFixture } from '../../lib/manager/store-fixture.ts';
@@ -29,7 +31,12 @@ test.for(releases)(
     skip(!hasRelease(release), `the git history lacks commit ${release.commit}`);
     using folder = mkdtempDisposableSync(join(tmpdir(), 'shoal-release-'));
     unpackRelease(release, folder.path);
-    const description = filledMessage('NodeDescription') as unknown as NodeDescription;
+    const filled = filledMessage('NodeDescription') as unknown as NodeDescription;
+    const storesListeners = release.level >= featureLevel.hostListeners;
+    const description = {
+      ...filled,
+      standby: standbyReportFor({ storesListeners }, filled.standby),
+    };
     const status = putValue('n1', { kind: 'nodeStatus', value: newNodeStatus({ description }) });
     const fixture = new StoreFixture();
     const log = [createOp({ kind: 'node', value: newNode({ id: 'n1' }) }), status].map((op) =>
