@@ -3,6 +3,7 @@ import { asId } from '../../common/pure/ids.ts';
 import { shellQuote } from '../../common/pure/shell-quote.ts';
 import { NodeAvailability, type ServiceSpec } from '../../proto/gen/specs.ts';
 import { adoptionOf } from '../volumes/rules/adoption.ts';
+import { activeOperation } from '../volumes/rules/changes.ts';
 import { isReporting, nodeName, nodeRef } from '../volumes/rules/copies.ts';
 import {
   isBound,
@@ -12,7 +13,8 @@ import {
   usesOfSpec,
 } from '../volumes/rules/mounts.ts';
 import { describeVolume, isHostPath } from '../volumes/rules/policy.ts';
-import { volumeRow } from '../volumes/rules/users.ts';
+import { orMove } from '../volumes/rules/remedies.ts';
+import { slotsBoundTo, volumeRow } from '../volumes/rules/users.ts';
 import { Candidate } from '../scheduler/candidate.ts';
 import { FilterPipeline } from '../scheduler/filters/pipeline.ts';
 import { noLoad, withTasks, type NodeLoad } from '../scheduler/node-index.ts';
@@ -124,7 +126,7 @@ export function trySchedule(
         sharesNodeWith: members.map((other) => other.name).filter((other) => other !== name),
         error:
           (isChanged ? error : undefined) ??
-          (why && misfitText(view, why, holder, view.node(asId(groupNodeId ?? '')))),
+          (why && misfitText(view, why, { holder, volumes }, view.node(asId(groupNodeId ?? '')))),
         warnings: name === members[0]?.name ? [...warnings, ...move] : [],
       });
     }
@@ -135,17 +137,30 @@ export function trySchedule(
 function misfitText(
   view: StoreView,
   why: string,
-  holder: NodeRow | undefined,
+  { holder, volumes }: { holder: NodeRow | undefined; volumes: readonly string[] },
   ofGroup: NodeRow | undefined,
 ): string {
   if (holder?.spec.availability === NodeAvailability.drain)
-    return `its data is still on ${nodeName(holder)}, which is drained: try again after "shoal node drain --wait ${nodeRef(view, holder)}", or make the node active`;
+    return `its data is still on ${nodeName(holder)}, which is drained: ${drainAdvice(view, holder, volumes)}`;
   if (holder && isStalled(holder))
     return `its data is on ${nodeName(holder)}, which cannot start tasks because ${describeImpairment(holder)}: try again when that node has recovered`;
   if (holder) return `its data is on ${nodeName(holder)}, where it does not fit: ${why}`;
   return ofGroup
     ? `it does not fit on ${nodeName(ofGroup)} with its placement group: ${why}; if it works apart, ${optOutText}`
     : `it fits no node: ${why}`;
+}
+
+/** A drain does not move a volume that no service uses, as after `compose down`. The view has the planned services too, but without tasks. */
+function drainAdvice(view: StoreView, holder: NodeRow, volumes: readonly string[]): string {
+  const left = volumes
+    .flatMap((name) => volumeRow(view, name) ?? [])
+    .filter((row) => row.home.nodeId === holder.id && activeOperation(row) === undefined)
+    .find(({ id }) =>
+      slotsBoundTo(view, id).every(({ service }) => view.tasksOfService(service.id).length === 0),
+    );
+  return left
+    ? `make the node active${orMove(view, left)}`
+    : `try again after "shoal node drain --wait ${nodeRef(view, holder)}", or make the node active`;
 }
 
 type Choices = readonly (NodeRow | undefined)[];

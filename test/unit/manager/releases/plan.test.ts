@@ -173,6 +173,18 @@ describe('a plan', () => {
     ]);
   });
 
+  it('advises a move for the data of a removed stack, which a drain leaves behind', async () => {
+    const rig = new ReleasesRig();
+    const project = [{ db: mounting('data') }, { volumes: { data: { name: 'shop_data' } } }];
+    await rig.deploy(...project);
+    await rig.api.stacks.remove(rig.caller, 'shop', false);
+    rig.run(60_000);
+    rig.nodeSpec('n1', { availability: NodeAvailability.drain });
+    expect(lines((await rig.plan(...project)).Errors)).toEqual([
+      expect.stringMatching(/on n1, which is drained: .* "shoal volume move shop_data n2"$/),
+    ]);
+  });
+
   it('asks before it replaces a service or creates something external', async () => {
     const rig = new ReleasesRig();
     await rig.deploy({ web: {} });
