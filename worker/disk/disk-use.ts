@@ -10,7 +10,7 @@ import { deadlines } from '../deadlines.ts';
 const pollMs = 5000;
 const replyMs = 1000;
 /** A nearly full disk is measured again once this share of it has been filled or freed. */
-const movedShare = 0.03;
+const movedShare = 0.01;
 /** The pause after a measurement that no request has asked for: `factor` times as long as it took, and at least `minMs`. */
 const pause = { minMs: 30_000, factor: 10 };
 const subjects: Readonly<Record<string, string>> = {

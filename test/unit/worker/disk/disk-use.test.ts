@@ -50,8 +50,8 @@ test('a node measures when a disk becomes nearly full, and when its use has move
   expect(use.warnings).toEqual([hint]);
   const named = ['volume shop_data uses 31GiB of the disk of /d', hint];
   expect(await after({})).toEqual([1, ...named]);
-  expect(await after({ used: 88 })).toEqual([1, ...named]);
-  expect(await after({ used: 90 })).toEqual([2, ...named]);
+  expect(await after({ used: 87 })).toEqual([1, ...named]);
+  expect(await after({ used: 88 })).toEqual([2, ...named]);
   expect(await after({ full: [] })).toEqual([2]);
   expect(await after({ full: [{ path: '/d', lacksInodes: true }] })).toEqual([
     3,
