@@ -2,6 +2,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { RequestContext } from '../../proto/ports/cluster-api.ts';
 import type { NodeControl } from '../../proto/ports/node-control.ts';
 import type { CallOptions } from '../../common/ports/rpc.ts';
+import { isShoalError } from '../../common/pure/errors.ts';
 import type { Random } from '../../common/pure/random.ts';
 import {
   newInspectRequest,
@@ -56,9 +57,17 @@ export class Doctor {
    * of the context's signal
    */
   async run(context: RequestContext): Promise<DoctorReport> {
+    // The checks can stall a slow manager for long enough to break its connections. Their calls are not idempotent, so all start again.
+    const broken = new Set<string>();
+    const report = await this.#runOnce(context, broken);
+    return broken.size === 0 ? report : await this.#runOnce(context, broken);
+  }
+
+  /** @param broken gets the ids of the ready nodes that a call has not reached */
+  async #runOnce(context: RequestContext, broken: Set<string>): Promise<DoctorReport> {
     const { clock } = this.#parts;
     const plan = await this.#plan(context);
-    const ask = this.#asker(plan.scope, context.signal);
+    const ask = this.#asker(plan.scope, broken, context.signal);
     const [inspected, probed] = await Promise.all([
       Promise.all(
         plan.nodes.map(async (node) => ({
@@ -79,12 +88,12 @@ export class Doctor {
   }
 
   /** A node that has missed a deadline is not asked again, so it delays a run only once. */
-  #asker(scope: Scope, signal: AbortSignal): Ask {
+  #asker(scope: Scope, broken: Set<string>, signal: AbortSignal): Ask {
     const { control, local, clock } = this.#parts;
     const selfId = control.facts().nodeId;
     const alive = new Set<string>();
     const late = new Map<string, string>();
-    return async ({ id }, call) => {
+    return async ({ id, isReady }, call) => {
       const error = late.get(id);
       if (error !== undefined) return { error };
       const startMs = clock.nowMs();
@@ -95,7 +104,10 @@ export class Doctor {
       const result = await attempt({ clock, durationMs, signal, progress }, async (inner) => {
         const isSelf = id === selfId || scope.kind !== 'cluster';
         const client = isSelf ? local : diagnosisClient(control.cluster().channelTo(id));
-        return await call(client, { signal: inner, deadlineMs: stepMs });
+        return await call(client, { signal: inner, deadlineMs: stepMs }).catch((cause: unknown) => {
+          if (isReady && !isSelf && isShoalError(cause, 'unavailable')) broken.add(id);
+          throw cause;
+        });
       });
       if (result.error === undefined) alive.add(id);
       else if (clock.nowMs() - startMs >= durationMs) late.set(id, result.error);

@@ -7,6 +7,7 @@ import { expect, test } from 'vitest';
 
 import type { ClusterApi } from '../../../../proto/ports/cluster-api.ts';
 import type { NodeFacts } from '../../../../proto/ports/node-control.ts';
+import { ShoalError } from '../../../../common/pure/errors.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { Doctor } from '../../../../node/doctor/doctor.ts';
 import { Inspector, type InspectorParts } from '../../../../node/doctor/inspector.ts';
@@ -164,6 +165,24 @@ test('a slow node that has answered once gets time for every step', async () => 
   expect(of('data-ports')?.filter(({ Status }) => Status === 'skipped')).toMatchObject([
     { Nodes: ['n1'] },
   ]);
+});
+
+test.for([
+  [1, []],
+  [Infinity, [{ Nodes: ['n2'], Message: 'the node did not answer: connection is gone' }]],
+])('a run is repeated once if %d inspections break', async ([breaks, findings]) => {
+  const answers = { inspect: newHostFacts(), collectProbes: { arrivals: [], sources: [] } };
+  let inspections = 0;
+  const unary = async ({ name }: { name: string }) => {
+    if (name.endsWith('inspect') && (inspections += 1) <= breaks)
+      throw new ShoalError('unavailable', 'connection is gone');
+    return answers[name.split('/')[1]] ?? {};
+  };
+  const api = clusterOf([{}], unary);
+  const listNodes = async () => (await api.listNodes()).slice(0, 2);
+  const { of } = await run({ controlAvailable: true }, { ...api, listNodes });
+  expect(of('nodes')).toMatchObject(findings);
+  expect(inspections).toBe(2);
 });
 
 test('without a quorum the local node and its ways to the managers are checked', async () => {
