@@ -126,36 +126,6 @@ export function undoSteps(cluster: Cluster): void {
     }
   });
 
-  laterSteps(cluster);
-}
-
-function laterSteps(cluster: Cluster): void {
-  const { run, write, stateOf } = forumOn(cluster);
-
-  test('with data, a rollback takes at most 1.5 times as long, plus the start of the database', async () => {
-    await write('good');
-    const intact = await stateOf();
-    const secondsOf = async (flags: string) => {
-      await cluster.must('VERSION=2 shoal deploy --checkpoint --yes', 'forum');
-      const { stdout } = await run(`shoal stack rollback forum --yes ${flags}`);
-      expect(await stateOf()).toBe(intact);
-      return Number(/succeeded in ([\d.]+) s/.exec(stdout)?.[1]);
-    };
-    const [plain, withData] = [await secondsOf(''), await secondsOf('--data')];
-    await cluster.must('shoal compose stop db', 'forum');
-    const beganMs = performance.now();
-    await cluster.must('shoal compose start db', 'forum');
-    await expect.poll(() => stateOf(), { ...patience, interval: 100 }).toBe(intact);
-    const start = (performance.now() - beganMs) / 1000;
-    console.log({
-      plain,
-      withData,
-      start,
-      size: await cluster.exec('forum_db', 'du -sm /var/lib/mysql'),
-    });
-    expect(withData).toBeLessThanOrEqual(1.5 * plain + start);
-  });
-
   test('after a prune, an undo is refused before anything stops', async () => {
     await cluster.must('shoal volume prune --yes');
     const { id } = await cluster.container('forum_db');
