@@ -10,7 +10,6 @@ import { NodeDisk } from '../../../common/platform/disk.ts';
 import { EngineClient } from '../../../common/platform/engine/client.ts';
 import { BuildCache } from '../../../worker/disk/build-cache.ts';
 import { hasContainerdStore, startDockerd } from '../lib/dockerd.ts';
-import { loadTestImage, testImage } from '../lib/test-image.ts';
 
 test.for(hasContainerdStore ? [false, true] : [false])(
   'old records go first, and shared ones with their image (containerd: %s)',
@@ -25,7 +24,7 @@ test.for(hasContainerdStore ? [false, true] : [false])(
       await fs.writeFile(`${context}/data`, randomBytes(1e6));
       await fs.writeFile(
         `${context}/Dockerfile`,
-        `FROM ${testImage}\nCOPY data /${name}.stage\nFROM scratch\nCOPY --from=0 /${name}.stage /${name}.result\n`,
+        `FROM scratch\nCOPY data /${name}.stage\nFROM scratch\nCOPY --from=0 /${name}.stage /${name}.result\n`,
       );
       // Debian's client has BuildKit built in; later ones need the buildx plugin.
       const docker = [
@@ -44,7 +43,6 @@ test.for(hasContainerdStore ? [false, true] : [false])(
       holds: async () => true,
       missing: async () => ((await files()).includes(file) ? { bytes: 1, inodes: 0 } : undefined),
     });
-    await loadTestImage(engine.socketPath);
     await build('old');
     await sleep(10_000);
     await build('new');
