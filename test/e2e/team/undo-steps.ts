@@ -126,6 +126,12 @@ export function undoSteps(cluster: Cluster): void {
     }
   });
 
+  pruneStep(cluster);
+}
+
+function pruneStep(cluster: Cluster): void {
+  const { run } = forumOn(cluster);
+
   test('after a prune, an undo is refused before anything stops', async () => {
     await cluster.must('shoal volume prune --yes');
     const { id } = await cluster.container('forum_db');
