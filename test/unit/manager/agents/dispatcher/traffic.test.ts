@@ -46,6 +46,7 @@ class Rig {
     node: (id) => this.nodes.find((one) => one.id === id),
     service: (id) => (id === 'web' ? web : undefined),
     row: () => undefined,
+    rows: () => [],
     tasksOfService: () => this.tasks,
     clusterMs: 0,
   };
