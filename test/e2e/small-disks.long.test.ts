@@ -1,4 +1,4 @@
-/** Releases write five times the size of two hosts' disks, and nobody prunes. */
+/** Releases write about five times the size of two hosts' disks, and nobody prunes. */
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -11,8 +11,8 @@ import { outputOf, runCommand } from './lib/clients.ts';
 
 /** In MiB. On each host, a release adds a built and a pulled layer, an archive and a checkpoint. The build cache is extra. */
 const size = { disk: 900, layer: 20, data: 90, buildStage: 60 };
-/** The containerd store of n2 keeps each layer also compressed, which is this much more for the images of six releases. */
-const compressedLayers = 6 * 2 * size.layer;
+/** The containerd store of n2 keeps each layer also compressed, for up to nine releases: six kept ones, those of checkpoints, and the new one. */
+const compressedLayers = 9 * 2 * size.layer;
 const releases = 1 + Math.ceil((5 * size.disk) / (3 * size.layer + size.data));
 const slowly = { timeout: 120_000, interval: 1000 };
 
