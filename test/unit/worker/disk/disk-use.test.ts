@@ -70,6 +70,17 @@ test('a full disk names old copies that are not its largest user', async () => {
   );
 });
 
+test.for([
+  [1, false],
+  [2, true],
+])('old copies of %i percent of the disk are named: %s', async ([bytes, isNamed]) => {
+  const { clock, node, use } = start();
+  node.users = [...users, { kind: 'old-copies', name: '', bytes, inodes: 1 }];
+  node.full = [{ path: '/d' }];
+  await clock.advance(100_000);
+  expect(use.warnings.join().includes('shoal volume prune')).toBe(isNamed);
+});
+
 test('requests share a slow measurement, and get its result or its error later', async () => {
   const { clock, node, ask } = start();
   expect([await ask(0), await ask(0)]).toEqual([0, 0]);
