@@ -139,9 +139,9 @@ export const plantedReleaseBugs: readonly PlantedReleaseBug[] = [
     walk: walkOf('', update),
   },
   {
-    name: 'an engine that shows a paused container as running',
+    name: 'an engine that shows a running container as restarting',
     invariant: 'C15',
-    parts: () => ({ ...noPlantedParts, engine: hidesPauses }),
+    parts: () => ({ ...noPlantedParts, engine: showsRestarts }),
     walk: walkOf('uploads', { ...update, checkpoint: true }),
   },
   {
@@ -200,11 +200,11 @@ function stopsFirst(): PlantedParts['engine'] {
     });
 }
 
-function hidesPauses(engine: EngineApi): EngineApi {
+function showsRestarts(engine: EngineApi): EngineApi {
   return override(engine, {
     inspectContainer: async (container, signal) => {
       const details = await engine.inspectContainer(container, signal);
-      const Status = details.State.Status.replace('paused', 'running');
+      const Status = details.State.Status.replace('running', 'restarting');
       return { ...details, State: { ...details.State, Status } };
     },
   });
