@@ -11,6 +11,7 @@ import {
   loadRabbitImage,
   loadSqliteImage,
 } from '../integration/lib/database-images.ts';
+import { isLongRun } from '../lib/long-run.ts';
 import { releases, type Release } from '../lib/releases.ts';
 import { Cluster } from './lib/project-cluster.ts';
 import { backupSteps } from './project-data/backup-steps.ts';
@@ -103,6 +104,9 @@ function projectSteps(cluster: Cluster, release?: Release): void {
     largeUploadStep(cluster);
   }
   originSteps(cluster);
-  importSteps(cluster);
-  replacementSteps(cluster);
+  // CI runs these on a fresh deploy, and the gate on each upgraded one.
+  if (release !== undefined || !isLongRun) {
+    importSteps(cluster);
+    replacementSteps(cluster);
+  }
 }
