@@ -7,6 +7,7 @@
 import { releaseSteps } from './smoke/release-steps.ts';
 import { describe } from 'vitest';
 
+import { isLongRun } from '../lib/long-run.ts';
 import { sharedCluster } from './smoke/cluster.ts';
 import { composeLabelSteps } from './smoke/compose-label-steps.ts';
 import { copySteps } from './smoke/copy-steps.ts';
@@ -16,6 +17,7 @@ import { explainSteps } from './smoke/explain-steps.ts';
 import { firewallSteps } from './smoke/firewall-steps.ts';
 import { imageSteps } from './smoke/image-steps.ts';
 import { jobSteps } from './smoke/job-steps.ts';
+import { joinSteps } from './smoke/join-steps.ts';
 import { leaveSteps } from './smoke/leave-steps.ts';
 import { meshSteps } from './smoke/mesh-steps.ts';
 import { moveSteps } from './smoke/move-steps.ts';
@@ -34,6 +36,10 @@ import { volumeSteps } from './smoke/volume-steps.ts';
 
 const cluster = sharedCluster();
 
+// CI runs these in main-job.test.ts.
+describe('four hosts', { tags: ['long'] }, () => {
+  joinSteps(cluster);
+});
 describe('shoal doctor', () => {
   doctorSteps(cluster);
 });
@@ -65,18 +71,7 @@ describe('a pushed image', () => {
 describe('jobs', () => {
   jobSteps(cluster);
 });
-describe('shoal status', () => {
-  problemSteps(cluster);
-});
-describe('shoal explain and shoal timeline', () => {
-  explainSteps(cluster);
-});
-describe('a route to real servers', () => {
-  nginxSteps(cluster);
-});
-describe('an HTTP route', () => {
-  routeSteps(cluster);
-});
+if (!isLongRun) anyEngineSteps();
 describe('a task on another node', () => {
   taskSteps(cluster);
 });
@@ -105,3 +100,19 @@ describe('the dashboard and the remote API', () => {
     operateSteps(cluster);
   });
 });
+
+/** These test the managers and the proxy, so the gate does not repeat them on another engine. */
+function anyEngineSteps(): void {
+  describe('shoal status', () => {
+    problemSteps(cluster);
+  });
+  describe('shoal explain and shoal timeline', () => {
+    explainSteps(cluster);
+  });
+  describe('a route to real servers', () => {
+    nginxSteps(cluster);
+  });
+  describe('an HTTP route', () => {
+    routeSteps(cluster);
+  });
+}

@@ -23,7 +23,7 @@ const projects = ['tidy', 'unit', 'conformance', 'sim', 'integration', 'e2e', 'b
 export const lists = {
   /** What depends on the version of the engine or the client: the API, images, builds, logs, DNS and firewall rules. */
   'current-engine': [
-    'e2e/{main-job,smoke,careless,project-data,upgrade,as-swarm-mode}',
+    'e2e/{smoke,careless,project-data,upgrade,as-swarm-mode}',
     'e2e/{api-answers,as-compose,attachable-networks,build,encrypted-networks,engine-disk}.long',
     'e2e/{image-stores,images,import-swarm,names,one-node,pass-through,service-logs}.long',
     'e2e/{small-disks,team,userns-remap}.long',
@@ -44,7 +44,7 @@ export const lists = {
   ],
   currentEngineOnly: [
     // Their long steps build on the steps that CI has run on the default engine.
-    'e2e/{main-job,smoke,careless,project-data,upgrade}',
+    'e2e/{smoke,careless,project-data,upgrade}',
     // Some of their steps need the containerd image store.
     'e2e/{image-stores,small-disks,team}.long',
     // CI tests builds, encryption, the API and the Compose verbs on the default engine.
