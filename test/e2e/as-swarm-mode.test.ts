@@ -4,7 +4,7 @@
  *
  * The cases are data: test/testdata/as-swarm-mode, in the form that as-swarm-mode/script.ts describes. `SHOAL_CASES='node|api'`
  * runs only the files of which the name matches, and in a long run `SHOAL_CLIENT=28` only the clients of that version.
- * Files named `*.long.txt` belong to the long run.
+ * Files named `*.long.txt` belong to the long run, which leaves the others to CI for the default engine and the first client.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
@@ -75,8 +75,12 @@ const clients = findDockerClients().filter(({ version }) =>
   version.startsWith(process.env['SHOAL_CLIENT'] ?? ''),
 );
 
+const isAsInCi = !process.env['SHOAL_TEST_ENGINE'] && !process.env['SHOAL_TEST_CLIENT'];
+const ciClient = isLongRun && isAsInCi ? findDockerClients()[0] : undefined;
+
 describe.each(clients)('docker $version', (client) => {
-  describe.each(scripts)('$name', ({ name, steps }) => {
+  const isDue = ({ name }) => client.program !== ciClient?.program || name.endsWith('.long');
+  describe.each(scripts.filter(isDue))('$name', ({ name, steps }) => {
     let ofDocker: Results = new Map();
     let ofShoal: Results = new Map();
 
