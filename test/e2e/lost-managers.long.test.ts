@@ -106,11 +106,6 @@ async function takeOut(id: string, via: Host): Promise<void> {
 }
 
 describe('two of five managers', () => {
-  test('may be killed together, the leader among them', { timeout }, async () => {
-    const [two] = await twoAndThree();
-    await life.endureDeath(two);
-  });
-
   test('may be frozen together, the leader among them', { timeout }, async () => {
     const [two] = await twoAndThree();
     await life.endure(

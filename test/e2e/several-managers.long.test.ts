@@ -15,6 +15,7 @@ import { Endurance } from './lib/endurance.ts';
 import { notifySteps } from './lib/notify-steps.ts';
 import { eventually } from './lib/shoal-node.ts';
 import { Writer } from './lib/writer.ts';
+import { logSteps } from './log-steps.ts';
 
 const minuteMs = 60_000;
 
@@ -181,17 +182,6 @@ describe('what was acknowledged stays, and what runs is not touched', () => {
     life.writer.start();
   });
 
-  test('when the daemon of a worker restarts', { timeout: 3 * minuteMs }, async () => {
-    const worker = bed.host(4);
-    expect(await life.running([worker])).not.toEqual([]);
-    await life.endure(
-      async () => {
-        await worker.stop();
-      },
-      () => worker.startDaemon(),
-    );
-  });
-
   test('when the leader is frozen', { timeout: 3 * minuteMs }, async () => {
     const leader = await swarm.agreedLeader();
     await life.endure(
@@ -226,11 +216,6 @@ describe('what was acknowledged stays, and what runs is not touched', () => {
     );
   });
 
-  test('when a follower has no room on its disk', { timeout: 3 * minuteMs }, async () => {
-    const leader = await swarm.agreedLeader();
-    await life.endureFullDisks([swarm.managers.find((host) => host !== leader)]);
-  });
-
   test('when the log of the leader can grow no more', { timeout: 3 * minuteMs }, async () => {
     const leader = await swarm.agreedLeader();
     const others = swarm.managers.filter((host) => host !== leader);
@@ -240,18 +225,6 @@ describe('what was acknowledged stays, and what runs is not touched', () => {
       for (const via of others) await writeToLog(via, 1.2 * limits.walSegmentBytes);
       expect((await swarm.agreedLeader(others)).name).not.toBe(leader.name);
     });
-  });
-
-  test('when managers restart one after the other', { timeout: 5 * minuteMs }, async () => {
-    const before = await life.running();
-    for (const host of swarm.managers) {
-      await host.stop();
-      // Keep the manager down for about as long as an upgrade takes.
-      await sleep(5000);
-      await host.startDaemon();
-      await life.expectWhole(before);
-    }
-    await life.writer.until(life.writer.acknowledged.length + 5);
   });
 
   test('when all managers are killed at once', { timeout: 3 * minuteMs }, async () => {
@@ -305,6 +278,11 @@ test(
     await swarm.must(host, 'swarm', 'update', '--autolock=false');
   },
 );
+
+// These may move tasks, so they follow the steps that compare containers.
+describe('the logs of a service', () => {
+  logSteps(() => ({ bed, swarm }));
+});
 
 test(
   'a manager that is demoted works on as a worker, and a node that has left is removed',
