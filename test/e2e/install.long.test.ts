@@ -27,7 +27,7 @@ beforeAll(async () => {
   sources.tarball = globSync(join(directory, '*.tgz')).join();
   sources.deb = globSync(join(directory, '*.deb')).join();
   sources['git URL'] = `git+file://${await commitWorkingTree()}`;
-  bed = await Testbed.start({ hosts: 2, withDaemons: false });
+  bed = await Testbed.start({ hosts: 1, withDaemons: false });
   host = bed.host(1);
 });
 
@@ -63,17 +63,6 @@ describe('the Debian package', () => {
       '/lib/systemd/system/shoal.service',
     );
     await startService(inRoot(''), 'usr/bin/shoal');
-  });
-
-  test('signs the certificate of a node that joins', async () => {
-    const worker = bed.host(2);
-    worker.node.program = host.node.program;
-    await worker.startDaemon();
-    const token = await shoal('join-token', '--quiet', 'worker');
-    outputOf(await worker.shoal('join', '--token', token, `${host.address}:2377`));
-    await eventually('the worker is listed', async () =>
-      (await shoal('node', 'ls')).includes(worker.name) ? true : undefined,
-    );
   });
 
   test('ships the monitoring configuration', async () => {

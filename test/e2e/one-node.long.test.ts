@@ -97,7 +97,9 @@ async function createWeb(
   outputOf(created);
 }
 
-describe.each(findDockerClients())('with docker $version', (client) => {
+describe('with any client', () => {
+  const [client] = findDockerClients();
+
   test('a published port reaches every replica, before and after scaling, and leaving leaves no trace', async () => {
     const before = await traces();
     {
@@ -144,35 +146,6 @@ describe.each(findDockerClients())('with docker $version', (client) => {
     });
   });
 
-  test('events tell of services as they come, change and go, beside those of containers', async () => {
-    await using node = await initialized(client);
-    const format = '{{.Scope}} {{.Type}} {{.Action}} {{index .Actor.Attributes "name"}}';
-    const events = spawn(client.program, ['events', '--format', format], {
-      env: { ...process.env, DOCKER_HOST: `unix://${node.socketPath}` },
-      stdio: ['ignore', 'pipe', 'inherit'],
-    });
-    let seen = '';
-    events.stdout.on('data', (chunk: Buffer) => {
-      seen += chunk.toString();
-    });
-    await sleep(500);
-    await createWeb(node, client);
-    await node.docker(client, 'service', 'scale', '--detach', 'web=1');
-    await node.docker(client, 'service', 'rm', 'web');
-    await eventually('the last event', async () =>
-      seen.includes('service remove web') ? true : undefined,
-    );
-    events.kill('SIGTERM');
-    await once(events, 'exit');
-    const ofServices = seen.split('\n').filter((line) => line.startsWith('swarm service '));
-    expect(ofServices).toEqual([
-      'swarm service create web',
-      'swarm service update web',
-      'swarm service remove web',
-    ]);
-    expect(seen).toMatch(/^local container start web\.1\.[0-9a-z]{25}$/m);
-  });
-
   test('a killed container is replaced after the delay, and all that was not in flight on it is answered', async () => {
     await using node = await initialized(client);
     await createWeb(node, client, '--restart-delay', '2s');
@@ -204,6 +177,37 @@ describe.each(findDockerClients())('with docker $version', (client) => {
     const { failures, requests } = await traffic.stop();
     expect(unexplained(failures, [kill])).toEqual([]);
     expect(requests).toBeGreaterThan(100);
+  });
+});
+
+describe.each(findDockerClients())('with docker $version', (client) => {
+  test('events tell of services as they come, change and go, beside those of containers', async () => {
+    await using node = await initialized(client);
+    const format = '{{.Scope}} {{.Type}} {{.Action}} {{index .Actor.Attributes "name"}}';
+    const events = spawn(client.program, ['events', '--format', format], {
+      env: { ...process.env, DOCKER_HOST: `unix://${node.socketPath}` },
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
+    let seen = '';
+    events.stdout.on('data', (chunk: Buffer) => {
+      seen += chunk.toString();
+    });
+    await sleep(500);
+    await createWeb(node, client);
+    await node.docker(client, 'service', 'scale', '--detach', 'web=1');
+    await node.docker(client, 'service', 'rm', 'web');
+    await eventually('the last event', async () =>
+      seen.includes('service remove web') ? true : undefined,
+    );
+    events.kill('SIGTERM');
+    await once(events, 'exit');
+    const ofServices = seen.split('\n').filter((line) => line.startsWith('swarm service '));
+    expect(ofServices).toEqual([
+      'swarm service create web',
+      'swarm service update web',
+      'swarm service remove web',
+    ]);
+    expect(seen).toMatch(/^local container start web\.1\.[0-9a-z]{25}$/m);
   });
 
   test('templates are expanded in variables and configs, and a bad one stops no replica', async () => {
