@@ -111,10 +111,13 @@ export class KernelTools {
     return readCounters(await this.output('nft', args, signal));
   }
 
-  /** The routes of the VXLAN device inside WireGuard. */
+  /** The routes of the VXLAN device inside WireGuard. `Encryption` may have removed it since the links were listed. */
   async encryptedRoutes(signal: AbortSignal): Promise<Entry[]> {
     const args = ['-j', '-4', 'route', 'show', 'dev', encryptedTunnelDevice];
-    return readDeviceEntries('encrypted_route', await this.output('ip', args, signal));
+    const { exitCode, stdout, stderr } = await this.#commands.run({ program: 'ip', args }, signal);
+    if (exitCode === 0) return readDeviceEntries('encrypted_route', stdout);
+    if (stderr.includes('Cannot find device')) return [];
+    throw commandError('ip', stderr);
   }
 
   /** Reads the given sysctls. Those that do not exist are omitted. */

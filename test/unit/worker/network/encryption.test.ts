@@ -258,6 +258,29 @@ test('the stages move only the forwarding entries, and leave nothing behind', as
   expect(kernel.traces()).toEqual(traces);
 });
 
+test.each([0, 3500])(
+  'a slow host reports no fault when a switch begins %i ms after the last one',
+  async (pauseMs) => {
+    const { kernel, clock, run, startDaemon } = makeHost();
+    const { networks, ensure } = await startDaemon(atStage(meshTesting));
+    await ensure(front);
+    const errors = new Set();
+    const runAtOnce = kernel.run.bind(kernel);
+    kernel.run = async (command, inner) => {
+      await clock.sleep(1000, inner);
+      errors.add(networks.mesh?.error ?? '');
+      return await runAtOnce(command, inner);
+    };
+    for (const stage of [meshClear, meshTesting]) {
+      await run(networks.apply(newNetworkUpdate({ topology: atStage(stage) }), signal));
+      await clock.advance(stage === meshClear ? pauseMs : 120_000);
+    }
+    expect([...errors]).toEqual(['']);
+    expect(networks.mesh).toMatchObject({ stage: meshTesting, error: '' });
+    expect(kernel.devices.find('shvxe')).toBeDefined();
+  },
+);
+
 test('a new node of an encrypted cluster has tunnels before bridges, which get room for WireGuard once', async () => {
   const { kernel, engine, ran, startDaemon } = makeHost();
   const { ensure, stop } = await startDaemon(atStage(meshEncrypted));
