@@ -26,6 +26,8 @@ export const deadlines = {
   updateNodeAwayMs: 60_000,
   /** A node acknowledges that a task has left its endpoint set. The task is then stopped without that node's word. */
   endpointRemovalMs: 2_000,
+  /** The same while another task of the service serves, so that the wait causes no downtime. */
+  endpointRemovalMsMax: 10_000,
   /** The manager of an attached one-off's client renews its lease. The one-off is then removed. */
   oneOffLeaseMs: 60_000,
   /** A ready node without a session opens one. A call to the node then fails. */

@@ -9,7 +9,7 @@ import { isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { hasPublishedEndpoint } from './endpoint-set.ts';
 import { isMember, namesNetworks } from './overlay-set.ts';
-import { isWell, servesTraffic } from '../../specs/serving.ts';
+import { isServing, isWell, servesTraffic } from '../../specs/serving.ts';
 import { deadlines } from '../../deadlines.ts';
 
 /** A task whose stop the drain barrier withholds from its node. */
@@ -33,7 +33,8 @@ export interface DrainBarrierParts {
 /** The tasks that one change set removed from the endpoint sets. They are released together. */
 interface Gate {
   readonly revision: number;
-  readonly deadlineMs: number;
+  readonly sinceMs: number;
+  deadlineMs: number;
   readonly tasks: Map<TaskId, NodeId>;
   /** Nodes that may still send connections to these tasks. */
   readonly lagging: Set<NodeId>;
@@ -45,15 +46,15 @@ interface Gate {
  *
  * The barrier waits for each node that may serve traffic to acknowledge the endpoint change. It
  * skips a node that is down, unless that node still has a session (only its engine is lost). It
- * waits 2 s at most; a slower node becomes suspect and is skipped until it has caught up. A task
- * that never served traffic, or that exited by itself, is not held.
+ * waits 2 s, or up to 10 s while other tasks serve; a slower node becomes suspect and is skipped
+ * until it has caught up. A task that never served traffic, or that exited by itself, is not held.
  *
  * The state is not replicated. A new barrier holds every running task that is to stop, and the
  * endpoint versions in the agents' session requests release them.
  */
 export class DrainBarrier {
   readonly #parts: DrainBarrierParts;
-  /** Gates that are still closed, ordered by revision and therefore by deadline. */
+  /** Gates that are still closed, ordered by revision. */
   #gates: Gate[] = [];
   readonly #held = new Map<TaskId, Gate>();
   /**
@@ -100,12 +101,13 @@ export class DrainBarrier {
   async run(signal: AbortSignal): Promise<void> {
     const { clock } = this.#parts;
     while (!signal.aborted) {
-      const [oldest] = this.#gates;
-      if (oldest === undefined) {
+      if (this.#gates.length === 0) {
         await this.#changed.wait(signal);
         continue;
       }
-      await clock.sleep(oldest.deadlineMs - clock.nowMs(), signal).catch(() => undefined);
+      // No later gate or renewal can set an earlier deadline.
+      const dueMs = Math.min(...this.#gates.map(({ deadlineMs }) => deadlineMs));
+      await clock.sleep(dueMs - clock.nowMs(), signal).catch(() => undefined);
       if (!signal.aborted) this.#openLate();
     }
   }
@@ -169,8 +171,9 @@ export class DrainBarrier {
   #newGate(revision: number): Gate | undefined {
     const lagging = new Set(this.#laggingAt(revision));
     if (lagging.size === 0) return undefined;
-    const deadlineMs = this.#parts.clock.nowMs() + deadlines.endpointRemovalMs;
-    const gate = { revision, deadlineMs, tasks: new Map<TaskId, NodeId>(), lagging };
+    const sinceMs = this.#parts.clock.nowMs();
+    const deadlineMs = sinceMs + deadlines.endpointRemovalMs;
+    const gate = { revision, sinceMs, deadlineMs, tasks: new Map<TaskId, NodeId>(), lagging };
     this.#gates.push(gate);
     this.#changed.notify();
     return gate;
@@ -187,8 +190,13 @@ export class DrainBarrier {
   #openLate(): void {
     const { clock, log } = this.#parts;
     const nowMs = clock.nowMs();
-    for (const { revision, deadlineMs, lagging } of this.#gates) {
-      if (deadlineMs > nowMs) break;
+    for (const gate of this.#gates) {
+      const { revision, sinceMs, deadlineMs, lagging } = gate;
+      if (deadlineMs > nowMs) continue;
+      if (nowMs < sinceMs + deadlines.endpointRemovalMsMax && this.#othersServe(gate)) {
+        gate.deadlineMs = nowMs + deadlines.endpointRemovalMs;
+        continue;
+      }
       for (const nodeId of lagging) {
         log.at('warn', 'node did not acknowledge endpoints in time', { nodeId, revision });
         this.#suspects.set(nodeId, revision);
@@ -196,6 +204,15 @@ export class DrainBarrier {
       }
     }
     this.#openPassed();
+  }
+
+  /** True if each service of the gate's tasks has another task that serves. */
+  #othersServe({ tasks }: Gate): boolean {
+    const view = this.#parts.view();
+    const serviceIds = new Set(tasks.keys().map((id) => view.task(id)?.serviceId));
+    return serviceIds
+      .values()
+      .every((id) => id && view.tasksOfService(id).some((task) => isServing(view, task)));
   }
 
   #waitNoMoreFor(nodeId: NodeId): void {

@@ -114,7 +114,7 @@ describe('the stop of a task that serves', () => {
     expect(rig.clock.nowMs()).toBe(0);
   });
 
-  test('waits for a slow node 2 s, which is suspect then: nobody waits for it until it has caught up', async () => {
+  test('waits for a slow node 10 s, which is suspect then: nobody waits for it until it has caught up', async () => {
     const [one, two] = await bothServing();
     serve('b', 'one', 2);
     serve('c', 'one', 3);
@@ -123,7 +123,7 @@ describe('the stop of a task that serves', () => {
     await two.follow();
     await want('a', TaskState.shutdown);
     await one.follow();
-    await rig.clock.advance(1_999);
+    await rig.clock.advance(9_999);
     expect(one.told).toMatchObject({ a: TaskState.running });
     await rig.clock.advance(1);
     expect(one.told).toMatchObject({ a: TaskState.shutdown });
@@ -139,6 +139,21 @@ describe('the stop of a task that serves', () => {
     expect(one.told).toMatchObject({ c: TaskState.running });
     await two.follow();
     expect(one.told).toMatchObject({ c: TaskState.shutdown });
+  });
+
+  test('waits only 2 s once no other task serves', async () => {
+    const [one, two] = await bothServing();
+    serve('b', 'one', 2);
+    await rig.clock.settle();
+    for (const node of [one, two]) await node.follow();
+    await want('a', TaskState.shutdown);
+    await one.follow();
+    await rig.clock.advance(3000);
+    await want('b', TaskState.shutdown);
+    await one.follow();
+    expect(one.told).toEqual({ a: TaskState.running, b: TaskState.running });
+    await rig.clock.advance(1000);
+    expect(one.told).toEqual({ a: TaskState.shutdown, b: TaskState.shutdown });
   });
 
   test('does not wait for a node that is down, goes down or is removed', async () => {
@@ -336,7 +351,7 @@ const step = fc.oneof(
   fc.record({ kind: fc.constant('quiet' as const) }),
 );
 
-test('no node hears of a stop before every node has followed it or had 2 s, and each does by then', async () => {
+test('no node hears of a stop before every node has followed it or had 2 s, and each does within 10 s', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 30 }), async (steps) => {
       const run = new RandomRun();
@@ -345,7 +360,7 @@ test('no node hears of a stop before every node has followed it or had 2 s, and 
         await run.take(next);
         run.check();
       }
-      await run.rig.clock.advance(2_000);
+      await run.rig.clock.advance(10_000);
       run.checkAllTold();
       await end(run.rig);
     }),
@@ -417,11 +432,11 @@ class RandomRun {
     const told = this.#told();
     for (const [id, { revision, atMs }] of this.stops) {
       const isTold = (told[id] ?? 0) > TaskState.running;
-      const isLate = this.rig.clock.nowMs() - atMs >= 2_000;
+      const waitedMs = this.rig.clock.nowMs() - atMs;
       const lagging = nodeNames.filter((_, index) => (this.acknowledged[index] ?? 0) < revision);
       const trusted = lagging.filter((name) => !this.#suspects.includes(name));
-      if (isTold) expect(trusted.length === 0 || isLate).toBe(true);
-      else expect(lagging.length > 0 && !isLate).toBe(true);
+      if (isTold) expect(trusted.length === 0 || waitedMs >= 2_000).toBe(true);
+      else expect(lagging.length > 0 && waitedMs < 10_000).toBe(true);
     }
   }
 
