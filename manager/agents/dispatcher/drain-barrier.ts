@@ -9,7 +9,7 @@ import { isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { hasPublishedEndpoint } from './endpoint-set.ts';
 import { isMember, namesNetworks } from './overlay-set.ts';
-import { isServing, isWell, servesTraffic } from '../../specs/serving.ts';
+import { isServing, isWell, lacksEngine, servesTraffic } from '../../specs/serving.ts';
 import { deadlines } from '../../deadlines.ts';
 
 /** A task whose stop the drain barrier withholds from its node. */
@@ -33,8 +33,9 @@ export interface DrainBarrierParts {
 /** The tasks that one change set removed from the endpoint sets. They are released together. */
 interface Gate {
   readonly revision: number;
-  readonly sinceMs: number;
   deadlineMs: number;
+  /** The deadline is renewed up to this time while other tasks serve. */
+  readonly limitMs: number;
   readonly tasks: Map<TaskId, NodeId>;
   /** Nodes that may still send connections to these tasks. */
   readonly lagging: Set<NodeId>;
@@ -105,7 +106,7 @@ export class DrainBarrier {
         await this.#changed.wait(signal);
         continue;
       }
-      // No later gate or renewal can set an earlier deadline.
+      // No later gate can have an earlier deadline.
       const dueMs = Math.min(...this.#gates.map(({ deadlineMs }) => deadlineMs));
       await clock.sleep(dueMs - clock.nowMs(), signal).catch(() => undefined);
       if (!signal.aborted) this.#openLate();
@@ -155,7 +156,7 @@ export class DrainBarrier {
     const isDown = node?.status.state === NodeState.nodeDown;
     if (node !== undefined && (!isDown || this.#parts.hasSession(nodeId))) return;
     this.#suspects.delete(nodeId);
-    this.#waitNoMoreFor(nodeId);
+    for (const { lagging } of this.#gates) lagging.delete(nodeId);
     this.#openPassed();
   }
 
@@ -171,9 +172,10 @@ export class DrainBarrier {
   #newGate(revision: number): Gate | undefined {
     const lagging = new Set(this.#laggingAt(revision));
     if (lagging.size === 0) return undefined;
-    const sinceMs = this.#parts.clock.nowMs();
-    const deadlineMs = sinceMs + deadlines.endpointRemovalMs;
-    const gate = { revision, sinceMs, deadlineMs, tasks: new Map<TaskId, NodeId>(), lagging };
+    const nowMs = this.#parts.clock.nowMs();
+    const deadlineMs = nowMs + deadlines.endpointRemovalMs;
+    const limitMs = nowMs + deadlines.endpointRemovalMsMax;
+    const gate = { revision, deadlineMs, limitMs, tasks: new Map<TaskId, NodeId>(), lagging };
     this.#gates.push(gate);
     this.#changed.notify();
     return gate;
@@ -191,32 +193,29 @@ export class DrainBarrier {
     const { clock, log } = this.#parts;
     const nowMs = clock.nowMs();
     for (const gate of this.#gates) {
-      const { revision, sinceMs, deadlineMs, lagging } = gate;
+      const { revision, deadlineMs, limitMs, lagging } = gate;
       if (deadlineMs > nowMs) continue;
-      if (nowMs < sinceMs + deadlines.endpointRemovalMsMax && this.#othersServe(gate)) {
-        gate.deadlineMs = nowMs + deadlines.endpointRemovalMs;
+      if (nowMs < limitMs && this.#othersServe(gate)) {
+        gate.deadlineMs = Math.min(nowMs + deadlines.endpointRemovalMs, limitMs);
         continue;
       }
       for (const nodeId of lagging) {
+        if (this.#suspects.has(nodeId)) continue;
         log.at('warn', 'node did not acknowledge endpoints in time', { nodeId, revision });
         this.#suspects.set(nodeId, revision);
-        this.#waitNoMoreFor(nodeId);
       }
+      lagging.clear();
     }
     this.#openPassed();
   }
 
-  /** True if each service of the gate's tasks has another task that serves. */
-  #othersServe({ tasks }: Gate): boolean {
+  /** True if each service of the gate's tasks has another task that serves. One on a lagging node may be dead. */
+  #othersServe({ tasks, lagging }: Gate): boolean {
     const view = this.#parts.view();
     const serviceIds = new Set(tasks.keys().map((id) => view.task(id)?.serviceId));
-    return serviceIds
-      .values()
-      .every((id) => id && view.tasksOfService(id).some((task) => isServing(view, task)));
-  }
-
-  #waitNoMoreFor(nodeId: NodeId): void {
-    for (const { lagging } of this.#gates) lagging.delete(nodeId);
+    const serves = (task: TaskRow): boolean =>
+      isServing(view, task) && !lacksEngine(view, task) && !lagging.has(task.nodeId);
+    return serviceIds.values().every((id) => id && view.tasksOfService(id).some(serves));
   }
 
   #openPassed(): void {

@@ -7,6 +7,7 @@ import type { AssignmentsMessage, EndpointsMessage } from '../../../../../proto/
 import {
   newNodeDescription,
   newNodeStatus,
+  newServiceEndpoint,
   newTask,
   newTaskDesired,
   newTaskNetwork,
@@ -16,6 +17,7 @@ import {
   Table,
   TaskState,
 } from '../../../../../proto/gen/objects.ts';
+import { newPortConfig } from '../../../../../proto/gen/specs.ts';
 import { DispatcherRig, NodeClient } from '../../../../lib/manager/dispatcher-rig.ts';
 import type { Reader } from '../../../../lib/manager/dispatcher-rig.ts';
 import { putValue } from '../../../../lib/manager/store-fixture.ts';
@@ -141,19 +143,31 @@ describe('the stop of a task that serves', () => {
     expect(one.told).toMatchObject({ c: TaskState.shutdown });
   });
 
-  test('waits only 2 s once no other task serves', async () => {
+  test('waits only 2 s if the other task is on the slow node, which may be dead', async () => {
     const [one, two] = await bothServing();
-    serve('b', 'one', 2);
+    serve('b', 'two', 2);
     await rig.clock.settle();
     for (const node of [one, two]) await node.follow();
     await want('a', TaskState.shutdown);
     await one.follow();
-    await rig.clock.advance(3000);
-    await want('b', TaskState.shutdown);
-    await one.follow();
-    expect(one.told).toEqual({ a: TaskState.running, b: TaskState.running });
+    await rig.clock.advance(2000);
+    expect(one.told).toEqual({ a: TaskState.shutdown });
+  });
+
+  test("keeps its wait when that of another service's last task ends", async () => {
+    const [one, two] = await bothServing();
+    serve('b', 'one', 2);
+    const ports = [newPortConfig({ targetPort: 5432, publishedPort: 5432 })];
+    rig.fixture.service('db', { network: newServiceEndpoint({ ports }) });
+    rig.task('d', { status: running }, 'db');
+    await rig.clock.settle();
+    for (const node of [one, two]) await node.follow();
+    for (const id of ['a', 'd']) await want(id, TaskState.shutdown);
     await rig.clock.advance(1000);
-    expect(one.told).toEqual({ a: TaskState.shutdown, b: TaskState.shutdown });
+    expect(one.told).toMatchObject({ a: TaskState.running, d: TaskState.running });
+    await one.follow();
+    await rig.clock.advance(2000);
+    expect(one.told).toMatchObject({ a: TaskState.running, d: TaskState.shutdown });
   });
 
   test('does not wait for a node that is down, goes down or is removed', async () => {
@@ -207,7 +221,7 @@ describe('the stop of a task that serves', () => {
     expect(rig.state('two')).toBe(NodeState.nodeDown);
   });
 
-  test('waits 2 s for a node that lost its connection, unless that comes back and has caught up', async () => {
+  test('waits for a node that lost its connection, unless that comes back and has caught up', async () => {
     const [one, two] = await bothServing();
     serve('b', 'one', 2);
     await rig.clock.settle();
