@@ -65,7 +65,7 @@ export function kernelSteps(servers: SharedServers): void {
     return wire.toString('latin1').split(marker).length - 1;
   };
 
-  describe('a virtual machine that imitates Ubuntu', { timeout: 2 * limitMs }, () => {
+  describe('a virtual machine that imitates Ubuntu', { timeout: limitMs }, () => {
     beforeAll(async () => {
       machine = await servers.bed.addMachine();
       // An emulated machine can miss heartbeats while it starts a container.
@@ -90,12 +90,7 @@ export function kernelSteps(servers: SharedServers): void {
       // The profile forbids wg to list /run/wireguard.
       await machine.must('mkdir /run/wireguard; dmesg --clear');
       await joinWithPassword(servers.bed, machine);
-      // While the emulated daemon starts, sshd can miss the time limit for a connection.
-      const second = await vi.waitFor(() => shoal(up, machine.destination), {
-        ...patience,
-        timeout: 300_000,
-      });
-      expect(second).toContain('needs no change');
+      expect(await shoal(up, machine.destination)).toContain('needs no change');
       expect(await machine.must('ip -o link show type wireguard')).toContain('shwg-');
       expect((await machine.sh('command -v wireguard-go')).stdout).toBe('');
     });
