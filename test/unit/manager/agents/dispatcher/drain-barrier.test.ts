@@ -154,6 +154,21 @@ describe('the stop of a task that serves', () => {
     expect(one.told).toEqual({ a: TaskState.shutdown });
   });
 
+  test('ends its longer wait within 2 s once no other task serves', async () => {
+    const [one, two] = await bothServing();
+    serve('b', 'one', 2);
+    await rig.clock.settle();
+    for (const node of [one, two]) await node.follow();
+    await want('a', TaskState.shutdown);
+    await one.follow();
+    await rig.clock.advance(3000);
+    await want('b', TaskState.shutdown);
+    await one.follow();
+    expect(one.told).toEqual({ a: TaskState.running, b: TaskState.running });
+    await rig.clock.advance(2000);
+    expect(one.told).toEqual({ a: TaskState.shutdown, b: TaskState.shutdown });
+  });
+
   test("keeps its wait when that of another service's last task ends", async () => {
     const [one, two] = await bothServing();
     serve('b', 'one', 2);
