@@ -20,6 +20,10 @@ const persistSeconds = 120;
 const reuseMs = 2500;
 /** The time limit of an `ssh` that connects to no host. */
 const localMs = 5000;
+/** What ssh prints last if the host accepted the connection, but its sshd answered too late. */
+const slowHandshake = /Connection to \S+ port \d+ timed out/;
+/** The time limit of the second login to such a host. */
+const busyHostSeconds = 90;
 
 const fs = process.getBuiltinModule('node:fs');
 const flags = (...options: readonly string[]): string[] => options.flatMap((one) => ['-o', one]);
@@ -143,10 +147,12 @@ export class SshLogins implements Disposable {
       await this.#closeMaster(destination, path);
       checkWanted();
     }
-    await started(
-      destination,
-      hold('ControlMaster=yes', `ControlPersist=${isKept ? persistSeconds : 'no'}`),
-    );
+    const master = ['ControlMaster=yes', `ControlPersist=${isKept ? persistSeconds : 'no'}`];
+    await started(destination, hold(...master)).catch((error: SshError) => {
+      if (this.#isBatch || !slowHandshake.test(error.message)) throw error;
+      checkWanted();
+      return started(destination, hold(...master, `ConnectTimeout=${busyHostSeconds}`));
+    });
     return path;
   }
 
@@ -175,7 +181,7 @@ export class SshLogins implements Disposable {
     const [program = 'ssh', ...first] = this.#command;
     // ssh takes the first value of an option.
     const batch = this.#isBatch ? flags('BatchMode=yes', 'ConnectTimeout=8') : [];
-    const all = [...first, '-T', ...batch, ...options, ...sharing, ...hostArguments(destination)];
+    const all = [...first, '-T', ...batch, ...sharing, ...options, ...hostArguments(destination)];
     // The ssh to a jump host does not inherit BatchMode, but cannot ask without a terminal.
     return startProgram(program, [...all, `exec sh -c ${shellWord(script)}`], {
       detached: this.#isBatch,

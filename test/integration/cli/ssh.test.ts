@@ -68,6 +68,26 @@ test.each([
   await expect(ssh.run('web', { script: 'true' }, signal)).rejects.toMatchObject({ failure });
 });
 
+test('a login waits longer for a busy host, but not for one that is off', async () => {
+  const run = async (said: string) => {
+    // ssh takes the first value of an option.
+    await program(
+      'ssh',
+      `case "$*" in *' -G '*) exit; esac
+limit=$(echo "$*" | grep -o 'ConnectTimeout=[0-9]*' | head -1)
+case "$limit $*" in ConnectTimeout=15*ControlMaster=yes*) echo '${said}' >&2; exit 255; esac
+for last; do :; done; PATH=${bin}:/usr/bin:/bin exec sh -c "$last"`,
+    );
+    using ssh = openSsh(SHOAL_SSH);
+    return await ssh.run('web', { script: 'echo up' }, signal);
+  };
+  const busy = 'Connection timed out during banner exchange\nConnection to web port 22 timed out';
+  expect(await run(busy)).toMatchObject({ stdout: 'up\n' });
+  await expect(run('ssh: connect to host web port 22: Connection timed out')).rejects.toMatchObject(
+    { failure: 'unreachable' },
+  );
+});
+
 test('names a missing ssh, a refusing sudo and a broken connection', async () => {
   using missing = openSsh(`${bin}/none`);
   const script = { script: 'exit 255' };
