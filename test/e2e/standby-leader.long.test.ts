@@ -1,5 +1,7 @@
 // One failover in a cluster of three managers with default settings, two of which are the emulated machines that hold the copies.
 // Needs more than 1 core: each emulated machine keeps one busy.
+import { setTimeout as sleep } from 'node:timers/promises';
+
 import { expect, onTestFinished, test } from 'vitest';
 
 import { MachineCluster, until } from './standby/cluster.ts';
@@ -37,7 +39,7 @@ async function makeHomeLead(database: Database): Promise<Pair> {
 }
 
 test('a standby takes over from a home that leads', { timeout: limitMs }, async () => {
-  const cluster = await MachineCluster.start({ hosts: 1, hasDefaultHeartbeat: true });
+  const cluster = await MachineCluster.start({ hosts: 1 });
   onTestFinished(async () => {
     await using ending = cluster;
     console.log(await diagnose(ending));
@@ -47,6 +49,11 @@ test('a standby takes over from a home that leads', { timeout: limitMs }, async 
   say(`${await leaderOf(cluster)} leads three managers`);
   await deployDatabase(cluster, 'overlay');
   using database = new Database(cluster, [...cluster.bed.machines, cluster.manager]);
+  await makeHomeLead(database);
+  // The default period begins only now, because a failover during initdb leaves half a database.
+  await cluster.manager.mustDocker('swarm', 'update', '--dispatcher-heartbeat', '5s');
+  // A node learns the period with its next heartbeat.
+  await sleep(30_000);
   const { home, standby } = await makeHomeLead(database);
 
   await home.powerOff();

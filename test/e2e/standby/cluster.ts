@@ -45,8 +45,6 @@ interface ClusterOptions {
   readonly release?: Release;
   /** The number of managers in namespaces; three by default. */
   readonly hosts?: number;
-  /** Without it the period is longer, because an emulated machine can miss heartbeats while it starts a program. */
-  readonly hasDefaultHeartbeat?: boolean;
 }
 
 /** Managers in namespaces, and workers in virtual machines under Shoal's systemd unit. All run one bundle. */
@@ -64,13 +62,13 @@ export class MachineCluster implements AsyncDisposable {
   }
 
   static async start(options: ClusterOptions = {}): Promise<MachineCluster> {
-    const { release, hosts = 3, hasDefaultHeartbeat = false } = options;
+    const { release, hosts = 3 } = options;
     await using started = new AsyncDisposableStack();
     const bed = started.use(await Testbed.start({ hosts, withDaemons: false }));
     const cluster = new MachineCluster(bed);
     await Promise.all([cluster.#loadImages(), cluster.#install(cluster.files, release)]);
     for (let count = 0; count < 2; count += 1) await bed.addMachine(cluster.files);
-    await cluster.form(hasDefaultHeartbeat);
+    await cluster.form();
     started.move();
     return cluster;
   }
@@ -81,7 +79,7 @@ export class MachineCluster implements AsyncDisposable {
   }
 
   /** Starts all nodes, which have no state yet, and makes them a cluster. */
-  async form(hasDefaultHeartbeat: boolean): Promise<void> {
+  async form(): Promise<void> {
     const { hosts, machines } = this.bed;
     for (const { node } of hosts) node.program = this.program;
     await Promise.all([
@@ -89,8 +87,8 @@ export class MachineCluster implements AsyncDisposable {
       ...machines.map((machine) => machine.powerOn()),
     ]);
     this.swarm = await Swarm.form(shoalSwarm, hosts);
-    if (!hasDefaultHeartbeat)
-      await this.manager.mustDocker('swarm', 'update', '--dispatcher-heartbeat', '20s');
+    // An emulated machine can miss heartbeats while it starts a program.
+    await this.manager.mustDocker('swarm', 'update', '--dispatcher-heartbeat', '20s');
     await Promise.all(machines.map((machine) => this.join(machine)));
   }
 
