@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { expect, onTestFinished, test } from 'vitest';
 
+import type { WorkerMachine } from '../integration/testbed/worker-machine.ts';
 import { MachineCluster, until } from './standby/cluster.ts';
 import { Database, deployDatabase, seconds, type Pair } from './standby/database.ts';
 import { diagnose } from './standby/diagnostics.ts';
@@ -21,6 +22,18 @@ function leaderOf({ swarm, manager }: MachineCluster): Promise<string> {
   });
 }
 
+/** A machine that has just won an election is too busy for heartbeats, and a faster manager would depose it. */
+async function untilMachineLeads(machine: WorkerMachine): Promise<void> {
+  await until('a machine leads, and has noticed that the third manager is gone', async () => {
+    const curl = 'curl -sSfm20 --unix-socket /run/shoal.sock http://shoal/v1.41/nodes';
+    const states = JSON.parse(await machine.must(curl)).map(
+      ({ Status, ManagerStatus }) => `${Status.State}${ManagerStatus.Leader ? ' leader' : ''}`,
+    );
+    expect(states.toSorted()).toEqual(['down', 'ready', 'ready leader']);
+    return true;
+  });
+}
+
 /** No command chooses the leader. So the third manager restarts if it leads, and the volume moves to the machine that does. */
 async function makeHomeLead(database: Database): Promise<Pair> {
   const { cluster } = database;
@@ -32,6 +45,7 @@ async function makeHomeLead(database: Database): Promise<Pair> {
     if (leader === pair.standby.name) await cluster.must('volume', 'move', 'shop_pgdata', leader);
     else {
       await cluster.manager.stop();
+      await untilMachineLeads(pair.home);
       await cluster.manager.startDaemon({ '--log-level': 'info' });
     }
   }
