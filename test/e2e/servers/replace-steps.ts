@@ -26,6 +26,8 @@ export function replaceSteps(servers: SharedServers): void {
       await loadBusyboxImage(first.engineSocket);
       const status = async () => (await bed.laptop('shoal', 'status')).stdout;
       await expect.poll(status, slowly).toContain('shoal cluster rm s1');
+      // This machine is reinstalled within seconds, and its name is taken until its node is down.
+      await expect.poll(nodes, slowly).toContain('s1:Down');
 
       const up = await onTerminal(bed, `shoal cluster up ${first.destination}`);
       expect(up).toEqual({
