@@ -148,8 +148,9 @@ export class SshLogins implements Disposable {
       checkWanted();
     }
     const master = ['ControlMaster=yes', `ControlPersist=${isKept ? persistSeconds : 'no'}`];
-    await started(destination, hold(...master)).catch((error: SshError) => {
-      if (this.#isBatch || !slowHandshake.test(error.message)) throw error;
+    await started(destination, hold(...master)).catch((error: unknown) => {
+      const isSlow = error instanceof SshError && slowHandshake.test(error.message);
+      if (this.#isBatch || !isSlow) throw error;
       checkWanted();
       return started(destination, hold(...master, `ConnectTimeout=${busyHostSeconds}`));
     });
