@@ -45,7 +45,7 @@ const images = {
 for (const release of releases.filter(({ level }) => level >= 3)) {
   describe(`deployed by ${release.version} and upgraded`, { tags: ['long'] }, () => {
     const cluster = new Cluster(images, release);
-    upgradeSteps(cluster);
+    upgradeSteps(cluster, release);
     if (release.level === 3) separateUploadSteps(cluster);
     else sharedUploadSteps(cluster);
     projectSteps(cluster, release);

@@ -1,18 +1,20 @@
 import { expect, test } from 'vitest';
 
 import { newestLevel } from '../../../manager/store/levels.ts';
+import type { Release } from '../../lib/releases.ts';
 import { shoalProgram } from '../lib/shoal-node.ts';
 import { patience, type Cluster } from '../lib/project-cluster.ts';
 
-export function upgradeSteps(cluster: Cluster): void {
+export function upgradeSteps(cluster: Cluster, release: Release): void {
   const containers = () => Promise.all(cluster.bed.hosts.map((host) => host.containers()));
 
   test('neither the upgrade nor the next unchanged deploy restarts a task', async () => {
     const before = await containers();
-    // As the guide advises: on a busy machine, a daemon's restart can outlast the default 30 s.
-    await cluster.must(
-      'for s in 10 20 40; do docker swarm update --dispatcher-heartbeat "$s"s; sleep $s; done',
-    );
+    // As the guide advises for 0.3.0: on a busy machine, a daemon's restart can outlast the default 30 s.
+    if (release.level === 3)
+      await cluster.must(
+        'for s in 10 20 40; do docker swarm update --dispatcher-heartbeat "$s"s; sleep $s; done',
+      );
     for (const host of cluster.bed.hosts) {
       expect(await host.stop()).toBe(0);
       host.node.program = shoalProgram;
