@@ -3,3 +3,5 @@ export const clusterLockName = 'shoal-cluster-lock';
 
 /** A lease that is not renewed for this long has expired, and another command may take it. */
 export const clusterLockMs = 120_000;
+/** The cluster label that holds the heartbeat period, in milliseconds, to which `cluster upgrade` has yet to return. */
+export const formerHeartbeatLabel = 'shoal.upgrade.heartbeat';

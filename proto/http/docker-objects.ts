@@ -126,6 +126,7 @@ export interface TlsInfo {
 export interface Swarm extends Versioned {
   readonly Spec: {
     readonly Labels?: Labels;
+    readonly Dispatcher: { readonly HeartbeatPeriod?: number };
     readonly CAConfig: { readonly ForceRotate?: TaskSpec['ForceUpdate'] };
     readonly EncryptionConfig: { readonly AutoLockManagers: boolean };
   };

@@ -60,14 +60,26 @@ beforeAll(async () => {
 afterAll(() => bed[Symbol.asyncDispose]());
 
 describe('a cluster of the previous release', { timeout: limitMs }, () => {
-  test('is upgraded without a failed request or a restarted container', async () => {
+  test('is upgraded without a failed request or a restarted container, though a daemon is away for 45 s', async () => {
     const containers = () => Promise.all(bed.all.map((server) => server.must('docker ps -q')));
     const before = await containers();
+    // The previous release still leads while s2 and s3 restart, and one of them runs a replica of web.
+    const hasWeb = (await bed.server(2).must('docker ps -qf name=web')) !== '';
+    const slow = bed.server(hasWeb ? 2 : 3);
+    const units = '/run/systemd/system/shoal.service.d';
+    await slow.must(
+      `mkdir -p ${units}; printf '[Service]\\nExecStartPre=/bin/sleep 45\\n' >${units}/slow.conf; systemctl daemon-reload`,
+    );
     const run = await underTraffic(bed, () => runTimed(bed, ['cluster', 'upgrade', '--yes']));
     expect(run).toMatchObject({ code: 0, failures: [] });
     expect(run.fewestRequests).toBeGreaterThan(100);
     expect(run.text.match(/s\d(?=: installing)/g)).toEqual(['s2', 's3', 's1', 's4']);
     expect(await containers()).toEqual(before);
+    await slow.must(`rm ${units}/slow.conf; systemctl daemon-reload`);
+    const heartbeat = '{{.Swarm.Cluster.Spec.Dispatcher}} {{.Swarm.Cluster.Spec.Labels}}';
+    expect(await slow.must('docker -H unix:///run/shoal.sock info -f "$1"', heartbeat)).toBe(
+      '{5s} map[]',
+    );
     const nodes = await shoalOn(bed, 'node', 'ls');
     expect(nodes.split(` ${packageVersion()}`)).toHaveLength(5);
     expect(await shoalOn(bed, 'cluster', 'upgrade')).toContain('all run Shoal');

@@ -100,6 +100,10 @@ export class Roll {
     );
   }
 
+  get holdsLock(): boolean {
+    return this.#flags.plan !== true && this.#lock.loss === undefined;
+  }
+
   /** @throws CliError if this run no longer has the lock, for example after the laptop has slept */
   checkLock(): Promise<void> {
     return this.persist(() => this.#lock.renew());

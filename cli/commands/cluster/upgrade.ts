@@ -7,6 +7,7 @@ import { installShoal } from './install.ts';
 import type { ClusterPorts } from './ports.ts';
 import { compareVersions, inOrder, roleOf, type RollNode } from './roll-nodes.ts';
 import { quorumCauses, refuse, Roll, type RollRequest } from './roll.ts';
+import { mayRaiseHeartbeat, raiseHeartbeat, restoreHeartbeat } from './upgrade-heartbeat.ts';
 
 interface Installed {
   readonly destination: string;
@@ -20,6 +21,11 @@ interface Installed {
 const architectureScript = `dpkg -S "$(readlink -f "$(command -v shoal)")" >/dev/null &&
 systemctl -q is-active shoal && dpkg --print-architecture`;
 
+const patientText =
+  'Meanwhile a silent node counts as down only after two minutes, which also delays failovers.\n';
+const impatientText =
+  'A daemon that restarts slowly can get its tasks moved: see "Busy machines" in the upgrade guide.\n';
+
 /** `cluster upgrade`: installs this version on one node after the other. @throws CliError at the first node that fails */
 export async function runClusterUpgrade(
   context: CommandContext,
@@ -27,7 +33,13 @@ export async function runClusterUpgrade(
   request: RollRequest,
   signal: AbortSignal,
 ): Promise<void> {
-  await Roll.run(context, ports, { ...request, verb: 'upgrade', signal }, upgradeAll);
+  await Roll.run(context, ports, { ...request, verb: 'upgrade', signal }, async (roll) => {
+    try {
+      await upgradeAll(roll);
+    } finally {
+      if (roll.holdsLock) await restoreHeartbeat(roll.context);
+    }
+  });
 }
 
 async function upgradeAll(roll: Roll): Promise<void> {
@@ -45,8 +57,11 @@ async function upgradeAll(roll: Roll): Promise<void> {
     return;
   }
   refuse([...quorumCauses(all, outdated), ...(await orderCauses(roll, all, chosen))]);
-  if (!(await roll.approve(renderPlan(version, chosen, facts), { all, todo: outdated }))) return;
+  const mayRaise = await mayRaiseHeartbeat(roll, all);
+  const plan = renderPlan(version, chosen, facts) + (mayRaise ? patientText : impatientText);
+  if (!(await roll.approve(plan, { all, todo: outdated }))) return;
   for (const { architecture } of todo.values()) await ports.packages.read(architecture);
+  if (mayRaise) await raiseHeartbeat(roll);
   // An interrupted run may have left a node that is not healthy, and that still counts as ready.
   for (const node of chosen.filter(({ id }) => !todo.has(id)))
     await roll.step(

@@ -1,10 +1,14 @@
-import { clusterLockMs, clusterLockName } from '../../../common/pure/cluster-lock.ts';
+import {
+  clusterLockMs,
+  clusterLockName,
+  formerHeartbeatLabel,
+} from '../../../common/pure/cluster-lock.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { groupProblems } from '../../../proto/http/problem-groups.ts';
 import type { Problem } from '../../../proto/http/problems.ts';
 import { stackOf } from '../../releases/stack.ts';
-import { nodeSubject, type Finding, type ProblemSources } from './finding.ts';
+import { clusterSubject, nodeSubject, type Finding, type ProblemSources } from './finding.ts';
 
 /** The node that a live `cluster reboot` or `upgrade` works on. Without a leader, nothing goes to plan. */
 export function maintenanceFindings({ view, nowMs, hasLeader }: ProblemSources): Finding[] {
@@ -17,6 +21,17 @@ export function maintenanceFindings({ view, nowMs, hasLeader }: ProblemSources):
   const subject = nodeSubject(node);
   const cause = `${holder} is working on node ${subject.Name}`;
   return [{ kind: 'maintenance', subject, cause, remedy: '', sinceMs: lock.createdAtMs }];
+}
+
+/** A killed `cluster upgrade` leaves the longer heartbeat period behind. */
+export function killedUpgradeFindings({ view, nowMs }: ProblemSources): Finding[] {
+  if (view.cluster()?.spec.labels.has(formerHeartbeatLabel) !== true) return [];
+  const [lock] = view.named(Table.configs, clusterLockName);
+  if (lock !== undefined && nowMs - lock.updatedAtMs <= clusterLockMs) return [];
+  const cause =
+    '"shoal cluster upgrade" ended before it reset the heartbeat period, so failovers may take two minutes';
+  const remedy = 'run "shoal cluster upgrade" again';
+  return [{ kind: 'command-unfinished', subject: clusterSubject, cause, remedy }];
 }
 
 /** Marks the maintenance and its effects, which need no remedy. Maintenance without effects is not listed. */

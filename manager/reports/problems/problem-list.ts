@@ -37,7 +37,7 @@ import { previewFindings } from './previews.ts';
 import { machineFindings } from './machines.ts';
 import { impairmentFindings } from './impairments.ts';
 import { hasEndedWithCause, linkCauses } from './causes.ts';
-import { maintenanceFindings, withMaintenance } from './maintenance.ts';
+import { killedUpgradeFindings, maintenanceFindings, withMaintenance } from './maintenance.ts';
 import { transitionFindings } from './transitions.ts';
 
 /** The checks that take one step each. */
@@ -69,6 +69,7 @@ const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
   missingStandbyFindings,
   notifierFindings,
   maintenanceFindings,
+  killedUpgradeFindings,
 ];
 
 /** How many problems of one list get a suggested change. Each tries a placement on every node. */

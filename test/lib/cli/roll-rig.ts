@@ -13,6 +13,9 @@ export class RollRig {
   err = '';
   unlockKey = '';
   isWebBroken = false;
+  /** The version that the command installs. */
+  release = '0.3.0';
+  swarm = { Labels: {}, Dispatcher: { HeartbeatPeriod: 5e9 } };
   /** Undefined for managers before 0.4.0. */
   conditions = undefined;
   /** The answer of `GET /shoal/volumes`, and the tasks of a job. */
@@ -69,7 +72,11 @@ export class RollRig {
         needsPassword: () => false,
         disconnect: () => {},
       },
-      packages: { version: '0.3.0', missing: () => undefined, read: async () => new Uint8Array(1) },
+      packages: {
+        version: this.release,
+        missing: () => undefined,
+        read: async () => new Uint8Array(1),
+      },
       settings: {
         records: () => flags.records ?? new Map(),
         saveRecord: async (id, record) => flags.records.set(id, record),
@@ -151,7 +158,7 @@ export class RollRig {
       return done;
     }
     if (script.includes('apt-get')) {
-      node.version = '0.3.0';
+      node.version = this.release;
       return restart('install');
     }
     if (script.includes('dpkg -S'))
@@ -196,6 +203,11 @@ export class RollRig {
 
   #clusterAnswer({ path, body, query }) {
     const node = this.node(/\/nodes\/(\w+)/.exec(path)?.[1]);
+    if (path === '/swarm/update') {
+      this.swarm = body;
+      this.#note(`heartbeat ${body.Dispatcher.HeartbeatPeriod / 1e9}s`);
+      return {};
+    }
     if (path.endsWith('/update')) {
       const isNew = body.Availability !== node.spec.Availability;
       const kept = body.Labels['shoal.keep-volumes'];
@@ -234,7 +246,9 @@ export class RollRig {
       '/shoal/problems': this.problems ?? [],
       '/shoal/routes': this.routes ?? [],
       '/shoal/volumes': this.volumes(),
-      '/swarm': { Spec: { EncryptionConfig: { AutoLockManagers: this.unlockKey !== '' } } },
+      '/swarm': {
+        Spec: { ...this.swarm, EncryptionConfig: { AutoLockManagers: this.unlockKey !== '' } },
+      },
       '/swarm/unlockkey': { UnlockKey: this.unlockKey },
       '/shoal/usage': { Missing: [] },
       '/shoal/rebalance': query?.services === undefined ? [] : { Moves: [] },

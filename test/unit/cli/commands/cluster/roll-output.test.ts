@@ -15,8 +15,7 @@ async function outputOf(rig, verb, flags = {}) {
 }
 
 test('cluster upgrade', async () => {
-  const rig = new RollRig({ version: '0.5.0' });
-  rig.onLog = (entry) => (rig.node(entry.replace('install ', '')).version = '0.6.0');
+  const rig = Object.assign(new RollRig({ version: '0.5.0' }), { release: '0.6.0' });
   expect(await outputOf(rig, runClusterUpgrade)).toMatchInlineSnapshot(`
     "Upgrade to Shoal 0.6.0, one node at a time. Containers keep running, and there is no way back.
 
@@ -26,6 +25,7 @@ test('cluster upgrade', async () => {
     m1        leader    admin@10.0.0.1   0.5.0     upgrade
     w1        worker    admin@10.0.0.4   0.5.0     upgrade
 
+    Meanwhile a silent node counts as down only after two minutes, which also delays failovers.
     m2: installing Shoal 0.6.0
       waiting: admin@10.0.0.2: no route
     m2: healthy

@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { runClusterReboot as reboot } from '../../../../../cli/commands/cluster/reboot.ts';
 import { compareVersions } from '../../../../../cli/commands/cluster/roll-nodes.ts';
 import { runClusterUpgrade as upgrade } from '../../../../../cli/commands/cluster/upgrade.ts';
+import { DaemonError } from '../../../../../cli/commands/context.ts';
 import { RollRig } from '../../../../lib/cli/roll-rig.ts';
 
 const old = (options = {}) => new RollRig({ version: '0.1.0', ...options });
@@ -102,6 +103,70 @@ describe('cluster upgrade', () => {
     rig.onLog = () => (rig.isWebBroken = true);
     expect(await rig.run(upgrade)).toContain('service web runs 2 of 3 tasks');
     expect(rig.log).toEqual(['install m2']);
+  });
+});
+
+describe('the heartbeat period during an upgrade', () => {
+  const recent = () => Object.assign(old({ version: '0.5.0' }), { release: '0.6.0' });
+  const installs = ['m2', 'm3', 'm1', 'w1'].map((name) => `install ${name}`);
+
+  test('is raised before the first node and reset after the last, but not by a plan', async () => {
+    const rig = recent();
+    rig.swarm = { Labels: { own: 'x' }, Dispatcher: { HeartbeatPeriod: 7e9 } };
+    expect(await rig.run(upgrade, { plan: true })).toBe('');
+    expect(rig.out).toContain('down only after two minutes');
+    expect(await rig.run(upgrade)).toBe('');
+    expect(rig.log).toEqual(['heartbeat 40s', ...installs, 'heartbeat 7s']);
+    expect(rig.swarm.Labels).toEqual({ own: 'x' });
+  });
+
+  test('is reset after an interruption', async () => {
+    const rig = recent();
+    rig.onLog = (last) => last === 'install m2' && rig.controller.abort(new Error('interrupted'));
+    expect(await rig.run(upgrade)).toContain('Stopped at m2: interrupted');
+    expect(rig.log).toEqual(['heartbeat 40s', 'install m2', 'heartbeat 5s']);
+  });
+
+  test.each([
+    ['0.5.0', 40, [...installs, 'heartbeat 7s']],
+    ['0.6.0', 40, ['heartbeat 7s']],
+    ['0.6.0', 20, ['heartbeat 20s']],
+  ])('is reset after a killed run, with nodes of %s and %i s', async (version, period, log) => {
+    const rig = Object.assign(old({ version }), { release: '0.6.0' });
+    const Labels = { 'shoal.upgrade.heartbeat': '7000' };
+    rig.swarm = { Labels, Dispatcher: { HeartbeatPeriod: period * 1e9 } };
+    expect(await rig.run(upgrade, { plan: true })).toBe('');
+    expect(rig.log).toEqual([]);
+    expect(await rig.run(upgrade)).toBe('');
+    expect([rig.log, rig.swarm.Labels]).toEqual([log, {}]);
+  });
+
+  test('stays if it is longer already', async () => {
+    const rig = recent();
+    rig.swarm.Dispatcher.HeartbeatPeriod = 60e9;
+    expect(await rig.run(upgrade)).toBe('');
+    expect(rig.log).toEqual(installs);
+  });
+
+  test('stays while a manager runs 0.3.0, and the plan says so', async () => {
+    const rig = recent();
+    rig.node('m3').version = '0.3.0';
+    expect(await rig.run(upgrade)).toBe('');
+    expect(rig.out).toContain('can get its tasks moved');
+    expect(rig.log).toEqual(installs);
+  });
+
+  test.each([
+    [0, 'cannot raise the heartbeat period'],
+    [1, 'cannot reset the heartbeat period'],
+  ])('is named if the cluster accepts only %i changes of it', async (accepted, warning) => {
+    const rig = recent();
+    let changes = 0;
+    rig.onRequest = ({ path }) => {
+      if (path === '/swarm/update' && changes++ >= accepted) throw new DaemonError(403, 'denied');
+    };
+    expect(await rig.run(upgrade)).toBe('');
+    expect(rig.err).toMatch(new RegExp(`${warning}.*denied`));
   });
 });
 

@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest';
 
 import { createOp } from '../../../../../manager/store/ops.ts';
+import { updateClusterChange } from '../../../../../manager/controlapi/cluster/cluster.ts';
 import { problemsFor } from '../../../../../manager/controlapi/scope/scoped-reports.ts';
 import { newSecret, NodeState, TaskState } from '../../../../../proto/gen/objects.ts';
-import { newSecretSpec, NodeAvailability } from '../../../../../proto/gen/specs.ts';
+import { newClusterSpec, newSecretSpec, NodeAvailability } from '../../../../../proto/gen/specs.ts';
 import { groupProblems } from '../../../../../proto/http/problem-groups.ts';
 import { ProblemsRig } from '../../../../lib/manager/problems-rig.ts';
 
@@ -131,6 +132,21 @@ describe('causes', () => {
     expect(groups(rig).map(([level]) => level)).toEqual(['maintenance', 'warning']);
     rig.run(2 * minuteMs);
     expect(groups(rig).map(([level]) => level)).toEqual(['critical', 'warning']);
+  });
+
+  test('the heartbeat period of an upgrade is a problem once its lock has expired', () => {
+    const rig = outage({ verb: 'upgrade', node: 'n1' });
+    const row = rig.fixture.view.cluster();
+    const spec = newClusterSpec({
+      name: 'default',
+      nodeCertExpiryNs: 3600e9,
+      heartbeatPeriodNs: 40e9,
+      labels: new Map([['shoal.upgrade.heartbeat', '5000']]),
+    });
+    rig.fixture.change(updateClusterChange(row, row.specVersion, spec));
+    expect(rig.kinds()).not.toContain('command-unfinished');
+    rig.run(2 * minuteMs);
+    expect(rig.kinds()).toContain('command-unfinished');
   });
 
   test.each([{ verb: 'rm' }, { node: '' }, { node: 'n3' }, labels])(

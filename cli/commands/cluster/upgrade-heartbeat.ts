@@ -1,0 +1,87 @@
+/**
+ * The longer heartbeat period during `cluster upgrade`. A slow machine's daemon can be away for more than the default 30 s, and its tasks
+ * would move. The period is the only setting by which the leader of an earlier release waits longer.
+ */
+import { formerHeartbeatLabel } from '../../../common/pure/cluster-lock.ts';
+import { withDeadline } from '../../../common/run/deadline.ts';
+import { CliError, type CommandContext } from '../context.ts';
+import { nodeVersions } from '../node/ls.ts';
+import { reasonOf } from '../outage.ts';
+import { editsMax, getDocker, isOutOfSequence } from '../resources.ts';
+import { orFailure } from './node-hosts.ts';
+import { compareVersions, type RollNode } from './roll-nodes.ts';
+import type { Roll } from './roll.ts';
+
+/** A node may miss three periods. */
+const raisedMs = 40_000;
+const restoreLimitMs = 30_000;
+
+interface Heartbeat {
+  readonly periodMs: number;
+  /** The value of `formerHeartbeatLabel`. */
+  readonly former?: string | null | undefined;
+}
+
+/** Managers before 0.4.0 mark healthy nodes down when the period triples at once. */
+export async function mayRaiseHeartbeat(
+  { context, signal }: Roll,
+  all: readonly RollNode[],
+): Promise<boolean> {
+  const versions = await nodeVersions(context, signal);
+  return all.every(
+    ({ id, manager }) =>
+      manager === undefined || compareVersions(versions.get(id) || '0', '0.4.0') >= 0,
+  );
+}
+
+export async function raiseHeartbeat({ context, signal }: Roll): Promise<void> {
+  const raise = ({ periodMs }: Heartbeat): Heartbeat | undefined =>
+    periodMs < raisedMs ? { periodMs: raisedMs, former: String(periodMs) } : undefined;
+  const failure = await orFailure(change(context, raise, signal));
+  if (failure !== undefined)
+    context.err(
+      `Warning: cannot raise the heartbeat period, so a slow restart can move tasks: ${reasonOf(failure)}\n`,
+    );
+}
+
+/** Undoes what this run or a killed one has raised, also after an interruption. A period that the user has set meanwhile stays. */
+export async function restoreHeartbeat(context: CommandContext): Promise<void> {
+  const restore = ({ periodMs, former }: Heartbeat): Heartbeat | undefined =>
+    !former ? undefined : { periodMs: (periodMs === raisedMs && Number(former)) || periodMs };
+  const error = (): Error => new CliError('the cluster does not respond');
+  const { signal: never } = new AbortController();
+  const limit = { clock: context.clock, durationMs: restoreLimitMs, error, signal: never };
+  const failure = await orFailure(
+    withDeadline(limit, (signal) => change(context, restore, signal)),
+  );
+  if (failure !== undefined)
+    context.err(
+      `Warning: failovers may take two minutes until you run the command again, because it cannot reset the heartbeat period: ${reasonOf(failure)}\n`,
+    );
+}
+
+/** Writes the period and the label in one update, unless `edit` returns undefined. */
+async function change(
+  { api }: CommandContext,
+  edit: (current: Heartbeat) => Heartbeat | undefined,
+  signal: AbortSignal,
+): Promise<undefined> {
+  for (let tries = 1; ; tries += 1) {
+    const { Spec, Version } = (await getDocker(api, '/swarm', signal)) ?? {};
+    const { [formerHeartbeatLabel]: former, ...labels } = { ...Spec?.Labels };
+    const next = edit({ periodMs: Number(Spec?.Dispatcher?.HeartbeatPeriod) / 1e6, former });
+    if (next === undefined) return;
+    const body = {
+      ...Spec,
+      Labels: { ...labels, ...(next.former && { [formerHeartbeatLabel]: next.former }) },
+      Dispatcher: { HeartbeatPeriod: Math.round(next.periodMs * 1e6) },
+    };
+    const query = { version: String(Version?.Index) };
+    try {
+      await api.call({ method: 'POST', path: '/swarm/update', query, body }, signal);
+      return;
+    } catch (error) {
+      if (!isOutOfSequence(error) || tries >= editsMax) throw error;
+    }
+  }
+}
