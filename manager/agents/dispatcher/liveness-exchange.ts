@@ -92,7 +92,8 @@ export class LivenessExchange {
     return newObservedNode({
       nodeId,
       connected: true,
-      periodMs,
+      // The age below is that of a heartbeat under this period, even if the cluster's has changed since.
+      periodMs: session.periodMs ?? periodMs,
       endpointsVersion: endpointsRevision(nodeId),
       returning,
       leaving,

@@ -12,16 +12,18 @@ import {
 } from '../../../../../common/run/rpc/memory-channel.ts';
 import { PeerManagers } from '../../../../../manager/rpc/peer-managers.ts';
 import type { SetOutcome } from '../../../../../manager/proposer/port.ts';
-import { deleteOp } from '../../../../../manager/store/ops.ts';
+import { createOp, deleteOp } from '../../../../../manager/store/ops.ts';
 import type { Op } from '../../../../../proto/gen/changeset.ts';
 import { newManagerAddress, type SessionMessage } from '../../../../../proto/gen/dispatcher.ts';
 import {
   newObservation,
   newObservedNode,
+  newObserveRequest,
   newSubmitResponse,
   type Observation,
 } from '../../../../../proto/gen/managers.ts';
 import {
+  newCluster,
   newNodeDescription,
   newServiceEndpoint,
   newTaskDesired,
@@ -30,7 +32,8 @@ import {
   Table,
   TaskState,
 } from '../../../../../proto/gen/objects.ts';
-import { managersHandlers } from '../../../../../proto/rpc/managers.ts';
+import { newClusterSpec } from '../../../../../proto/gen/specs.ts';
+import { managersClient, managersHandlers } from '../../../../../proto/rpc/managers.ts';
 import { DispatcherRig, NodeClient } from '../../../../lib/manager/dispatcher-rig.ts';
 import type { Reader } from '../../../../lib/manager/dispatcher-rig.ts';
 import { nodeId } from '../../../../lib/manager/store-proposer.ts';
@@ -272,6 +275,24 @@ describe('a node that stops answering the probes of two peers', () => {
     await a.clock.advance(14_000);
     expect(a.state('one')).toBe(NodeState.nodeReady);
   });
+});
+
+test('a heartbeat is reported with its own period after the cluster has shortened it', async () => {
+  const clusterWith = (heartbeatPeriodNs) =>
+    createOp({
+      kind: 'cluster',
+      value: newCluster({ id: 'c', spec: newClusterSpec({ heartbeatPeriodNs }) }),
+    });
+  a.fixture.change({ ops: [clusterWith(40e9)] });
+  await new NodeClient(b, 'one').open();
+  await a.clock.advance(35_000);
+  a.fixture.change({ ops: [deleteOp(Table.clusters, 'c')] });
+  a.fixture.change({ ops: [clusterWith(5e9)] });
+  const reports = managersClient(connect()).observe(newObserveRequest(), {
+    signal: leading.signal,
+  });
+  const { value } = await reports[Symbol.asyncIterator]().next();
+  expect(value.nodes).toMatchObject([{ heartbeatAgeMs: 35_000, periodMs: 40_000 }]);
 });
 
 /** Yields a manager's report that a connected node has acknowledged endpoints up to `version`. */
