@@ -1,3 +1,4 @@
+import { withDeadline } from '../../../common/run/deadline.ts';
 import { printable } from '../../render/text.ts';
 import { whyAddressWaits } from '../address/moving.ts';
 import { confirm } from '../confirm.ts';
@@ -43,6 +44,7 @@ export type Baseline = ReadonlyMap<string, number>;
 const pollMs = 500;
 /** Time for the controllers to act on a node's return, before the counts of tasks are read. */
 const settleMs = 2000;
+const cleanUpMs = 10_000;
 
 interface RollParts {
   readonly context: CommandContext;
@@ -100,8 +102,28 @@ export class Roll {
     );
   }
 
-  get holdsLock(): boolean {
-    return this.#flags.plan !== true && this.#lock.loss === undefined;
+  /**
+   * Runs an idempotent action at the end, also after an interruption, unless the lock is another run's. It outlasts an outage of `outageMs`.
+   * @returns its failure
+   */
+  async cleanUp(
+    action: (signal: AbortSignal) => Promise<undefined>,
+    outageMs: number,
+  ): Promise<CliError | undefined> {
+    if (this.#flags.plan === true) return undefined;
+    const { context } = this;
+    const error = (): Error => new CliError('the cluster does not respond');
+    const { signal: never } = new AbortController();
+    const limit = { clock: context.clock, durationMs: outageMs + cleanUpMs, error, signal: never };
+    const failure = await orFailure(
+      withDeadline(limit, async (signal) => {
+        const whyNot = (): Promise<undefined> =>
+          this.#lock.renew(signal).then(() => action(signal));
+        await waitUntil(context, { whyNot, timeoutMs: outageMs, expectsRestart: true }, signal);
+        return undefined;
+      }),
+    );
+    return this.#lock.loss === undefined ? failure : undefined;
   }
 
   /** @throws CliError if this run no longer has the lock, for example after the laptop has slept */

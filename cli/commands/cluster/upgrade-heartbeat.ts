@@ -3,8 +3,7 @@
  * would move. The period is the only setting by which the leader of an earlier release waits longer.
  */
 import { formerHeartbeatLabel } from '../../../common/pure/cluster-lock.ts';
-import { withDeadline } from '../../../common/run/deadline.ts';
-import { CliError, type CommandContext } from '../context.ts';
+import type { CommandContext } from '../context.ts';
 import { nodeVersions } from '../node/ls.ts';
 import { reasonOf } from '../outage.ts';
 import { editsMax, getDocker, isOutOfSequence } from '../resources.ts';
@@ -14,7 +13,7 @@ import type { Roll } from './roll.ts';
 
 /** A node may miss three periods. */
 const raisedMs = 40_000;
-const restoreLimitMs = 30_000;
+const resetOutageMs = 30_000;
 
 interface Heartbeat {
   readonly periodMs: number;
@@ -34,30 +33,39 @@ export async function mayRaiseHeartbeat(
   );
 }
 
-export async function raiseHeartbeat({ context, signal }: Roll): Promise<void> {
-  const raise = ({ periodMs }: Heartbeat): Heartbeat | undefined =>
-    periodMs < raisedMs ? { periodMs: raisedMs, former: String(periodMs) } : undefined;
-  const failure = await orFailure(change(context, raise, signal));
-  if (failure !== undefined)
-    context.err(
-      `Warning: cannot raise the heartbeat period, so a slow restart can move tasks: ${reasonOf(failure)}\n`,
-    );
-}
+/** Disposal undoes what this run or a killed one has raised, also after an interruption. */
+export class UpgradeHeartbeat implements AsyncDisposable {
+  readonly #roll: Roll;
+  #mayBeRaised = false;
 
-/** Undoes what this run or a killed one has raised, also after an interruption. A period that the user has set meanwhile stays. */
-export async function restoreHeartbeat(context: CommandContext): Promise<void> {
-  const restore = ({ periodMs, former }: Heartbeat): Heartbeat | undefined =>
-    !former ? undefined : { periodMs: (periodMs === raisedMs && Number(former)) || periodMs };
-  const error = (): Error => new CliError('the cluster does not respond');
-  const { signal: never } = new AbortController();
-  const limit = { clock: context.clock, durationMs: restoreLimitMs, error, signal: never };
-  const failure = await orFailure(
-    withDeadline(limit, (signal) => change(context, restore, signal)),
-  );
-  if (failure !== undefined)
-    context.err(
-      `Warning: failovers may take two minutes until you run the command again, because it cannot reset the heartbeat period: ${reasonOf(failure)}\n`,
-    );
+  constructor(roll: Roll) {
+    this.#roll = roll;
+  }
+
+  async raise(): Promise<void> {
+    const { context, signal } = this.#roll;
+    const raise = ({ periodMs }: Heartbeat): Heartbeat | undefined =>
+      periodMs < raisedMs ? { periodMs: raisedMs, former: String(periodMs) } : undefined;
+    this.#mayBeRaised = true;
+    const failure = await orFailure(this.#roll.persist(() => change(context, raise, signal)));
+    if (failure !== undefined)
+      context.err(
+        `Warning: cannot raise the heartbeat period, so a slow restart can move tasks: ${reasonOf(failure)}\n`,
+      );
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    const { context } = this.#roll;
+    // A period that the user has set meanwhile stays.
+    const reset = ({ periodMs, former }: Heartbeat): Heartbeat | undefined =>
+      former ? { periodMs: (periodMs === raisedMs && Number(former)) || periodMs } : undefined;
+    const outageMs = this.#mayBeRaised ? resetOutageMs : 0;
+    const failure = await this.#roll.cleanUp((signal) => change(context, reset, signal), outageMs);
+    if (failure !== undefined && this.#mayBeRaised)
+      context.err(
+        `Warning: failovers may take two minutes until you run the command again, because it cannot reset the heartbeat period: ${reasonOf(failure)}\n`,
+      );
+  }
 }
 
 /** Writes the period and the label in one update, unless `edit` returns undefined. */

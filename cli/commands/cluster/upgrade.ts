@@ -7,7 +7,7 @@ import { installShoal } from './install.ts';
 import type { ClusterPorts } from './ports.ts';
 import { compareVersions, inOrder, roleOf, type RollNode } from './roll-nodes.ts';
 import { quorumCauses, refuse, Roll, type RollRequest } from './roll.ts';
-import { mayRaiseHeartbeat, raiseHeartbeat, restoreHeartbeat } from './upgrade-heartbeat.ts';
+import { mayRaiseHeartbeat, UpgradeHeartbeat } from './upgrade-heartbeat.ts';
 
 interface Installed {
   readonly destination: string;
@@ -22,7 +22,7 @@ const architectureScript = `dpkg -S "$(readlink -f "$(command -v shoal)")" >/dev
 systemctl -q is-active shoal && dpkg --print-architecture`;
 
 const patientText =
-  'Meanwhile a silent node counts as down only after two minutes, which also delays failovers.\n';
+  'Until this command ends, failovers take up to two minutes, so that a slow restart moves no task. If it is killed, run it again.\n';
 const impatientText =
   'A daemon that restarts slowly can get its tasks moved: see "Busy machines" in the upgrade guide.\n';
 
@@ -33,18 +33,13 @@ export async function runClusterUpgrade(
   request: RollRequest,
   signal: AbortSignal,
 ): Promise<void> {
-  await Roll.run(context, ports, { ...request, verb: 'upgrade', signal }, async (roll) => {
-    try {
-      await upgradeAll(roll);
-    } finally {
-      if (roll.holdsLock) await restoreHeartbeat(roll.context);
-    }
-  });
+  await Roll.run(context, ports, { ...request, verb: 'upgrade', signal }, upgradeAll);
 }
 
 async function upgradeAll(roll: Roll): Promise<void> {
   const { context, ports } = roll;
   const { version } = ports.packages;
+  await using heartbeat = new UpgradeHeartbeat(roll);
   const all = await roll.nodes();
   const chosen = inOrder(await roll.select(all));
   const facts = await roll.survey(chosen, roll.hosts.strangers(all, false), (node, destination) =>
@@ -61,7 +56,7 @@ async function upgradeAll(roll: Roll): Promise<void> {
   const plan = renderPlan(version, chosen, facts) + (mayRaise ? patientText : impatientText);
   if (!(await roll.approve(plan, { all, todo: outdated }))) return;
   for (const { architecture } of todo.values()) await ports.packages.read(architecture);
-  if (mayRaise) await raiseHeartbeat(roll);
+  if (mayRaise) await heartbeat.raise();
   // An interrupted run may have left a node that is not healthy, and that still counts as ready.
   for (const node of chosen.filter(({ id }) => !todo.has(id)))
     await roll.step(

@@ -27,7 +27,8 @@ export function maintenanceFindings({ view, nowMs, hasLeader }: ProblemSources):
 export function killedUpgradeFindings({ view, nowMs }: ProblemSources): Finding[] {
   if (view.cluster()?.spec.labels.has(formerHeartbeatLabel) !== true) return [];
   const [lock] = view.named(Table.configs, clusterLockName);
-  if (lock !== undefined && nowMs - lock.updatedAtMs <= clusterLockMs) return [];
+  const isUpgrade = lock?.spec.labels.get('verb') === 'upgrade' && stackOf(lock.spec) === '';
+  if (isUpgrade && nowMs - lock.updatedAtMs <= clusterLockMs) return [];
   const cause =
     '"shoal cluster upgrade" ended before it reset the heartbeat period, so failovers may take two minutes';
   const remedy = 'run "shoal cluster upgrade" again';

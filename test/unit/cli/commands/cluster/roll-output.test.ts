@@ -25,7 +25,7 @@ test('cluster upgrade', async () => {
     m1        leader    admin@10.0.0.1   0.5.0     upgrade
     w1        worker    admin@10.0.0.4   0.5.0     upgrade
 
-    Meanwhile a silent node counts as down only after two minutes, which also delays failovers.
+    Until this command ends, failovers take up to two minutes, so that a slow restart moves no task. If it is killed, run it again.
     m2: installing Shoal 0.6.0
       waiting: admin@10.0.0.2: no route
     m2: healthy

@@ -114,7 +114,7 @@ describe('the heartbeat period during an upgrade', () => {
     const rig = recent();
     rig.swarm = { Labels: { own: 'x' }, Dispatcher: { HeartbeatPeriod: 7e9 } };
     expect(await rig.run(upgrade, { plan: true })).toBe('');
-    expect(rig.out).toContain('down only after two minutes');
+    expect(rig.out).toContain('failovers take up to two minutes');
     expect(await rig.run(upgrade)).toBe('');
     expect(rig.log).toEqual(['heartbeat 40s', ...installs, 'heartbeat 7s']);
     expect(rig.swarm.Labels).toEqual({ own: 'x' });
@@ -139,6 +139,27 @@ describe('the heartbeat period during an upgrade', () => {
     expect(rig.log).toEqual([]);
     expect(await rig.run(upgrade)).toBe('');
     expect([rig.log, rig.swarm.Labels]).toEqual([log, {}]);
+  });
+
+  test('is reset after an interruption while the only manager is away', async () => {
+    const rig = Object.assign(old({ version: '0.5.0', managers: 1 }), { release: '0.6.0' });
+    rig.onLog = (last) => last === 'install m1' && rig.controller.abort(new Error('interrupted'));
+    expect(await rig.run(upgrade)).toContain('Stopped at m1: interrupted');
+    expect(rig.log).toEqual(['heartbeat 40s', 'install m1', 'heartbeat 5s']);
+  });
+
+  test('stays for a run that has taken the lock unnoticed', async () => {
+    const rig = recent();
+    rig.onLog = (last) => {
+      if (last !== 'install m2') return;
+      rig.lock.Spec.Labels.run = 'other';
+      rig.controller.abort(new Error('interrupted'));
+    };
+    expect(await rig.run(upgrade)).toContain('lost its lock');
+    expect([rig.log, rig.err.includes('Warning')]).toEqual([
+      ['heartbeat 40s', 'install m2'],
+      false,
+    ]);
   });
 
   test('stays if it is longer already', async () => {

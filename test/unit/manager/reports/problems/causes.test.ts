@@ -134,20 +134,23 @@ describe('causes', () => {
     expect(groups(rig).map(([level]) => level)).toEqual(['critical', 'warning']);
   });
 
-  test('the heartbeat period of an upgrade is a problem once its lock has expired', () => {
-    const rig = outage({ verb: 'upgrade', node: 'n1' });
-    const row = rig.fixture.view.cluster();
-    const spec = newClusterSpec({
-      name: 'default',
-      nodeCertExpiryNs: 3600e9,
-      heartbeatPeriodNs: 40e9,
-      labels: new Map([['shoal.upgrade.heartbeat', '5000']]),
-    });
-    rig.fixture.change(updateClusterChange(row, row.specVersion, spec));
-    expect(rig.kinds()).not.toContain('command-unfinished');
-    rig.run(2 * minuteMs);
-    expect(rig.kinds()).toContain('command-unfinished');
-  });
+  test.each(['upgrade', 'reboot'])(
+    'only a live upgrade excuses its heartbeat period: %s',
+    (verb) => {
+      const rig = outage({ verb, node: 'n1' });
+      const row = rig.fixture.view.cluster();
+      const spec = newClusterSpec({
+        name: 'default',
+        nodeCertExpiryNs: 3600e9,
+        heartbeatPeriodNs: 40e9,
+        labels: new Map([['shoal.upgrade.heartbeat', '5000']]),
+      });
+      rig.fixture.change(updateClusterChange(row, row.specVersion, spec));
+      expect(rig.kinds().includes('command-unfinished')).toBe(verb === 'reboot');
+      rig.run(2 * minuteMs);
+      expect(rig.kinds()).toContain('command-unfinished');
+    },
+  );
 
   test.each([{ verb: 'rm' }, { node: '' }, { node: 'n3' }, labels])(
     'a lock with %o excuses nothing',
