@@ -62,6 +62,8 @@ export async function freezeBesidePausedStandby(database: Database): Promise<voi
   }
   await database.untilWritable([home]);
   assert.equal(await server(home), before, 'the server has restarted');
+  // The kernel writes again before the daemon has a session, and an active standby takes over from a home that counts as down.
+  await cluster.untilReady(home);
   await cluster.must('node', 'update', '--availability', 'active', standby.name);
   assert.equal((await database.untilInSync()).home, home);
   await database.assertIntact();
