@@ -5,7 +5,13 @@ import { readdir, readFile } from 'node:fs/promises';
 export async function cpuMicros(pid: number): Promise<number> {
   let nanos = 0;
   for (const thread of await readdir(`/proc/${String(pid)}/task`)) {
-    const text = await readFile(`/proc/${String(pid)}/task/${thread}/schedstat`, 'utf8');
+    const text = await readFile(`/proc/${String(pid)}/task/${thread}/schedstat`, 'utf8').catch(
+      (error) => {
+        // The thread has exited since the listing.
+        if (['ENOENT', 'ESRCH'].includes(error.code)) return '0';
+        throw error;
+      },
+    );
     nanos += Number(text.split(' ')[0]);
   }
   return nanos / 1000;
