@@ -6,7 +6,7 @@ export async function cpuMicros(pid: number): Promise<number> {
   let nanos = 0;
   for (const thread of await readdir(`/proc/${String(pid)}/task`)) {
     const text = await readFile(`/proc/${String(pid)}/task/${thread}/schedstat`, 'utf8').catch(
-      (error) => {
+      (error: unknown) => {
         // The thread has exited since the listing.
         if (['ENOENT', 'ESRCH'].includes(error.code)) return '0';
         throw error;
