@@ -15,10 +15,11 @@ const layerSearch = { depth: 6, directories: 64, entries: 256, sharedEntries: 1_
 /** Directories whose files nobody expects to last. */
 const scratch = /(?:^|\/)(?:tmp|\.?cache|node_modules|\.pki|rpm|dnf|yum)$|^run$/;
 
+/** @throws if the process has ended, because its container still holds what an earlier search has found */
 export async function findDatabases(pid: number, signal: AbortSignal): Promise<FoundDatabase[]> {
   const found: FoundDatabase[] = [];
   for await (const [, server] of serversBelow(pid)) found.push(server);
-  const layer = await layerOf(pid);
+  const layer = layerIn(await readFile(`/proc/${pid}/mountinfo`, 'utf8'));
   if (layer) for await (const file of inLayer(layer, signal)) found.push(file);
   return found;
 }
