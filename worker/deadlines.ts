@@ -32,6 +32,8 @@ export const deadlines = {
   engineReturnMs: 300_000,
   /** The engine starts a container again, counted from its first refusal. The next refusal then replaces the container. */
   startRefusedMs: 5000,
+  /** An engine that shuts down stops answering. Until then it fails lookups of volumes, which blocks no task. */
+  engineShutdownMs: 30_000,
   /** The host stops thrashing. A task is then killed, and another one after the same time. */
   thrashingMs: 10_000,
   /** A registry starts the pull of a tag that the node already has. The task then uses the node's image. */

@@ -6,6 +6,7 @@ import type { LayerDatabases } from '../../proto/ports/container-probe.ts';
 import { deadlines } from '../deadlines.ts';
 import type { ContainerView, Executor } from '../executor/contract.ts';
 import { mayRestart } from '../task/restart.ts';
+import type { Obstacle } from '../volumes/start-guard.ts';
 import type { ProcessWatch } from './process-watch.ts';
 
 /** The pause between two starts of a container that must not be replaced. */
@@ -34,6 +35,7 @@ export class RefusedStarts {
   readonly #parts: RefusedStartsParts;
   readonly #replaced: () => void;
   #refusedSinceMs: number | undefined;
+  #mayPassSinceMs: number | undefined;
   #hold: { readonly message: string; readonly untilMs: number } | undefined;
 
   /** @param replaced is called when a new container has run, before the task's status names it */
@@ -43,9 +45,16 @@ export class RefusedStarts {
   }
 
   /** Why the task waits before its next start. The wait counts as no failure, because a task that ends loses its container. */
-  get obstacle(): { readonly kind: 'wait'; readonly message: string } | undefined {
+  get obstacle(): Obstacle | undefined {
     const { message = '', untilMs = -Infinity } = this.#hold ?? {};
     return this.#parts.clock.nowMs() < untilMs ? { kind: 'wait', message } : undefined;
+  }
+
+  /** Takes the result of each launch. An obstacle that may pass blocks the task only once it has outlasted an engine's shutdown. */
+  isBlockedBy(obstacle: Obstacle | undefined): boolean {
+    const nowMs = this.#parts.clock.nowMs();
+    this.#mayPassSinceMs = obstacle?.mayPass === true ? (this.#mayPassSinceMs ?? nowMs) : undefined;
+    return nowMs - (this.#mayPassSinceMs ?? -Infinity) >= deadlines.engineShutdownMs;
   }
 
   /** Inspects the task's container. It first undoes a replacement that has failed, or that a daemon has left unfinished. */

@@ -43,6 +43,7 @@ import {
   type IdentitySource,
 } from '../task/image-volumes.ts';
 import { deadlines } from '../deadlines.ts';
+import type { LayerDatabases } from '../../proto/ports/container-probe.ts';
 import { mayMountFile, type TaskDatabases } from '../volumes/task-databases.ts';
 import type { StartOrder } from './start-order.ts';
 import { progressFilter } from './progress-filter.ts';
@@ -304,8 +305,16 @@ export class TaskRunner {
 
   async #saveDatabases(container: ContainerView | undefined, signal: AbortSignal): Promise<void> {
     if (container === undefined) return;
+    const { databases, processes } = this.#parts;
+    const searchLayer = async (own: AbortSignal): Promise<LayerDatabases | undefined> =>
+      (await processes?.remainsOf(container.taskId, own))?.databases;
     try {
-      await this.#parts.databases?.observe(this.#assignment, this.#status, container, signal);
+      await databases?.observe(
+        this.#assignment,
+        this.#status,
+        { ...container, searchLayer },
+        signal,
+      );
     } catch (error) {
       if (isShoalError(error) && !signal.aborted && this.#status.message !== error.message)
         this.#setStatus({ ...this.#status, message: error.message });
@@ -600,6 +609,7 @@ export class TaskRunner {
     const obstacle =
       this.#starts.obstacle ??
       (await (guard?.launch(this.#assignment, step, work, signal) ?? work()));
+    const isBlocked = this.#starts.isBlockedBy(obstacle ?? undefined);
     if (obstacle === undefined) return;
     this.#endLaunch();
     const message = obstacle.message.slice(0, limits.taskTextLength);
@@ -607,8 +617,8 @@ export class TaskRunner {
       this.#failure = { action: 'prepare', message };
       return;
     }
-    const restart = this.#status.restart && { ...this.#status.restart, isBlocked: true };
-    if (this.#status.message !== message)
+    const restart = this.#status.restart && { ...this.#status.restart, isBlocked };
+    if (isBlocked && this.#status.message !== message)
       this.#setStatus({ ...this.#status, message, output: '', restart });
     await this.#lookAgainSoon(signal);
   }

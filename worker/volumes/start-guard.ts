@@ -29,6 +29,8 @@ export interface StartGuardParts {
 export interface Obstacle {
   readonly kind: 'wait' | 'refuse';
   readonly message: string;
+  /** The engine may only be shutting down. */
+  readonly mayPass?: boolean;
 }
 
 /** Lets a task's container be created and started only on the current copy of each of its volumes. */
@@ -72,7 +74,7 @@ export class StartGuard {
       if (error.code === 'unavailable') return waitFor(error);
       // An engine that shuts down fails lookups of volumes, and a refusal would cost the task its container.
       if (error.code === 'engineRefused' && step === 'start' && assignment.inPlace)
-        return waitFor(error);
+        return { ...waitFor(error), mayPass: true };
       return { kind: 'refuse', message: error.message };
     }
     for (const name of perNodeVolumes(assignment, this.#parts.node)) {

@@ -12,6 +12,7 @@ import {
   type TaskStatus,
 } from '../../proto/gen/objects.ts';
 import { MountType } from '../../proto/gen/specs.ts';
+import type { LayerDatabases } from '../../proto/ports/container-probe.ts';
 import type { DatabaseHost, HostVolume, VolumeHost } from '../../proto/ports/volume-host.ts';
 import { deadlines } from '../deadlines.ts';
 import { mounts, writesTo } from './users.ts';
@@ -40,8 +41,13 @@ interface ContainerView {
   readonly finishedAtMs: number;
 }
 
+/** Searches the layer of a container that does not run. */
+type LayerSearch = (signal: AbortSignal) => Promise<LayerDatabases | undefined>;
+
 interface Run {
   readonly container: ContainerView;
+  /** Set if the container had stopped before this daemon saw it. It is searched once. */
+  readonly searchLayer: LayerSearch | undefined;
   readonly sinceMs: number;
   readonly held: Disposable | undefined;
   dueMs: number;
@@ -73,7 +79,7 @@ export class TaskDatabases {
   async observe(
     assignment: Assignment,
     status: TaskStatus,
-    container: ContainerView,
+    container: ContainerView & { readonly searchLayer?: LayerSearch },
     signal: AbortSignal,
   ): Promise<void> {
     const { taskId, state, startedAtMs } = container;
@@ -90,9 +96,11 @@ export class TaskDatabases {
         ? await host.hold(container.containerId, container.pid, signal)
         : undefined;
     const sinceMs = this.#parts.clock.nowMs();
-    const dueMs = state === 'running' ? sinceMs + search.firstMs : Infinity;
-    this.#runs.set(taskId, { container, held, sinceMs, dueMs, seen: last?.seen ?? [] });
-    if (state === 'running') this.#started.notify();
+    const searchLayer = state === 'exited' && !last ? container.searchLayer : undefined;
+    const dueMs = state === 'running' || searchLayer ? sinceMs + search.firstMs : Infinity;
+    const seen = last?.seen ?? [];
+    this.#runs.set(taskId, { container, searchLayer, held, sinceMs, dueMs, seen });
+    if (dueMs < Infinity) this.#started.notify();
   }
 
   forget(taskId: string): void {
@@ -125,12 +133,16 @@ export class TaskDatabases {
   async #search(run: Run, signal: AbortSignal): Promise<void> {
     const { host, clock, changed } = this.#parts;
     const { taskId, pid } = run.container;
-    run.dueMs = clock.nowMs() + Math.min(clock.nowMs() - run.sinceMs, search.maxMs);
-    const found = await host.find(pid, signal).catch((error: unknown) => {
-      if (signal.aborted || !isShoalError(error)) throw error;
-      return run.seen;
-    });
-    const seen = [...new Map(found.map((one) => [one.path, one])).values()]
+    const pauseMs = Math.min(clock.nowMs() - run.sinceMs, search.maxMs);
+    run.dueMs = run.searchLayer ? Infinity : clock.nowMs() + pauseMs;
+    const found = await (run.searchLayer?.(signal) ?? host.find(pid, signal)).catch(
+      (error: unknown) => {
+        if (signal.aborted || !isShoalError(error)) throw error;
+        return run.seen;
+      },
+    );
+    const known = found === undefined || found === 'tooLarge' ? [] : found;
+    const seen = [...new Map(known.map((one) => [one.path, one])).values()]
       .filter(({ path }) => encodeUtf8(path).length <= reported.pathBytes && !/\p{C}/u.test(path))
       .slice(0, reported.perTask)
       .map((one) => newSeenDatabase({ ...one, taskId }));

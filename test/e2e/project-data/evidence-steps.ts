@@ -1,4 +1,5 @@
 import { mkdir, writeFile } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, describe, expect, test } from 'vitest';
 
 import { loadRedisImage } from '../../integration/lib/database-images.ts';
@@ -50,6 +51,14 @@ export function evidenceSteps(cluster: Cluster): void {
 
     sqliteSteps(cluster);
   });
+}
+
+async function restartDaemon(cluster: Cluster, host): Promise<void> {
+  await host.stop();
+  await host.startDaemon();
+  await cluster.swarm.settled();
+  // Until the new daemon has reported, the risks are those of the old one.
+  await sleep(10_000);
 }
 
 function sqliteSteps(cluster: Cluster): void {
@@ -117,7 +126,11 @@ function sqliteSteps(cluster: Cluster): void {
     await expectRisk('keeps SQLite data in /data/app.db, outside every volume');
     await writeApp(cluster, 'bare', { ...app, environment: { VERSION: '2' } });
     expect(await cluster.refusal('shoal deploy', 'bare')).toContain('confirm with --yes');
+    const { host } = await cluster.container('bare_app');
     await cluster.must('shoal compose stop; shoal compose cp app:/data data', 'bare');
+    // A new daemon has never seen the container run.
+    await restartDaemon(cluster, host);
+    await expectRisk('keeps SQLite data in /data/app.db, outside every volume');
     await writeApp(cluster, 'bare', { ...app, volumes: ['./data:/data'] });
     expect(await cluster.must('shoal compose up -d --yes 2>&1', 'bare')).toContain(
       'LOSE the SQLite data',

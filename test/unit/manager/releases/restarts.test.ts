@@ -188,6 +188,17 @@ test('after a reboot, a task with data waits for a manager and for the start gua
   expect(first().restart.isBlocked).toBe(false);
 });
 
+test('an obstacle that may pass blocks a restart only once it has lasted', async () => {
+  await deploy(withData);
+  await node().reboot();
+  const obstacle = { kind: 'wait', message: 'database not open', mayPass: true };
+  Object.assign(node(), { isConnected: true, obstacle });
+  await pass(20);
+  expect(first().restart.isBlocked).toBe(false);
+  await pass(20);
+  expect(problems()).toContain('cannot restart: database not open');
+});
+
 test('after a reboot, a task without data starts without a manager', async () => {
   await deploy();
   await node().reboot();

@@ -299,5 +299,5 @@ test('a task that keeps its container waits while the engine cannot look up its 
   rig.host.find = () => Promise.reject(new ShoalError('engineRefused', 'database not open'));
   const guard = new StartGuard({ copies: rig.copies, node: () => rig.world.executor.node });
   const launch = guard.launch({ ...dbTask('a'), inPlace: {} }, 'start', undefined, signal);
-  expect(await rig.world.run(launch)).toMatchObject({ kind: 'wait' });
+  expect(await rig.world.run(launch)).toMatchObject({ kind: 'wait', mayPass: true });
 });

@@ -45,6 +45,25 @@ it.each([
   expect(checkpoint).toHaveBeenCalledTimes(count);
 });
 
+it.each([
+  [['exited'], 1],
+  [['running', 'exited'], 0],
+  [['exited', 'running'], 0],
+])('a container that is seen as %j gets %i searches of its layer', async (states, count) => {
+  const clock = new VirtualClock();
+  const searchLayer = vi.fn<() => Promise<unknown>>(async () => [
+    { database: 'SQLite', path: '/app.db' },
+  ]);
+  const host = { find: async () => [] };
+  const databases = new TaskDatabases({ changed: () => undefined, host, clock });
+  await using group = new TaskGroup();
+  group.spawn('search', (signal) => databases.run(signal));
+  for (const state of states)
+    await databases.observe({}, { state: TaskState.running }, { taskId: 't', state, searchLayer });
+  await clock.advance(3_600_000);
+  expect([searchLayer.mock.calls.length, databases.seen.length]).toEqual([count, count]);
+});
+
 it('keeps an orphan, with a warning, until the engine has handed over its log', async () => {
   const [clock, executor] = [new VirtualClock(), new FakeExecutor()];
   const checkpoint = vi
