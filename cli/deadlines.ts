@@ -23,8 +23,8 @@ export const deadlines = {
   hostStallMs: 90_000,
   /** A volume stays blocked, for longer than an election explains. `cluster rm` then fails. */
   blockedVolumeMs: 10_000,
-  /** A replacement reports an error, which the end of the old task may still resolve. The drain then fails. */
-  stuckReplacementMs: 2000,
+  /** A replacement reports an error, which the end of the old task may still resolve, or a slow scheduler has yet to clear. The drain then fails. */
+  stuckReplacementMs: 15_000,
   /** What keeps a last serving replica or a volume on a drained node goes away. The command then fails, and the drain goes on. */
   blockedDrainMs: 120_000,
   /** The floating addresses leave a drained node. The drain then fails. */

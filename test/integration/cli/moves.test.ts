@@ -71,6 +71,14 @@ test('a drain shows its progress through an election, and names a replacement wi
   expect(daemon.seen('POST /nodes/n1/update')[0].body).toEqual({ Availability: 'drain' });
 });
 
+test('a drain succeeds though a slow scheduler keeps an outdated reason for seconds', async () => {
+  answerNode('drain');
+  const stopped = (Replacement) => ({ json: [{ ...db, State: 'stopped', Replacement }] });
+  const held = stopped({ ...pending, Error: 'volume pgdata is being moved to n2' });
+  inTurn('GET /shoal/nodes/n1/drain', { json: [db] }, ...Array(20).fill(held), stopped(running));
+  expect(await shoal('node drain --wait box')).toMatchObject({ code: 0, out: 'box is drained\n' });
+});
+
 test('the wait ends when the node is made active again', async () => {
   answerNode('active');
   inTurn('GET /shoal/nodes/n1/drain', { json: [web] });
