@@ -46,7 +46,7 @@ type LayerSearch = (signal: AbortSignal) => Promise<LayerDatabases | undefined>;
 
 interface Run {
   readonly container: ContainerView;
-  /** Set if the container had stopped before this daemon saw it. It is searched once. */
+  /** Set if the container has stopped. It is searched once, for what it wrote after the last search. */
   readonly searchLayer: LayerSearch | undefined;
   readonly sinceMs: number;
   readonly held: Disposable | undefined;
@@ -96,7 +96,7 @@ export class TaskDatabases {
         ? await host.hold(container.containerId, container.pid, signal)
         : undefined;
     const sinceMs = this.#parts.clock.nowMs();
-    const searchLayer = state === 'exited' && !last ? container.searchLayer : undefined;
+    const searchLayer = state === 'exited' ? container.searchLayer : undefined;
     const dueMs = state === 'running' || searchLayer ? sinceMs + search.firstMs : Infinity;
     const seen = last?.seen ?? [];
     this.#runs.set(taskId, { container, searchLayer, held, sinceMs, dueMs, seen });
@@ -141,7 +141,9 @@ export class TaskDatabases {
         return run.seen;
       },
     );
-    const known = found === undefined || found === 'tooLarge' ? [] : found;
+    // A layer holds no mounted file, and its search may give up.
+    const earlier = run.searchLayer ? run.seen : [];
+    const known = [...earlier, ...(found === undefined || found === 'tooLarge' ? [] : found)];
     const seen = [...new Map(known.map((one) => [one.path, one])).values()]
       .filter(({ path }) => encodeUtf8(path).length <= reported.pathBytes && !/\p{C}/u.test(path))
       .slice(0, reported.perTask)

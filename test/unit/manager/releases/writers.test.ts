@@ -206,6 +206,8 @@ describe('evidence', () => {
     const rig = await running({}, { database: 'SQLite', path: '/app/a.db' });
     expect(text((await rig.plan({ db: {} })).Warnings)).toContain('outside every volume');
     expect(await verdict(rig, { db: { image: 'db:2' } })).toBe('container/db//app/a.db client');
+    expect(await verdict(rig, { db: { scale: 0 } })).toBe('container/db//app/a.db client');
+    expect(await verdict(rig, { db: { scale: 2 } })).toBe('');
     const disposable = { image: 'db:2', 'x-shoal': { mounts: { '/app': 'disposable' } } };
     expect(await verdict(rig, { db: disposable })).toBe('');
     const spec = newRiskAcceptance({ instance: rig.named('db').id });

@@ -47,7 +47,7 @@ it.each([
 
 it.each([
   [['exited'], 1],
-  [['running', 'exited'], 0],
+  [['running', 'exited'], 1],
   [['exited', 'running'], 0],
 ])('a container that is seen as %j gets %i searches of its layer', async (states, count) => {
   const clock = new VirtualClock();
@@ -62,6 +62,20 @@ it.each([
     await databases.observe({}, { state: TaskState.running }, { taskId: 't', state, searchLayer });
   await clock.advance(3_600_000);
   expect([searchLayer.mock.calls.length, databases.seen.length]).toEqual([count, count]);
+});
+
+it("keeps a stopped container's databases known if its layer is too large to search", async () => {
+  const clock = new VirtualClock();
+  const host = { find: async () => [{ database: 'SQLite', path: '/app.db' }] };
+  const databases = new TaskDatabases({ changed: () => undefined, host, clock });
+  await using group = new TaskGroup();
+  group.spawn('search', (signal) => databases.run(signal));
+  for (const state of ['running', 'exited']) {
+    const container = { taskId: 't', state, searchLayer: async () => 'tooLarge' };
+    await databases.observe({}, { state: TaskState.running }, container);
+    await clock.advance(60_000);
+  }
+  expect(databases.seen).toMatchObject([{ path: '/app.db' }]);
 });
 
 it('keeps an orphan, with a warning, until the engine has handed over its log', async () => {
