@@ -173,6 +173,11 @@ export function goalWithData(
   if (stack && !isUndoable(stack, data))
     draft.warnings.push({ Message: '--undo will not work: the current data fits no release' });
   if (target.number >= data.before) draft.ask('older-data', olderDataText(stack, target, data));
+  const older = members.filter(({ spec }) => spec.releaseId !== target.id);
+  if (target.isForOneOff && older.length > 0) {
+    const Message = `release ${target.number} has only the dependencies of "compose run", so earlier releases define ${shortList(older.map(({ spec }) => spec.name))}`;
+    draft.warnings.push({ Message });
+  }
   for (const volume of data.checkpointId ? data.volumes : []) {
     const Message = unsavedDataWarning(view, volume);
     if (Message) draft.warnings.push({ Message });

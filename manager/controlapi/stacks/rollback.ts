@@ -43,10 +43,10 @@ export function rollbackTarget(
   const numbers = kept.map(({ number }) => number).join(', ') || 'none';
   const except = kept.some((one) => one.isForOneOff)
     ? ', except to start the dependencies of "compose run"'
-    : ' and is kept';
+    : '';
   const message = to
     ? `stack ${name} cannot return to release ${to}: the releases that succeeded and are kept are ${numbers}`
-    : `stack ${name} has no earlier release that succeeded${except}`;
+    : `stack ${name} has no earlier release that succeeded and is kept${except}`;
   throw new ShoalError('notFound', message);
 }
 

@@ -306,6 +306,7 @@ test('a data rollback to the time after a one-off is a version of the applicatio
   const db = { ...project(1).db, environment: { A: '1' } };
   await rig.deploy({ db }, { ...more, options: { ForOneOff: true } });
   await rig.deploy(app(2), files('new'));
+  expect(JSON.stringify((await rig.planned({})).Warnings)).toMatch(/earlier releases define .*web/);
   expect(await back(rig)).toEqual([...first, 'old', 'old']);
   await rig.deploy(app(3), files('old'));
   expect(await rig.rollBack()).toMatchObject({ RollbackTo: 5 });
