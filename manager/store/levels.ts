@@ -50,6 +50,11 @@ const levels: readonly Level[] = [
     story:
       'An image that is pinned after its tasks have started; spare copies of pulled images; image updates.',
   },
+  {
+    level: 7,
+    release: '0.7.0',
+    story: 'The name of the cluster.',
+  },
 ];
 
 /** The level that introduced each feature. Code gates a feature by its name here, never by a number. */
