@@ -1,4 +1,4 @@
-import { editDistance } from './edit-distance.ts';
+import { nearWord } from './edit-distance.ts';
 import { serviceLabels } from './labels.ts';
 import { routeLabel, plainLabel, isRouteLabel } from './route-names.ts';
 
@@ -20,10 +20,7 @@ export function labelWarnings(
     .filter((name) => /^\s*shoal\./i.test(name) && !serviceLabels.has(plainLabel(name)))
     .slice(0, warningsMax)
     .map((name) => name.slice(0, nameLengthMax))
-    .map(
-      (name) =>
-        `unknown label ${JSON.stringify(name)} has no effect: did you mean ${nearestLabel(name)}?`,
-    );
+    .map((name) => `unknown label ${JSON.stringify(name)} has no effect${labelHint(name)}`);
   const misplaced = ofContainer
     .filter(
       (name) => serviceLabels.has(plainLabel(name)) && serviceLabels.get(name)?.on === undefined,
@@ -35,23 +32,13 @@ export function labelWarnings(
   return [...unknown, ...misplaced];
 }
 
-/**
- * Finds the known label that is closest to a mistyped one. The last segment counts most, so that
- * `shoal.privileged` matches although its middle is missing.
- */
-function nearestLabel(name: string): string {
-  const given = name.toLowerCase();
-  const route = /^shoal\.http\.([^.]+)\./.exec(given)?.[1];
+/** Names the known label that a mistyped one resembles, if there is one. */
+function labelHint(name: string): string {
+  const route = /^shoal\.http\.([^.]+)\./.exec(name.toLowerCase())?.[1];
   const labels = [...serviceLabels.keys()].map((one) =>
     isRouteLabel(one) ? routeLabel(one, route) : one,
   );
-  const distances = labels.map((known) => ({
-    known,
-    distance: editDistance(given, known) + 3 * editDistance(lastPart(given), lastPart(known)),
-  }));
-  return distances.reduce((best, next) => (next.distance < best.distance ? next : best)).known;
-}
-
-function lastPart(name: string): string {
-  return name.slice(name.lastIndexOf('.') + 1);
+  const bare = (label: string): string => label.trim().slice('shoal.'.length);
+  const near = nearWord(bare(name), labels.map(bare));
+  return near === undefined ? '' : `: did you mean shoal.${near}?`;
 }

@@ -120,6 +120,11 @@ test.each([
   expect(await update({ container: { Labels: { [name]: 'x' } } })).toMatchObject({ json });
 });
 
+test('a label that resembles none gets no hint', async () => {
+  const { json } = await create({ Labels: { 'shoal.compress': 'true' } });
+  expect(json).toMatchObject({ Warnings: ['unknown label "shoal.compress" has no effect'] });
+});
+
 test('a balancing label on the container gets a warning', async () => {
   const { json } = await create({ container: { Labels: { 'shoal.lb.mode': 'proxy' } } });
   expect(json).toMatchObject({ Warnings: [expect.stringContaining('set it on the service')] });

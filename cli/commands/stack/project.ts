@@ -68,7 +68,7 @@ export function prepareProject(
   const { recipes, ...built } = readRecipes(project, builds, disk);
   const all = [
     ...read.findings,
-    ...findings,
+    ...findings.filter(({ kind, path }) => kind !== 'ignored' || !project.isAnchor(path)),
     ...(loaded.skipsBuilds === true ? [] : built.findings),
   ];
   const text = ({ kind, path, message }: Finding): string =>

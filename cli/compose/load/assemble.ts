@@ -119,6 +119,9 @@ export class Assembly {
         if (value !== undefined) this.includedVariables.set(name, value);
       }
     }
+    for (const { origin } of entriesOf(treeAt(tree, 'x-shoal')).values())
+      if (origin.isAnchor !== true)
+        this.#sources.problems.warn(origin, 'ignored in an included file: set it in the main one');
     const services = mapServices(tree, (one) =>
       withContext(withVariables(one, variables), directory),
     );

@@ -27,6 +27,8 @@ export interface ComposeProject {
   readonly isNamedByFolder: boolean;
   /** `FILE:LINE` of a value of the model, or else of the nearest value that contains it. */
   readonly locate: (path: KeyPath) => string;
+  /** True for a key of the top-level `x-shoal` that holds a YAML anchor in use. */
+  readonly isAnchor: (path: KeyPath) => boolean;
   /** A variable of the shell or the env files, as `environment` of a secret or config names it. */
   readonly variable: (name: string) => string | undefined;
   /** True if a bind mount's source, which is absolute in the model, was written as a relative path. */
@@ -167,6 +169,7 @@ function loadProject(options: ComposeOptions, sources: Sources): ComposeProject 
       (one) => (treeAt(one, 'build') && textAt(one, 'image')) ?? [],
     ),
     locate: (path) => placeOf(nearestOrigin(tree, path), host),
+    isAnchor: (path) => treeAt(tree, ...path)?.origin.isAnchor === true,
     variable: (name) => found.variables(name) ?? assembly.includedVariables.get(name),
     variableUses: (name) => variableUses(name, { tree, declared }, found, sources),
     conflicts: variableConflicts(declared, found, sources),

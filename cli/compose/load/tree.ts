@@ -14,6 +14,8 @@ export interface Origin {
   readonly reads?: readonly VariableRead[];
   /** The `env_file` from which an entry of `environment` comes. */
   readonly envFile?: string | undefined;
+  /** Set for a key of the top-level `x-shoal` that an alias copies, wholly or in part. */
+  readonly isAnchor?: boolean | undefined;
 }
 
 export interface VariableRead {

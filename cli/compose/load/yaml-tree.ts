@@ -48,6 +48,7 @@ class Expansion {
   readonly #problems: Problems;
   readonly #targets = new Map<Alias, Node>();
   readonly #anchors = new Map<string, Node>();
+  readonly #expanding = new Set<Alias>();
   /** The expanded size of each anchored node. */
   readonly #sizes = new Map<Node, number>();
   #values = 0;
@@ -99,7 +100,10 @@ class Expansion {
   #convert(node: unknown, origin: Origin): Tree {
     if (isAlias(node)) {
       const target = this.#targets.get(node);
-      return target === undefined ? { value: undefined, origin } : this.#convert(target, origin);
+      this.#expanding.add(node);
+      const tree = target && this.#convert(target, origin);
+      this.#expanding.delete(node);
+      return tree ?? { value: undefined, origin };
     }
     if (!isScalar(node) && !isSeq(node) && !isMap(node)) return { value: null, origin };
     if (node.tag === '!reset') return { value: undefined, origin, replaces: true };
@@ -149,8 +153,11 @@ class Expansion {
       }
       const origin = { ...place, key: parent.key === '' ? name : `${parent.key}.${name}` };
       const first = entries.get(name)?.origin.line;
-      if (first === undefined) entries.set(name, this.#convert(pair.value, origin));
-      else this.#problems.error(origin, `the key is already set in line ${first}`);
+      if (first === undefined) {
+        const tree = this.#convert(pair.value, origin);
+        const isAnchor = parent.key === 'x-shoal' && this.#isCopied(keyNode, pair.value);
+        entries.set(name, isAnchor ? { ...tree, origin: { ...tree.origin, isAnchor } } : tree);
+      } else this.#problems.error(origin, `the key is already set in line ${first}`);
     }
     for (const { value, origin } of inherited) {
       if (isMapping(value)) {
@@ -159,6 +166,15 @@ class Expansion {
         this.#problems.error(origin, '<< takes a mapping or a list of mappings');
     }
     return entries;
+  }
+
+  /** True if an alias copies some of an entry. The alias that is being expanded does not count. */
+  #isCopied(key: Node, value: unknown): boolean {
+    const [start = 0, end = 0] = [key.range?.[0], (isNode(value) ? value : key).range?.[1]];
+    return [...this.#targets].some(
+      ([alias, { range }]) =>
+        !this.#expanding.has(alias) && (range?.[0] ?? 0) < end && start < (range?.[1] ?? 0),
+    );
   }
 
   #lineOf(node: unknown): number {

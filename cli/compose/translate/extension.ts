@@ -1,4 +1,4 @@
-import { nearestWord } from '../../../common/pure/edit-distance.ts';
+import { nearWord } from '../../../common/pure/edit-distance.ts';
 import { containerPathOf } from '../../../common/pure/image-volumes.ts';
 import {
   disposableLabel,
@@ -33,6 +33,12 @@ export const labelOfKey: ReadonlyMap<string, string> = new Map([
 /** Keys that are no labels. `mounts` classifies paths. */
 const otherKeys = ['templates', 'mounts', 'updates'];
 
+/** True for a key of a service's `x-shoal`, or for the first part of one. */
+export function isServiceKey(given: string): boolean {
+  const start = `${given.replaceAll('-', '_')}.`;
+  return [...labelOfKey.keys(), ...otherKeys].some((key) => `${key}.`.startsWith(start));
+}
+
 /** Reads `x-shoal`, the typed form of the `shoal.*` labels. The manager checks the values. */
 export function readExtension(given: unknown, place: Place): Extension {
   const labels = new Map<string, string>();
@@ -63,8 +69,8 @@ function labelsAt(value: unknown, keys: readonly string[], place: Place): [strin
   if (key === 'standby') {
     place.refused(`a standby belongs to a volume: set ${standbyLabel} in its labels`);
   } else if (label === undefined) {
-    const nearest = nearestWord(key.slice(0, 100), [...labelOfKey.keys(), ...otherKeys]);
-    place.refused(`unknown key: did you mean ${nearest}?`);
+    const near = nearWord(key, [...labelOfKey.keys(), ...otherKeys]);
+    place.refused(near === undefined ? 'unknown key' : `unknown key: did you mean ${near}?`);
   } else if (items.some((item) => typeof item === 'object')) {
     place.refused('it must be a value or a list of values');
   } else return [[label, items.join(',')]];
@@ -99,6 +105,6 @@ function disposablePaths(mounts: unknown, place: Place): readonly string[] {
   return paths.map(containerPathOf);
 }
 
-function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {
+export function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

@@ -3,9 +3,10 @@ import { parseDuration } from '../../../common/pure/duration.ts';
 import { routeSecretsIn } from '../../../common/pure/route-secret-name.ts';
 import type { ReleaseFile, ReleaseRequest } from '../../../proto/http/release-request.ts';
 import type { ComposeBuild, ComposeModel, ComposeService } from '../model.ts';
-import { readExtension } from './extension.ts';
+import { suggestion } from '../load/suggestion.ts';
+import { isMapping, isServiceKey, readExtension } from './extension.ts';
 import { translateFile, type FileKind } from './files.ts';
-import { isSet, Place, type Finding } from './findings.ts';
+import { Place, type Finding } from './findings.ts';
 import { translateNetwork } from './networks.ts';
 import type { ProjectFacts } from './scope.ts';
 import { imageOf, translateService } from './service.ts';
@@ -89,27 +90,35 @@ export function translateProject(model: ComposeModel, facts: ProjectFacts): Tran
   return { request, builds, findings };
 }
 
+/** The keys of the project's own `x-shoal`. */
+const projectKeys = ['updates', 'checkpoint', 'checkpoint-timeout', 'checkpoint-pause'];
+
+function reportUnknownKeys(keys: readonly string[], place: Place): void {
+  for (const key of keys.filter((one) => !projectKeys.includes(one))) {
+    const hint = suggestion(key, projectKeys) || `; the keys here are ${projectKeys.join(', ')}`;
+    place
+      .at(key)
+      .ignored(isServiceKey(key) ? 'it belongs in the x-shoal of a service' : `unknown key${hint}`);
+  }
+}
+
 /** Reads the project's own `x-shoal`. */
 function projectSettings(
   model: ComposeModel,
   place: Place,
 ): Pick<ReleaseRequest, 'Checkpoint' | 'CheckpointTimeoutSeconds' | 'CheckpointPauseSeconds'> {
-  const {
-    checkpoint,
-    'checkpoint-timeout': timeout,
-    'checkpoint-pause': pause,
-    updates: _,
-    ...others
-  } = model['x-shoal'] ?? {};
-  // Beside a service's own, it is probably the YAML anchor of that one.
-  if (isSet(others) && !Object.values(model.services).some((service) => 'x-shoal' in service))
-    place.ignored(
-      `it belongs directly in a service; the keys here are updates, checkpoint, checkpoint-timeout and checkpoint-pause, not ${Object.keys(others).join(', ')}`,
-    );
+  const written = model['x-shoal'] ?? {};
+  const given = isMapping(written) ? written : {};
+  if (given !== written) place.ignored('it must be a mapping');
+  reportUnknownKeys(Object.keys(given), place);
+  const { checkpoint, 'checkpoint-timeout': timeout, 'checkpoint-pause': pause } = given;
   const limits = {
     CheckpointTimeoutSeconds: limitSeconds(timeout, place.at('checkpoint-timeout')),
     CheckpointPauseSeconds: limitSeconds(pause, place.at('checkpoint-pause')),
   };
+  if (checkpoint === 'required' || checkpoint === 'off')
+    for (const key of ['checkpoint-timeout', 'checkpoint-pause'].filter((one) => one in given))
+      place.at(key).ignored('it limits only "checkpoint: auto"');
   if (checkpoint === 'required' || checkpoint === 'auto' || checkpoint === 'off')
     return { ...limits, Checkpoint: checkpoint };
   if (checkpoint !== undefined) place.at('checkpoint').refused('it must be required, auto or off');

@@ -3,6 +3,8 @@ import { parseUpdateSchedule } from '../../../common/pure/update-schedule.ts';
 import type { ComposeModel } from '../model.ts';
 import type { Place } from './findings.ts';
 
+const fixedImage = 'only a deploy changes an image that is built or given by its digest';
+
 /** Reads `x-shoal.updates`. A service without the key follows another with the same image, or else the project. */
 export function updateSchedules(model: ComposeModel, root: Place): Record<string, string> {
   const ofProject = readKey(model['x-shoal'], root);
@@ -18,8 +20,7 @@ export function updateSchedules(model: ComposeModel, root: Place): Record<string
     };
   });
   const entries = services.flatMap(({ name, tag, own, place }) => {
-    if (tag === '' && own && own !== 'off')
-      place.ignored('only a deploy changes an image that is built or given by its digest');
+    if (tag === '' && own && own !== 'off') place.ignored(fixedImage);
     if (tag === '') return [];
     const first = services.find((one) => one.tag === tag && one.own);
     if (own && own !== first?.own)
@@ -29,6 +30,8 @@ export function updateSchedules(model: ComposeModel, root: Place): Record<string
     const text = first?.own ?? ofProject ?? 'off';
     return text === 'off' ? [] : [[name, text] as const];
   });
+  if (ofProject && ofProject !== 'off' && services.every(({ tag }) => tag === ''))
+    root.at('x-shoal', 'updates').ignored(fixedImage);
   return Object.fromEntries(entries);
 }
 

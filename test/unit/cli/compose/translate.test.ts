@@ -160,10 +160,16 @@ test('a network becomes an overlay, on which the service has all its names', () 
   expect(findings).toContain('ignored networks.back.ipam.config.1');
 });
 
-test('x-shoal at the top level is reported, unless it may be an anchor', () => {
-  const extension = { 'x-shoal': { volumes: 'shared' } };
-  expect(translate({}, extension).findings).toEqual(['ignored x-shoal']);
-  expect(translate(extension, extension).findings).toEqual([]);
+test.each([
+  [{ compress: true }, 'unknown key'],
+  [{ route: { host: 'a', compress: true } }, 'unknown key'],
+  [{ route: { host: 'a', cors: true } }, 'unknown key'],
+  [{ logs: { keep: '7d' } }, 'unknown key'],
+  [{ gpus: 'all' }, 'unknown key: did you mean container.gpus?'],
+  [{ routes: { host: 'a' } }, 'unknown key: did you mean route.host?'],
+  [{ backup_keep: 3 }, 'unknown key: did you mean backup.keep?'],
+])('only a near match gets a hint: %j', (extension, message) => {
+  expect(translate({ 'x-shoal': extension }).messages).toEqual([message]);
 });
 
 test('long names stay distinct', () => {

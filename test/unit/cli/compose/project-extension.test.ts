@@ -1,0 +1,60 @@
+// The top-level `x-shoal`.
+import { expect, test } from 'vitest';
+
+import { projectDisk } from '../../../../cli/commands/stack/platform/project-disk.ts';
+import { prepareProject } from '../../../../cli/commands/stack/project.ts';
+import { loadSample } from '../../../lib/cli/compose-projects.ts';
+
+function notesOf(top: string, keys = 'image: shop, x-shoal: { drain: auto }'): readonly string[] {
+  const files = { 'compose.yaml': `${top}\nservices:\n  web: { ${keys} }\n` };
+  const { project, errors } = loadSample({ files });
+  if (project === undefined) throw new Error(errors.join('\n'));
+  return prepareProject(project, projectDisk, {}).notes;
+}
+
+const typo = 'x-shoal.chekpoint: ignored: unknown key; did you mean "checkpoint"?';
+
+test.each([
+  ['x-shoal: { chekpoint: required }', typo],
+  ['x-shoal: &unused { chekpoint: required }', typo],
+  ['x-base: &base { chekpoint: required }\nx-shoal: *base', typo],
+  ['x-base: &base { chekpoint: required }\nx-shoal: { <<: *base }', typo],
+  ['x-shoal: { compress: false }', 'x-shoal.compress: ignored: unknown key; the keys here are'],
+  ['x-shoal: { backup: { keep: 7d } }', 'x-shoal.backup: ignored: it belongs in the x-shoal of'],
+  ['x-shoal: [checkpoint]', 'x-shoal: ignored: it must be a mapping'],
+  ['x-shoal: { checkpoint: required, checkpoint-pause: 1s }', 'pause: ignored: it limits only'],
+])('%j is reported', (top, note) => {
+  expect(notesOf(top)).toEqual([expect.stringContaining(note)]);
+});
+
+test('a schedule is reported if no image can be updated', () => {
+  const top = 'x-shoal: { updates: notify }';
+  expect(notesOf(top)).toEqual([]);
+  expect(notesOf(top, `image: "shop@sha256:${'a'.repeat(64)}"`)).toEqual([
+    expect.stringContaining('x-shoal.updates: ignored: only a deploy changes'),
+  ]);
+});
+
+test.each([
+  ['&all { drain: auto, route: a.test }', '*all'],
+  ['&all { drain: auto, route: a.test }', '{ <<: *all, route: b.test }'],
+  ['{ defaults: &some { drain: auto } }', '*some'],
+  ['{ hosts: { main: &host a.test } }', '{ route: *host }'],
+])('the anchor in %s is not reported', (top, own) => {
+  expect(notesOf(`x-shoal: ${top}`, `image: shop, expose: [80], x-shoal: ${own}`)).toEqual([]);
+});
+
+test('a key beside an anchor is reported', () => {
+  const top = 'x-shoal: { defaults: &some { drain: auto }, chekpoint: required }';
+  expect(notesOf(top, 'image: shop, x-shoal: *some')).toEqual([`compose.yaml:1: ${typo}`]);
+});
+
+test('the keys of an included file get a warning', () => {
+  const files = {
+    'compose.yaml': 'include: [db.yaml]',
+    'db.yaml': 'x-shoal: { checkpoint: required }\nservices: { db: { image: db } }',
+  };
+  expect(loadSample({ files }).warnings).toEqual([
+    'db.yaml:1: x-shoal.checkpoint: ignored in an included file: set it in the main one',
+  ]);
+});
