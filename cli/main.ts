@@ -19,11 +19,20 @@ import type { CommandBody } from './verbs.ts';
 const stdout = new Output(1);
 const stderr = new Output(2);
 
+/** Whether the output has advised a command, and the context that this command has chosen. */
+const advice: { isGiven: boolean; context?: string | undefined } = { isGiven: false };
+
+function noteAdvice(text: string): void {
+  advice.isGiven ||= /(?:"|: |run )shoal [a-z]/.test(text);
+}
+
 const print = (text: string): void => {
+  noteAdvice(text);
   stdout.print(text);
 };
 
 const complain = (text: string): void => {
+  noteAdvice(text);
   try {
     stderr.print(text);
   } catch {
@@ -38,12 +47,22 @@ async function main(argv: readonly string[]): Promise<number> {
   using interrupt = new Interrupt();
   const run = async (target: Target, body: CommandBody): Promise<void> => {
     using api = new ApiClient(target, complain);
-    await body(contextOver(api), interrupt.signal);
+    try {
+      await body(contextOver(api), interrupt.signal);
+    } finally {
+      advice.context = api.chosenContext();
+    }
   };
   try {
     return await buildProgram({ run, out: print, err: complain }).run(argv);
   } catch (error) {
     return report(error, interrupt.signal);
+  } finally {
+    // Copied as it stands, an advised command would go to the current context.
+    if (advice.isGiven && advice.context !== undefined)
+      complain(
+        `To reach this cluster, begin the commands above with "shoal --context ${advice.context}".\n`,
+      );
   }
 }
 

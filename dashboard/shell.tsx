@@ -26,6 +26,7 @@ import { TimelinePage } from './pages/timeline.tsx';
 import { VolumePage } from './pages/volume/volume.tsx';
 import { VolumesPage } from './pages/volumes.tsx';
 import { countCauses } from '../proto/http/problem-groups.ts';
+import { ClusterNameContext, useClusterName } from './api/cluster-name.ts';
 
 /** Some problems begin without an event, such as a certificate that is about to expire. */
 const problemsPollMs = 30_000;
@@ -41,6 +42,7 @@ export function Shell({ onLogOut }: { readonly onLogOut: () => void }): VNode {
     problemsPollMs,
   );
   const cluster = useMemo(() => data && problems && indexCluster(data, problems), [data, problems]);
+  const clusterName = useClusterName();
   const fragment = useSignal(location.hash);
   const main = useRef<HTMLElement>(null);
   useEffect(() => feed.start(), [feed]);
@@ -57,23 +59,25 @@ export function Shell({ onLogOut }: { readonly onLogOut: () => void }): VNode {
   const connection = feed.connection.value;
   const trouble = connection.kind === 'lost' ? connection.reason : (error ?? problemsError);
   return (
-    <div class="shell">
-      <Sidebar
-        section={route.section}
-        problems={countCauses(problems ?? [])}
-        onSkip={() => main.current?.focus()}
-        onLogOut={onLogOut}
-      />
-      <main ref={main} tabIndex={-1}>
-        {trouble !== undefined && (
-          <p class="notice warn" role="alert">
-            This page may be out of date: {trouble}. Trying again…
-          </p>
-        )}
-        <StackRunNotices />
-        {cluster === undefined ? <Page title="Loading…" /> : pageOf(route, cluster)}
-      </main>
-    </div>
+    <ClusterNameContext.Provider value={clusterName}>
+      <div class="shell">
+        <Sidebar
+          section={route.section}
+          problems={countCauses(problems ?? [])}
+          onSkip={() => main.current?.focus()}
+          onLogOut={onLogOut}
+        />
+        <main ref={main} tabIndex={-1}>
+          {trouble !== undefined && (
+            <p class="notice warn" role="alert">
+              This page may be out of date: {trouble}. Trying again…
+            </p>
+          )}
+          <StackRunNotices />
+          {cluster === undefined ? <Page title="Loading…" /> : pageOf(route, cluster)}
+        </main>
+      </div>
+    </ClusterNameContext.Provider>
   );
 }
 

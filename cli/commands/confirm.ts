@@ -1,5 +1,6 @@
 import { printable } from '../render/text.ts';
 import { CliError, type CommandContext } from './context.ts';
+import { questionPrefix } from './cluster-name.ts';
 
 export interface Confirmation {
   /** What will be lost, one line each. */
@@ -10,6 +11,8 @@ export interface Confirmation {
   readonly yes: boolean | undefined;
   /** Replaces `nothing was changed` for a command that has already done a part of its work. */
   readonly declined?: string;
+  /** True if the question is not about the cluster of `context.api`, and so must not name it. */
+  readonly isElsewhere?: boolean;
 }
 
 /**
@@ -18,13 +21,14 @@ export interface Confirmation {
  */
 export async function confirm(
   context: CommandContext,
-  { consequences, question, yes, declined = 'nothing was changed' }: Confirmation,
+  { consequences, question, yes, declined = 'nothing was changed', isElsewhere }: Confirmation,
   signal: AbortSignal,
 ): Promise<void> {
   context.err(consequences.map((line) => `${printable(line)}\n`).join(''));
   if (yes === true) return;
   if (!context.terminal.isInteractive())
     throw new CliError(`${declined}: without a terminal, confirm with --yes`);
-  context.err(`${printable(question)} [y/N] `);
+  const prefix = isElsewhere === true ? '' : await questionPrefix(context, signal);
+  context.err(`${prefix}${printable(question)} [y/N] `);
   if (!/^y(?:es)?$/i.test((await context.readLine(signal)).trim())) throw new CliError(declined);
 }

@@ -54,6 +54,36 @@ export interface DaemonApi {
   ownNode?(): DaemonApi;
   /** The addresses at which the context looks for each manager, by node id. */
   managerAddresses?(): ReadonlyMap<string, readonly string[]>;
+  /** Only the API that the user's flags, variables and contexts choose has one. */
+  readonly target?: TargetChoice | undefined;
+}
+
+/** The cluster that a context or an address leads to. */
+export interface ReachedCluster {
+  readonly context: string;
+  /** Empty if it is not known. */
+  readonly id: string;
+  /** Empty if the cluster has no name, or it is not known. */
+  readonly name: string;
+  /** Why the cluster could not be asked. The id and the name are then those that it last gave. */
+  readonly failure?: string;
+}
+
+/** The user's contexts, and the choice among them. */
+export interface TargetChoice {
+  /** The flag or variable that names the daemon, with its value. Undefined if the current context counts. */
+  givenBy(): string | undefined;
+  /** The context in use, or else the address. */
+  place(): { readonly context: string | undefined; readonly host: string };
+  /** Sends all later requests through this context. */
+  use(context: string): void;
+  /** The cluster of each context. Unless `isFresh`, remote ones are not asked, and give what they last said. */
+  survey(isFresh: boolean, signal: AbortSignal): Promise<readonly ReachedCluster[]>;
+  /** Asks one daemon for its cluster. Undefined if the context does not exist. */
+  ask(
+    target: { readonly context: string } | { readonly host: string },
+    signal: AbortSignal,
+  ): Promise<ReachedCluster | undefined>;
 }
 
 /** The user's side of an interactive command. */

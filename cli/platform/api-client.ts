@@ -1,6 +1,14 @@
-import type { DaemonApi } from '../commands/context.ts';
+import type { DaemonApi, TargetChoice } from '../commands/context.ts';
 import { ClusterClient } from './cluster-client.ts';
-import { meansCluster, resolveEndpoint, type Target } from './contexts.ts';
+import {
+  defaultContext,
+  defaultHost,
+  meansCluster,
+  readContexts,
+  resolveEndpoint,
+  type Target,
+  targetSource,
+} from './contexts.ts';
 import { DaemonClient } from './daemon-client.ts';
 import { checkEndpoint, openTransport, type Transport } from './transport.ts';
 
@@ -8,7 +16,7 @@ type Client = DaemonApi & Disposable & { readonly transport: Transport };
 
 /** A client of one daemon, or of a context's cluster. It keeps connections open between calls: dispose it, or the process does not exit. */
 export class ApiClient implements DaemonApi, Disposable {
-  readonly #target: Target | Transport;
+  #target: Target | Transport;
   readonly #notify: (text: string) => void;
   #opened: Client | undefined;
 
@@ -23,6 +31,32 @@ export class ApiClient implements DaemonApi, Disposable {
 
   get transport(): Transport {
     return this.#client.transport;
+  }
+
+  get target(): TargetChoice | undefined {
+    const target = this.#target;
+    if ('agent' in target) return undefined;
+    return {
+      givenBy: () => targetSource(target),
+      place: () => {
+        const { host, context } = resolveEndpoint(target);
+        return { host, context: context ?? (host === defaultHost ? defaultContext : undefined) };
+      },
+      use: (context) => {
+        this[Symbol.dispose]();
+        [this.#target, this.#opened] = [{ context }, undefined];
+      },
+      survey: async (...rest) => await (await import('./context-survey.ts')).survey(...rest),
+      ask: async (...rest) => await (await import('./context-survey.ts')).askCluster(...rest),
+    };
+  }
+
+  /** The context that a flag or a project has chosen for the requests so far, if the user has others too. */
+  chosenContext(): string | undefined {
+    const context = 'agent' in this.#target ? undefined : this.#target.context;
+    if (context === undefined || this.#opened === undefined) return undefined;
+    const { current, endpoints } = readContexts();
+    return endpoints.size > 1 || context !== current ? context : undefined;
   }
 
   get #client(): Client {

@@ -52,6 +52,14 @@ export function resolveEndpoint(target: Target): Endpoint {
   return endpoint;
 }
 
+/** The flag or variable from which `resolveEndpoint` takes the daemon, with its value. Undefined for the current context. */
+export function targetSource({ host, context }: Target): string | undefined {
+  if (host) return `--host ${host}`;
+  if (context !== undefined) return `--context ${context}`;
+  const name = ['SHOAL_HOST', 'SHOAL_CONTEXT'].find((one) => setting(one) !== '');
+  return name && `${name}=${setting(name)}`;
+}
+
 export function hostsOf({ host, otherHosts = [] }: Endpoint): readonly string[] {
   return [host, ...otherHosts];
 }

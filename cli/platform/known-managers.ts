@@ -12,6 +12,8 @@ const publicAddressesMax = 2;
 export interface KnownManagers {
   /** Empty until a manager has responded. */
   readonly clusterId: string;
+  /** The name that the cluster last gave, or empty. */
+  readonly clusterName: string;
   readonly managers: readonly ManagerInfo[];
   /** The address at which each manager last responded, by node id. */
   readonly reached: Readonly<Record<string, string>>;
@@ -39,6 +41,7 @@ export function readManagers(value: unknown): readonly ManagerInfo[] {
 export function parseKnown(value?: unknown): KnownManagers {
   return {
     clusterId: textAt(value, 'clusterId'),
+    clusterName: textAt(value, 'clusterName'),
     managers: readManagers(at(value, 'managers')),
     reached: Object.fromEntries(sortedPairs(at(value, 'reached'))),
     preferred: textAt(value, 'preferred'),

@@ -62,6 +62,7 @@ export class ManagerConnection implements Disposable {
 function readList(value: unknown): ManagerList {
   return {
     ClusterID: textAt(value, 'ClusterID'),
+    ClusterName: textAt(value, 'ClusterName'),
     NodeID: textAt(value, 'NodeID'),
     State: textAt(value, 'State') as ManagerList['State'],
     Managers: readManagers(at(value, 'Managers')),

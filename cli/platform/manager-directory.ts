@@ -1,10 +1,10 @@
-import type { ManagerInfo } from '../../proto/http/managers.ts';
+import type { ManagerInfo, ManagerList } from '../../proto/http/managers.ts';
 import { CliError } from '../commands/context.ts';
 import { readRecords } from './cluster-records.ts';
 import type { Endpoint } from './contexts.ts';
 import { type KnownManagers, parseKnown, readKnown, saveKnown } from './known-managers.ts';
-import { type AddressSources, splitAddress } from './manager-addresses.ts';
-import type { Found } from './manager-search.ts';
+import { type AddressSources, addressWaves, splitAddress } from './manager-addresses.ts';
+import { type Found, ManagerSearch, type SearchRequest } from './manager-search.ts';
 import { SshLogins } from './ssh-logins.ts';
 
 /** After this long, a context goes back to its own address if the cluster reports that manager as reachable. */
@@ -34,6 +34,7 @@ export class ManagerDirectory implements AddressSources {
     this.known = {
       ...before,
       clusterId: list.ClusterID || before.clusterId,
+      clusterName: list.State === 'ready' ? (list.ClusterName ?? '') : before.clusterName,
       managers,
       reached: { ...Object.fromEntries(others), [list.NodeID]: host },
       model,
@@ -52,6 +53,21 @@ export class ManagerDirectory implements AddressSources {
     const isBack = managers.some(({ ID, Reachable }) => Reachable && reached[ID] === own);
     return isBack && Date.now() - preferredAtMs > returnMs ? { preferred: '' } : {};
   }
+}
+
+/** Asks any manager for the list of managers, and saves it. @throws CliError if no daemon responds */
+export async function learnManagers(
+  sources: ManagerDirectory,
+  signal: AbortSignal,
+  prompts: SearchRequest['prompts'] = 'at-once',
+): Promise<ManagerList> {
+  const waves = addressWaves(sources, sources.known.preferred || sources.endpoint.host);
+  const found = await new ManagerSearch({ sources, waves, prompts, failedLogins: new Map() }).run(
+    signal,
+  );
+  found.connection[Symbol.dispose]();
+  await sources.learn(found);
+  return found.list;
 }
 
 /** A damaged file stops only the verbs of `shoal cluster`. */

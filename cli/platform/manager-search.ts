@@ -40,6 +40,11 @@ const stateTexts: Readonly<Record<string, string>> = {
   locked: 'it is locked; run "shoal unlock" there',
 };
 
+/** Why a daemon in this state serves no request for its cluster. */
+export function stateText(state: ManagerList['State']): string {
+  return stateTexts[state] ?? 'its daemon has failed';
+}
+
 /** One search. */
 export class ManagerSearch {
   readonly #request: SearchRequest;
@@ -78,7 +83,7 @@ export class ManagerSearch {
     if (outcome instanceof SshError) return cause(outcome.reason);
     if (outcome instanceof DaemonError) return cause(outcome.detail);
     if (outcome instanceof CliError) return outcome.message;
-    return cause(stateTexts[outcome.list.State] ?? 'its daemon has failed');
+    return cause(stateText(outcome.list.State));
   }
 
   async #race(signal: AbortSignal): Promise<void> {

@@ -1,10 +1,11 @@
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren, VNode } from 'preact';
-import { useLayoutEffect, useRef } from 'preact/hooks';
+import { useContext, useLayoutEffect, useRef } from 'preact/hooks';
 
 import { messageOf } from '../api/client.ts';
 import { useSession } from '../api/session.ts';
 import { capitalize } from '../model/format.ts';
+import { ClusterNameContext } from '../api/cluster-name.ts';
 
 export interface ActionProps {
   /** The text of the button that opens the dialog, and of the one that confirms it. */
@@ -47,6 +48,7 @@ function Dialog({
   readonly onClose: () => void;
 }): VNode {
   const { feed } = useSession();
+  const cluster = useContext(ClusterNameContext);
   const dialog = useRef<HTMLDialogElement>(null);
   const isBusy = useSignal(false);
   const problem = useSignal('');
@@ -76,6 +78,7 @@ function Dialog({
         }}
       >
         <h2>{title}</h2>
+        {cluster !== '' && <p class="muted">On the cluster {cluster}</p>}
         {action.children}
         {problem.value !== '' && (
           <p class="notice bad" role="alert">

@@ -1,8 +1,9 @@
 import type { ComponentChildren, VNode } from 'preact';
-import { useEffect } from 'preact/hooks';
+import { useContext, useEffect } from 'preact/hooks';
 
 import type { Health } from '../model/health.ts';
 import { Badge } from './badge.tsx';
+import { ClusterNameContext } from '../api/cluster-name.ts';
 
 interface PageProps {
   readonly title: string;
@@ -13,9 +14,10 @@ interface PageProps {
 }
 
 export function Page({ title, subtitle, health, actions, children }: PageProps): VNode {
+  const cluster = useContext(ClusterNameContext);
   useEffect(() => {
-    document.title = `${title} · Shoal`;
-  }, [title]);
+    document.title = [title, cluster, 'Shoal'].filter(Boolean).join(' · ');
+  }, [title, cluster]);
   return (
     <>
       <div class="page-head">

@@ -1,11 +1,13 @@
 import { useSignal } from '@preact/signals';
 import type { VNode } from 'preact';
+import { useContext } from 'preact/hooks';
 
 import { useSession } from '../api/session.ts';
 import { capitalize, count } from '../model/format.ts';
 import { hrefOf, type Section } from '../model/route.ts';
 import { Icon } from './icon.tsx';
 import { ThemeSwitch } from './theme-switch.tsx';
+import { ClusterNameContext } from '../api/cluster-name.ts';
 
 interface SidebarProps {
   readonly section: string;
@@ -33,6 +35,7 @@ const connections = {
 
 export function Sidebar({ section, problems, onSkip, onLogOut }: SidebarProps): VNode {
   const { name, role, stacks, feed } = useSession();
+  const cluster = useContext(ClusterNameContext);
   const { tone, label } = connections[feed.connection.value.kind];
   return (
     <header class="sidebar">
@@ -41,7 +44,9 @@ export function Sidebar({ section, problems, onSkip, onLogOut }: SidebarProps): 
       </button>
       <div class="brand">
         <img src="icon.svg" alt="" width={28} height={28} />
-        Shoal
+        <span class="cluster-name" title={cluster}>
+          {cluster || 'Shoal'}
+        </span>
         <span class={`badge ${tone}`} role="status">
           {label}
         </span>

@@ -20,6 +20,7 @@ import { createOp, deleteOp, giveBack, homeOf, putOp, take } from '../store/ops.
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { applyChanges, type BackupState, type Change, type Restorer } from './restore.ts';
+import { hasFeature } from '../store/levels.ts';
 
 /** The cluster id, the root CA and the join tokens of a rehearsal. */
 interface NewIdentity extends Pick<
@@ -118,6 +119,12 @@ function replaceIdentity(
     nextRootPem: '',
   };
   const { unlockKey } = authority.keys;
+  // A project that names the original must not reach the rehearsal.
+  const { clusterName: original } = cluster.spec;
+  const clusterName = original === '' ? 'rehearsal' : `${original.slice(0, 54)}-rehearsal`;
+  const spec = hasFeature(store.view, 'clusterNames')
+    ? { ...cluster.spec, clusterName }
+    : cluster.spec;
   return [
     {
       claims: claims.map(({ space, key }) => giveBack(space, key, cluster.id)),
@@ -126,7 +133,7 @@ function replaceIdentity(
     {
       claims: claims.map(({ space, key }) => take(space, key, id)),
       ops: [
-        createOp({ kind: 'cluster', value: newCluster({ id, spec: cluster.spec, lifecycle }) }),
+        createOp({ kind: 'cluster', value: newCluster({ id, spec, lifecycle }) }),
         createOp({ kind: 'authority', value: newAuthority({ id, keys: { ...keys, unlockKey } }) }),
       ],
     },

@@ -51,7 +51,7 @@ import { ProblemControl, type DaemonFacts } from './cluster/problem-control.ts';
 import { EncryptionControl } from './cluster/encryption-control.ts';
 import { AddressControl } from './cluster/address-control.ts';
 import { RiskControl } from './cluster/risk-control.ts';
-import { requireCluster, updateClusterChange } from './cluster/cluster.ts';
+import { renameClusterChange, requireCluster, updateClusterChange } from './cluster/cluster.ts';
 import { allNetworks, createNetworkChange, findNetwork } from './networks/network.ts';
 import { removeNetwork } from './networks/removal.ts';
 import {
@@ -251,6 +251,10 @@ export class ControlApi implements ClusterApi {
       return withCaUpdate(change, view, { ...ca, spec, rotations, prepared });
     });
     if (storedUnlockKey(proposer.view) !== keyBefore) await unlockKey?.sync(context.signal);
+  }
+
+  renameCluster(context: RequestContext, name: string): Promise<void> {
+    return submitChange(this.#parts, context, (view) => renameClusterChange(view, name));
   }
 
   backup(context: RequestContext): Promise<Uint8Array> {

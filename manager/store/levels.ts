@@ -258,6 +258,8 @@ export const featureLevel = {
   idleHeartbeats: 6,
   /** `compose restart` stops a sidecar in the wave of its target, and starts it in a later one. */
   sidecarRestarts: 6,
+  /** The cluster has a name. */
+  clusterNames: 7,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

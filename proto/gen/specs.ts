@@ -282,6 +282,8 @@ export interface ClusterSpec {
   readonly routes: RouteSettings | undefined;
   /** Docker's swarm update leaves them as they are. */
   readonly floatingAddresses: readonly FloatingAddress[];
+  /** What people call the cluster, or empty; Docker's `name` is always "default". Docker's swarm update leaves it as it is. */
+  readonly clusterName: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -306,6 +308,7 @@ export function newClusterSpec(fields: Partial<ClusterSpec> = {}): ClusterSpec {
     forceRotateDigits: fields.forceRotateDigits ?? '',
     routes: fields.routes,
     floatingAddresses: fields.floatingAddresses ?? noItems,
+    clusterName: fields.clusterName ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -352,10 +355,11 @@ export function writeClusterSpec(writer: Writer, value: ClusterSpec): void {
     writeFloatingAddress(writer, item);
     writer.finish(mark);
   }
+  if (value.clusterName !== '') writer.string(770, value.clusterName);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const clusterSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 95];
+const clusterSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 95, 96];
 
 export function readClusterSpec(reader: Reader): ClusterSpec {
   const value: Draft<ClusterSpec> = {
@@ -376,6 +380,7 @@ export function readClusterSpec(reader: Reader): ClusterSpec {
     forceRotateDigits: '',
     routes: undefined,
     floatingAddresses: noItems,
+    clusterName: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -441,6 +446,9 @@ export function readClusterSpec(reader: Reader): ClusterSpec {
         reader.leave(outerEnd);
         break;
       }
+      case 770:
+        value.clusterName = reader.string('clusterName');
+        break;
       default:
         unknown = reader.skip(tag, clusterSpecFields, unknown);
     }

@@ -49,6 +49,8 @@ export interface Notification {
 
 export interface NotificationData {
   readonly ClusterID: string;
+  /** The cluster's name, or else the address of a manager. Absent in a message that was queued before 0.7.0. */
+  readonly Cluster?: string;
   readonly Notifier: string;
   /** One line that sums up the message. */
   readonly Title: string;

@@ -13,7 +13,7 @@ import type { History, HistoryQuery, HostsUse } from './history.ts';
 import type * as images from './images.ts';
 import type { Job } from './jobs.ts';
 import type { LogSearch } from './log-search.ts';
-import type { ManagerList } from './managers.ts';
+import type { ClusterIdentity, ManagerList } from './managers.ts';
 import type { DrainedTask, RebalanceMove, RebalanceReport } from './moves.ts';
 import type { NodeRemoval } from './node-removal.ts';
 import type { NewNotifier, NotifierInfo, NotifierRequest } from './notifiers.ts';
@@ -123,6 +123,10 @@ export const shoalRoutes = {
   'GET /shoal/services/:id/history': reader as Route<History, { query: HistoryQuery }>,
   /** The CPU and memory of a node's host over time. */
   'GET /shoal/nodes/:id/history': reader as Route<History, { query: HistoryQuery }>,
+  /** The cluster's id and name. */
+  'GET /shoal/cluster': reader as Route<ClusterIdentity>,
+  /** Gives the cluster a name, or another one. */
+  'POST /shoal/cluster/rename': { ...admin, status: 204 } as Post<{ Name: string }, void>,
   /** This node's cluster and state, and the managers' addresses, by which clients fail over. Every node responds. */
   'GET /shoal/managers': reader as Route<ManagerList>,
   /** Each node's version of Shoal, or an empty text if it has not reported one. */

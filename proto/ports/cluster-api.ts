@@ -301,6 +301,8 @@ export interface ClusterApi {
     spec: ClusterSpec,
     rotations?: ClusterRotations,
   ): Promise<void>;
+  /** @throws ShoalError `invalidArgument`, `levelTooLow` */
+  renameCluster(context: RequestContext, name: string): Promise<void>;
 
   /** The whole state, unencrypted, in the format of docs/reference/restore.md. It includes secrets and the CA's key. */
   backup(context: RequestContext): Promise<Uint8Array>;

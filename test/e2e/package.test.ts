@@ -27,6 +27,7 @@ const project = {
   key: 'sesame\n',
   'site.conf': 'mounted\n',
   'compose.yaml': `
+x-shoal: { cluster: production }
 services:
   web:
     build: .
@@ -98,7 +99,9 @@ beforeEach(({ onTestFailed, skip }) => {
 
 describe('the package', { timeout: 600_000 }, () => {
   test('makes an encrypted cluster of three managers over ssh', async () => {
-    expect(await must(`shoal cluster up --yes --api ${hosts()}`)).toContain('Checks of 3 nodes');
+    expect(await must(`shoal cluster up --yes --api --name production ${hosts()}`)).toContain(
+      'Checks of 3 nodes',
+    );
     expect((await must('shoal encryption status')).match(/^s\d .* encrypted/gm)).toHaveLength(3);
     expect(await must('shoal node ls --format {{.Hostname}}:{{.ManagerStatus}}')).toMatch(
       /^s1:\w+\ns2:\w+\ns3:\w+$/,
@@ -115,6 +118,19 @@ describe('the package', { timeout: 600_000 }, () => {
     await must('shoal compose build; shoal compose up -d');
     await must('echo first | shoal compose exec -T db sh -c "cat >/data/rows"');
     await expectServed('first');
+  });
+
+  test("reaches the project's cluster from another context, and refuses another cluster", async () => {
+    const plan =
+      await must(`shoal context create unused unix:///nonexistent; shoal context use unused
+      shoal deploy --plan; shoal context use production; shoal context rm unused`);
+    expect(plan).toContain('Plan for shop on the cluster production:');
+    await must('shoal cluster rename staging');
+    expect(await run('shoal --context production compose down')).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('leads to the cluster staging'),
+    });
+    await must('shoal cluster rename production');
   });
 
   test("runs Compose's other verbs", async () => {
@@ -180,6 +196,7 @@ describe('the cluster', { timeout: 600_000 }, () => {
       unlockKey,
     );
     await expectServed('first\nsecond');
+    expect(await must('shoal status')).toMatch(/^Cluster +production\n/);
     expect(await must('shoal exec shop_web cat /version /site.conf /run/secrets/key')).toBe(
       'two\nmounted\nsesame',
     );

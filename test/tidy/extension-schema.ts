@@ -92,6 +92,10 @@ export function extensionSchema(): string {
     properties: {
       'x-shoal': {
         properties: {
+          cluster: {
+            description: "The name of the cluster to which the project's commands go.",
+            type: 'string',
+          },
           updates: reference('updates'),
           checkpoint,
           'checkpoint-timeout': {

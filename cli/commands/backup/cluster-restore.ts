@@ -93,7 +93,7 @@ export async function confirmRestore(
     throw new CliError(printable(`nothing was changed: ${plan.Refusals.join('; ')}`));
   if (flags.dryRun === true) return undefined;
   const question = request.Rehearse === true ? 'Rehearse the restore?' : 'Restore the cluster?';
-  await confirm(context, { consequences: [], question, yes: flags.yes }, signal);
+  await confirm(context, { consequences: [], question, yes: flags.yes, isElsewhere: true }, signal);
   return { ...request, Snapshot: plan.Snapshot };
 }
 

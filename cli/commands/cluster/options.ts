@@ -23,11 +23,21 @@ type ClusterBody = (
 
 /** Adds the verbs that work on whole machines over ssh. */
 export function addClusterVerbs(program: Command, { run, lazy }: VerbPorts): void {
-  const cluster = program.command('cluster').description('set up and maintain machines over ssh');
+  const cluster = program
+    .command('cluster')
+    .description('name the cluster, and set up and maintain its machines over ssh');
   lazy.add(program, cluster, () => {
     addUp(cluster, run);
     addRm(cluster, run);
     addRolls(cluster, run);
+    cluster
+      .command('rename')
+      .description('give the cluster a name, or another one')
+      .argument('<name>', 'the new name')
+      .action(async (name: string) => {
+        const { runClusterRename } = await import('./rename.ts');
+        await run((context, signal) => runClusterRename(context, name, signal));
+      });
   });
 }
 
@@ -66,8 +76,9 @@ function addUp(cluster: Command, run: RunBody): void {
     .argument('<host...>', 'ssh destinations, as [USER@]HOST[:PORT]; the first become managers')
     .option(
       '--context <name>',
-      "context to save, or whose cluster gets the hosts (default: the first host's name)",
+      "context to save, or whose cluster gets the hosts (default: --name, or the first host's name)",
     )
+    .option('--name <name>', "name of a new cluster (default: the context's)")
     .option('--managers <count>', 'number of managers (default: 1; 3 from 3 nodes; 5 from 20)')
     .option(
       '--node-subnet <cidr>',
@@ -93,7 +104,7 @@ function addUp(cluster: Command, run: RunBody): void {
       const target = cluster.optsWithGlobals<Target>();
       if (target.host !== undefined)
         throw usageError('"cluster up" does not take --host; name the cluster with --context');
-      const flags = { ...own, context: own.context ?? target.context };
+      const flags = { ...own, context: own.context ?? target.context ?? own.name };
       const { runClusterUp } = await import('./up.ts');
       await runOverSsh(run, own.package, (context, ports, signal) =>
         runClusterUp(

@@ -1,7 +1,8 @@
 /** The context of a restored cluster. A restore takes over that of the lost cluster, and a rehearsal never does. */
 import { printable } from '../../render/text.ts';
 import type { ClusterSettings } from './ports.ts';
-import { contextName, type ContextPlan, type HostPlan, refuseAny } from './up-plan.ts';
+import { type ContextPlan, type HostPlan, refuseAny } from './up-plan.ts';
+import { isClusterName } from '../../../common/pure/cluster-name.ts';
 
 interface Wanted {
   /** The value of `--context`. */
@@ -42,7 +43,7 @@ function recordedName(settings: ClusterSettings, clusterId: string): string | un
 
 function freeName(settings: ClusterSettings, wanted: Wanted): string {
   const { hostname } = wanted.first.host;
-  const base = wanted.isRehearsal ? 'rehearsal' : contextName.test(hostname) ? hostname : 'cluster';
+  const base = wanted.isRehearsal ? 'rehearsal' : isClusterName(hostname) ? hostname : 'cluster';
   for (let number = 1; ; number += 1) {
     const name = number === 1 ? base : `${base.slice(0, 60)}-${number}`;
     if (!leadsElsewhere(settings, name, wanted)) return name;

@@ -17,6 +17,7 @@ import { reasonOf } from '../outage.ts';
 import { waitUntil } from '../waiter.ts';
 import { hasCopyOn, listPairs, untilInSync } from '../node/standbys.ts';
 import { logEnd } from './host-log.ts';
+import { askName, planHeadline } from '../cluster-name.ts';
 
 export interface RollFlags {
   readonly node?: readonly string[];
@@ -186,7 +187,7 @@ export class Roll {
     const degraded = (await this.#services())
       .filter((service) => service.Working < service.Wanted)
       .map((one) => `service ${one.Name} runs ${one.Working} of ${one.Wanted} tasks`);
-    context.out(plan);
+    context.out(planHeadline(context, 'the nodes', await askName(context, signal)) + plan);
     for (const warning of [...(hasManager && managers <= 2 ? [pause] : []), ...degraded])
       context.err(`Warning: ${printable(warning)}\n`);
     if (this.#flags.plan === true) return false;

@@ -56,11 +56,12 @@ export class ClusterBuilder {
   }
 
   /** Makes the first host the manager of a new cluster. */
-  async create(hosts: readonly HostPlan[]): Promise<RunningCluster> {
+  async create(hosts: readonly HostPlan[], name: string): Promise<RunningCluster> {
     const { results, failures } = await this.#step(hosts.slice(0, 1), async (first) => {
       const api = this.#ports.ssh.api(first.destination);
       const body = {
         ...addressesOf(first),
+        ClusterName: name,
         Encrypt: first.isEncrypted,
         Spec: { Labels: { [rotateLogsLabel]: 'all' } },
       };

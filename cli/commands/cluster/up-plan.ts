@@ -68,8 +68,6 @@ export interface ContextPlan {
   readonly replaces?: boolean;
 }
 
-export const contextName: RegExp = /^[a-z0-9][\w.-]{0,63}$/i;
-
 export interface Plan {
   /** The named hosts in their order, then the other nodes that need a change. */
   readonly hosts: readonly HostPlan[];

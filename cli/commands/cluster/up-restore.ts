@@ -66,7 +66,11 @@ export async function restoreOnHosts(
     return;
   }
   if (plan.hosts.some((host) => stepsOf(host).length > 0))
-    await confirm(context, { consequences: [], question: 'Continue?', yes: flags.yes }, signal);
+    await confirm(
+      context,
+      { consequences: [], question: 'Continue?', yes: flags.yes, isElsewhere: true },
+      signal,
+    );
   // The daemon refuses another location or snapshot, so this comes before any change.
   if (survey.cluster) await resumeRestore(remote, source, signal);
   const builder = new ClusterBuilder(context, ports, signal);

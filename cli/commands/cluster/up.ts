@@ -1,7 +1,7 @@
 import { printable } from '../../render/text.ts';
 import type { LocationFlags } from '../backup/cluster-restore.ts';
 import { confirm } from '../confirm.ts';
-import { CliError, type CommandContext, exitCodes, usageError } from '../context.ts';
+import { CliError, type CommandContext, decoded, exitCodes, usageError } from '../context.ts';
 import { askReport } from '../swarm/doctor.ts';
 import { renderDoctor } from '../swarm/render/doctor.ts';
 import { parseDestination } from '../ssh-port.ts';
@@ -12,7 +12,6 @@ import { type Survey, surveyHosts } from './survey.ts';
 import { ClusterBuilder } from './up-apply.ts';
 import { meansCurrentCluster } from './up-current.ts';
 import {
-  contextName,
   type ContextPlan,
   type Plan,
   needsConsent,
@@ -25,8 +24,11 @@ import {
 import { restoreOnHosts } from './up-restore.ts';
 import { parseWishes, type Wishes, type WishFlags } from './wishes.ts';
 import { isFailedJoin } from './host-checks.ts';
+import { checkClusterName, isClusterName } from '../../../common/pure/cluster-name.ts';
+import { askIdentity } from '../cluster-name.ts';
 
 export interface UpFlags extends Omit<LocationFlags, 'nodes' | 'advertiseAddr'>, WishFlags {
+  readonly name?: string | undefined;
   readonly context?: string | undefined;
   /** The context that other commands would use. */
   readonly currentContext?: string | undefined;
@@ -41,7 +43,11 @@ export async function runClusterUp(
   signal: AbortSignal,
 ): Promise<void> {
   for (const host of hosts) parseDestination(host);
-  if (flags.context !== undefined && !contextName.test(flags.context))
+  const { name } = flags;
+  if (name !== undefined) decoded(() => checkClusterName(name));
+  if (name !== undefined && flags.restore !== undefined)
+    throw usageError('--name does not go with --restore, which takes the name from the backup');
+  if (flags.context !== undefined && !isClusterName(flags.context))
     throw usageError('a context name has up to 64 letters, digits, "_", "." and "-"');
   const wishes = parseWishes(flags, hosts);
   const { restore: location, passwordFile, env, envFile, snapshot, rehearse } = flags;
@@ -76,17 +82,43 @@ async function setUp(
   const plan = canConfirm || flags.dryRun === true ? whole : withoutOptionalTools(whole);
   const saved = planContext(ports, survey, plan, name);
   if (survey.cluster === undefined) await checkContextFree(ports, saved.name, signal);
+  const clusterName = await nameOf(context, { survey, saved, wanted: flags.name }, signal);
   const switchesApi = plan.api === !survey.cluster?.hasApi;
   const changes = switchesApi || plan.hosts.some((host) => stepsOf(host).length > 0);
-  context.out(`${headline(ports, survey, saved, changes)}\n\n${renderPlan(plan)}\n`);
+  context.out(
+    `${headline(ports, survey, { ...saved, clusterName }, changes)}\n\n${renderPlan(plan)}\n`,
+  );
   if (flags.dryRun === true) return;
   if (switchesApi || plan.hosts.some(needsConsent))
-    await confirm(context, { consequences: [], question: 'Continue?', yes: flags.yes }, signal);
+    await confirm(
+      context,
+      { consequences: [], question: 'Continue?', yes: flags.yes, isElsewhere: true },
+      signal,
+    );
   const builder = new ClusterBuilder(context, ports, signal);
   await builder.prepare(plan.hosts);
-  const cluster = survey.cluster ?? (await builder.create(plan.hosts));
+  const cluster = survey.cluster ?? (await builder.create(plan.hosts, clusterName));
   await builder.complete(cluster, { survey, plan, saved });
   await checkCluster(context, { cluster, plan }, signal);
+}
+
+/** The name that the cluster has, which may be empty, or that a new one gets. */
+async function nameOf(
+  context: CommandContext,
+  {
+    survey: { cluster },
+    saved,
+    wanted,
+  }: { readonly survey: Survey; readonly saved: ContextPlan; readonly wanted: string | undefined },
+  signal: AbortSignal,
+): Promise<string> {
+  if (cluster === undefined) return wanted ?? saved.name;
+  const { Name } = await askIdentity({ ...context, api: cluster.api }, signal);
+  if (wanted !== undefined && wanted !== Name)
+    refuseAny([
+      `the hosts or the context "${saved.name}" belong to a cluster ${Name ? `named ${printable(Name)}` : 'without a name'}. Leave out --name, or first run "shoal cluster rename ${wanted}" on that cluster`,
+    ]);
+  return Name;
 }
 
 /** Surveys the hosts. `name` is the context that the user has given or meant. */
@@ -153,7 +185,7 @@ function planContext(
 ): ContextPlan {
   const manager = hosts.find(({ role }) => role === 'manager');
   const hostname = manager?.host.hostname ?? '';
-  const name = given ?? record?.context ?? (contextName.test(hostname) ? hostname : 'cluster');
+  const name = given ?? record?.context ?? (isClusterName(hostname) ? hostname : 'cluster');
   const present = settings.context(name)?.host;
   const destinations = [
     ...hosts.map(({ destination }) => destination),
@@ -177,14 +209,14 @@ function planContext(
 function headline(
   { settings, packages }: ClusterPorts,
   { cluster }: Survey,
-  { name }: ContextPlan,
+  { name, clusterName }: ContextPlan & { readonly clusterName: string },
   changes: boolean,
 ): string {
   if (cluster !== undefined)
-    return `The cluster of context "${name}" ${changes ? 'changes as follows' : 'needs no change'}.`;
+    return `The cluster ${clusterName && `${printable(clusterName)} `}of context "${name}" ${changes ? 'changes as follows' : 'needs no change'}.`;
   const hint =
     settings.records().size === 0
       ? ''
       : ' To add hosts to an existing cluster, give its --context.';
-  return `A new cluster of Shoal ${packages.version}, with the context "${name}".${hint}`;
+  return `A new cluster of Shoal ${packages.version}, with the name ${clusterName} and the context "${name}".${hint}`;
 }

@@ -5,6 +5,7 @@ import { printModel } from '../../compose/print.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext } from '../context.ts';
 import { withStoredVariables } from '../env/stored.ts';
+import { reachProjectCluster } from './project-cluster.ts';
 
 /**
  * Loads the Compose project that the flags name, and prints its warnings.
@@ -39,14 +40,18 @@ export async function runComposeConfig(
   local: ComposeHost,
   signal: AbortSignal,
 ): Promise<void> {
-  const onError = (error: unknown): void => {
+  const onError = (error: unknown): undefined => {
     if (!(error instanceof CliError)) throw error;
     // A machine without a context and without a daemon's socket has no cluster to ask.
     if ((error.cause as { code?: unknown } | undefined)?.code !== 'ENOENT')
       context.err(`WARNING: stored variables are left out: ${printable(error.message)}\n`);
   };
   const lookup = { options: flags, host: local, onError };
-  const host = flags.offline === true ? local : await withStoredVariables(context, lookup, signal);
+  const stored = async (): Promise<ComposeHost> => {
+    await reachProjectCluster(context, lookup, signal);
+    return await withStoredVariables(context, lookup, signal);
+  };
+  const host = (flags.offline === true ? undefined : await stored().catch(onError)) ?? local;
   const { model } = loadProject(context, flags, host);
   if (flags.quiet !== true) context.out(printModel(model, flags.format ?? 'yaml'));
 }

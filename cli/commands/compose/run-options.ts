@@ -3,6 +3,7 @@ import { type Command, Option } from 'commander';
 import { addLoginOption } from '../stack/image-options.ts';
 import type { RunFlags } from './run.ts';
 import { acceptOption, choiceOption, collect, type RunBody, yesOption } from '../../verbs.ts';
+import { runOnProject } from './runner-options.ts';
 
 /** Adds `compose run`. */
 export function addRunVerb(compose: Command, run: RunBody): void {
@@ -43,14 +44,15 @@ export function addRunVerb(compose: Command, run: RunBody): void {
     .passThroughOptions()
     .action(async (service: string, words: string[], flags: RunFlags) => {
       const { runOneOff } = await import('./run.ts');
-      const { composeHost } = await import('./platform/compose-host.ts');
       const { projectDisk: disk } = await import('../stack/platform/project-disk.ts');
       const { archiveHost } = await import('../volume/platform/archive-host.ts');
       const { dockerHost } = await import('../../platform/docker-host.ts');
-      const ports = { host: composeHost(), disk, archives: archiveHost, docker: dockerHost() };
+      const ports = { disk, archives: archiveHost, docker: dockerHost() };
       const args = { ...ports, options: compose.opts(), service, flags };
       const given = words[0] === '--' ? words.slice(1) : words;
-      await run((context, signal) => runOneOff(context, { ...args, command: given }, signal));
+      await runOnProject(run, args.options, (context, host, signal) =>
+        runOneOff(context, { ...args, host, command: given }, signal),
+      );
     });
   addLoginOption(command);
   command.addOption(new Option('--no-TTY').hideHelp().implies({ tty: false }));

@@ -1,14 +1,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 
 import type { ComposeOptions } from '../../compose/load/discover.ts';
-import {
-  acceptOption,
-  choiceOption,
-  collect,
-  type CommandBody,
-  type RunBody,
-  yesOption,
-} from '../../verbs.ts';
+import { acceptOption, choiceOption, collect, type RunBody, yesOption } from '../../verbs.ts';
 import type { CommandContext } from '../context.ts';
 import type { StackRmFlags } from '../stack/remove.ts';
 import type { ComposeExecFlags } from './containers.ts';
@@ -19,6 +12,7 @@ import type { ListFlags, LogsFlags, PsFlags } from './inspect.ts';
 import type { StopFlags } from './lifecycle.ts';
 import type { UpFlags } from './up.ts';
 import { addImageOptions } from '../stack/image-options.ts';
+import { inProjectFolder, runOnProject } from './runner-options.ts';
 
 type Verb<Args> = (context: CommandContext, args: Args, signal: AbortSignal) => Promise<void>;
 
@@ -33,16 +27,12 @@ class Runner {
   }
 
   async read<More>(verb: Verb<ProjectArgs & More>, more: More): Promise<void> {
-    const { composeHost } = await import('./platform/compose-host.ts');
-    const args = { options: this.#compose.opts<ComposeOptions>(), host: composeHost(), ...more };
+    const options = this.#compose.opts<ComposeOptions>();
     const { withStoredVariables } = await import('../env/stored.ts');
-    const body: CommandBody = async (context, signal) =>
-      await verb(
-        context,
-        { ...args, host: await withStoredVariables(context, args, signal) },
-        signal,
-      );
-    await this.#run(body);
+    await runOnProject(this.#run, options, async (context, local, signal) => {
+      const host = await withStoredVariables(context, { options, host: local }, signal);
+      await verb(context, { options, host, ...more }, signal);
+    });
   }
 
   async change<More extends Pick<ChangeArgs, 'services'>>(
@@ -60,7 +50,7 @@ export function addProjectVerbs(compose: Command, run: RunBody): void {
   const runner = new Runner(compose, run);
   addUpAndDown(compose, runner);
   addLifecycle(compose, runner);
-  addLists(compose, runner, run);
+  addLists(compose, runner, inProjectFolder(run));
   addContainerVerbs(compose, runner);
   addImageVerbs(compose, runner);
 }

@@ -112,7 +112,9 @@ export async function runEnvImport(
   signal: AbortSignal,
 ): Promise<void> {
   const { host, options } = args;
-  const [file = `${loadName(options, host).found?.directory ?? '.'}/.env`] = args.words;
+  const [
+    file = options.envFile?.at(-1) ?? `${loadName(options, host).found?.directory ?? '.'}/.env`,
+  ] = args.words;
   const projectName = await nameOf(context, args, signal);
   const target = { ...args, options: { ...options, projectName } };
   const { Values } = await read(context, target, signal);

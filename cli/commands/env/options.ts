@@ -16,13 +16,23 @@ export function addEnvVerbs(program: Command, { run, lazy }: VerbPorts): void {
         "stack, or pattern of previews such as 'pr-*'; else the project's stack",
       )
       .option('-f, --file <file>', 'Compose file that names the stack', collect)
+      .option(
+        '--env-file <file>',
+        'file of variables that name the stack or its cluster, instead of .env',
+        collect,
+      )
       .action(async () => {
         const body = (await import('./env.ts'))[verb];
         const { composeHost } = await import('../compose/platform/compose-host.ts');
         const { projectDisk: disk } = await import('../stack/platform/project-disk.ts');
         const flags = command.opts();
         const args = { options: flags, flags, words: command.args, host: composeHost(), disk };
-        await run((context, signal) => body(context, args, signal));
+        const { reachEnvCluster } = await import('./cluster.ts');
+        await run(async (context, signal) => {
+          const imported = verb === 'runEnvImport' ? args.words[0] : undefined;
+          await reachEnvCluster(context, { ...args, imported }, signal);
+          await body(context, args, signal);
+        });
       });
   };
   lazy.add(program, group, () => {

@@ -5,6 +5,7 @@ import type { ComposeHost } from '../../compose/load/sources.ts';
 import { getStack, type ProjectArgs } from '../compose/find-stack.ts';
 import { CliError, type CommandContext, DaemonError, exitCodes } from '../context.ts';
 import { callRoute } from '../shoal-api.ts';
+import { checkStoredFiles } from '../compose/project-cluster.ts';
 
 interface Lookup extends ProjectArgs {
   /** True if a new stack is to become a preview. */
@@ -16,18 +17,19 @@ interface Lookup extends ProjectArgs {
 /** Returns the host with the stored variables of the project's stack. Every command that loads a project calls this first. */
 export async function withStoredVariables(
   context: CommandContext,
-  { options, host: given, preview, onError = unlessForbidden }: Lookup,
+  { options, host, preview, onError = unlessForbidden }: Lookup,
   signal: AbortSignal,
 ): Promise<ComposeHost> {
-  if (given.stored !== undefined) return given;
-  const host = readingOnce(given);
+  if (host.stored !== undefined) return host;
   const name =
     options.projectName || host.variable('COMPOSE_PROJECT_NAME') || loadName(options, host).guess;
   if (name === undefined || !isSetName(name)) return host;
   try {
     const input = { name, query: { preview: preview || undefined } };
     const { Values } = await callRoute(context, 'GET /shoal/stacks/:name/variables', input, signal);
-    return { ...host, stored: { stack: name, values: new Map(Object.entries(Values)) } };
+    const whole = { ...host, stored: { stack: name, values: new Map(Object.entries(Values)) } };
+    await checkStoredFiles(context, { options, host: whole }, signal);
+    return whole;
   } catch (error) {
     // A manager before 0.5.0 lacks the route, and its cluster stores no variables.
     if (!(error instanceof DaemonError && error.status === 404)) onError(error);
@@ -83,15 +85,4 @@ export async function withGenerateHint(
 /** A token that may not read the variables may not deploy either, and needs none for `ps` or `logs`. */
 function unlessForbidden(error: unknown): void {
   if (!(error instanceof DaemonError && error.status === 403)) throw error;
-}
-
-/** The project is read once for its name and again with its variables, but a pipe has its content only once. */
-function readingOnce(host: ComposeHost): ComposeHost {
-  const files = new Map<string, Uint8Array>();
-  const read: ComposeHost['read'] = (path, bytesMax) => {
-    const bytes = files.get(path) ?? host.read(path, bytesMax);
-    files.set(path, bytes);
-    return bytes;
-  };
-  return { ...host, read };
 }

@@ -8,6 +8,7 @@ import { inspect, type InspectFlags } from '../inspect.ts';
 import { apiPath, askList, filterQuery, parseFilters, printJson } from '../resources.ts';
 import type { ListFlags } from '../service/ls.ts';
 import { buildNetworkSpec, type NetworkFlags } from '../service/spec/network-spec.ts';
+import { questionPrefix } from '../cluster-name.ts';
 
 /** `network create`: creates a network and prints its id. */
 export async function runNetworkCreate(
@@ -72,7 +73,8 @@ export async function runNetworkPrune(
 ): Promise<void> {
   const query = filterQuery(parseFilters(flags.filter ?? []));
   if (flags.force !== true) {
-    context.err('Remove the unused networks of the swarm and of this node? [y/N] ');
+    const prefix = await questionPrefix(context, signal);
+    context.err(`${prefix}Remove the unused networks of the swarm and of this node? [y/N] `);
     if (!/^y(?:es)?$/i.test((await context.readLine(signal)).trim())) {
       throw new CliError('nothing was removed; --force skips the question');
     }

@@ -12,7 +12,6 @@ import { getStack } from '../compose/find-stack.ts';
 import { loadProject } from '../compose/project.ts';
 import { type CommandContext, usageError, isRefusal } from '../context.ts';
 import { adviseOnOutage } from '../outage.ts';
-import { printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { printUrls, warnOfMissingCertificates } from './sites.ts';
 import { followRelease } from './follow.ts';
@@ -22,7 +21,7 @@ import { importLargeData, planLargeData } from './large-data.ts';
 import { dependenciesOf, namedIn } from '../compose/selection.ts';
 import { onlyServices } from './partial.ts';
 import { checkMeantAsStack } from './service-hint.ts';
-import { acceptPlan, timeoutSeconds } from './plan.ts';
+import { acceptPlan, printPlan, timeoutSeconds } from './plan.ts';
 import { pathQuestions, prepareProject, type PreparedProject } from './project.ts';
 import { getStackPaths } from './stack-paths.ts';
 import { uploadTrees, withLostData } from './upload-trees.ts';
@@ -121,7 +120,8 @@ async function deployProject(
   const planning = { name, body, prepared, images, isPlanOnly: flags.plan === true };
   const plan = withoutLeftOut(await buildAndPlan(context, planning, signal), project);
   const offer = new SnapshotOffer(context, { plan, paths, flags, known: known.Volumes });
-  printPlan(context, plan, { ...prepared, lines, offers: await offer.find(signal) }, flags);
+  const shown = shownPlan(plan, { ...prepared, lines, offers: await offer.find(signal) });
+  await printPlan(context, { ...shown, flags }, signal);
   const consent = await acceptAndUpload(
     context,
     { plan: withLabelLines(plan, project), paths, flags, locate, archives, disk, images, offer },
@@ -282,23 +282,16 @@ async function sourceClasses(
   return source?.PathClasses;
 }
 
-/** With `--json`, standard output has only the plan or only the verdict. */
-function printPlan(
-  context: CommandContext,
+function shownPlan(
   plan: StackPlan,
   { paths, notes, lines, offers }: PreparedProject & Record<'lines' | 'offers', readonly string[]>,
-  flags: DeployFlags,
-): void {
-  if (flags.json === true && flags.plan === true) {
-    const Paths = paths.map(({ path, pathClass, volume }) => ({
-      Path: path,
-      Class: pathClass === 'config' ? 'config' : 'data',
-      Volume: volume,
-    }));
-    printJson(context, { ...plan, Lookups: undefined, Paths, Notes: [...notes, ...offers] });
-    return;
-  }
+): { readonly json: StackPlan; readonly text: string } {
+  const Paths = paths.map(({ path, pathClass, volume }) => ({
+    Path: path,
+    Class: pathClass === 'config' ? 'config' : 'data',
+    Volume: volume,
+  }));
+  const json = { ...plan, Lookups: undefined, Paths, Notes: [...notes, ...offers] };
   const all = [...lines, ...offers.map((note) => `! ${note}`)];
-  const write = flags.json === true ? context.err : context.out;
-  write(renderPlan(plan) + all.map((line) => `${line}\n`).join(''));
+  return { json, text: renderPlan(plan) + all.map((line) => `${line}\n`).join('') };
 }

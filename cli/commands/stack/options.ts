@@ -19,6 +19,7 @@ import {
 } from '../../verbs.ts';
 import type { RollbackFlags } from './stacks.ts';
 import type { OutdatedFlags, StackUpdateFlags } from './updates.ts';
+import { inProjectFolder, runOnProject } from '../compose/runner-options.ts';
 
 /** Adds `deploy`, `outdated` and the verbs of `stack`. */
 export function addStackVerbs(program: Command, { run, lazy }: VerbPorts): void {
@@ -42,20 +43,20 @@ export function addStackVerbs(program: Command, { run, lazy }: VerbPorts): void 
       .option('--no-restore', 'start such volumes empty, without looking for snapshots')
       .action(async (stack: string | undefined, flags: DeployFlags) => {
         const { runDeploy } = await import('./deploy.ts');
-        const { composeHost } = await import('../compose/platform/compose-host.ts');
         const { projectDisk: disk } = await import('./platform/project-disk.ts');
         const { archiveHost: archives } = await import('../volume/platform/archive-host.ts');
         const { dockerHost } = await import('../../platform/docker-host.ts');
-        const args = { stack, flags, host: composeHost(), disk, archives, docker: dockerHost() };
-        await run(async (context, signal) => {
-          await runDeploy(context, args, signal);
-        });
+        const args = { stack, flags, disk, archives, docker: dockerHost() };
+        const options = { ...flags, projectName: flags.projectName ?? stack };
+        await runOnProject(run, options, (context, host, signal) =>
+          runDeploy(context, { ...args, host }, signal),
+        );
       });
   });
   const stack = program.command('stack').description('list, update, roll back and remove stacks');
   lazy.add(program, stack, () => {
-    addReadVerbs(stack, run);
-    addWriteVerbs(stack, run);
+    addReadVerbs(stack, inProjectFolder(run));
+    addWriteVerbs(stack, inProjectFolder(run));
   });
   program
     .command('outdated')
@@ -65,7 +66,9 @@ export function addStackVerbs(program: Command, { run, lazy }: VerbPorts): void 
     .addOption(jsonOption())
     .action(async (name: string | undefined, flags: OutdatedFlags) => {
       const { runOutdated } = await import('./updates.ts');
-      await run((context, signal) => runOutdated(context, { stack: name, flags }, signal));
+      await inProjectFolder(run)((context, signal) =>
+        runOutdated(context, { stack: name, flags }, signal),
+      );
     });
 }
 

@@ -5,6 +5,8 @@ import { askQuestions, questionLine, type ConsentFlags } from './questions.ts';
 import { CliError, type CommandContext, usageError } from '../context.ts';
 import { parseDurationNanoseconds } from '../service/spec/quantities.ts';
 import type { FollowFlags } from './follow.ts';
+import { askName, planHeadline } from '../cluster-name.ts';
+import { printJson } from '../resources.ts';
 
 /** The flags of the commands that start a release. */
 export interface ReleaseFlags extends FollowFlags, ConsentFlags {
@@ -17,6 +19,25 @@ export function timeoutSeconds({ timeout }: ReleaseFlags): number | undefined {
   const seconds = Math.ceil(parseDurationNanoseconds('--timeout', timeout) / 1e9);
   if (seconds === 0) throw usageError('--timeout must be above 0');
   return seconds;
+}
+
+/** Prints `text`, or `json` if the flags ask for it, with the cluster's name. With `--json`, standard output has only the plan or only the verdict. */
+export async function printPlan(
+  context: CommandContext,
+  {
+    json,
+    text,
+    flags,
+  }: { readonly json: StackPlan; readonly text: string; readonly flags: ReleaseFlags },
+  signal: AbortSignal,
+): Promise<void> {
+  const name = await askName(context, signal);
+  if (flags.json === true && flags.plan === true)
+    printJson(context, { ...json, ClusterName: name });
+  else
+    (flags.json === true ? context.err : context.out)(
+      planHeadline(context, json.Stack, name) + text,
+    );
 }
 
 /**

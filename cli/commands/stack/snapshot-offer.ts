@@ -15,6 +15,7 @@ import { followRestore } from '../volume/restore.ts';
 import { getVolume } from '../volume/volumes.ts';
 import { findSnapshots } from './find-snapshots.ts';
 import type { ReleaseFlags } from './plan.ts';
+import { questionPrefix } from '../cluster-name.ts';
 
 export interface OfferFlags extends ReleaseFlags {
   /** Undefined if the user has given neither `--restore` nor `--no-restore`. */
@@ -190,7 +191,8 @@ export class SnapshotOffer {
     if (flags.plan === true)
       this.#say(`? Restore ${names} first? Answer with --restore or --no-restore.`);
     if (flags.plan === true || flags.yes === true || !terminal.isInteractive()) return false;
-    err(`Restore ${printable(names)} before the services start? [y/n] `);
+    const prefix = await questionPrefix(this.#context, signal);
+    err(`${prefix}Restore ${printable(names)} before the services start? [y/n] `);
     const answer = (await readLine(signal)).trim().toLowerCase();
     if (!/^(?:y|yes|n|no)$/.test(answer)) throw new CliError('nothing was changed: answer y or n');
     return answer.startsWith('y');

@@ -7,7 +7,7 @@ import { runServicePs, type ServicePsFlags } from '../service/ps.ts';
 import { callRoute } from '../shoal-api.ts';
 import { parseCount } from '../service/spec/quantities.ts';
 import { followRelease } from './follow.ts';
-import { acceptPlan, timeoutSeconds, type ReleaseFlags } from './plan.ts';
+import { acceptPlan, printPlan, timeoutSeconds, type ReleaseFlags } from './plan.ts';
 import { humanAgo } from '../../render/age.ts';
 import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 
@@ -79,11 +79,8 @@ export async function runStackRollback(
   const data = plan.Data
     ? `the data returns to before release ${plan.Data.Before} (${humanAgo(parseRfc3339(plan.Data.Time) ?? 0, context.clock.wallMs())})`
     : 'data is not rolled back';
-  if (flags.json === true && flags.plan === true) printJson(context, plan);
-  else
-    (flags.json === true ? context.err : context.out)(
-      `${renderPlan(plan, 'not part of that release; it keeps its current version')}! ${data}, and no job runs\n`,
-    );
+  const text = `${renderPlan(plan, 'not part of that release; it keeps its current version')}! ${data}, and no job runs\n`;
+  await printPlan(context, { json: plan, text, flags }, signal);
   const Answers = await acceptPlan(context, { plan, flags }, signal);
   if (Answers === undefined) return;
   const started = await callRoute(

@@ -8,7 +8,7 @@ import { adviseOnOutage } from '../outage.ts';
 import { printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { awaitSchedule, followRelease } from './follow.ts';
-import { acceptPlan, timeoutSeconds, type ReleaseFlags } from './plan.ts';
+import { acceptPlan, printPlan, timeoutSeconds, type ReleaseFlags } from './plan.ts';
 import { renderPlan } from './render/stacks.ts';
 
 export interface OutdatedFlags {
@@ -76,14 +76,10 @@ export async function runStackUpdate(
   );
   if (flags.plan !== true && (await awaitSchedule(context, plan, signal)))
     return await runStackUpdate(context, args, signal);
-  if (flags.json === true && flags.plan === true)
-    printJson(context, { ...plan, Lookups: undefined });
-  else if (plan.Unchanged)
+  if (plan.Unchanged && !(flags.json === true && flags.plan === true))
     return await followRelease(context, { plan, number: undefined }, flags, signal);
-  else
-    (flags.json === true ? context.err : context.out)(
-      renderPlan(plan, 'not in the project; it does not run again'),
-    );
+  const text = renderPlan(plan, 'not in the project; it does not run again');
+  await printPlan(context, { json: { ...plan, Lookups: undefined }, text, flags }, signal);
   const Answers = await acceptPlan(context, { plan, flags }, signal);
   if (Answers === undefined) return;
   const { Basis, HostPaths, Lookups } = plan;

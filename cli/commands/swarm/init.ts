@@ -1,11 +1,15 @@
 import { rotateLogsLabel } from '../../../common/pure/labels.ts';
-import type { CommandContext } from '../context.ts';
+import { CliError, type CommandContext, decoded, onOwnNode } from '../context.ts';
 import { awaitEncryption, requireEncryptingDaemon } from '../encryption/encryption.ts';
 import { parseCertExpiry, parseCount } from '../service/spec/quantities.ts';
 import { given } from '../service/spec/template.ts';
 import { runUnlockKey } from './unlock.ts';
+import { checkClusterName, isClusterName } from '../../../common/pure/cluster-name.ts';
+import { getDocker } from '../resources.ts';
+import { callRoute } from '../shoal-api.ts';
 
 export interface InitFlags {
+  readonly name?: string;
   readonly advertiseAddr?: string;
   readonly listenAddr: string;
   readonly dataPathAddr?: string;
@@ -25,17 +29,37 @@ const subnetMaskBits = 24;
 
 /** `init`: starts a swarm whose first manager is this node. */
 export async function runInit(
-  context: CommandContext,
+  outer: CommandContext,
   flags: InitFlags,
   signal: AbortSignal,
 ): Promise<void> {
-  const body = buildInit(flags);
+  const context = onOwnNode(outer);
+  const body = { ...buildInit(flags), ClusterName: await chooseName(outer, flags, signal) };
   if (flags.encrypt === true) await requireEncryptingDaemon(context, signal);
   const nodeId = await context.api.call({ method: 'POST', path: '/swarm/init', body }, signal);
   const id = typeof nodeId === 'string' ? nodeId : '';
   context.out(`Swarm initialized: current node (${id}) is now a manager.\n`);
   if (flags.autolock === true) await runUnlockKey(context, {}, signal);
   if (flags.encrypt === true) await awaitEncryption(context, { wanted: true, quiet: true }, signal);
+}
+
+/** The name of `--name`, else that of the context, else the host name. */
+async function chooseName(
+  context: CommandContext,
+  { name, forceNewCluster }: InitFlags,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const own = onOwnNode(context);
+  if (name !== undefined) {
+    decoded(() => checkClusterName(name));
+    const list = await callRoute(own, 'GET /shoal/managers', {}, signal);
+    if (list.ClusterName !== undefined) return name;
+    throw new CliError('--name needs Shoal 0.7.0 or later on this node');
+  }
+  if (forceNewCluster === true || context.api.target === undefined) return undefined;
+  const { context: chosen = 'default' } = context.api.target.place();
+  const text = chosen === 'default' ? (await getDocker(own.api, '/info', signal))?.Name : chosen;
+  return text && isClusterName(text) ? text : 'cluster';
 }
 
 function buildInit(flags: InitFlags): Readonly<Record<string, unknown>> {

@@ -65,6 +65,7 @@ function addInit(program: Command, run: RunBody): void {
   program
     .command('init')
     .description('start a swarm with this node as its first manager')
+    .option('--name <name>', "name of the cluster (default: the context's, or else the host name)")
     .option('--advertise-addr <address>', 'address (with optional port) that other nodes use')
     .option('--listen-addr <address>', listenHelp, defaultListenAddress)
     .option('--data-path-addr <address>', dataPathHelp)
@@ -85,7 +86,7 @@ function addInit(program: Command, run: RunBody): void {
     .addOption(availabilityOption())
     .action(async (flags: InitFlags) => {
       const { runInit } = await import('./init.ts');
-      await run((context, signal) => runInit(onOwnNode(context), flags, signal));
+      await run((context, signal) => runInit(context, flags, signal));
     });
 }
 

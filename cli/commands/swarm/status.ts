@@ -24,6 +24,7 @@ import { CliError, type CommandContext, DaemonError } from '../context.ts';
 import { askList, isNotFound, printJson, getDocker } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { countCauses } from '../../../proto/http/problem-groups.ts';
+import { askName } from '../cluster-name.ts';
 
 interface StatusFlags {
   readonly json?: boolean;
@@ -68,7 +69,7 @@ export async function runStatus(
   noteClock(context, textAt(answer, 'SystemTime'));
   const isAsked = info.swarmState === 'active' && info.isManager;
   const stacks = answer?.TokenStacks?.join(', ');
-  const [lists, listed, risks, isRehearsal, encryption, addresses] = isAsked
+  const [lists, listed, risks, isRehearsal, encryption, addresses, name] = isAsked
     ? await Promise.all([
         orRefusal(askSwarm(context, flags, signal)),
         orRefusal(unlessOld(callRoute(context, 'GET /shoal/problems', {}, signal))),
@@ -76,6 +77,7 @@ export async function runStatus(
         askRehearsal(context, signal),
         askEncryption(context, signal),
         askFloating(context, signal),
+        askName(context, signal),
       ])
     : [noLists];
   const { nodes, services, tasks, volumeProblems } = lists instanceof DaemonError ? noLists : lists;
@@ -85,6 +87,7 @@ export async function runStatus(
   const problems = known ?? ownProblems(info, nowMs);
   if (flags.json === true) {
     printJson(context, {
+      ClusterName: name,
       Info: answer,
       Nodes: nodes,
       Services: services,
@@ -104,6 +107,7 @@ export async function runStatus(
       ? await orRefusal(askHealthyStacks(context, services, problems, signal))
       : [];
     const views = {
+      cluster: isAsked ? clusterFact(context, name) : undefined,
       folded: healthy instanceof DaemonError ? [] : healthy,
       nodes: nodes.map(readNode),
       services: await shownServices(context, { nodes, services }, signal),
@@ -123,6 +127,13 @@ export async function runStatus(
   const isOld = isAsked && known === undefined;
   if (flags.check === true) check(info, problems, isOld);
   else if (isOld) context.err(`${tooOld}\n`);
+}
+
+function clusterFact({ api }: CommandContext, name: string | undefined): string | undefined {
+  if (api.target === undefined || name) return name;
+  const { context, host } = api.target.place();
+  const place = context === undefined ? host : `context "${context}"`;
+  return name === undefined ? place : `${place}; give it a name with "shoal cluster rename NAME"`;
 }
 
 /** A cluster cannot tell that all its clocks are wrong. Either side may be at fault here, so this is no problem. */

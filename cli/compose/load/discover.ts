@@ -120,7 +120,8 @@ function chosenName(
     return chosen;
   }
   const declared = files
-    .filter((path) => sources.mayHaveName({ path }))
+    // An escape can spell the key too.
+    .filter((path) => sources.matches({ path }, /\bname\b|\\/))
     .flatMap((path) => sources.documents({ path }) ?? [])
     .map((document) => treeAt(document, 'name'))
     .findLast((tree) => tree?.value);

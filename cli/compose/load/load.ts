@@ -186,13 +186,13 @@ function nearestOrigin(tree: Tree, path: KeyPath): Origin {
 }
 
 /** Files below the working directory have relative paths. */
-function placeOf({ file = '', line }: Partial<Origin>, { directory }: ComposeHost): string {
+export function placeOf({ file = '', line }: Partial<Origin>, { directory }: ComposeHost): string {
   const name = file.startsWith(`${directory}/`) ? file.slice(directory.length + 1) : file;
   return `${file === '-' ? 'standard input' : name}${line === undefined ? '' : `:${line}`}`;
 }
 
 /** Lists the problems by file, in the order of their lines. */
-function describe(problems: readonly Problem[], host: ComposeHost): string[] {
+export function describe(problems: readonly Problem[], host: ComposeHost): string[] {
   return [...Map.groupBy(problems, ({ file }) => file).values()]
     .flatMap((group) => group.sort((left, right) => (left.line ?? 0) - (right.line ?? 0)))
     .map((problem) =>

@@ -64,9 +64,10 @@ export class Sources {
     return this.#documents.get(file.path);
   }
 
-  /** False if the file cannot have the key `name`, not even with escapes. That is much faster than parsing it. */
-  mayHaveName(file: FileReference): boolean {
-    return /\bname\b|\\/.test(this.#text(file) ?? '');
+  /** True if the file's text matches all patterns. That is much faster than parsing it. */
+  matches(file: FileReference, ...patterns: readonly RegExp[]): boolean {
+    const text = this.#text(file) ?? '';
+    return patterns.every((pattern) => pattern.test(text));
   }
 
   /** True if the file exists, or stored variables stand in for it. */

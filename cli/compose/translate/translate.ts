@@ -91,7 +91,7 @@ export function translateProject(model: ComposeModel, facts: ProjectFacts): Tran
 }
 
 /** The keys of the project's own `x-shoal`. */
-const projectKeys = ['updates', 'checkpoint', 'checkpoint-timeout', 'checkpoint-pause'];
+const projectKeys = ['cluster', 'updates', 'checkpoint', 'checkpoint-timeout', 'checkpoint-pause'];
 
 function reportUnknownKeys(keys: readonly string[], place: Place): void {
   for (const key of keys.filter((one) => !projectKeys.includes(one))) {

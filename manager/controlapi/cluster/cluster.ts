@@ -6,6 +6,9 @@ import type { ClusterRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { checkClusterSpec } from '../validate/cluster-spec.ts';
+import { checkFeatureLevel } from '../validate/labels.ts';
+import { checkClusterName } from '../../../common/pure/cluster-name.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
 
 /**
  * Builds the change that updates the cluster spec. Error texts match the Docker API.
@@ -22,14 +25,29 @@ export function updateClusterChange(
   const facet = { table: Table.clusters, key: row.id, facet: Facet.spec };
   // A client that omits `ForceRotate` must not reset the counter.
   const { forceRotate, forceRotateDigits } = spec.forceRotate === 0 ? row.spec : spec;
-  // Docker's API has no field for the route settings or the floating addresses.
-  const { routes, floatingAddresses } = row.spec;
-  const value = { ...spec, forceRotate, forceRotateDigits, routes, floatingAddresses };
+  // Docker's API has no field for the route settings, the floating addresses or the cluster's name.
+  const { routes, floatingAddresses, clusterName } = row.spec;
+  const value = { ...spec, forceRotate, forceRotateDigits, routes, floatingAddresses, clusterName };
   return {
     reason: 'cluster update',
     reads: [readOf(facet, version)],
     claims: [],
     ops: [putOp(facet, { kind: 'clusterSpec', value })],
+    result: undefined,
+  };
+}
+
+/** @throws ShoalError `invalidArgument`, `levelTooLow` */
+export function renameClusterChange(view: StoreView, clusterName: string): Change<void> {
+  checkClusterName(clusterName);
+  checkFeatureLevel(view, 'clusterNames', 'a name for the cluster needs');
+  const { id, spec, specVersion } = requireCluster(view);
+  const facet = { table: Table.clusters, key: id, facet: Facet.spec };
+  return {
+    reason: reasonWith('cluster rename', clusterName),
+    reads: [readOf(facet, specVersion)],
+    claims: [],
+    ops: [putOp(facet, { kind: 'clusterSpec', value: { ...spec, clusterName } })],
     result: undefined,
   };
 }

@@ -60,9 +60,9 @@ export function mailOf(
   return { url, from, to, messageId, subject: titleOf(data), text };
 }
 
-/** A title consists of counts and the notifier's name, so it is ASCII and safe in a header. */
-function titleOf({ Notifier, Title }: NotificationData): string {
-  return `Shoal (${Notifier}): ${Title}`;
+/** A title consists of counts and the names of the notifier and the cluster, so it is ASCII and safe in a header. */
+function titleOf({ Cluster, Notifier, Title }: NotificationData): string {
+  return `Shoal (${Notifier})${Cluster ? ` on ${Cluster}` : ''}: ${Title}`;
 }
 
 function linesOf(

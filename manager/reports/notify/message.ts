@@ -17,6 +17,7 @@ import { counted } from '../timeline/names.ts';
 import { openProblems, type ProblemChanges } from './problem-tracker.ts';
 import { clipped } from './text.ts';
 import { countCauses } from '../../../proto/http/problem-groups.ts';
+import type { StoreView } from '../../store/view.ts';
 
 /** Bounds the JSON of a message's entries. */
 const entriesBytesMax = 15_000;
@@ -24,8 +25,17 @@ const sentenceBytesMax = 400;
 
 interface Envelope {
   readonly clusterId: string;
+  readonly cluster: string;
   readonly notifier: string;
   readonly wallMs: number;
+}
+
+/** A cluster without a name is called by the same manager's address whichever one leads. */
+export function envelopeOf(view: StoreView, notifier: string, wallMs: number): Envelope {
+  const addresses = view.nodes().flatMap(({ lifecycle }) => lifecycle.managerAddress || []);
+  const [address = ''] = addresses.toSorted();
+  const cluster = view.cluster()?.spec.clusterName || address.replace(/:\d+$/, '');
+  return { clusterId: view.clusterId() ?? '', cluster, notifier, wallMs };
 }
 
 interface Changes extends ProblemChanges {
@@ -73,11 +83,15 @@ export function testMessage(envelope: Envelope, Open: number): Notification {
 
 function message(
   type: Notification['type'],
-  { clusterId, notifier, wallMs }: Envelope,
+  { clusterId, cluster, notifier, wallMs }: Envelope,
   data: Omit<NotificationData, 'ClusterID' | 'Notifier'>,
 ): Notification {
   const timestamp = formatRfc3339(wallMs);
-  return { type, timestamp, data: { ClusterID: clusterId, Notifier: notifier, ...data } };
+  return {
+    type,
+    timestamp,
+    data: { ClusterID: clusterId, Cluster: cluster, Notifier: notifier, ...data },
+  };
 }
 
 function titleOf({ began, ended, verdicts, failovers, images = [], lost }: Changes): string {

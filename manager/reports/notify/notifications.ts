@@ -11,7 +11,7 @@ import type { NotifierRow } from '../../store/tables/notifiers.ts';
 import type { StoreView } from '../../store/view.ts';
 import { LeaderWriter, type Write } from '../../leader/leader-writer.ts';
 import { FurtherWarnings } from './further-warnings.ts';
-import { changesMessage } from './message.ts';
+import { changesMessage, envelopeOf } from './message.ts';
 import { problemChanges, ProblemTracker, stillOpen } from './problem-tracker.ts';
 import { Sender, type SenderParts } from './sender.ts';
 import { currentRow, stateWrite } from './state.ts';
@@ -145,7 +145,7 @@ export class Notifications {
           : stillOpen(changes.stored, problems);
       if ([began, changes.ended, ...Object.values(news)].flat().length + lost === 0)
         return undefined;
-      const envelope = { clusterId: view.clusterId() ?? '', notifier: row.id, wallMs };
+      const envelope = envelopeOf(view, row.id, wallMs);
       const message = changesMessage(envelope, { ...changes, ...news, began, lost });
       const json = JSON.stringify(message);
       const queued = newQueuedNotification({ id: `msg_${newSetId()}`, queuedAtMs: wallMs, json });

@@ -13,7 +13,7 @@ import { hasQuorum } from '../../leader/jobs.ts';
 import type { NotifierRow } from '../../store/tables/notifiers.ts';
 import type { LeaderWriter, LeaderWriterParts } from '../../leader/leader-writer.ts';
 import { mailOf, webhookRequest } from './formats.ts';
-import { testMessage } from './message.ts';
+import { envelopeOf, testMessage } from './message.ts';
 import type { Outcome, Transports } from './port.ts';
 import { openProblems, settleMs } from './problem-tracker.ts';
 import { currentRow, stateWrite } from './state.ts';
@@ -110,8 +110,7 @@ export class Sender {
   }
 
   async #test(test: NotifierTest, signal: AbortSignal): Promise<void> {
-    const clusterId = this.#parts.proposer.view.clusterId() ?? '';
-    const envelope = { clusterId, notifier: this.#notifier.id, wallMs: this.#writer.nowMs };
+    const envelope = envelopeOf(this.#parts.proposer.view, this.#notifier.id, this.#writer.nowMs);
     const open = openProblems(this.#row?.state.problems ?? []).length;
     const json = JSON.stringify(testMessage(envelope, open));
     const outcome = await this.#attempt({ id: test.id, json }, signal);

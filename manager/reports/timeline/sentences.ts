@@ -16,6 +16,7 @@ const byAction: ReadonlyMap<string, string> = new Map(
   Object.entries({
     'cluster founded': 'the cluster was created',
     'cluster update': 'the settings of the cluster were updated',
+    'cluster rename': 'the cluster was named {detail}',
     'cluster restored from a backup': 'the cluster was restored from a backup',
     'cluster recovered from a lost quorum': 'the cluster was recovered from a lost quorum',
     'cluster time set': "the cluster's time was set by the clocks of its nodes",

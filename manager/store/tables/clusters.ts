@@ -24,6 +24,7 @@ export const clusters: TableDescription<ClusterRow, Cluster> = plainTable({
       empty: newClusterSpec,
       levelOf: (spec: ClusterSpec) =>
         levelNeeded({
+          clusterNames: spec.clusterName !== '',
           floatingAddresses: spec.floatingAddresses.length > 0,
           routeGuards:
             (spec.routes?.proxyProtocolFrom.length ?? 0) + (spec.routes?.clientConnections ?? 0) >

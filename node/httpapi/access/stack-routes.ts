@@ -26,6 +26,7 @@ export const stackRules: Readonly<Record<string, StackRule>> = {
   'GET /_ping': shared,
   'HEAD /_ping': shared,
   'GET /version': shared,
+  'GET /shoal/cluster': shared,
   'GET /shoal/managers': shared,
   'GET /shoal/whoami': shared,
   'GET /nodes': shared,

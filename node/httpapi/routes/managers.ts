@@ -22,7 +22,7 @@ const unroutedBlocks = [
 export function managersRoute(parts: ApiParts): Route {
   return shoalRoute('GET /shoal/managers', async ({ context }): Promise<ManagerList> => {
     const { clusterId = '', nodeId, swarmState, controlAvailable } = parts.control.facts();
-    const node = { ClusterID: clusterId, NodeID: nodeId, Managers: [] };
+    const node = { ClusterID: clusterId, ClusterName: '', NodeID: nodeId, Managers: [] };
     if (!controlAvailable)
       return { ...node, State: swarmState === 'active' ? 'worker' : swarmState };
     try {
@@ -31,10 +31,13 @@ export function managersRoute(parts: ApiParts): Route {
         durationMs: deadlines.quorumMs,
         signal: context.signal,
       };
-      const Managers = await withStallLimit(deadline, (signal) =>
-        listManagers(parts, { ...context, signal }),
+      const [Managers, { spec }] = await withStallLimit(deadline, (signal) =>
+        Promise.all([
+          listManagers(parts, { ...context, signal }),
+          parts.control.cluster().getCluster({ ...context, signal }),
+        ]),
       );
-      return { ...node, State: 'ready', Managers };
+      return { ...node, ClusterName: spec.clusterName, State: 'ready', Managers };
     } catch (error) {
       if (!isShoalError(error)) throw error;
       return { ...node, State: 'no-quorum' };

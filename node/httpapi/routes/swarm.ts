@@ -14,8 +14,10 @@ import type { ApiParts } from '../parts.ts';
 import { booleanParameter, flagParameter, versionParameter } from '../query.ts';
 import { emptyReply, jsonReply } from '../reply.ts';
 import { deadlines } from '../../deadlines.ts';
+import { shoalRoute } from '../shoal-route.ts';
+import { checkClusterName } from '../../../common/pure/cluster-name.ts';
 
-/** `/swarm`: the cluster itself, and this node's membership. */
+/** `/swarm` and `/shoal/cluster`: the cluster itself, and this node's membership. */
 export function swarmRoutes(parts: ApiParts): readonly Route[] {
   const { control } = parts;
   const route = (method: Route['method'], path: string, handle: RouteHandler): Route => ({
@@ -46,6 +48,13 @@ export function swarmRoutes(parts: ApiParts): readonly Route[] {
       await control.unlock(call.context, key);
       return emptyReply(200);
     }),
+    shoalRoute('GET /shoal/cluster', async ({ context }) => {
+      const { meta, spec } = await control.cluster().getCluster(context);
+      return { ID: meta.id, Name: spec.clusterName };
+    }),
+    shoalRoute('POST /shoal/cluster/rename', async ({ context, body }) => {
+      await control.cluster().renameCluster(context, (await body()).text('Name'));
+    }),
   ];
 }
 
@@ -58,6 +67,11 @@ async function initSwarm({ control }: ApiParts, call: Call): Promise<Response> {
     throw new ShoalError(
       'invalidArgument',
       '--force-new-cluster keeps encryption as it is: leave out --encrypt, and run "shoal encryption on" afterwards',
+    );
+  if (isForced && request.spec.clusterName !== '')
+    throw new ShoalError(
+      'invalidArgument',
+      '--force-new-cluster keeps the name: leave out --name, and run "shoal cluster rename" afterwards',
     );
   const id = await control.init(call.context, request);
   if (isForced && request.spec.autoLockManagers) await enableAutolock(control.cluster(), call);
@@ -83,6 +97,8 @@ function readInitRequest(body: JsonValue): InitRequest {
     );
   }
   const settings = checkedName(readClusterSpec(spec));
+  const clusterName = fields.text('ClusterName');
+  if (clusterName !== '') checkClusterName(clusterName);
   return {
     listenAddress: listenAddress(fields),
     advertiseAddress: fields.text('AdvertiseAddr'),
@@ -95,6 +111,7 @@ function readInitRequest(body: JsonValue): InitRequest {
     subnetSize: fields.count32('SubnetSize'),
     spec: {
       ...settings,
+      clusterName,
       autoLockManagers: settings.autoLockManagers || fields.flag('AutoLockManagers'),
     },
   };

@@ -84,7 +84,7 @@ export function notifySteps(cluster: () => { bed: Testbed; swarm: Swarm }): void
       ]);
       expect(mails()).toEqual([
         expect.stringMatching(/^Subject: Shoal \(mail\): 1 problem began$.*node n4 is down/ms),
-        expect.stringContaining('Subject: Shoal (mail): 1 problem ended'),
+        expect.stringMatching(/Subject: Shoal \(mail\) on \S+: 1 problem ended/),
       ]);
       const list = await shoal('notify ls');
       expect(list).toContain(origin);

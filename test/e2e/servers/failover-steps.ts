@@ -130,7 +130,7 @@ function outageSteps(servers: SharedServers, sh: Shell): void {
   test('so do the verbs of cluster, and a list of addresses', async () => {
     const [first, , third] = servers.bed.all.map(({ destination }) => destination);
     expect(await sh(`shoal cluster up --context s1 --plan ${third}`)).toContain(
-      'The cluster of context "s1"',
+      'The cluster s1 of context "s1"',
     );
     await sh('shoal --context mate cluster upgrade --plan --skip s1');
     expect(await sh(`SHOAL_HOST=ssh://${first},ssh://${third} shoal node ls -q | wc -l`)).toBe('3');

@@ -21,8 +21,12 @@ export function dashboardSteps(cluster: Cluster): void {
     const page = await browser.open(`https://${host.address}:2376/`);
     await submitToken(page, token);
     await follow(page, 'Services', 'kiosk');
+    outputOf(await host.shoal('cluster', 'rename', 'production'));
+    await page.getByRole('banner').getByText('production').waitFor();
+    await expect.poll(() => page.title()).toBe('kiosk · production · Shoal');
 
     await page.getByRole('button', { name: 'Scale' }).click();
+    await page.getByRole('dialog').getByText('On the cluster production').waitFor();
     await page.getByLabel('Replicas').fill('2');
     await page.keyboard.press('Enter');
     await page.getByText('2 of 2 running').waitFor();

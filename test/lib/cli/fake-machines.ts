@@ -178,7 +178,7 @@ export class FakeMachines {
       if (!this.#succeeds(host, path.slice('/swarm/'.length)))
         throw new DaemonError(503, 'refused');
       const created = () =>
-        `c${this.clusters.push({ id: `c${this.clusters.length + 1}`, nodes: [], isEncrypted: body.Encrypt })}`;
+        `c${this.clusters.push({ id: `c${this.clusters.length + 1}`, nodes: [], isEncrypted: body.Encrypt, name: body.ClusterName })}`;
       const [, id, role] = (body.JoinToken ?? `SWMTKN-${created()}-manager`).split('-');
       own.identity = own.nodeId = `node${this.changes.length}`;
       const node = { id: own.identity, host, address: body.AdvertiseAddr, role, state: 'ready' };
@@ -196,6 +196,7 @@ export class FakeMachines {
     };
     if (path === '/info') return { ServerVersion: '26.1', Swarm };
     if (self?.role !== 'manager') throw new DaemonError(503, 'not a manager');
+    if (path === '/shoal/cluster') return { ID: cluster.id, Name: cluster.name ?? '' };
     if (path === '/swarm/update') return (cluster.spec = body);
     const token = (role) => `SWMTKN-${cluster.id}-${role}`;
     return {

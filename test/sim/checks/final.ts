@@ -33,6 +33,7 @@ import { heldAddresses } from './holders.ts';
 import { dependencyOf, mustUpdateWait } from './dependency-state.ts';
 import { needlessWait } from './order-rules.ts';
 import { resourceIds } from './resource-rules.ts';
+import { clusterName } from '../machines/bootstrap.ts';
 
 /**
  * The number of store revisions by which a manager may lag while crash-looping tasks cause constant
@@ -52,6 +53,9 @@ export function findUnsettled(world: World): readonly string[] {
   const { view } = manager;
   const problems = [
     ...unsettledGroup(world, view),
+    ...(view.cluster()?.spec.clusterName === clusterName
+      ? []
+      : ['L1: the cluster has lost its name']),
     ...unsettledNodes(world, view),
     ...view.services().flatMap((service) => (service.job ? [] : unsettledService(view, service))),
     ...leftTasks(view),

@@ -9,6 +9,8 @@ import type { SimOptions } from '../runner/options.ts';
 
 export const clusterId: ClusterId = asId<'cluster'>(logClusterId);
 
+export const clusterName = 'simulated';
+
 /** The simulated cluster's join tokens, by node role. */
 export const joinTokens = { manager: 'SWMTKN-1-manager', worker: 'SWMTKN-1-worker' } as const;
 
@@ -33,6 +35,7 @@ export function simBootstrap(nodeId: NodeId, random: Random, options: SimOptions
     availability: NodeAvailability.active,
     spec: newClusterSpec({
       name: 'default',
+      clusterName,
       autoLockManagers: options.autolock > 0,
       taskHistoryRetentionLimit: options.historyLimit,
       heartbeatPeriodNs: options.heartbeatMs * 1e6,

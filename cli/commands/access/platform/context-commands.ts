@@ -16,9 +16,10 @@ import {
 import { isPlainTable, renderList } from '../../../render/format.ts';
 import { printable } from '../../../render/text.ts';
 import { forgetKnown, parseKnown, readKnown, saveKnown } from '../../../platform/known-managers.ts';
-import { ManagerDirectory } from '../../../platform/manager-directory.ts';
+import { learnManagers, ManagerDirectory } from '../../../platform/manager-directory.ts';
 import { checkEndpoint } from '../../../platform/transport.ts';
-import { learnManagers, managerNames, testManagers } from './learn-managers.ts';
+import { managerNames, testManagers } from './learn-managers.ts';
+import { isClusterName } from '../../../../common/pure/cluster-name.ts';
 
 const fileBytesMax = 262_144;
 
@@ -40,7 +41,7 @@ export async function runContextCreate(
   { name, host, flags }: NewContext,
   signal: AbortSignal,
 ): Promise<void> {
-  if (!/^[a-z0-9][\w.-]{0,63}$/i.test(name))
+  if (!isClusterName(name))
     throw usageError('a context name has up to 64 letters, digits, "_", "." and "-"');
   const checkName = (endpoints: ReadonlyMap<string, Endpoint>): void => {
     if (name === defaultContext || endpoints.has(name))

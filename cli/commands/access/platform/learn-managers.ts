@@ -1,19 +1,10 @@
 import type { ManagerInfo } from '../../../../proto/http/managers.ts';
 import { hostsOf } from '../../../platform/contexts.ts';
-import { addressesOf, addressWaves } from '../../../platform/manager-addresses.ts';
+import { addressesOf } from '../../../platform/manager-addresses.ts';
 import type { ManagerDirectory } from '../../../platform/manager-directory.ts';
 import { ManagerSearch, type SearchRequest } from '../../../platform/manager-search.ts';
 import { printable } from '../../../render/text.ts';
 import { CliError } from '../../context.ts';
-
-/** Asks any manager for the list of managers, and saves it. @throws CliError if no daemon responds */
-export async function learnManagers(sources: ManagerDirectory, signal: AbortSignal): Promise<void> {
-  const waves = addressWaves(sources, sources.known.preferred || sources.endpoint.host);
-  const search = new ManagerSearch({ sources, waves, prompts: 'at-once', failedLogins: new Map() });
-  const found = await search.run(signal);
-  found.connection[Symbol.dispose]();
-  await sources.learn(found);
-}
 
 /** Connects to each manager, so that a wrong address or an unknown host key shows before an outage. @returns the report */
 export async function testManagers(

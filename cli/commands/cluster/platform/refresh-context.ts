@@ -6,9 +6,8 @@ import {
   withHosts,
 } from '../../../platform/contexts.ts';
 import { forgetKnown, readKnown, saveKnown } from '../../../platform/known-managers.ts';
-import { ManagerDirectory } from '../../../platform/manager-directory.ts';
+import { learnManagers, ManagerDirectory } from '../../../platform/manager-directory.ts';
 import { printable } from '../../../render/text.ts';
-import { learnManagers } from '../../access/platform/learn-managers.ts';
 import type { ClusterRecord } from '../ports.ts';
 
 /** Makes a context mean the cluster that `cluster up` has built at its address. Until it has learnt the managers, it relies on the record. */

@@ -6,7 +6,14 @@ const fs = process.getBuiltinModule('node:fs');
 
 /** This process's files and variables, for the Compose loader. */
 export function composeHost(): ComposeHost {
-  return { directory: workingDirectory(), variable: readVariable, isFile, read };
+  // A command reads its project several times, but a pipe has its content only once.
+  const files = new Map<string, Uint8Array>();
+  const readOnce: ComposeHost['read'] = (path, bytesMax) => {
+    const bytes = files.get(path) ?? read(path, bytesMax);
+    files.set(path, bytes);
+    return bytes;
+  };
+  return { directory: workingDirectory(), variable: readVariable, isFile, read: readOnce };
 }
 
 /** Like Compose, prefers the shell's path, because the name of a linked directory names the project. */

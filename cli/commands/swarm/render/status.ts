@@ -31,6 +31,8 @@ const rehearsalNote =
  * manager.
  */
 export interface StatusView {
+  /** The cluster's name, or else its context or address. */
+  readonly cluster?: string | undefined;
   readonly info: InfoView;
   readonly nodes: readonly NodeView[];
   readonly services: readonly ServiceView[];
@@ -65,8 +67,9 @@ export function renderStatus(status: StatusView): string {
   return sections.filter((section) => section !== '').join('\n');
 }
 
-function renderFacts({ addresses = [], encryption, info, nodes }: StatusView): string {
+function renderFacts({ addresses = [], cluster, encryption, info, nodes }: StatusView): string {
   const facts = [
+    ...(cluster === undefined ? [] : [['Cluster', cluster] as const]),
     ['Node', nodeText(info)],
     ['Engine', info.engineVersion || 'unavailable'],
     ['Swarm', swarmText(info)],

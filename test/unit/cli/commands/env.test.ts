@@ -140,11 +140,10 @@ describe('stored variables', () => {
     ]);
   });
 
-  test('choose files, fill a file on standard input, and rename no stack', async () => {
+  test('choose files, and rename no stack', async () => {
     const file = 'services: { web: { image: "a:${TAG:?}" } }';
     await set('TAG=7 COMPOSE_FILE=live.yaml');
     expect(await shoal(config, { files: { 'live.yaml': file } })).toContain('a:7');
-    expect(await shoal(config, { files: { '-': file }, file: ['-'] })).toContain('a:7');
     expect(await shoal(config, { files: { 'live.yaml': `name: other\n${file}` } })).toContain(
       'another name',
     );

@@ -75,10 +75,11 @@ async function rehearsed() {
   return await reloaded(separateFromOriginal(state, self, identity));
 }
 
-test('a rehearsal has its own id, root and tokens, and keeps the claims of the cluster', async () => {
+test('a rehearsal has its own id, name, root and tokens, and keeps the claims of the cluster', async () => {
   const { cluster, authority, store } = await rehearsed();
   const lifecycle = { trustRootPem: 'new root', incarnation: 5, founderRaftId: 77 };
-  expect(cluster).toMatchObject({ id: 'copy', spec: bootstrap.spec, lifecycle });
+  const spec = { ...bootstrap.spec, clusterName: 'simulated-rehearsal' };
+  expect(cluster).toMatchObject({ id: 'copy', spec, lifecycle });
   expect(authority).toMatchObject({ id: 'copy', keys });
   expect(removedRaftIds(store.view)).toEqual([bootstrap.raftId]);
 });

@@ -163,6 +163,13 @@ describe('a later run', () => {
     return machines;
   }
 
+  test('keeps the name that the first run has given', async () => {
+    expect((await cluster('h1')).clusters[0].name).toBe('h1');
+    const machines = await cluster('h1', { name: 'live' });
+    expect((await machines.up('h1')).out).toContain('The cluster live of context');
+    expect((await machines.up('h1 h2', { name: 'other' })).error).toContain('a cluster named live');
+  });
+
   test.each(['h1 h2 h3 h4', 'h4 h2', 'h4'])('for %s changes and asks nothing', async (hosts) => {
     const machines = await cluster('h1 h2 h3 h4');
     const out = expect.stringContaining('needs no change');

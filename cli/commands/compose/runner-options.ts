@@ -1,0 +1,31 @@
+// How the verbs of a project reach its cluster. Each loads the Compose loader only when it runs.
+import type { ComposeOptions } from '../../compose/load/discover.ts';
+import type { ComposeHost } from '../../compose/load/sources.ts';
+import type { RunBody } from '../../verbs.ts';
+import type { CommandContext } from '../context.ts';
+
+/** Runs a command of the project that `options` choose, on that project's cluster. */
+export async function runOnProject(
+  run: RunBody,
+  options: ComposeOptions,
+  body: (context: CommandContext, host: ComposeHost, signal: AbortSignal) => Promise<unknown>,
+): Promise<void> {
+  const host = (await import('./platform/compose-host.ts')).composeHost();
+  const { reachProjectCluster } = await import('./project-cluster.ts');
+  await run(async (context, signal) => {
+    await reachProjectCluster(context, { options, host }, signal);
+    await body(context, host, signal);
+  });
+}
+
+/** For verbs that need no project, but in the folder of one mean its cluster. */
+export function inProjectFolder(run: RunBody): RunBody {
+  return async (body) => {
+    const host = (await import('./platform/compose-host.ts')).composeHost();
+    const { reachFolderCluster } = await import('./project-cluster.ts');
+    await run(async (context, signal) => {
+      await reachFolderCluster(context, host, signal);
+      await body(context, signal);
+    });
+  };
+}

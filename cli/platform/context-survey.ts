@@ -1,0 +1,79 @@
+// Finds out which cluster each of the user's contexts leads to.
+import type { ManagerList } from '../../proto/http/managers.ts';
+import { CliError, type ReachedCluster } from '../commands/context.ts';
+import {
+  defaultContext,
+  defaultHost,
+  type Endpoint,
+  meansCluster,
+  readContexts,
+  resolveEndpoint,
+  type Target,
+} from './contexts.ts';
+import { readKnown } from './known-managers.ts';
+import { ManagerConnection } from './manager-connection.ts';
+import { learnManagers, ManagerDirectory } from './manager-directory.ts';
+import { type SearchRequest, stateText } from './manager-search.ts';
+
+/** Asks all contexts at once, so none of them may prompt for a password. */
+export async function survey(
+  isFresh: boolean,
+  signal: AbortSignal,
+): Promise<readonly ReachedCluster[]> {
+  const hasDaemon = process
+    .getBuiltinModule('node:fs')
+    .existsSync(defaultHost.slice('unix://'.length));
+  const names = [...(hasDaemon ? [defaultContext] : []), ...readContexts().endpoints.keys()];
+  return await Promise.all(
+    names.map(async (context) => {
+      const endpoint = resolveEndpoint({ context });
+      const isAsked = isFresh || !meansCluster(endpoint);
+      return {
+        context,
+        ...(isAsked ? await reach(endpoint, 'never', signal) : remembered(endpoint)),
+      };
+    }),
+  );
+}
+
+/** Undefined if the context does not exist. */
+export async function askCluster(
+  target: Target,
+  signal: AbortSignal,
+): Promise<ReachedCluster | undefined> {
+  const { context = defaultContext } = target;
+  if (context !== defaultContext && !readContexts().endpoints.has(context)) return undefined;
+  return { context, ...(await reach(resolveEndpoint(target), 'at-once', signal)) };
+}
+
+function remembered(endpoint: Endpoint): Pick<ReachedCluster, 'id' | 'name'> {
+  const known = meansCluster(endpoint) ? readKnown(endpoint) : undefined;
+  return { id: known?.clusterId ?? '', name: known?.clusterName ?? '' };
+}
+
+async function reach(
+  endpoint: Endpoint,
+  prompts: SearchRequest['prompts'],
+  signal: AbortSignal,
+): Promise<Omit<ReachedCluster, 'context'>> {
+  try {
+    const { ClusterID: id, ClusterName: name = '', State } = await probe(endpoint, prompts, signal);
+    if (State === 'ready') return { id, name };
+    const known = remembered(endpoint);
+    return { id: id || known.id, name: known.name, failure: stateText(State) };
+  } catch (error) {
+    if (signal.aborted || !(error instanceof CliError)) throw error;
+    return { ...remembered(endpoint), failure: error.message.replaceAll(/\s*\n\s*/g, ' ') };
+  }
+}
+
+async function probe(
+  endpoint: Endpoint,
+  prompts: SearchRequest['prompts'],
+  signal: AbortSignal,
+): Promise<ManagerList> {
+  if (meansCluster(endpoint))
+    return await learnManagers(new ManagerDirectory(endpoint), signal, prompts);
+  using connection = new ManagerConnection(endpoint);
+  return await connection.probe(signal);
+}

@@ -1,0 +1,225 @@
+/** A project between two real daemons. A script stands in for `ssh`, and joins each host name to that daemon's socket. */
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+
+import { runCommand } from '../../e2e/lib/clients.ts';
+import { freePort } from '../../lib/sockets.ts';
+import { MemberDaemon } from '../node/lib/member-daemon.ts';
+import { launcher } from './lib/run.ts';
+
+let [live, trial]: MemberDaemon[] = [];
+let home: string;
+
+const sh = (script: string) =>
+  runCommand(['sh', '-c', `cd ${home}/shop; shoal() { ${launcher} "$@"; }; ${script}`], {
+    SHOAL_SSH: `${home}/ssh`,
+    XDG_CONFIG_HOME: home,
+    TMPDIR: home,
+    DOCKER_HOST: `unix://${home}/no-engine.sock`,
+  });
+const write = (name: string, text: string) => writeFile(`${home}/shop/${name}`, text);
+const project = (cluster?: string) =>
+  write(
+    'compose.yaml',
+    `${cluster === undefined ? '' : `x-shoal:\n  cluster: ${cluster}\n`}services:\n  web:\n    image: nginx\n`,
+  );
+const rename = (daemon: MemberDaemon, Name: string) =>
+  daemon.ask('POST', '/shoal/cluster/rename', { Name });
+/** Each cluster stores its own `WHERE`. */
+const reached = async (prefix = 'shoal', flags = '') => {
+  const { stdout, stderr } = await sh(`${prefix} env export --json ${flags}`);
+  return stdout === '' ? stderr : JSON.parse(stdout).WHERE;
+};
+const contexts = (all: Record<string, string>) =>
+  writeFile(
+    `${home}/shoal/contexts.json`,
+    JSON.stringify({
+      current: 'prod',
+      contexts: Object.fromEntries(Object.entries(all).map(([name, host]) => [name, { host }])),
+    }),
+  );
+const usual = { prod: 'ssh://live', test: 'ssh://trial', old: 'ssh://gone' };
+
+beforeAll(async () => {
+  home = await mkdtemp(join(tmpdir(), 'shoal-clusters-'));
+  [live, trial] = await Promise.all(
+    ['live', 'trial'].map(async (name) =>
+      MemberDaemon.start(name, `127.0.0.1:${await freePort()}`),
+    ),
+  );
+  const relay =
+    's=net.connect(process.argv[1]);process.stdin.pipe(s).pipe(process.stdout);s.on("close",()=>process.exit())';
+  const ssh = `#!/bin/sh
+[ "$1" != -G ] || exit
+for word; do host=$last; last=$word; done
+echo $host >>${home}/logins
+case $host in live) s=${live.socketPath};; trial) s=${trial.socketPath};; *) echo 'No route to host' >&2; exit 255; esac
+echo shoal-ssh-start
+case $last in *'exec cat'*) exec cat; esac
+exec ${process.execPath} -e '${relay}' $s\n`;
+  await writeFile(`${home}/ssh`, ssh, { mode: 0o755 });
+  await live.shoal('init', '--listen-addr', live.address, '--advertise-addr', live.address);
+  await trial.init();
+  for (const daemon of [live, trial])
+    await daemon.shoal('env', 'set', '-p', 'shop', `WHERE=${daemon.name}`, 'CLUSTER=production');
+}, 120_000);
+
+afterAll(async () => {
+  await Promise.all([live, trial].map((daemon) => daemon[Symbol.asyncDispose]()));
+  await rm(home, { recursive: true });
+});
+
+beforeEach(async () => {
+  for (const name of ['shop', 'shoal']) {
+    await rm(`${home}/${name}`, { recursive: true, force: true });
+    await mkdir(`${home}/${name}`);
+  }
+  await contexts(usual);
+  await project();
+});
+
+test('init names the cluster, and one without a name is called by its context or address', async () => {
+  expect((await sh('shoal status')).stdout).toMatch(/^Cluster {3}live\n/);
+  expect((await sh('shoal --context test status')).stdout).toMatch(
+    /^Cluster {3}context "test"; give it a name/,
+  );
+  expect((await sh('shoal --context test deploy --plan')).stdout).toMatch(
+    /^Plan for shop on the cluster of context "test":\n\+ web/,
+  );
+  expect((await sh('shoal -H ssh://trial deploy --plan')).stdout).toContain('at ssh://trial:\n');
+  await project('test');
+  expect(await reached('shoal --context test')).toContain('leads to a cluster without a name');
+  expect(await reached()).toMatch(/no context leads to .*test: a cluster without a name.*old: /s);
+});
+
+test("a name outlasts Docker's update of the swarm, and is in the timeline", async () => {
+  expect(await sh('shoal cluster rename production')).toMatchObject({
+    stdout: 'The cluster live is now named production.',
+  });
+  expect((await rename(trial, 'a b')).status).toBe(400);
+  await rename(trial, 'staging');
+  const { Spec, Version } = (await live.ask('GET', '/swarm')).json;
+  expect(Spec.Name).toBe('default');
+  expect((await live.ask('POST', `/swarm/update?version=${Version.Index}`, Spec)).status).toBe(200);
+  expect(JSON.parse((await sh('shoal status --json')).stdout).ClusterName).toBe('production');
+  expect((await sh('shoal timeline')).stdout).toContain('the cluster was named production');
+  expect((await sh('shoal network prune </dev/null')).stderr).toMatch(
+    /^On the cluster production: Remove/,
+  );
+});
+
+test("a project's commands use its cluster, and later ones ask no other", async () => {
+  await project('staging');
+  const { stdout, stderr } = await sh('shoal deploy --plan');
+  expect(stdout).toMatch(/^Plan for shop on the cluster staging:\n/);
+  expect(stdout + stderr).not.toContain('x-shoal');
+  await rm(`${home}/logins`);
+  expect(await reached()).toBe('trial');
+  expect(await reached('shoal', "-p 'pr-*'")).toBeUndefined();
+  await write('stdin.yaml', 'x-shoal: { cluster: staging }\nservices: { web: { image: $WHERE } }');
+  expect((await sh('cat stdin.yaml | shoal compose -f - config')).stdout).toContain('trial');
+  for (const line of ['stack ls', 'compose ps', 'compose ls', 'outdated'])
+    expect(await sh(`shoal ${line}`)).toMatchObject({ code: 0 });
+  expect(await readFile(`${home}/logins`, 'utf8')).toMatch(/^(?:trial\n)+$/);
+  expect((await sh('shoal compose exec web true')).stderr).toMatch(
+    /"shoal compose up -d" deploys it\nTo reach this cluster, .* "shoal --context test"\.$/,
+  );
+}, 60_000);
+
+test.each([
+  ['shoal --context prod', 'deploy'],
+  ['shoal -H ssh://live', 'compose down'],
+  ['SHOAL_CONTEXT=prod shoal', 'compose run web true'],
+  ['SHOAL_HOST=ssh://live shoal', 'env set A=1'],
+  ['shoal --context prod', 'stack rm -y shop'],
+])('%s %s is refused for a project of another cluster', async (shoal, verb) => {
+  await project('staging');
+  expect(await sh(`${shoal} ${verb}`)).toMatchObject({
+    code: 1,
+    stdout: '',
+    stderr: expect.stringMatching(
+      /^compose.yaml:2: .* for the cluster staging, but .* leads to the cluster production\nnothing was changed$/,
+    ),
+  });
+});
+
+test('only a local variable names the cluster', async () => {
+  await project('${CLUSTER}');
+  expect(await reached('shoal --context prod')).toContain('it needs a value for CLUSTER');
+  expect((await sh('shoal stack ls')).stderr).toContain('it needs a value for CLUSTER');
+  expect(await sh('shoal --context prod stack ls')).toMatchObject({ code: 0 });
+  await write('.env', 'CLUSTER=production\nURL=${WHERE:?}\n');
+  await write('.env.staging', '\uFEFFCLUSTER=staging \r\nNEW=1\r\n');
+  expect(await reached('shoal', '-p shop')).toBe('live');
+  expect(await reached('CLUSTER=staging shoal', '-p shop')).toBe('trial');
+  expect(await reached('shoal', '--env-file .env.staging')).toBe('trial');
+  await write('.env', 'CLUSTER=production\n');
+  await sh('shoal env import .env.staging');
+  expect((await trial.shoal('env', 'export', '-p', 'shop')).stdout).toContain('NEW=');
+  await project('${CLUSTER:-production}');
+  expect((await sh('shoal compose -p shop --env-file .env.stagin down')).stderr).toMatch(
+    /^.env.stagin: cannot read/,
+  );
+}, 60_000);
+
+test.each([
+  ['', 'it is empty'],
+  ['[a, b]', 'up to 64 letters'],
+  ['"staging', 'compose.yaml:'],
+])('the name %j is refused', async (name, cause) => {
+  await project(name);
+  expect(await sh('shoal compose -p shop down')).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining(cause),
+  });
+});
+
+test('a file that a stored variable chooses cannot name another cluster', async () => {
+  await write('other.yaml', 'x-shoal: { cluster: staging }\nservices: { web: { image: nginx } }');
+  await sh('shoal env set -p chosen COMPOSE_FILE=other.yaml');
+  expect((await sh('shoal deploy --plan chosen')).stderr).toContain('for the cluster staging');
+});
+
+test('a name follows a rename, and two clusters cannot share it', async () => {
+  await project('staging');
+  await contexts({ ...usual, second: `unix://${trial.socketPath}` });
+  expect(await reached()).toBe('trial');
+  await contexts(usual);
+  await Promise.all([rename(live, 'staging'), rename(trial, 'other')]);
+  expect(await reached()).toBe('live');
+  expect((await sh('shoal --context test cluster rename staging')).stderr).toContain(
+    'context "prod" has that name too',
+  );
+  expect(await reached()).toContain('"prod", "test" lead to different clusters named staging');
+  expect(await reached('shoal --context test')).toBe('trial');
+  await rename(live, 'production');
+}, 60_000);
+
+test('an env file that names another cluster is refused', async () => {
+  await contexts({ ...usual, second: `unix://${live.socketPath}` });
+  const deploy = async (line: string, shoal = 'shoal') => {
+    await write('.env.staging', `${line}\n`);
+    return await sh(`${shoal} deploy --plan --env-file .env.staging`);
+  };
+  const refusal = { code: 1, stdout: '', stderr: expect.stringMatching(/^.env.staging sets /) };
+  expect(await deploy('SHOAL_CONTEXT=test')).toMatchObject(refusal);
+  expect(await sh('shoal env import .env.staging')).toMatchObject(refusal);
+  expect(await deploy('SHOAL_CONTEXT=test', 'SHOAL_CONTEXT=prod shoal')).toMatchObject(refusal);
+  expect(await deploy('SHOAL_CONTEXT=old')).toMatchObject(refusal);
+  expect(await deploy('SHOAL_HOST=ssh://trial')).toMatchObject(refusal);
+  const planned = {
+    stdout: expect.stringMatching(/^Plan for/),
+    stderr: expect.not.stringContaining('SHOAL_'),
+  };
+  expect(await deploy('SHOAL_CONTEXT=second')).toMatchObject(planned);
+  expect(await deploy('SHOAL_CONTEXT=test', 'shoal -H ssh://trial')).toMatchObject(planned);
+  expect(await deploy('SHOAL_CONTEXT=nowhere')).toMatchObject({
+    ...planned,
+    stderr: expect.stringContaining('no such context: this command goes to the cluster production'),
+  });
+  await write('.env', 'SHOAL_CONTEXT=test\n');
+  expect(await reached()).toContain('.env sets SHOAL_CONTEXT=test');
+  expect(await reached('shoal --context prod')).toBe('live');
+}, 60_000);
