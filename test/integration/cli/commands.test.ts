@@ -32,6 +32,7 @@ function words(line: string): readonly string[] {
 describe('swarm verbs', () => {
   test('init sends what was given and says which node is now a manager', async () => {
     daemon.answer('POST /swarm/init', { json: 'n1aaaaaaaaaaaaaaaaaaaaaaa' });
+    daemon.answer('GET /info', { json: { Name: 'box-1' } });
     const outcome = await shoal(
       ...words('init --advertise-addr 10.0.0.1 --task-history-limit 3'),
       ...words('--default-addr-pool 10.8.0.0/16 --availability drain'),
@@ -41,7 +42,8 @@ describe('swarm verbs', () => {
       out: 'Swarm initialized: current node (n1aaaaaaaaaaaaaaaaaaaaaaa) is now a manager.\n',
       err: '',
     });
-    expect(daemon.requests[0]?.body).toEqual({
+    expect(daemon.seen('POST /swarm/init')[0]?.body).toEqual({
+      ClusterName: 'box-1',
       ListenAddr: '0.0.0.0:2377',
       AdvertiseAddr: '10.0.0.1',
       Availability: 'drain',

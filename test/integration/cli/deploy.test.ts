@@ -45,6 +45,7 @@ const releaseRoute = 'POST /shoal/stacks/shop/releases';
 beforeEach(async () => {
   daemon = await FakeDaemon.start();
   daemon
+    .answer('GET /shoal/cluster', { json: { ID: 'c1', Name: 'production' } })
     .answer('GET /shoal/stacks/shop', { status: 404, json: { message: 'stack shop not found' } })
     .answer('POST /shoal/stacks/shop/plan', { json: plan })
     .answer(releaseRoute, { json: { Plan: plan, Release: 2 } })
@@ -82,7 +83,8 @@ test('prints the plan and the verdict, and outlasts a manager without a leader',
       "err": "waiting for the daemon to answer again
     web: ready
     ",
-      "out": "~ web  update: environment KEY; on n2; shares a node with db; down until the new task has started
+      "out": "Plan for shop on the cluster production:
+    ~ web  update: environment KEY; on n2; shares a node with db; down until the new task has started
     ! compose.yaml:5: services.web.cpu_shares: ignored: it has no effect on a cluster
     release 2 of shop succeeded in 4.2 s
     ",
@@ -140,7 +142,8 @@ test('a rolled-back release exits with 3 and shows the log', async () => {
       | \\u001b[2J
     release 2 of shop was rolled back (data is not): migrate exited with 1
     ",
-      "out": "~ web  update: environment KEY; on n2; shares a node with db; down until the new task has started
+      "out": "Plan for shop on the cluster production:
+    ~ web  update: environment KEY; on n2; shares a node with db; down until the new task has started
     ",
     }
   `);
@@ -191,6 +194,7 @@ test('local data is uploaded only after a question, and --plan only shows the qu
   expect(planned.err).toContain('? ./data will be uploaded');
   expect(new Set(daemon.requests.map(({ path }) => path))).toEqual(
     new Set([
+      '/shoal/cluster',
       '/shoal/stacks/shop/variables',
       '/shoal/stacks/shop',
       '/shoal/stacks/shop/paths',

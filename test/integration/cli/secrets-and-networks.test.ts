@@ -125,10 +125,12 @@ describe('networks', () => {
   test('prune removes nothing unless it is confirmed or forced', async () => {
     daemon.answer('POST /networks/prune', { json: { NetworksDeleted: ['back'] } });
     expect(await shoal('network prune')).toMatchObject({ code: 1, out: '' });
-    expect(daemon.requests).toEqual([]);
+    expect(daemon.seen('POST /networks/prune')).toEqual([]);
     expect((await shoal('network prune', 'y\n')).out).toBe('Deleted Networks:\nback\n');
     expect(await shoal('network prune -f --filter label=a')).toMatchObject({ code: 0, err: '' });
-    expect(daemon.requests[1]?.query).toEqual({ filters: '{"label":{"a":true}}' });
+    expect(daemon.seen('POST /networks/prune')[1]?.query).toEqual({
+      filters: '{"label":{"a":true}}',
+    });
   });
 });
 
@@ -222,7 +224,7 @@ test('init and join send the data path', async () => {
     .answer('GET /info', { json: {} });
   await shoal('init --data-path-addr eth1 --data-path-port 7789');
   await shoal('join --token t --data-path-addr eth2 manager');
-  expect(daemon.requests.slice(0, 2)).toMatchObject([
+  expect(daemon.requests.filter(({ method }) => method === 'POST')).toMatchObject([
     { body: { DataPathAddr: 'eth1', DataPathPort: 7789 } },
     { body: { DataPathAddr: 'eth2' } },
   ]);
