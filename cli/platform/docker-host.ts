@@ -60,6 +60,7 @@ export function dockerHost(env: Environment = process.env): DockerHost {
     logins: () => logins(directory),
     login: (registry, signal) =>
       dockerLogin({ config: readJson(`${directory}/config.json`), env }, registry, signal),
+    proxyVariables: () => proxyVariables(env, directory),
     hint: (key) => openHint([process.cwd(), env['DOCKER_HOST'], key]),
     hashFile,
     readChunks,
@@ -73,6 +74,16 @@ function readJson(path: string): unknown {
   } catch {
     return undefined;
   }
+}
+
+/** An entry for the engine's address replaces the default one. `noProxy` alone asks for nothing. */
+function proxyVariables(env: Environment, directory: string): readonly string[] {
+  const proxies = at(readJson(`${directory}/config.json`), 'proxies');
+  const entry = proxies && (at(proxies, engineAddress(env, directory)) ?? at(proxies, 'default'));
+  return Object.entries(entry ?? {}).flatMap(([key, url]) => {
+    const scheme = /^(https?|ftp|all)proxy$/i.exec(key)?.[1];
+    return scheme && url ? `${scheme.toUpperCase()}_PROXY` : [];
+  });
 }
 
 function openHint(key: readonly (string | undefined)[]): ReturnType<Required<DockerHost>['hint']> {

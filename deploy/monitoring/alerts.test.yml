@@ -756,6 +756,19 @@ tests:
             exp_annotations:
               summary: Deliveries to a notifier fail. Run shoal notify ls.
 
+  - name: a label that an older release has stored
+    interval: 1m
+    input_series:
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="label-dormant", service="web"}
+        values: 1x20
+    alert_rule_test:
+      - alertname: ShoalLabelWithoutEffect
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: label-dormant, service: web }
+            exp_annotations:
+              summary: A label of service web has no effect. Run shoal status.
+
   - name: a volume that an image declares and a release does not mount
     interval: 1m
     input_series:

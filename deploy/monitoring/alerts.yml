@@ -452,6 +452,13 @@ groups:
         annotations:
           summary: Service {{ $labels.service }} loses its data with each new task. Run shoal status.
 
+      - alert: ShoalLabelWithoutEffect
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="label-dormant"}[45s]))
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: A label of service {{ $labels.service }} has no effect. Run shoal status.
+
       - alert: ShoalBackupDamaged
         expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="backup-damaged"}[45s]))
         for: 5m

@@ -60,6 +60,7 @@ export const problemKinds = {
   'update-held': 'warning',
   'update-slow': 'warning',
   'update-rolled-back': 'warning',
+  'label-dormant': 'warning',
   'route-certificate': 'warning',
   'node-certificate': 'warning',
   'root-expiring': 'warning',

@@ -172,6 +172,8 @@ export interface PlanNote {
   readonly Message: string;
   /** In a note about an image that its registry has not confirmed: the image, or empty if some nodes have it. */
   readonly MissingImage?: string | undefined;
+  /** True in a warning about a label that stays without effect. Absent before 0.7.0. */
+  readonly NoEffect?: boolean | undefined;
   /** In an error about a volume's label. */
   readonly Label?: { readonly Volume: string; readonly Name: string } | undefined;
 }

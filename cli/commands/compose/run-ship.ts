@@ -57,7 +57,11 @@ export async function shipServices(
   // As under Compose, an image is built only if it is missing, with `--build`, or with `pull_policy: build`.
   const mode = shipment.flags.build === true ? 'all' : 'missing';
   using images = new ProjectImages({ context, docker, disk, locate, stack: part.name, mode });
-  const plan = await buildAndPlan(context, { ...part, body, images, isPlanOnly: false }, signal);
+  const plan = await buildAndPlan(
+    context,
+    { ...part, project, body, images, isPlanOnly: false },
+    signal,
+  );
   const offer = new SnapshotOffer(context, { plan, paths, flags });
   const warnings = plan.Warnings.map(noteText);
   for (const note of [...warnings, ...(await offer.find(signal))])

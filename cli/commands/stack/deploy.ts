@@ -31,6 +31,7 @@ import { withLogins } from './registry-auth.ts';
 import { preferredNodes } from './preferred-nodes.ts';
 import { checkNotExpired, expiresSeconds } from './previews.ts';
 import { nameWaitingVariables, withGenerateHint, withStoredVariables } from '../env/stored.ts';
+import { withProxyNote } from './proxies.ts';
 import { projectNotes } from './notes.ts';
 
 export interface DeployFlags extends ComposeOptions, OfferFlags {
@@ -94,7 +95,8 @@ async function deployProject(
     { ...(await sourceClasses(context, flags, signal)), ...known.PathClasses },
     cluster,
   );
-  const prepared = chosenPart(project, args, whole);
+  const chosen = chosenPart(project, args, whole);
+  const prepared = withProxyNote(chosen, project.model, docker);
   const part = { name, part: prepared, whole: (): PreparedProject => whole, stack: known };
   const { request, paths } = prepared;
   const isQuiet = context.sinks.out.isTerminal && flags.json !== true && flags.plan !== true;
@@ -112,12 +114,12 @@ async function deployProject(
     NamedByFolder: project.isNamedByFolder,
     PathClasses: prepared.classes,
     PathStates: prepared.states,
-    PreferredNodes: prepared === whole ? undefined : await preferredNodes(context, part, signal),
+    PreferredNodes: chosen === whole ? undefined : await preferredNodes(context, part, signal),
   };
   const locate = (service: string): string => `${project.locate(['services', service])}: services.`;
   const mode = modeOf(flags);
   using images = new ProjectImages({ context, docker, disk, locate, stack: name, mode });
-  const planning = { name, body, prepared, images, isPlanOnly: flags.plan === true };
+  const planning = { name, project, body, prepared, images, isPlanOnly: flags.plan === true };
   const plan = withoutLeftOut(await buildAndPlan(context, planning, signal), project);
   const offer = new SnapshotOffer(context, { plan, paths, flags, known: known.Volumes });
   const shown = shownPlan(plan, { ...prepared, lines, offers: await offer.find(signal) });

@@ -61,7 +61,7 @@ export async function followRelease(
     if (exitCode !== exitCodes.ok) throw new CliError(printable(Message), exitCode);
     if (flags.json !== true) context.out(`${printable(Message)}\n`);
   };
-  if (number === undefined) return conclude('unchanged', `${Stack} is up to date`);
+  if (number === undefined) return conclude('unchanged', unchangedText(plan));
   const release = `release ${number} of ${Stack}`;
   if (flags.detach === true) return conclude('started', `${release} has started`);
   const status = await awaitEnd(context, Stack, number, signal);
@@ -87,6 +87,14 @@ export async function followRelease(
   const isSuccess = status.State === (isRollbackWanted ? 'rolled-back' : 'succeeded');
   const exitCode = isSuccess ? exitCodes.ok : (failureCodes[status.State] ?? exitCodes.failed);
   conclude(status.State, `${release} ${verdictText(status)}`, exitCode);
+}
+
+function unchangedText({ Stack, Warnings }: StackPlan): string {
+  const names = new Set(
+    Warnings.flatMap(({ NoEffect, Service = '' }) => (NoEffect ? Service : [])),
+  );
+  const rest = `, but some keys of ${[...names].join(', ')} have no effect: see the warnings above`;
+  return `${Stack} is up to date${names.size > 0 ? rest : ''}`;
 }
 
 function verdictText({

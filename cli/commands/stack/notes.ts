@@ -21,5 +21,5 @@ export function projectNotes(
   const count = notes.length - lines.length;
   if (count > 0)
     lines.push(`  ${counted(count, 'note')} as in the last release: see "shoal deploy --plan"`);
-  return { lines, digests: notes.flatMap(({ digest }) => digest ?? []) };
+  return { lines, digests: notes.flatMap(({ digest }) => digest || []) };
 }

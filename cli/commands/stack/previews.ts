@@ -1,6 +1,5 @@
 import { parseDuration } from '../../../common/pure/duration.ts';
 import { lifetimeText, previewSecondsMax } from '../../../common/pure/previews.ts';
-import type { DeployRequest, StackPlan } from '../../../proto/http/stacks.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext, usageError } from '../context.ts';
 import { callRoute } from '../shoal-api.ts';
@@ -13,15 +12,6 @@ export function expiresSeconds(text: string | undefined): number | undefined {
   if (seconds >= 1 && seconds <= previewSecondsMax) return Math.ceil(seconds);
   throw usageError(
     `--expires "${printable(text)}" is not a duration from 1s to ${lifetimeText(previewSecondsMax)}; give one such as 12h or 3d`,
-  );
-}
-
-/** An older daemon would ignore the fields, and deploy an ordinary stack. @throws CliError */
-export function checkPreviewSupport(body: DeployRequest, plan: StackPlan): void {
-  const lacksCopy = body.DataFrom !== undefined && !plan.Copy;
-  if (plan.Errors.length > 0 || !(lacksCopy || (body.ExpiresSeconds && !plan.Preview))) return;
-  throw new CliError(
-    `${lacksCopy ? '--data-from' : '--expires'} needs a newer version of Shoal on every manager: upgrade all managers`,
   );
 }
 

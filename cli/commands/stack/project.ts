@@ -81,7 +81,10 @@ export function prepareProject(
     disk.status(disk.realPath(absolute(path)) ?? absolute(path))?.mode;
   all.push(...runtimeDifferences(project.model, request, modeOf));
   const foldedNotes = [...Map.groupBy(all, topicOf).values()].flatMap((same) => {
-    const [[first, ...rest], topic] = [same, JSON.stringify(same)];
+    const [first, ...rest] = same;
+    // Without a topic, every deploy shows the note.
+    const isIdleKey = first?.kind === 'ignored' && first.path.includes('x-shoal');
+    const topic = isIdleKey ? '' : JSON.stringify(same);
     return first ? { text: text(first) + printable(repeatsText(rest)), topic } : [];
   });
   const isInProject: PreparedProject['isInProject'] = (service, mount) =>

@@ -7,6 +7,7 @@ import {
   standbyLabel,
   VolumeLabel,
 } from '../../../common/pure/labels.ts';
+import type { Feature } from '../../../common/pure/feature-levels.ts';
 import type { Place } from './findings.ts';
 import { routeLabel, isRouteName, routeNameRule } from '../../../common/pure/route-names.ts';
 
@@ -30,8 +31,25 @@ export const labelOfKey: ReadonlyMap<string, string> = new Map([
   ['route', RouteLabel.host],
 ]);
 
-/** Keys that are no labels. `mounts` classifies paths. */
-const otherKeys = ['templates', 'mounts', 'updates'];
+/** Keys of `x-shoal`, each with the feature that the cluster needs for it, or `client` if no daemon sees it. */
+export type KeyFeatures = Readonly<Record<string, Feature | 'client'>>;
+
+/** The keys of the project's own `x-shoal`. */
+export const projectKeys: KeyFeatures = {
+  cluster: 'client',
+  updates: 'imageUpdates',
+  checkpoint: 'checkpoints',
+  'checkpoint-timeout': 'checkpointLimits',
+  'checkpoint-pause': 'checkpointLimits',
+};
+
+/** A service's keys that are no labels. `mounts` classifies paths. */
+export const serviceKeys: KeyFeatures = {
+  templates: 'fullTemplates',
+  mounts: 'fileTrees',
+  updates: 'imageUpdates',
+};
+const otherKeys = Object.keys(serviceKeys);
 
 /** True for a key of a service's `x-shoal`, or for the first part of one. */
 export function isServiceKey(given: string): boolean {

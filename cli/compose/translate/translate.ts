@@ -4,7 +4,7 @@ import { routeSecretsIn } from '../../../common/pure/route-secret-name.ts';
 import type { ReleaseFile, ReleaseRequest } from '../../../proto/http/release-request.ts';
 import type { ComposeBuild, ComposeModel, ComposeService } from '../model.ts';
 import { suggestion } from '../load/suggestion.ts';
-import { isMapping, isServiceKey, readExtension } from './extension.ts';
+import { isMapping, isServiceKey, projectKeys, readExtension } from './extension.ts';
 import { translateFile, type FileKind } from './files.ts';
 import { Place, type Finding } from './findings.ts';
 import { translateNetwork } from './networks.ts';
@@ -90,12 +90,10 @@ export function translateProject(model: ComposeModel, facts: ProjectFacts): Tran
   return { request, builds, findings };
 }
 
-/** The keys of the project's own `x-shoal`. */
-const projectKeys = ['cluster', 'updates', 'checkpoint', 'checkpoint-timeout', 'checkpoint-pause'];
-
 function reportUnknownKeys(keys: readonly string[], place: Place): void {
-  for (const key of keys.filter((one) => !projectKeys.includes(one))) {
-    const hint = suggestion(key, projectKeys) || `; the keys here are ${projectKeys.join(', ')}`;
+  const known = Object.keys(projectKeys);
+  for (const key of keys.filter((one) => !known.includes(one))) {
+    const hint = suggestion(key, known) || `; the keys here are ${known.join(', ')}`;
     place
       .at(key)
       .ignored(isServiceKey(key) ? 'it belongs in the x-shoal of a service' : `unknown key${hint}`);

@@ -17,7 +17,9 @@ import { withBehaviours } from './behaviours.ts';
 import { changeWarnings } from './change-warnings.ts';
 import { resolveFixedVips } from './fixed-vips.ts';
 import { checkImageTrusted, isPushed, withPushedImage } from './image.ts';
-import { dormantLabelWarnings, serviceLabelWarnings, withHostOptions } from './labels.ts';
+import { dormantLabelsOf } from '../../specs/label-sets.ts';
+import { dormantLabelWarning, withoutDormantLabels } from '../validate/dormant-labels.ts';
+import { serviceLabelWarnings, withHostOptions } from './labels.ts';
 import { resolveNetworks } from './networks.ts';
 import { withOperatorVolumes } from './operator-volumes.ts';
 import { portAddressWarnings } from './port-addresses.ts';
@@ -33,7 +35,7 @@ import { createWrite, findService } from './service.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { checkCron, cronWarnings } from '../validate/cron.ts';
 import { checkDependencies, hasDependencies } from '../validate/dependencies.ts';
-import { checkLabels } from '../validate/labels.ts';
+import { checkLabelLevels, checkLabels } from '../validate/labels.ts';
 import { checkRunnable } from '../validate/runnable.ts';
 import { checkServiceSpec } from '../validate/service-spec.ts';
 import { checkServiceUpdate } from '../validate/service-update.ts';
@@ -72,6 +74,8 @@ export interface AdmissionParts extends TreeAdmission, WriterAdmission {
   readonly isBuilt?: boolean | undefined;
   /** For a release: the services whose hosts the spec may name, although it gets them only later. */
   readonly outgoingIds?: ReadonlySet<string>;
+  /** For a release: the update applies the service's dormant labels. */
+  readonly appliesDormant?: boolean;
   readonly secrets?: SecretCertificates | undefined;
 }
 
@@ -85,7 +89,7 @@ export function admitService(
   request: ServiceRequest,
   parts: AdmissionParts,
 ): Change<readonly string[]> & { readonly spec: ServiceSpec } {
-  const { id, row, given } = subjectOf(view, request, parts);
+  const { id, row, given, known } = subjectOf(view, request, parts);
   const before = row?.current.spec;
   // A release checks all its services together.
   const isAlone = request.kind !== 'restore' && parts.declaresPolicy === undefined;
@@ -114,7 +118,9 @@ export function admitService(
       ...dataWarnings,
       ...(isAlone && !isBack && before ? forcedPinWarnings(view, spec, before) : []),
       ...serviceLabelWarnings(spec),
-      ...(row ? dormantLabelWarnings(spec) : newJobWarnings(spec)),
+      ...(row ? [] : newJobWarnings(spec)),
+      // A plan names them itself.
+      ...(parts.declaresPolicy === undefined ? dormantLabelsOf(spec).map(dormantLabelWarning) : []),
       ...(before ? changeWarnings(before, spec, request.kind === 'rollback') : []),
       ...olderNodeWarnings(view, spec),
       ...shareWarnings(view, spec),
@@ -137,7 +143,7 @@ export function admitService(
   };
   // As in an automatic rollback, the retention that is stored with the volumes stays.
   if (request.kind === 'restore') return { ...change, spec };
-  if (!isBack) checkRouteSecret(view, parts.secrets, spec, before);
+  if (!isBack) checkRouteSecret(view, parts.secrets, spec, known ?? before);
   return { ...withBackups(view, change, { ...parts, serviceId: id, spec, before: row }), spec };
 }
 
@@ -146,7 +152,13 @@ function subjectOf(
   view: StoreView,
   request: ServiceRequest,
   parts: AdmissionParts,
-): { readonly id: ServiceId; readonly row?: ServiceRow | undefined; readonly given: ServiceSpec } {
+): {
+  readonly id: ServiceId;
+  readonly row?: ServiceRow | undefined;
+  readonly given: ServiceSpec;
+  /** The stored spec whose labels count as unchanged. */
+  readonly known?: ServiceSpec;
+} {
   if (request.kind === 'restore')
     return { id: request.id, row: view.service(request.id), given: request.spec };
   if (request.kind === 'create')
@@ -155,9 +167,11 @@ function subjectOf(
   refuseOneOff(row);
   if (row.current.version !== request.version)
     throw new ShoalError('outOfSequence', 'update out of sequence');
-  const given =
-    request.kind === 'rollback' ? previousSpec(row) : completeSpec(view, request.spec, parts, row);
-  return { id: row.id, row, given };
+  if (request.kind === 'rollback') return { id: row.id, row, given: previousSpec(row) };
+  const applies = parts.appliesDormant === true && hasFeature(view, 'appliedLabels');
+  const known = applies ? withoutDormantLabels(row.current.spec) : row.current.spec;
+  const base = { ...row, current: { ...row.current, spec: known } };
+  return { id: row.id, row, known, given: completeSpec(view, request.spec, parts, base) };
 }
 
 /**
@@ -191,5 +205,7 @@ function completeSpec(
     current,
   );
   const declared = withDeclaredPolicy(view, scaled, current, declaresPolicy);
-  return withRollout(view, withStandbys(view, withIsolation(view, declared), current), row);
+  const whole = withRollout(view, withStandbys(view, withIsolation(view, declared), current), row);
+  checkLabelLevels(view, spec, current);
+  return whole;
 }

@@ -1,22 +1,13 @@
-import {
-  ComposeLabel,
-  isAllowedWord,
-  labelValueError,
-  serviceLabels,
-} from '../../../common/pure/labels.ts';
+import { ComposeLabel, isAllowedWord, labelValueError } from '../../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { hasTmpfsOptions } from '../../store/container-options.ts';
 import type { StoreView } from '../../store/view.ts';
-import { labelsInEffect, type LabelSet } from '../validate/dormant-labels.ts';
+import { behaviourLabels } from '../../specs/label-sets.ts';
+import { labelsInEffect } from '../validate/dormant-labels.ts';
 import { checkFeatureLevel, checkLabelLevel } from '../validate/labels.ts';
 import { withPortAddresses } from './port-addresses.ts';
 
 const containerName = /^[a-z\d][\w.-]{0,254}$/i;
-
-export const behaviourLabels: LabelSet = {
-  asked: (spec) => new Map(asked(spec)),
-  isActive: ({ behaviours }, name) => behaviours.has(name),
-};
 
 /**
  * Stores the labels of `ComposeLabel` that are in effect beside the spec. A label that an older
@@ -42,12 +33,4 @@ export function withBehaviours(
   if (hasTmpfsOptions(spec.task))
     checkFeatureLevel(view, 'composeBehaviours', 'tmpfs options need');
   return withPortAddresses(view, { ...spec, behaviours }, current);
-}
-
-function asked({ labels }: ServiceSpec): readonly (readonly [string, string])[] {
-  return Object.values(ComposeLabel)
-    .map((name) => [name, labels.get(name)?.trim() ?? ''] as const)
-    .filter(
-      ([name, value]) => !['', serviceLabels.get(name)?.default].includes(value.toLowerCase()),
-    );
 }

@@ -8,22 +8,9 @@ import { sharedServices, sharesOf } from '../../specs/shares.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { protectedMounts } from '../../volumes/rules/borrowed-databases.ts';
-import { labelsInEffect, type LabelSet } from '../validate/dormant-labels.ts';
+import { shareLabels } from '../../specs/label-sets.ts';
+import { labelsInEffect } from '../validate/dormant-labels.ts';
 import { checkLabelLevel } from '../validate/labels.ts';
-
-const keyOfLabel: ReadonlyMap<string, string> = new Map(
-  Object.entries({ ...ShareLabel, ...HookLabel }).map(([key, label]) => [label, key]),
-);
-
-export const shareLabels: LabelSet = {
-  asked: ({ labels }) =>
-    new Map([...labels].filter(([name, value]) => keyOfLabel.has(name) && value !== '')),
-  isActive: ({ task }, name) => {
-    const { shares = [], hooks = [] } = task?.container ?? {};
-    const key = keyOfLabel.get(name);
-    return shares.some(({ kind }) => kind === key) || hooks.some(({ event }) => event === key);
-  },
-};
 
 /**
  * Copies the labels `shoal.share.*` and `shoal.hooks.*` into the task spec.

@@ -6,25 +6,10 @@ import type { Mount, ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isBound } from '../../volumes/rules/mounts.ts';
 import { gapText, mainUses, perNodeGap } from '../../volumes/rules/standby/wanted.ts';
-import {
-  dormantLabels,
-  dormantLabelWarning,
-  labelsInEffect,
-  type LabelSet,
-} from '../validate/dormant-labels.ts';
+import { standbyLabels } from '../../specs/label-sets.ts';
+import { labelsInEffect } from '../validate/dormant-labels.ts';
 import { checkFeatureLevel } from '../validate/labels.ts';
 import type { ShoalError } from '../../../common/pure/errors.ts';
-
-/** Its keys are the names of the volumes. */
-const standbyLabels: LabelSet = {
-  asked: (spec) =>
-    new Map(
-      mountsOf(spec)
-        .filter(({ volumeLabels }) => volumeLabels.has(standbyLabel))
-        .map(({ source, volumeLabels }) => [source, volumeLabels.get(standbyLabel) ?? '']),
-    ),
-  isActive: ({ volumes }, name) => volumes?.standbys.has(name) === true,
-};
 
 /**
  * Adds the sizes of the labels that are in effect to the spec's volume settings.
@@ -53,12 +38,6 @@ export function withStandbys(
   }
   if (standbys.size === 0 || spec.volumes === undefined) return spec;
   return { ...spec, volumes: { ...spec.volumes, standbys } };
-}
-
-export function dormantStandbyWarnings(spec: ServiceSpec): readonly string[] {
-  return [...dormantLabels(standbyLabels, spec).keys()].map((name) =>
-    dormantLabelWarning(`${standbyLabel} of volume ${name}`),
-  );
 }
 
 function mountsOf({ task }: ServiceSpec): readonly Mount[] {

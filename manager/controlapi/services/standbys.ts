@@ -24,7 +24,6 @@ import {
 } from '../../volumes/rules/standby/wanted.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { refused } from '../volumes/checks.ts';
-import { dormantStandbyWarnings } from './standby-labels.ts';
 
 interface Caller {
   readonly role?: ApiRole | undefined;
@@ -42,10 +41,9 @@ export function admitStandbys(
   before: ServiceSpec | undefined,
   { role, declaresPolicy }: Caller,
 ): readonly string[] {
-  const warnings = dormantStandbyWarnings(spec);
   const own = sizesIn([spec]);
   const hasPair = mainUses(view, spec).some(({ name }) => reservedBytes(view, name) > 0);
-  if (spec.oneOff !== undefined || (own.size === 0 && !hasPair)) return warnings;
+  if (spec.oneOff !== undefined || (own.size === 0 && !hasPair)) return [];
   const sizes = newSizes(view, spec);
   const [first] = sizes.keys();
   if (first !== undefined && role !== undefined && role !== 'admin')
@@ -58,8 +56,8 @@ export function admitStandbys(
   const known = before === undefined ? [] : obstaclesOf(view, before);
   const obstacle = obstaclesOf(view, spec).find((one) => !known.includes(one));
   if (obstacle !== undefined) throw refused(obstacle);
-  if (first === undefined || declaresPolicy !== undefined) return warnings;
-  return [...warnings, ...announce(view, spec, own)];
+  if (first === undefined || declaresPolicy !== undefined) return [];
+  return announce(view, spec, own);
 }
 
 /** The sizes in a spec that exceed what is reserved or asked for already. */

@@ -10,7 +10,8 @@ import { Table } from '../../../proto/gen/objects.ts';
 import { MountType, newTreeMount, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { hashesOf } from '../../volumes/rules/file-trees.ts';
 import type { StoreView } from '../../store/view.ts';
-import { labelsInEffect, type LabelSet } from '../validate/dormant-labels.ts';
+import type { LabelSet } from '../../specs/label-sets.ts';
+import { labelsInEffect } from '../validate/dormant-labels.ts';
 import { checkLabelLevel } from '../validate/labels.ts';
 
 const treeLabels: LabelSet = {

@@ -8,7 +8,8 @@ import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { labelsInEffect } from '../validate/dormant-labels.ts';
 import { checkLabelLevel } from '../validate/labels.ts';
-import { checkVolumeLabels, volumeLabels } from '../validate/volume-labels.ts';
+import { volumeLabels } from '../../specs/label-sets.ts';
+import { checkVolumeLabels } from '../validate/volume-labels.ts';
 
 /**
  * Stores the service's volume settings beside its spec: the labels that are in effect, and the

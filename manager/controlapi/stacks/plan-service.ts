@@ -31,6 +31,7 @@ import { isSameButIdleLinks } from './plan-links.ts';
 import { isDown } from '../../store/node-status.ts';
 import type { ServiceChange } from '../../volumes/transition/transition.ts';
 import { nodeHold } from '../../lifecycle/update-hold.ts';
+import { appliedLabels } from './plan-labels.ts';
 import { rerunCauses } from './plan-reruns.ts';
 import type { VariableRecord } from '../../../proto/gen/objects.ts';
 
@@ -83,6 +84,7 @@ export function planService(given: ServiceContext, wanted: WantedService): Servi
     ...given.admission,
     declaresPolicy: declaresPolicy(draft.view, wanted),
     isBuilt: wanted.isBuilt,
+    appliesDormant: wanted.recreate === true && given.runsJobs,
     isImagePending: wanted.pendingImage !== undefined,
   };
   const context = { ...given, admission };
@@ -186,7 +188,12 @@ function planUpdate(
     isUnwatched(draft.view, before, change.spec)
   )
     draft.warnings.push({ Service: wanted.name, Message: unwatchedWarning });
-  const changes = [...pending, ...shownChanges(current.spec, plain.spec), ...causes];
+  const changes = [
+    ...pending,
+    ...shownChanges(current.spec, plain.spec),
+    ...appliedLabels(current.spec, plain.spec),
+    ...causes,
+  ];
   return {
     ...base,
     spec: change.spec,

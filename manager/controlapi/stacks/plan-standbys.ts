@@ -31,7 +31,6 @@ import {
 } from '../volumes/standby-plans.ts';
 import type { PlanDraft } from './draft.ts';
 import type { ServicePlan } from './plan-service.ts';
-import { dormantStandbyWarnings } from '../services/standby-labels.ts';
 
 /** A preview and a one-off come from the same file as the real stack, but reserve no disk. */
 export function withOwnStandbys(
@@ -66,8 +65,6 @@ export function planStandbys(
   const had = sizesIn(members.map(({ before }) => before?.current.spec));
   const notes = kept.flatMap((row) => notesOn(view, row, own, had));
   draft.warnings.push(...notes.map((Message) => ({ Message })));
-  for (const { name: Service, spec } of members.filter(({ action }) => action === 'unchanged'))
-    draft.warnings.push(...dormantStandbyWarnings(spec).map((Message) => ({ Service, Message })));
   const planned = kept.map((row) => describePair(view, row, 'keep'));
   const gaps = members.flatMap(({ name: Service, spec }) =>
     spec.oneOff

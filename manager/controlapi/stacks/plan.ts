@@ -42,6 +42,7 @@ import {
   type WantedService,
 } from './plan-service.ts';
 import { askEmptyStarts, type Losses } from '../volumes/empty-start.ts';
+import { warnOfIdleLabels } from './plan-labels.ts';
 import { warnOfSleepers } from './plan-sleep.ts';
 import {
   warnOfBypassedGuards,
@@ -191,6 +192,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
     draft.errors.push({ Message });
   }
   askEmptyStarts(draft, stored, members, context.losses);
+  warnOfIdleLabels(draft, members);
   warnOfSleepers(draft, members);
   warnOfBypassedGuards(draft, members);
   warnOfCutRequests(draft, members);

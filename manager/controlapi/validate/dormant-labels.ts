@@ -1,19 +1,7 @@
-// An older release stored the labels that it did not know without checking them. Such a label is
-// dormant: it is not validated and has no effect until it changes, so its service can still be updated.
+// Keeps dormant labels (`manager/specs/label-sets.ts`) without effect, or lets an update apply them.
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-
-/** Labels that take effect one by one. */
-export interface LabelSet {
-  /** The labels of the set that a spec has, with normalized values. */
-  readonly asked: (spec: ServiceSpec) => ReadonlyMap<string, string>;
-  /** True if a stored spec records the label as in effect. */
-  readonly isActive: (spec: ServiceSpec, name: string) => boolean;
-}
-
-/** The dormant labels of a stored spec. */
-export function dormantLabels(set: LabelSet, spec: ServiceSpec): ReadonlyMap<string, string> {
-  return new Map([...set.asked(spec)].filter(([name]) => !set.isActive(spec, name)));
-}
+import { dormantCause } from '../../releases/dormant-advice.ts';
+import { dormantLabels, dormantLabelsOf, type LabelSet } from '../../specs/label-sets.ts';
 
 /** The labels to validate and apply when `spec` replaces `current`. */
 export function labelsInEffect(
@@ -34,6 +22,21 @@ export function keepsLabels(
   return names.every((name) => spec.labels.get(name) === current?.labels.get(name));
 }
 
+/** The stored spec as if its dormant labels were absent, so that a spec which replaces it applies them. */
+export function withoutDormantLabels(spec: ServiceSpec): ServiceSpec {
+  const dormant = dormantLabelsOf(spec);
+  const { task } = spec;
+  if (dormant.length === 0 || task?.container === undefined) return spec;
+  const rest = (labels: ReadonlyMap<string, string>, suffix = ''): Map<string, string> =>
+    new Map([...labels].filter(([name]) => !dormant.includes(name + suffix)));
+  const mounts = task.container.mounts.map((mount) => ({
+    ...mount,
+    volumeLabels: rest(mount.volumeLabels, ` of volume ${mount.source}`),
+  }));
+  const container = { ...task.container, labels: rest(task.container.labels), mounts };
+  return { ...spec, labels: rest(spec.labels), task: { ...task, container } };
+}
+
 export function dormantLabelWarning(name: string): string {
-  return `label ${name} was stored by an older version of Shoal and has no effect: remove it and add it again to apply it`;
+  return `${dormantCause([name])}: remove it and add it again to apply it`;
 }

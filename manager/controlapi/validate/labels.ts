@@ -2,6 +2,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import {
   BalancingLabel,
   isAllowedWord,
+  labelDefault,
   labelError,
   labelValueError,
   labelWord,
@@ -16,6 +17,7 @@ import { hasFeature, type Feature } from '../../store/levels.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { isStopped } from '../../store/replicas.ts';
 import { asksToRebalance } from '../../specs/move-labels.ts';
+import { labelFeature } from '../../../common/pure/label-levels.ts';
 import { keepsLabels } from './dormant-labels.ts';
 import { stopTimeoutOf } from '../../specs/stopped.ts';
 
@@ -48,13 +50,28 @@ export function checkLabels(
     checkLabelLevel(context, mode, 'shoal.lb.* labels need');
   if (asksToRebalance(spec) && isChanged(MoveLabel.rebalance))
     checkLabelLevel(context, MoveLabel.rebalance);
-  for (const name of Object.values(VerbLabel))
-    if (labels.has(name) && isChanged(name)) checkLabelLevel(context, name);
   const { stopTimeout } = VerbLabel;
   if (labels.has(stopTimeout) && isChanged(stopTimeout) && stopTimeoutOf(spec) === undefined)
     throw labelError(`label ${stopTimeout} must be a number of seconds, from 0 to 999999`);
   if (isStopped(spec) && isJobSpec(spec) && isChanged(VerbLabel.stopped))
     throw labelError(`a job cannot have the label ${VerbLabel.stopped}`);
+}
+
+/**
+ * Refuses each new or changed label that asks for something that an older manager would ignore.
+ * @throws ShoalError `levelTooLow`
+ */
+export function checkLabelLevels(
+  cluster: { readonly level: number },
+  spec: ServiceSpec,
+  current: ServiceSpec | undefined,
+): void {
+  for (const name of spec.labels.keys()) {
+    const isDefault = ['', labelDefault(name)].includes(labelWord(spec.labels, name) ?? '');
+    const feature = labelFeature(name);
+    if (feature !== undefined && !isDefault && !keepsLabels([name], spec, current))
+      checkFeatureLevel(cluster, feature, `label ${name} needs`);
+  }
 }
 
 /** @throws ShoalError `levelTooLow` while a manager that ignores the label could become the leader */

@@ -16,21 +16,6 @@ import {
   policyOf,
 } from '../../volumes/rules/policy.ts';
 import { isTranslated } from '../../volumes/rules/writers.ts';
-import { dormantLabels, dormantLabelWarning, type LabelSet } from './dormant-labels.ts';
-
-export const volumeLabels: LabelSet = {
-  asked: askedVolumeLabels,
-  isActive: ({ volumes }, name) => volumes?.labels.has(name) === true,
-};
-
-/** The spec's `shoal.volumes*` and `shoal.backup.*` labels, without the spaces that a label file may leave. */
-function askedVolumeLabels({ labels }: ServiceSpec): Map<string, string> {
-  const isOurs = (name: string): boolean =>
-    name === policyLabel || name === pathsLabel || name.startsWith('shoal.backup.');
-  return new Map(
-    [...labels].filter(([name]) => isOurs(name)).map(([name, value]) => [name, value.trim()]),
-  );
-}
 
 /** Validates the labels that are in effect in `spec.volumes`. @throws ShoalError `invalidSpec {field}` */
 export function checkVolumeLabels(spec: ServiceSpec): void {
@@ -40,9 +25,8 @@ export function checkVolumeLabels(spec: ServiceSpec): void {
 
 /** Warnings about what the volume policy changes, and about labels that have no effect. `pending` says why extra replicas would not start. */
 export function volumeWarnings(spec: ServiceSpec, pending?: string): string[] {
-  const dormant = [...dormantLabels(volumeLabels, spec).keys()].map(dormantLabelWarning);
   const others = [orderWarning(spec), scaleWarning(spec, pending), idleWarning(spec)];
-  return [...dormant, ...others.filter((text) => text !== undefined)];
+  return others.filter((text) => text !== undefined);
 }
 
 function policyProblem(spec: ServiceSpec): string | undefined {

@@ -26,6 +26,7 @@ import type { PartRow, StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { isSameSpec } from '../../reports/timeline/spec-changes.ts';
+import { dormantLabelsOf } from '../../specs/label-sets.ts';
 import { admitService, type AdmissionParts } from '../../controlapi/services/admission.ts';
 import { removeServiceChange } from '../../controlapi/services/service.ts';
 import { VerbLabel } from '../../../common/pure/labels.ts';
@@ -65,6 +66,8 @@ export function forwardStep(scope: Scope, part: PartRow): Draft {
   const change = admitService(view, request, {
     ...admissionOf(scope),
     declaresPolicy,
+    // The plan's spec shows whether it has applied them.
+    appliesDormant: dormantLabelsOf(spec).length === 0,
     outgoingIds: outgoingIds(view, release),
   });
   const ops = release.rollbackTo === 0 ? change.ops : withoutRun(change.ops, spec, present);

@@ -7,6 +7,7 @@ import { anonymousVolumeFindings } from './anonymous-volumes.ts';
 import { certificateFindings } from './certificates.ts';
 import { clockFindings } from './clocks.ts';
 import { isLeftToRestore, restoreFindings } from './cluster-restore.ts';
+import { dormantLabelFindings } from './dormant-labels.ts';
 import { encryptionFindings } from './encryption.ts';
 import { treeFindings } from './file-trees.ts';
 import { idOf, type Finding, type ProblemSources } from './finding.ts';
@@ -101,6 +102,7 @@ export class ProblemList {
       ...(yield* mapInSteps(checks, (check) => check(sources))),
       yield* anonymousVolumeFindings(sources),
       yield* groupFindings(sources),
+      yield* dormantLabelFindings(sources),
     ];
     const findings = withReleaseOutages(sources, found.flat())
       .filter((one, _, all) => !isLeftToRestore(sources, one) && !repeatsServiceDown(one, all))

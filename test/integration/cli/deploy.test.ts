@@ -93,9 +93,110 @@ test('prints the plan and the verdict, and outlasts a manager without a leader',
   expect(daemon.seen(releaseRoute)[0]?.body).toMatchObject({ Basis: 'b1', TimeoutSeconds: 90 });
 });
 
+function runVersions(managers: string[], workers: string[] = []) {
+  const nodes = [...managers, ...workers].map((Version, at) => ({
+    ID: `n${at + 1}`,
+    Version,
+    Description: { Hostname: `n${at + 1}` },
+    ManagerStatus: at < managers.length ? {} : undefined,
+  }));
+  daemon.answer('GET /shoal/node-versions', { json: nodes }).answer('GET /nodes', { json: nodes });
+}
+
+test('refuses every key that a manager is too old for, before it plans or builds', async () => {
+  runVersions(['0.7.0', '0.5.0'], ['0.3.0']);
+  const keys = `    x-shoal:
+      route: [{ host: a.test }, { host: b.test, port: 81 }]
+      updates: notify
+    labels: { shoal.http.timeout: 5m, shoal.http.probe: /up }
+x-shoal: { checkpoint: auto, checkpoint-pause: 5s }
+`;
+  expect(await deploy(keys)).toMatchInlineSnapshot(`
+    {
+      "code": 1,
+      "err": "compose.yaml:9: x-shoal.checkpoint-pause: it needs Shoal 0.6.0 or later on every manager
+    compose.yaml:7: services.web.x-shoal.updates: it needs Shoal 0.6.0 or later on every manager
+    compose.yaml:2: services.web: label shoal.http.timeout needs Shoal 0.6.0 or later on every manager
+    compose.yaml:5: services.web.x-shoal: label shoal.http.2.host needs Shoal 0.6.0 or later on every manager
+    n2 runs 0.5.0: upgrade with "shoal cluster upgrade"
+    nothing was changed
+    ",
+      "out": "",
+    }
+  `);
+  expect(daemon.seen('POST /shoal/stacks/shop/plan')).toEqual([]);
+  runVersions(['0.10.0', '0.6.1', ''], ['0.5.0']);
+  expect((await deploy(keys)).code).toBe(0);
+});
+
+test.each([
+  ['0.3.0', 'label shoal.share.network needs Shoal 0.4.0', '    network_mode: none\n'],
+  [
+    '0.3.0',
+    'label shoal.standby needs Shoal 0.4.0',
+    '    volumes: [data:/data]\nvolumes: { data: { labels: { shoal.standby: 1G } } }\n',
+  ],
+  ['0.3.0', '--expires needs Shoal 0.4.0', '', '--expires', '1d'],
+  ['0.4.0', '--data-from needs Shoal 0.5.0', '', '--data-from', 'other'],
+])('on %s, %s', async (version, message, keys, ...flags) => {
+  runVersions([version]);
+  daemon.answer('GET /shoal/stacks/other', { json: { Name: 'other', PathClasses: {} } });
+  expect(await deploy(keys, ...flags)).toMatchObject({
+    code: 1,
+    err: expect.stringContaining(message),
+  });
+});
+
+test('what is off, or what 0.3.0 has always deployed, passes', async () => {
+  runVersions(['0.3.0']);
+  const keys = `    x-shoal: { updates: off, templates: true }
+    ipc: shareable
+    pre_stop: [{ command: [sync] }]
+x-shoal: { checkpoint: off }
+`;
+  expect((await deploy(keys)).code).toBe(0);
+});
+
+test('an unchanged deploy says that a key has no effect', async () => {
+  const Warnings = [{ Service: 'web', Message: 'label x has no effect', NoEffect: true }];
+  const Plan = { ...plan, Unchanged: true, Services: [], Warnings };
+  daemon
+    .answer('POST /shoal/stacks/shop/plan', { json: Plan })
+    .answer(releaseRoute, { json: { Plan } });
+  expect((await deploy('')).out).toContain(
+    '! web: label x has no effect\nshop is up to date, but some keys of web have no effect: see the warnings above\n',
+  );
+});
+
+const proxy = 'http://me:hunter2@proxy.test:3128';
+test.each([
+  [
+    { default: { httpProxy: proxy, httpsProxy: proxy } },
+    'set HTTP_PROXY, HTTPS_PROXY in the environment of web, db',
+  ],
+  [{ default: { httpProxy: proxy } }, 'set HTTP_PROXY in the environment of web'],
+  [{ 'unix:///none.sock': { allProxy: proxy } }, 'set ALL_PROXY in the environment of web, db'],
+  [{ default: { httpProxy: proxy }, 'unix:///none.sock': {} }, undefined],
+  [{ 'tcp://other:2376': { httpProxy: proxy } }, undefined],
+  [{ default: { httpProxy: '', noProxy: 'localhost' } }, undefined],
+])('the proxies %j of config.json', async (proxies, advice) => {
+  const file = join(daemon.folder, 'compose.yaml');
+  writeFileSync(
+    file,
+    'services: { web: { image: a }, db: { image: b, environment: [http_proxy=] } }',
+  );
+  writeFileSync(join(daemon.folder, 'config.json'), JSON.stringify({ proxies }));
+  const variables = { DOCKER_CONFIG: daemon.folder, DOCKER_HOST: 'unix:///none.sock' };
+  const args = ['deploy', 'shop', '-f', file, '--plan'];
+  const { out, err } = await runShoal(daemon.host, args, '', variables);
+  expect(/does not give containers the proxies .* if needed, (.*)/.exec(out)?.[1]).toBe(advice);
+  expect(out + err).not.toContain('hunter2');
+});
+
 test('a flag overrides the key for checkpoints, and an older manager cannot ignore a demand', async () => {
   const key = 'x-shoal: { checkpoint: required }\n';
-  expect((await deploy(key)).err).toContain('checkpoints need a newer version');
+  runVersions(['0.4.0']);
+  expect((await deploy(key)).err).toContain('x-shoal.checkpoint: it needs Shoal 0.5.0');
   expect((await deploy('', '--checkpoint')).code).toBe(1);
   expect((await deploy(key, '--no-checkpoint')).code).toBe(0);
   expect((await deploy('x-shoal: { checkpoint: off }\n')).code).toBe(0);

@@ -34,6 +34,8 @@ export interface DockerHost {
   logins(): string;
   /** The login of `docker login` for a registry, as a value of `X-Registry-Auth`. @throws CliError if a credential helper fails */
   readonly login: (registry: string, signal: AbortSignal) => Promise<string | undefined>;
+  /** The names of the variables, such as `HTTP_PROXY`, that Docker's tools take from `proxies` in `config.json`. */
+  readonly proxyVariables?: () => readonly string[];
   /** Keeps a hint for the next command in this folder. It may be lost, and then reads as empty. */
   readonly hint?: (key: string) => { readonly last: string; save(text: string): void };
   /** The SHA-256 of a file, in hex. @throws ShoalError */

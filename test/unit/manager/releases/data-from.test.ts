@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
 
 import { buildAndPlan } from '../../../../cli/commands/stack/build-and-plan.ts';
-import { checkPreviewSupport } from '../../../../cli/commands/stack/previews.ts';
 import { systemCalendar } from '../../../../common/platform/calendar.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { previewLabel } from '../../../../common/pure/previews.ts';
@@ -259,22 +258,20 @@ it("needs a token's grant for the source, and an operator's right to its volumes
   expect(await errors({ Allow: ['outbound'] })).toContain('needs the grant data:shop');
 });
 
-it('does not let an older manager deploy an ordinary stack instead', () => {
-  expect(() => checkPreviewSupport(copying, { Errors: [] })).toThrow('--data-from needs');
-});
-
 it('copies for a project that requires checkpoints', async () => {
   const body = { ...copying, Checkpoint: 'required' };
   const plan = await (await production()).plan({ app }, staging(body));
   const images = { decide: () => undefined, withPending: (one) => one };
   const planning = {
     name: 'staging',
+    project: { model: {} },
     body: { ...body, Services: [] },
     prepared: { paths: [] },
     images,
     isPlanOnly: true,
   };
-  expect((await buildAndPlan({ api: { call: () => plan } }, planning)).Errors).toEqual([]);
+  const call = ({ path }) => (path === '/shoal/node-versions' ? [] : plan);
+  expect((await buildAndPlan({ api: { call } }, planning)).Errors).toEqual([]);
 });
 
 it("neither takes its source's traffic nor reaches its services on an allowed network", async () => {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 
-import { checkPreviewSupport, expiresSeconds } from '../../../../cli/commands/stack/previews.ts';
+import { expiresSeconds } from '../../../../cli/commands/stack/previews.ts';
 import { renderPlan, renderStackList } from '../../../../cli/commands/stack/render/stacks.ts';
 import { previewLabel } from '../../../../common/pure/previews.ts';
 import { assignmentOf } from '../../../../manager/agents/dispatcher/assignment.ts';
@@ -264,11 +264,10 @@ it('wants no backup of its volumes until it is kept', async () => {
   expect(risks()).toContain('shop_data');
 });
 
-it('refuses a bad duration, and a daemon that ignores it', () => {
+it('refuses a bad duration', () => {
   expect(expiresSeconds('3d')).toBe(259_200);
   for (const text of ['', '3', '0', '-1h', '400d'])
     expect(() => expiresSeconds(text)).toThrow('is not a duration from 1s to 365d');
-  expect(() => checkPreviewSupport({ ExpiresSeconds: 1 }, { Errors: [] })).toThrow('upgrade');
 });
 
 it("removes a preview's own variables, and not those of its pattern", async () => {

@@ -1,7 +1,6 @@
 // Shared namespaces, volumes_from and hooks, from the Compose model to the agents' task runners.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
-import { checkSharingSupport } from '../../../../cli/commands/stack/older-sharing.ts';
 import { withInheritedMounts } from '../../../../cli/compose/translate/sharing.ts';
 import { withoutOutput } from '../../../../common/pure/private-text.ts';
 import { assignmentOf } from '../../../../manager/agents/dispatcher/assignment.ts';
@@ -13,7 +12,7 @@ import { serviceFor } from '../../../../node/httpapi/access/hidden-env.ts';
 import { authorizeSpec } from '../../../../manager/controlapi/access/operator-services.ts';
 import { containerBody, hookBody } from '../../../../worker/executor/docker/container-body.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
-import { ReleasesRig, requestOf } from '../../../lib/manager/releases-rig.ts';
+import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 import { RunnerNode } from '../../../lib/manager/runner-node.ts';
 
 let rig, clock, node;
@@ -153,16 +152,6 @@ describe('a task in the network of another', () => {
     [{ labels: { 'shoal.hooks.pre-stop': '[null]' } }, 'must be a JSON list'],
   ])('is refused with %j', async (keys, text) => {
     expect(await errors({ vpn: {}, app: keys })).toContain(text);
-  });
-
-  test('is not sent to an older daemon, unlike the keys that it has always ignored', () => {
-    expect(() => checkSharingSupport(requestOf({ vpn: {}, app }), {})).toThrow(
-      'services.app.network_mode needs',
-    );
-    checkSharingSupport(
-      requestOf({ app: { ipc: 'shareable', pre_stop: [{ command: ['a'] }] } }),
-      {},
-    );
   });
 });
 

@@ -24,7 +24,8 @@ import {
   sized,
   StandbyLabelRig as Rig,
 } from '../../../lib/manager/standby-label-rig.ts';
-import { checkStandbySupport } from '../../../../cli/commands/stack/older-standbys.ts';
+import { systemCalendar as calendar } from '../../../../common/platform/calendar.ts';
+import { admitService } from '../../../../manager/controlapi/services/admission.ts';
 import { withLabelLines } from '../../../../cli/commands/stack/label-errors.ts';
 import { loadSample } from '../../../lib/cli/compose-projects.ts';
 import { requestOf } from '../../../lib/manager/releases-rig.ts';
@@ -259,11 +260,27 @@ describe('the plan', () => {
     expect(await planOf('ingress')).not.toContain('failover');
   });
 
-  it('of an older daemon makes the client refuse the label', () => {
-    expect(() => checkStandbySupport(requestOf({ db }, sized('1G')), {})).toThrow(
-      'of volume shop_data needs a newer',
-    );
-    expect(() => checkStandbySupport(requestOf({ db }, sized()), {})).not.toThrow();
+  it('names a label that an older release stored, and applies it with --force-recreate', async () => {
+    const rig = new Rig();
+    const services = { db: { ...db, deploy: { placement: { constraints: ['node.id!=n1'] } } } };
+    await rig.deploy(services, sized());
+    const { id, current } = rig.named('db');
+    const { task } = current.spec;
+    const volumeLabels = (one) => new Map([...one.volumeLabels, ['shoal.standby', '1G']]);
+    const mounts = task.container.mounts.map((one) => ({
+      ...one,
+      volumeLabels: volumeLabels(one),
+    }));
+    const spec = { ...current.spec, task: { ...task, container: { ...task.container, mounts } } };
+    rig.fixture.change(admitService(rig.view, { kind: 'restore', id, spec }, { calendar }));
+    rig.run();
+    const warning = 'label shoal.standby of volume shop_data was stored by an older version';
+    expect(renderPlan(await rig.plan(services, sized('1G')))).toContain(warning);
+    const Services = [{ ...requestOf(services, sized('1G')).Services[0], Recreate: true }];
+    const plan = await rig.plan(services, { ...sized('1G'), options: { Services } });
+    expect(plan.Errors).toEqual([]);
+    expect(plan.Standbys).toHaveLength(1);
+    expect(renderPlan(plan)).not.toContain(warning);
   });
 
   it('refuses too few managers, a size below the data, and sizes that fit only one by one', async () => {
