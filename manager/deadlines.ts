@@ -51,7 +51,7 @@ export const deadlines = {
   stepStallMs: 60_000,
   /** The same for a job that runs and fails, as on a repository that is out of reach. */
   failedJobMs: 10_000,
-  /** A step that keeps tasks stopped gets past its interruptions, counted from the first, or its stalled node answers. It then fails, and the tasks start again. */
+  /** A step that keeps tasks stopped gets past its interruptions, counted from the first of a series, or its stalled node answers. It then fails, and the tasks start again. */
   blockingStallMs: 40_000,
 
   // ---- Deploys and images ----

@@ -136,7 +136,7 @@ export class DumpLoader {
       const job = { snapshot, command, taskId: task.id, delayMs: delaysMs[load.failures] ?? 0 };
       const jobs = NodeJobs.ofVolume(this.#parts, node, name);
       error = await errorOf(
-        jobs.run((client) => client.loadDump(job, signal), signal),
+        jobs.run((client) => client.loadDump(job, signal), signal, { repeat: 'never' }),
         signal,
       );
     }

@@ -22,10 +22,13 @@ export interface StepParts {
 export interface StepPolicy {
   /**
    * - `never`: the step is not idempotent.
+   * - `reconnect`: like `bounded`, but only a lost connection repeats it.
    * - `bounded`: a transient error repeats it, until its time is up or a node is given up.
    * - `until-removed`: it has no time limit, and also waits for a node that is given up, as past a point of no return.
    */
-  readonly repeat: 'never' | 'bounded' | 'until-removed';
+  readonly repeat: 'never' | 'reconnect' | 'bounded' | 'until-removed';
+  /** True once an attempt has used up input that another one would need. */
+  readonly isSpent?: () => boolean;
   /** How often it repeats a step that a concurrent change has spoilt. */
   readonly conflictRetries?: number;
   /** True while the step keeps tasks stopped or a stack locked. `deadlines.blockingStallMs` then applies. */
@@ -69,12 +72,13 @@ export async function runStep<Result>(
       continue;
     }
     let hasAdvanced = false;
+    const startMs = clock.nowMs();
     attempts += 1;
     try {
       return await watched(parts, step, (signal) => attempt(signal, () => (hasAdvanced = true)));
     } catch (error) {
       step.signal.throwIfAborted();
-      if (step.repeat === 'never' || !isShoalError(error)) throw error;
+      if (!isShoalError(error) || !mayRepeat(step, error)) throw error;
       // Every attempt on a stalled node ends like an interruption.
       const mayRenew = renewals < (!hasAdvanced && stalledNode(parts, step) ? 1 : renewalsMax);
       const isSpoilt = error.code === 'conflict' && (conflictRetries -= 1) >= 0;
@@ -82,6 +86,9 @@ export async function runStep<Result>(
       if (step.repeat === 'until-removed') continue;
       if (mayRenew && (hasAdvanced || isSpoilt || isInterruption(error)))
         [sinceMs, renewals] = [clock.nowMs(), renewals + 1];
+      // A connection that has held for that long has got past the earlier interruptions.
+      if (mayRenew && isCutOff(error) && clock.nowMs() - startMs >= deadlines.blockingStallMs)
+        blockedMs = Infinity;
       if (hasBlockedTooLong())
         throw givenUp(error, `${deadlines.blockingStallMs / 1000} s with tasks stopped`);
       if (clock.nowMs() - sinceMs >= retryTimeMs(error))
@@ -89,6 +96,10 @@ export async function runStep<Result>(
       step.retrying?.(error);
     }
   }
+}
+
+function mayRepeat({ repeat, isSpent }: StepPolicy, error: ShoalError): boolean {
+  return repeat !== 'never' && isSpent?.() !== true && (repeat !== 'reconnect' || isCutOff(error));
 }
 
 /** Says that an interruption was not the first. Any other error may end with a task's output, which must stay last. */
@@ -114,8 +125,12 @@ function isTransient({ code, facts }: ShoalError): boolean {
 }
 
 /** A lost connection, a broken engine call or a preemption says nothing about the work itself. */
-function isInterruption({ code, fields }: ShoalError): boolean {
-  return fields['isCutOff'] === true || code === 'engineUnavailable' || code === 'cancelled';
+function isInterruption(error: ShoalError): boolean {
+  return isCutOff(error) || error.code === 'engineUnavailable' || error.code === 'cancelled';
+}
+
+function isCutOff({ fields }: ShoalError): boolean {
+  return fields['isCutOff'] === true;
 }
 
 /** The field `isOutcome` marks the error of a job that ran. One that ran into a time limit would do so again. */

@@ -22,6 +22,7 @@ import { NodeRole } from '../../../proto/gen/specs.ts';
 import { nodeCallsClient, type NodeCallsServer } from '../../../proto/rpc/calls.ts';
 import type { StoreView } from '../../store/view.ts';
 import { NodeState } from '../../../proto/gen/objects.ts';
+import { cutOff } from '../../../proto/streams/frames.ts';
 import { deadlines } from '../../deadlines.ts';
 
 /** Calls in flight from one manager to one node. */
@@ -117,7 +118,7 @@ export class CallBroker implements NodeCallsServer {
     } finally {
       if (this.#listeners.get(nodeId) === listener) this.#listeners.delete(nodeId);
       for (const { reject } of listener.unanswered.values())
-        reject(new ShoalError('unavailable', 'the session of the node ended'));
+        reject(cutOff('the session of the node ended'));
     }
   }
 
@@ -174,7 +175,7 @@ export class CallBroker implements NodeCallsServer {
       throw new ShoalError(
         'unavailable',
         'the node has no session that takes calls, and may be reconnecting: try again, and see "shoal status" if this lasts',
-        { fields: { noSession: true } },
+        { fields: { noSession: true, isCutOff: true } },
       );
     if (listener.unanswered.size >= maxNodeCalls)
       throw new ShoalError('tooBusy', 'too many calls to the node are pending');

@@ -14,7 +14,7 @@ import { awaitSignal } from '../../../common/run/await-signal.ts';
 import { awaitWithin, withStallLimit } from '../../../common/run/deadline.ts';
 import { acceptedStream, connectWithHello } from '../../../proto/streams/connect.ts';
 import { FramedStream } from '../../../proto/streams/framed-stream.ts';
-import { closeFrame, FrameReader, FrameType } from '../../../proto/streams/frames.ts';
+import { closeFrame, cutOff, FrameReader, FrameType } from '../../../proto/streams/frames.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
 import {
   decodeStreamHello,
@@ -162,7 +162,7 @@ export class StreamBroker implements StreamOpener {
       throw new ShoalError('notImplemented', 'the node runs an older release of Shoal');
     const manager = calls.otherManagerOf(nodeId);
     if (manager !== undefined && request.isForwarded === true)
-      throw new ShoalError('unavailable', 'the node has moved to another manager');
+      throw cutOff('the node has moved to another manager');
     if (manager !== undefined) return await connectWithHello(manager, request, signal);
     const error = (): Error => new ShoalError('timeout', 'the node does not respond');
     const endMs = clock.nowMs() + deadlines.slowStreamMs - limits.streamOpenMs;
@@ -186,7 +186,7 @@ export class StreamBroker implements StreamOpener {
       });
       await awaitSignal(Promise.race([promise, asked]), signal);
       // The node has connected before it responds, so a connection that does not follow is lost.
-      const error = (): Error => new ShoalError('timeout', "the node's connection was lost");
+      const error = (): Error => cutOff("the node's connection was lost");
       const limit = { clock: this.#parts.clock, durationMs: limits.streamOpenMs, signal, error };
       return await withStallLimit(limit, (inner) => awaitSignal(promise, inner));
     } catch (error) {

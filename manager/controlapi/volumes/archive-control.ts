@@ -74,9 +74,15 @@ export class ArchiveControl implements VolumeArchiveApi {
       pairId: restoredPair(volumeRow(view, name), node.id)?.pairId ?? '',
     });
     const jobs = this.#jobsOn(node);
+    let isSpent = false;
+    async function* upload(): AsyncGenerator<Uint8Array> {
+      isSpent = true;
+      yield* archive;
+    }
     const { onlyDirectory } = await jobs.run(
-      (client) => client.importVolume(job, archive, signal),
+      (client) => client.importVolume(job, upload(), signal),
       signal,
+      { repeat: 'reconnect', isSpent: () => isSpent },
     );
     if (onlyDirectory !== '' && !query.source)
       Warnings.push(

@@ -225,7 +225,8 @@ export class BackupControl implements VolumeBackupApi {
 
   async dump({ signal }: RequestContext, query: SnapshotPath, reading: AbortSignal): Download {
     const { jobs, value } = await this.#open(query, 'command', signal);
-    return await jobs.run(async (client) => client.dump(value.snapshot, reading), signal);
+    const job = { kind: 'dump', value: { snapshot: value.snapshot } } as const;
+    return await jobs.run((client) => client.export(job, reading), signal);
   }
 
   async files({ signal }: RequestContext, query: SnapshotPath): Promise<readonly SnapshotFile[]> {

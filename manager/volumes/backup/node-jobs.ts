@@ -70,11 +70,11 @@ export class NodeJobs {
     return new NodeJobs(parts, node, volumeRepository(storage, name, parts.sha256));
   }
 
-  /** Runs the job as one step, by default only once. */
+  /** Runs the job as one step, which by default is repeated only after a lost connection. */
   async run<Result>(
     job: (client: NodeBackupClient, signal: AbortSignal) => Promise<Result>,
     signal: AbortSignal,
-    policy: StepPolicy = { repeat: 'never' },
+    policy: StepPolicy = { repeat: 'reconnect' },
   ): Promise<Result> {
     const node = this.#parts.proposer.view.node(asId<'node'>(this.#node.nodeId));
     const name = node ? nodeName(node) : this.#node.nodeName;

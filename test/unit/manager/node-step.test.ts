@@ -42,6 +42,7 @@ async function outcome({
 }
 
 const isBlocking = () => true;
+const cut = { fields: { isCutOff: true }, fails: Infinity };
 const ofJob = { fields: { isOutcome: true }, fails: Infinity };
 
 test.each([
@@ -52,6 +53,19 @@ test.each([
     'node w is down at 21',
   ],
   ['is not repeated unless that is safe', { repeat: 'never', fails: 1 }, 'failed at 0'],
+  ['may outlast only a lost connection', { repeat: 'reconnect', ...cut, fails: 2 }, 'done at 2'],
+  ['then accepts any other error', { repeat: 'reconnect', fails: 1 }, 'failed at 0'],
+  ['is not repeated once its input is spent', { isSpent: () => true, ...cut }, 'failed at 0'],
+  [
+    'gives up on a connection that keeps breaking while it blocks',
+    { isBlocking, ...cut, seconds: 7 },
+    'failed (given up after 40 s with tasks stopped) at 47',
+  ],
+  [
+    'blocks past rare lost connections',
+    { isBlocking, ...cut, fails: 3, seconds: 60 },
+    'done at 243',
+  ],
   ['is not repeated on a full disk', { code: 'diskFull', fails: 1 }, 'failed at 0'],
   ['is not repeated after a conflict', { code: 'conflict', fails: 1 }, 'failed at 0'],
   ['may ask for that', { code: 'conflict', fails: 99, conflictRetries: 10 }, 'failed at 10'],

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { newestLevel } from '../../../../manager/store/levels.ts';
 import { newCopyRecord, NodeState, TaskState } from '../../../../proto/gen/objects.ts';
+import { cutOff } from '../../../../proto/streams/frames.ts';
 import { admin, BackupsRig, operator } from '../../../lib/manager/backups-rig.ts';
 
 /** With `options`, the service `db` mounts `data`. */
@@ -98,4 +99,22 @@ test('an export waits for a task that is stopping', async () => {
   await rig.clock.advance(1000);
   await exporting;
   expect(rig.takeSteps()).toEqual(['exportVolume@n2']);
+});
+
+test('an import and an export outlast a lost connection, unless the upload has begun', async () => {
+  const { rig, load } = await setUp(onN2);
+  const { openStream } = rig.streams;
+  const lost = () => Promise.reject(cutOff('the connection was lost'));
+  const afterLoss = async (command) => {
+    rig.streams.openStream = () => ((rig.streams.openStream = openStream), lost());
+    await Promise.all([command(), rig.clock.advance(2000)]);
+    await rig.pass();
+  };
+  const { volumeArchives } = rig.api;
+  await afterLoss(() => volumeArchives.importVolume(admin, { name: 'data', overwrite: true }, []));
+  await afterLoss(() => volumeArchives.exportVolume(admin, { name: 'data' }, admin.signal));
+  expect(rig.takeSteps()).toEqual(['importVolume@n2', 'swap@n2', 'exportVolume@n2']);
+  rig.hooks.importVolume = lost;
+  await expect(load({ overwrite: true })).rejects.toThrow('the connection was lost');
+  expect(rig.takeSteps()).toEqual(['importVolume@n2']);
 });

@@ -118,9 +118,11 @@ test('a call ends at its deadline, and when its node disconnects', async () => {
   await expect(call(far, undefined, 20)).rejects.toMatchObject({ code: 'timeout' });
   const pending = call(near);
   session.abort(new ShoalError('notFound', 'session over'));
-  await expect(pending).rejects.toMatchObject({ code: 'unavailable' });
+  // `runStep` takes such an error for an interruption.
+  const cutOff = { code: 'unavailable', fields: { isCutOff: true } };
+  await expect(pending).rejects.toMatchObject(cutOff);
   await expect(call(far)).rejects.toMatchObject({
-    code: 'unavailable',
+    ...cutOff,
     message: expect.stringContaining('try again'),
   });
 });
