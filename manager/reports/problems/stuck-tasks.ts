@@ -89,7 +89,7 @@ function judge(scope: StuckScope, waiting: Waiting, isMakingRoom: boolean): Stuc
   const failures = latestFailures(scope, waiting);
   const waitsSinceMs = isStoppedForReboot(task)
     ? task.appliedAtMs
-    : (lastExitOf(task)?.appliedAtMs ?? task.createdAtMs);
+    : (lastExitOf(task)?.appliedAtMs ?? wantedSinceMs(scope, waiting));
   const stuck = (text: string, remedy = seeExplain(scope)): StuckTask => ({
     task,
     sinceMs: startOf(scope, task, failures[0]),
@@ -139,6 +139,15 @@ function judge(scope: StuckScope, waiting: Waiting, isMakingRoom: boolean): Stuc
   if (last !== undefined)
     return stuck(`was lost with ${nodeNameOf(view, last.nodeId)}, and ${wait.Message}`);
   return isLate ? stuck(wait.Message) : undefined;
+}
+
+/** An update that replaces a task which has not run yet continues that task's outage. */
+function wantedSinceMs({ isOut }: StuckScope, { task, slot }: Waiting): number {
+  let sinceMs = task.createdAtMs;
+  for (const one of isOut === true ? slot.toReversed() : [])
+    if (one.runningSinceMs === 0 && one.updatedAtMs >= sinceMs)
+      sinceMs = Math.min(sinceMs, one.createdAtMs);
+  return sinceMs;
 }
 
 /** The start of this outage. A container that restarts in place is older, and so may be its last exit. */

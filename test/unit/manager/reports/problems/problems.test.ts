@@ -56,6 +56,20 @@ describe('services', () => {
     expect([...seen]).toContainEqual(expect.stringContaining('runs 2 of 3 tasks'));
   });
 
+  test('an update during an outage does not delay its report', () => {
+    const rig = new Rig();
+    rig.create('db');
+    rig.run(5 * minuteMs);
+    const report = rig.report.bind(rig);
+    rig.report = (task, state) => state === TaskState.running || report(task, state);
+    for (const image of ['db:2', 'db:3']) {
+      expect(rig.kinds()).toEqual([]);
+      rig.change('db', { image });
+      rig.run(30_000);
+    }
+    expect(rig.kinds()).toEqual(['service-down db']);
+  });
+
   test('a start may take five minutes, or two if no replica runs, as for the alert', () => {
     const rig = new Rig();
     rig.create('api');
