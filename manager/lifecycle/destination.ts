@@ -19,7 +19,7 @@ import { holdText } from '../volumes/rules/holds.ts';
 import { firstSlotOf, isBound, needsHome, usesOfTask } from '../volumes/rules/mounts.ts';
 import { oneOffHold } from '../volumes/rules/one-offs.ts';
 import { describeVolume } from '../volumes/rules/policy.ts';
-import { hasImageVolumes } from '../volumes/rules/slots.ts';
+import { droppedVolumesOf, hasImageVolumes } from '../volumes/rules/slots.ts';
 import type { VolumeHold } from '../volumes/rules/volume-hold.ts';
 import { isSticky, stickyNodeOf } from './sticky-node.ts';
 import { tieOf } from './tie.ts';
@@ -90,7 +90,9 @@ export function dataHoldOf(view: StoreView, task: TaskRow): string | undefined {
 /** False when none of `tasks`, which have one spec, needs `destinationOf`. */
 export function mayBeTied(view: StoreView, first: TaskRow, tasks: Iterable<TaskRow>): boolean {
   if (usesOfTask(view, first).length > 0 || bindsOthers(view, first)) return true;
-  if (hasImageVolumes(view, first.revision.spec) || oneOffHold(view, first)) return true;
+  const { spec } = first.revision;
+  if (hasImageVolumes(view, spec) || droppedVolumesOf(view, spec).length > 0) return true;
+  if (oneOffHold(view, first)) return true;
   const returns = (task: TaskRow): boolean => returnNodeOf(view, task) !== undefined;
   return tieOf(view, first).writes && Iterator.from(tasks).some(returns);
 }

@@ -21,6 +21,7 @@ import type { PartRow } from '../store/tables/stacks.ts';
 import { isLive, isPlaced, isUp } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { boundUses } from '../volumes/rules/mounts.ts';
+import { droppedVolumesOf } from '../volumes/rules/slots.ts';
 import { activeRelease, isMember, partsOf, serviceOfPart, stackOf } from './stack.ts';
 import { healthOf, isStalled } from '../lifecycle/node-health.ts';
 import { volumeRow } from '../volumes/rules/users.ts';
@@ -31,7 +32,7 @@ export function imageOf(spec: ServiceSpec): string {
   return spec.task?.container?.image ?? '';
 }
 
-/** The needs of each service of a release that has not taken its first step. One that only adds services stops nothing, and needs only the new images of recorded data. */
+/** The needs of each service of a release that has not taken its first step. One that only adds services stops nothing, and needs only the images that may change which data a service gets. */
 export function needsOfRelease(
   view: StoreView,
   release: Release,
@@ -50,7 +51,8 @@ export function needsOfRelease(
     const replaced = tasks.filter((task) => isLive(task) && isPlaced(task));
     const [data] = entriesFor(record, spec);
     const formerImage = service ? imageOf(service.current.spec) : data?.image;
-    if (onlyAdds && (formerImage ?? imageOf(spec)) === imageOf(spec)) return [];
+    const isKnown = (formerImage ?? imageOf(spec)) === imageOf(spec);
+    if (onlyAdds && isKnown && droppedVolumesOf(view, spec).length === 0) return [];
     const homeId = data && volumeRow(view, data.volume)?.home.nodeId;
     const hasRun = (id: string): boolean =>
       id === homeId || replaced.some(({ nodeId }) => nodeId === id);

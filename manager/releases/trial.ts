@@ -12,6 +12,7 @@ import {
   usesOfNextTask,
   usesOfSpec,
 } from '../volumes/rules/mounts.ts';
+import { returningVolumesOfSlot } from '../volumes/rules/slots.ts';
 import { describeVolume, isHostPath } from '../volumes/rules/policy.ts';
 import { orMove } from '../volumes/rules/remedies.ts';
 import { slotsBoundTo, volumeRow } from '../volumes/rules/users.ts';
@@ -269,7 +270,8 @@ function memoryOf({ members }: Group): number {
 
 function boundVolumes(view: StoreView, { id, spec }: TrialService, slot: number): string[] {
   const uses = usesOfNextTask(view, { serviceId: id, spec, slot });
-  return uses.filter(isBound).map(({ name }) => name);
+  const returning = returningVolumesOfSlot(view, spec, slot);
+  return [...uses.filter(isBound), ...returning].map(({ name }) => name);
 }
 
 function groupsOf(view: StoreView, services: readonly TrialService[]): readonly Group[] {

@@ -1,6 +1,8 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
+import { NodeAvailability, type ServiceSpec } from '../../../proto/gen/specs.ts';
+import { nodeMatcher } from '../../specs/constraint.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { isLive, isPlaced, isTerminal } from '../../store/task-state.ts';
@@ -13,6 +15,7 @@ import {
   adoptionHold,
   closedHomeHold,
   evictionHold,
+  keepsVolumes,
   lostHomeHold,
   operationHold,
   transientHold,
@@ -29,6 +32,7 @@ import {
 } from './mounts.ts';
 import { oneOffHold } from './one-offs.ts';
 import { describeVolume, isHostPath } from './policy.ts';
+import { returningVolumesOfSlot } from './slots.ts';
 import { tasksMounting, volumeRow } from './users.ts';
 import { isFenced } from './standby/fenced.ts';
 import { isPaired } from './standby/pairs.ts';
@@ -56,7 +60,7 @@ export interface Gate {
 export function gateOf(view: StoreView, task: TaskRow): Gate {
   const uses = usesOfTask(view, task);
   const rows = homedRows(view, uses.filter(isBound));
-  const [anchor] = rows;
+  const anchor = rows[0] ?? returningVolume(view, task);
   const homeless = uses
     .filter((use) => needsHome(use) && volumeRow(view, use.name) === undefined)
     .map(({ name }) => ({ name, adoption: adoptionOf(view, name) }));
@@ -100,6 +104,24 @@ export function volumeHoldOf(view: StoreView, task: TaskRow): VolumeHold | undef
 /** The rows of those volumes that have a home. */
 export function homedRows(view: StoreView, uses: readonly VolumeUse[]): readonly VolumeRow[] {
   return uses.flatMap(({ name }) => volumeRow(view, name) ?? []);
+}
+
+/**
+ * A former volume of the slot that the task's image declares again. The task mounts it only after its
+ * node has reported the image, and by then its new volumes have their homes on that node.
+ */
+function returningVolume(view: StoreView, { revision, slot }: TaskRow): VolumeRow | undefined {
+  return returningVolumesOfSlot(view, revision.spec, slot)
+    .flatMap(({ name }) => volumeRow(view, name) ?? [])
+    .find((row) => staysAtHome(view, row, revision.spec) && homeNode(view, row) !== undefined);
+}
+
+/** False if a drain or the spec's constraints move the volume off its home, once a service uses it. */
+export function staysAtHome(view: StoreView, row: VolumeRow, { task }: ServiceSpec): boolean {
+  const node = homeNode(view, row);
+  if (node === undefined) return true;
+  const isLeft = node.spec.availability === NodeAvailability.drain && !keepsVolumes(node);
+  return !isLeft && nodeMatcher(task?.placement?.constraints ?? [])(node);
 }
 
 /** The node of the slot's latest task, if the slot may have left data there. */

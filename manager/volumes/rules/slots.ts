@@ -6,6 +6,7 @@ import { nameChecksum } from '../../../common/pure/name-checksum.ts';
 import { anonymousVolumesIn } from '../../../common/pure/older-texts.ts';
 import { Table, type ImageVolume } from '../../../proto/gen/objects.ts';
 import { MountType, newMount, type ServiceSpec } from '../../../proto/gen/specs.ts';
+import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { mountsKey, nameKey } from '../../store/buckets.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { nodeHasFeature, hasFeature } from '../../store/levels.ts';
@@ -96,6 +97,21 @@ export function formerVolumesOfSlot(
 ): readonly ImageVolume[] {
   const row = view.row(Table.slots, `${spec.name}.${slot}`);
   return row ? leftToImage(row, spec, spec).filter(({ isDeclared }) => !isDeclared) : none;
+}
+
+/** Those of `formerVolumesOfSlot` that the spec's image declares, as far as the stack's releases have learned that. */
+export function returningVolumesOfSlot(
+  view: StoreView,
+  spec: ServiceSpec,
+  slot: number,
+): readonly ImageVolume[] {
+  const former = formerVolumesOfSlot(view, spec, slot);
+  if (former.length === 0 || !keepsSlots(view, spec)) return none;
+  const stack = view.row(Table.stacks, spec.labels.get(stackNamespaceLabel) ?? '');
+  const known = stack?.memory.data?.images.find(
+    ({ image }) => image === spec.task?.container?.image,
+  );
+  return former.filter(({ target }) => known?.paths.includes(target));
 }
 
 function mountingRows(view: StoreView, spec: ServiceSpec): readonly SlotRow[] {

@@ -4,6 +4,7 @@ import { homeName, homeNode, nodeRefOf } from '../rules/copies.ts';
 import {
   firstSlotOf,
   isBound,
+  mainSlotOf,
   usesOfNextTask,
   needsHome,
   usesOfTask,
@@ -21,12 +22,16 @@ import {
   type ServiceChange,
   type Transition,
 } from './transition.ts';
-import { nodeMatcher } from '../../specs/constraint.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
-import { splitHold } from '../rules/gate.ts';
+import { activeOperation } from '../rules/changes.ts';
+import { splitHold, staysAtHome } from '../rules/gate.ts';
+import { isOpen } from '../rules/group-member.ts';
 import { holdText } from '../rules/holds.ts';
 import { formerVolumesOfSlot } from '../rules/slots.ts';
 import { isTranslated, replicasAtMost } from '../rules/writers.ts';
+
+/** Slots of one service that are checked before they run. */
+const slotsMax = 1000;
 
 /** Refuses a policy that would silently take a running task from its own copy to the home's. */
 export function* awayFromHome(transition: Transition): Iterable<Finding> {
@@ -54,35 +59,61 @@ function* ownCopies(
   }
 }
 
-/** Refuses to stop a task whose successor would need volumes of two nodes. */
+/** Refuses a spec whose tasks would need volumes of two nodes. */
 export function* splitHomes(transition: Transition): Iterable<Finding> {
   const { view } = transition;
-  for (const { name: service, id, spec, before, restarts } of membersOf(transition)) {
-    if (!before || !restarts || !isTranslated(spec) || replicasAtMost(spec) === 0) continue;
+  /** For each new volume, a volume that its first user ties it to. */
+  const beside = new Map<string, VolumeRow>();
+  for (const change of membersOf(transition)) {
+    const { name: service, id, spec, restarts } = change;
+    if (!restarts || !isTranslated(spec) || replicasAtMost(spec) === 0) continue;
     const declared = declaredPaths(transition, spec) ?? [];
-    const suits = nodeMatcher(spec.task?.placement?.constraints ?? []);
-    // New constraints move a volume off its home.
-    const stays = (row: VolumeRow): boolean => {
-      const node = homeNode(view, row);
-      return node === undefined || suits(node);
-    };
-    for (const { slot, nodeId } of view
-      .tasksOfService(before.id)
-      .filter((one) => isLive(one) && isUp(one))) {
-      const rows = [
+    for (const [slot, nodeId] of slotsToStart(transition, change)) {
+      const names = [
         ...usesOfNextTask(view, { serviceId: id, spec, slot }).filter(isBound),
         ...formerVolumesOfSlot(view, spec, slot).filter(({ target }) => declared.includes(target)),
-      ]
-        .flatMap(({ name }) => volumeRow(view, name) ?? [])
-        .filter(stays);
-      const isAway = ({ home }: VolumeRow): number => Number(home.nodeId !== nodeId);
-      const hold = splitHold(
-        view,
-        rows.toSorted((left, right) => isAway(left) - isAway(right)),
-      );
+      ].map(({ name }) => name);
+      // The first volume stays, so its home is the task's node, or else a node that takes a move.
+      const isAway = (row: VolumeRow): number =>
+        Number(nodeId ? row.home.nodeId !== nodeId : !isOpen(homeNode(view, row)));
+      const rows = names
+        .flatMap((name) => volumeRow(view, name) ?? beside.get(name) ?? [])
+        // A slot without a running task loses nothing while it waits for a move.
+        .filter((row) => staysAtHome(view, row, spec) && (nodeId !== '' || !isChangingHome(row)))
+        .toSorted((left, right) => isAway(left) - isAway(right));
+      for (const name of names) if (rows[0] && !beside.has(name)) beside.set(name, rows[0]);
+      const hold = splitHold(view, rows);
       if (hold === undefined) continue;
       yield { effect: 'refuse', service, text: holdText(hold) };
       break;
     }
   }
+}
+
+function isChangingHome(row: VolumeRow): boolean {
+  const to = activeOperation(row)?.toNodeId ?? '';
+  return to !== '' && to !== row.home.nodeId;
+}
+
+/**
+ * Lists the slots that get a new task, each with the node of its running task, or else no text. As in
+ * swarm mode, an `update` may leave a task pending, so only its running tasks count.
+ */
+function slotsToStart(
+  { view, kind }: Transition,
+  { before, spec }: ServiceChange,
+): ReadonlyMap<number, string> {
+  const live = before ? view.tasksOfService(before.id).filter(isLive) : [];
+  const slots = new Map<number, string>(live.filter(isUp).map((one) => [one.slot, one.nodeId]));
+  const mode = spec.mode?.mode;
+  if (kind === 'update' || mode?.kind.startsWith('global')) return slots;
+  const count = mode?.kind === 'replicated' ? Math.min(mode.value.replicas, slotsMax) : 1;
+  const lowest = Array.from({ length: count }, (_, index) => index + 1);
+  const kept =
+    mode?.kind === 'replicatedJob'
+      ? [0]
+      : [mainSlotOf(view, spec), ...live.map(({ slot }) => slot)];
+  for (const slot of [...kept, ...lowest])
+    if (slots.size < count && !slots.has(slot)) slots.set(slot, '');
+  return slots;
 }

@@ -188,6 +188,49 @@ describe('a new image', () => {
     expect(Failure.Cause).toMatch(/shoal volume move shop_db.1_srv-\w+ n2/);
     expect([rig.started, rig.running()]).toEqual([[], ['db db:bare']]);
   });
+
+  it.each(['n1', 'n2'])('gives a new volume the home of its former one: %s', async (node) => {
+    using rig = new Rig();
+    await rig.deploy({ db: { ...db('', 'db:moved'), ...on(node) } });
+    await rig.deploy({ db: db('', 'db:bare') });
+    await rig.down();
+    rig.lead();
+    expect((await rig.release({ db: db('data', 'db:moved') })).State).toBe('succeeded');
+    expect(rig.view.rows(Table.volumes).map(({ home }) => home.nodeId)).toEqual([node, node]);
+  });
+});
+
+describe('a service that does not run is refused if its data is on two nodes:', () => {
+  const both = (...sources) => ({
+    image: 'db:bare',
+    volumes: sources.map((source) => ({ type: 'volume', source, target: `/${source}` })),
+  });
+  const all = { volumes: { ...volumes, fresh: { name: 'shop_fresh' } } };
+
+  it.each([
+    ['two named volumes', both('other'), { db: both('data', 'other') }, 'shop_other'],
+    [
+      "a named volume and its image's",
+      db('', 'db:moved'),
+      { db: db('data', 'db:moved') },
+      'shop_db.1_srv',
+    ],
+    [
+      'volumes that a new one connects',
+      both('other'),
+      { db: both('other', 'fresh'), web: both('data', 'fresh') },
+      'shop_other',
+    ],
+  ])('%s', async (_, first, next, moved) => {
+    using rig = new Rig();
+    await rig.deploy({ db: { ...first, ...on('n1') }, web: { ...both('data'), ...on('n2') } }, all);
+    await rig.down();
+    const { Errors } = await rig.plan(next, all);
+    expect(Errors).toMatchObject([{ Message: expect.stringContaining(`volume move ${moved}`) }]);
+    // A constraint moves the volumes by itself.
+    const pinned = Object.entries(next).map(([name, one]) => [name, { ...one, ...on('n2') }]);
+    expect((await rig.plan(Object.fromEntries(pinned), all)).Errors).toEqual([]);
+  });
 });
 
 describe('an automatic rollback', () => {
