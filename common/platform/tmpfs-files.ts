@@ -1,4 +1,5 @@
 import { hostIdOf, type RemappedRoot } from '../pure/id-mapping.ts';
+import { readSubordinateIds } from './subordinate-ids.ts';
 import * as fs from 'node:fs/promises';
 import { dirname } from 'node:path';
 
@@ -136,8 +137,7 @@ function defaultBase(): string {
 }
 
 async function withHostOwners(files: readonly TaskFile[], root: RemappedRoot): Promise<TaskFile[]> {
-  const read = (path: string): Promise<string> => fs.readFile(path, 'utf8').catch(() => '');
-  const [users, groups] = await Promise.all([read('/etc/subuid'), read('/etc/subgid')]);
+  const [users, groups] = await readSubordinateIds();
   return files.map((file) => {
     const uid = hostIdOf(file.uid, root.uid, users);
     const gid = hostIdOf(file.gid, root.gid, groups);

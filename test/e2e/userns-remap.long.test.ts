@@ -2,6 +2,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { Testbed } from '../integration/testbed/testbed.ts';
+import { setBackupRepository } from './lib/backup-repository.ts';
+import { outputOf } from './lib/clients.ts';
 import { runLine, startShellService } from './lib/shell-service.ts';
 import { uploadTree } from './lib/upload-tree.ts';
 
@@ -75,3 +77,34 @@ test(
     expect(cache.stdout).toBe('0:500000 710\n');
   },
 );
+
+test('imports and exports have the owners that containers see', { timeout: 120_000 }, async () => {
+  const host = bed.host(1);
+  await startShellService(host, host, 'notes', '--mount=src=notes,dst=/data');
+  await setBackupRepository(host);
+  const result = await runLine(
+    host,
+    `load() {
+      old=$(docker ps -q -f name=notes)
+      shoal volume import --overwrite notes $1 >/dev/null
+      until id=$(docker ps -q -f name=notes) && [ -n "$id" ] && [ "$id" != "$old" ]; do sleep 0.2; done
+      docker exec $id sh -c 'echo >>/data/root; echo >/data/new; busybox stat -c %u:%g /data /data/own'
+      docker exec -u 7 $id sh -c 'echo >>/data/own'
+    }
+    owners() { tar --numeric-owner -tvf $1 | awk '{ print $2, $6 }' | sort | xargs; }
+    mkdir files; touch files/root files/own; chown 7:8 files/own
+    load files
+    shoal volume export notes now.tar >/dev/null; owners now.tar
+    shoal volume backup notes >/dev/null
+    shoal volume export --snapshot latest notes saved.tar >/dev/null; owners saved.tar
+    # Release 0.6.0 exported the host's ids.
+    chown -R 300000:500000 files; chown 400006:500008 files/own
+    load files
+    chown 70000 files/own
+    shoal volume import --overwrite notes files 2>&1 | grep -o 'does not map the uid 70000'`,
+  );
+  const [inside, outside] = ['0:0\n7:8', '0/0 ./ 0/0 ./new 0/0 ./root 7/8 ./own'];
+  expect(outputOf(result)).toBe(
+    [inside, outside, outside, inside, 'does not map the uid 70000'].join('\n'),
+  );
+});

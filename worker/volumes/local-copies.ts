@@ -1,3 +1,4 @@
+import { rootOfMapping, type RemappedRoot } from '../../common/pure/id-mapping.ts';
 import type { DiskRoom } from '../../common/ports/disk-room.ts';
 import type {
   HostVolume,
@@ -146,6 +147,11 @@ export class LocalCopies {
   /** What the job that holds the copy is doing; undefined if no job holds it. */
   activityOf(name: string): CopyActivity | undefined {
     return this.#holders.get(name)?.activity;
+  }
+
+  /** Undefined unless the engine runs with `userns-remap`. */
+  async remappedRoot(signal: AbortSignal): Promise<RemappedRoot | undefined> {
+    return rootOfMapping((await this.host.storage(signal)).idMapping);
   }
 
   /** The name of a running container that mounts the copy and is not a task of this node. */

@@ -1,4 +1,5 @@
 // What backups need from the host. Every method throws `ShoalError`s with a message for users that holds no secret.
+import type { RemappedRoot } from '../../../common/pure/id-mapping.ts';
 import type { Reclaimer } from '../../../common/ports/disk-room.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import type {
@@ -71,15 +72,16 @@ export interface Unpacking {
   readonly archive: AsyncIterable<Uint8Array>;
   /** See `ImportVolumeJob`. */
   readonly keepsPrivileges: boolean;
+  readonly root: RemappedRoot | undefined;
 }
 
-/** Reads and writes tar archives, and reaches nothing outside the one directory. */
+/** Reads and writes tar archives, and reaches nothing outside the one directory. An archive has the ids that containers see, and `root` says how they lie on the disk. */
 export interface Archives {
   /** Throws unless the archive is whole and has files. Returns the name of its only top entry if that is a directory, or no text. */
   unpack(unpacking: Unpacking, signal: AbortSignal): Promise<string>;
   /** Returns false if a file changed while it was read. */
   pack(
-    volume: Pick<HostVolume, 'directory'>,
+    volume: Pick<HostVolume, 'directory'> & Pick<Unpacking, 'root'>,
     write: (bytes: Uint8Array) => Promise<void>,
     signal: AbortSignal,
   ): Promise<boolean>;
@@ -190,7 +192,7 @@ export interface StagedRestore {
 /** The file operations of backups and restores. A restore works in a directory beside the volume's. */
 export interface BackupFiles {
   /** Creates an empty directory as the only entry of `target`. */
-  fillEmpty(target: string): Promise<void>;
+  fillEmpty(target: string, root: RemappedRoot | undefined): Promise<void>;
   /** Measures the file system that holds the volume. */
   space(volume: HostVolume): Promise<PairSpace>;
   /** Gives each file whose ctime is at least `sinceMs` a new one, and returns false if it may have missed any. */

@@ -1,6 +1,7 @@
 import type { ByteStream } from '../../../common/ports/streams.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import { lastingRefusal, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { rootOfMapping } from '../../../common/pure/id-mapping.ts';
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
 import { piecesOf } from '../../../proto/streams/join.ts';
@@ -20,6 +21,7 @@ import { fillWithin, requirePair, whileItFits } from './pair-filling.ts';
 import { fillShadows, type FillParts } from './shadow-fill.ts';
 import { requireCommits, saveMemory } from '../task-databases.ts';
 import { walkSnapshot } from './snapshot-files.ts';
+import { factOf, findSnapshot } from './snapshots.ts';
 
 /** Marks an engine volume that an import has created, so that it goes again if the import breaks off. */
 const createdLabel = 'shoal.created-by-import';
@@ -50,7 +52,8 @@ export class VolumeArchives {
         const archive = whileItFits(this.#parts, volume, piecesOf(stream));
         let onlyDirectory = '';
         await files.stage(volume, { operationId, snapshotId: noSnapshot }, async (target) => {
-          const unpacking = { volume, target, keepsPrivileges, archive };
+          const root = await copies.remappedRoot(signal);
+          const unpacking = { volume, target, keepsPrivileges, archive, root };
           await fillWithin(this.#parts, { volume, sizeBytes }, signal, async (inner) => {
             onlyDirectory = await archives.unpack(unpacking, inner);
           });
@@ -67,7 +70,7 @@ export class VolumeArchives {
 
   /** Sends the frames that `VolumeArchiveApi.exportVolume` describes. */
   export({ name, pauses }: ExportVolumeJob, stream: ByteStream): Promise<void> {
-    const { copies, archives } = this.#parts;
+    const { copies } = this.#parts;
     const options = { activity: 'exporting', preempt: false };
     return copies.hold(name, options, stream.signal, async ({ signal }) => {
       const volume = await this.#wholeCopy(name, signal);
@@ -79,7 +82,7 @@ export class VolumeArchives {
       await sendArchive(stream, { Size: before.sizeBytes, Unsaved }, signal, async (write) => {
         const note = pauses ? await this.#packCopy(volume, write, signal) : {};
         if (note.Changed !== undefined) return note;
-        const isSteady = await archives.pack(volume, write, signal);
+        const isSteady = await this.#pack(volume.directory, write, signal);
         const after = await copies.host.measure(volume, signal);
         return { ...note, Changed: !isSteady || after.fingerprint !== before.fingerprint };
       });
@@ -92,12 +95,13 @@ export class VolumeArchives {
     let Size = 0;
     const all = { ...job, isRecursive: true };
     const top = await walkSnapshot(from, all, (entry) => (Size += entry.sizeBytes), signal);
+    const root = rootOfMapping(factOf(await findSnapshot(from, job.snapshot, signal), 'ids'));
     await using scratch = await this.#parts.scratch(Size, signal);
     await sendArchive(stream, { Size, Snapshot: job.snapshot }, signal, async (write) => {
       const only = job.path && `${top.path}/${job.path}`;
       await from.restore(job.snapshot, scratch.path, signal, { only });
       const directory = scratch.path + (top.type === 'dir' ? top.path : '');
-      return { Changed: !(await this.#parts.archives.pack({ directory }, write, signal)) };
+      return { Changed: !(await this.#parts.archives.pack({ directory, root }, write, signal)) };
     });
   }
 
@@ -110,9 +114,15 @@ export class VolumeArchives {
         await copies.hold(name, options, signal, () => this.#removeIfAbandoned(name, signal));
   }
 
+  async #pack(directory: string, write: Write, signal: AbortSignal): Promise<boolean> {
+    const { archives, copies } = this.#parts;
+    const root = await copies.remappedRoot(signal);
+    return await archives.pack({ directory, root }, write, signal);
+  }
+
   /** Sends nothing, and returns no `Changed`, if no container runs or the node cannot make a local copy. */
   async #packCopy(volume: HostVolume, write: Write, outer: AbortSignal): Promise<ExportNote> {
-    const { shadows, writers, archives } = this.#parts;
+    const { shadows, writers } = this.#parts;
     if ((await writers.running([volume], outer)).length === 0) return {};
     let [PausedMs, isSending] = [0, false];
     try {
@@ -122,10 +132,7 @@ export class VolumeArchives {
       await fillShadows(this.#parts, [fill], { ended: (ms) => (PausedMs = ms) }, signal);
       isSending = true;
       const send: Write = (bytes) => awaitSignal(write(bytes), signal);
-      return {
-        PausedMs,
-        Changed: !(await archives.pack({ directory: shadow.path }, send, signal)),
-      };
+      return { PausedMs, Changed: !(await this.#pack(shadow.path, send, signal)) };
     } catch (error) {
       if (isSending || outer.aborted || !isShoalError(error)) throw error;
       return { PausedMs, NoCopy: error.message };

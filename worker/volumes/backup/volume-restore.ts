@@ -73,7 +73,7 @@ export class VolumeRestore {
       const wrote = copies.count(job.name, sizeBytes);
       await files.stage(volume, restore, (target) =>
         job.asEmpty
-          ? files.fillEmpty(target)
+          ? this.#fillEmpty(target, signal)
           : fillWithin(this.#parts, { volume, sizeBytes }, signal, (inner) =>
               repository.restore(snapshot.id, target, inner, { wrote }),
             ),
@@ -192,7 +192,7 @@ export class VolumeRestore {
     job: RestoreVolumeJob,
     outer: AbortSignal,
   ): Promise<BackupSnapshot> {
-    const { copies, files, paths } = this.#parts;
+    const { copies, paths } = this.#parts;
     return copies.hold(
       job.name,
       { activity: 'restoring', preempt: true },
@@ -204,7 +204,7 @@ export class VolumeRestore {
         const wrote = copies.count(job.name, snapshot.sizeBytes);
         const fill = (target: string): Promise<void> =>
           job.asEmpty
-            ? files.fillEmpty(target)
+            ? this.#fillEmpty(target, signal)
             : repository.restore(snapshot.id, target, signal, { wrote });
         await paths.stage(job, snapshot.sizeBytes, fill, signal);
         return snapshot;
@@ -274,6 +274,11 @@ export class VolumeRestore {
     );
   }
 
+  async #fillEmpty(target: string, signal: AbortSignal): Promise<void> {
+    const { copies, files } = this.#parts;
+    await files.fillEmpty(target, await copies.remappedRoot(signal));
+  }
+
   async #checkFits(snapshot: StoredSnapshot, signal: AbortSignal): Promise<void> {
     const { id, fileName } = describeSnapshot(snapshot);
     const short = id.slice(0, 8);
@@ -284,7 +289,7 @@ export class VolumeRestore {
     const { idMapping } = await this.#parts.copies.host.storage(signal);
     if (factOf(snapshot, 'ids') !== asTagValue(idMapping))
       throw lastingRefusal(
-        `snapshot ${short} comes from an engine with another userns-remap setting, so its files would have the wrong owners`,
+        `snapshot ${short} comes from an engine with another userns-remap setting, so its files would have the wrong owners: load it with "shoal volume export --snapshot" and "shoal volume import"`,
       );
   }
 

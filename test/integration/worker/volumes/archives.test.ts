@@ -22,6 +22,7 @@ import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 const { signal } = new AbortController();
 const clock = new VirtualClock();
 let [root, labels, served, duringExport] = ['', {}, undefined, undefined];
+let idMapping = '';
 
 const sh = (script) =>
   execFileSync('sh', ['-ec', script], { cwd: root, encoding: 'latin1', stdio: 'pipe' });
@@ -43,7 +44,7 @@ const host = {
   },
   remove: async () => sh('rm -r volumes/v'),
   users: async () => [],
-  storage: async () => ({ freeBytes: 1e9 }),
+  storage: async () => ({ freeBytes: 1e9, idMapping }),
   measure: ({ directory }) => measureTree(directory, signal),
   flush: async () => duringExport?.(),
 };
@@ -106,24 +107,29 @@ async function exportTo(path, flags = {}, frames = (all) => all) {
 
 beforeEach(() => {
   [root, labels, duringExport] = [fs.mkdtempSync(join(tmpdir(), 'shoal-archives-')), {}, undefined];
+  idMapping = '';
   sh('mkdir volumes in; head -c 1024 /dev/zero > in/a; head -c 900000 /dev/urandom > in/b');
 });
 afterEach(() => fs.rmSync(root, { recursive: true }));
 
-test('owners, modes, links, attributes and odd names survive a directory, a gzipped tar and a pipe', async () => {
-  const long = 'n'.repeat(200);
-  sh(`cd in; mkdir -p ${long}/${long}; ln a ${long}/hard; ln -s /${long} link; mkfifo pipe; truncate -s 3M sparse
+test.each(['', '2000000.3000000'])(
+  'owners, modes, links, attributes and odd names survive a directory, a gzipped tar and a pipe, with the id mapping "%s"',
+  async (mapping) => {
+    idMapping = mapping;
+    const long = 'n'.repeat(200);
+    sh(`cd in; mkdir -p ${long}/${long}; ln a ${long}/hard; ln -s /${long} link; mkfifo pipe; truncate -s 3M sparse
     touch -- "$(printf 'x\\377\\ny')" -C 'a\\tb'; chown -h 3000000:70 a link .; chmod 4750 a; chmod 700 .
     setfattr -n user.k -v value a; setfacl -m u:77:r a`);
-  await importFrom('in');
-  await exportTo('v.tgz');
-  await importFrom('v.tgz');
-  await exportTo('-');
-  await importFrom('stdout');
-  await exportTo('out');
-  expect(listing('out')).toBe(listing('in'));
-  expect(fs.statSync(join(root, 'out/sparse')).blocks).toBeLessThan(100);
-});
+    await importFrom('in');
+    await exportTo('v.tgz');
+    await importFrom('v.tgz');
+    await exportTo('-');
+    await importFrom('stdout');
+    await exportTo('out');
+    expect(listing('out')).toBe(listing('in'));
+    expect(fs.statSync(join(root, 'out/sparse')).blocks).toBeLessThan(100);
+  },
+);
 
 test.each([
   ['cut between entries', 'tar -cC in a b | head -c 1536', 'its end is missing'],
@@ -172,6 +178,25 @@ test("an operator's import has no setuid file and no device, and nested data is 
   await importFrom('in', { keepsPrivileges: false, leftOut: ['own'] });
   expect(sh('cd volumes/v/_data; find *; stat -c %a a')).toBe('a\nown\n755\n');
 });
+
+test.each(['gnu', 'posix'])(
+  'userns-remap shifts the owners and ACLs of a %s archive',
+  async (format) => {
+    idMapping = '2000000.3000000';
+    sh(`cd in; for n in $(seq 40); do echo x | dd of=sparse bs=64k seek=$n; done; tar -cf inner.tar a
+    touch ${'n'.repeat(200)}; chown 7:8 a; chmod 4750 a; setfacl -m u:77:r,g:78:r b
+    tar --format=${format} --sparse ${format === 'posix' ? "--xattrs --xattrs-include='*'" : ''} --sort=name -cf ../in.tar .`);
+    await importFrom('in.tar');
+    expect(
+      sh('diff -r in volumes/v/_data; cd volumes/v/_data; stat -c "%u:%g %a" . a sparse'),
+    ).toBe('2000000:3000000 755\n2000007:3000008 4750\n2000000:3000000 644\n');
+    if (format === 'posix')
+      expect(sh('getfacl -n volumes/v/_data/b')).toMatch(/user:2000077:r.*group:3000078:r/s);
+    sh('head -c 20000 in.tar > cut.tar; (head -c 512 in.tar; cat in/b) > damaged.tar');
+    await expect(importFrom('cut.tar')).rejects.toThrow('incomplete');
+    await expect(importFrom('damaged.tar')).rejects.toThrow('damaged');
+  },
+);
 
 test('an archive without a root entry keeps the owner of the root, and its only directory is named', async () => {
   sh('mkdir -p volumes/v/_data; chown 70 volumes/v/_data; tar -cf in.tar in');

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { hostIdOf, remappedRoot } from '../../../../common/pure/id-mapping.ts';
+import { containerIdOf, hostIdOf, remappedRoot } from '../../../../common/pure/id-mapping.ts';
 
 test('only an engine with userns-remap has a remapped root', () => {
   const directory = '/var/lib/docker/231072.296608';
@@ -14,6 +14,12 @@ test("an id is mapped through all ranges of the engine's user", () => {
     1000,
     200_000,
     200_009,
+    undefined,
+  ]);
+  expect([1000, 200_009, 200_010, 0].map((id) => containerIdOf(id, 1000, file))).toEqual([
+    0,
+    10,
+    undefined,
     undefined,
   ]);
   expect(hostIdOf(7, 300_000, '')).toBe(300_007);

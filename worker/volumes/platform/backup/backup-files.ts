@@ -1,5 +1,6 @@
 import {
   chmod,
+  chown,
   lstat,
   mkdir,
   readdir,
@@ -12,6 +13,7 @@ import { basename, dirname, join } from 'node:path';
 import { syncDirectory } from '../../../../common/platform/host-files.ts';
 import { runProgram } from '../../../../common/platform/programs.ts';
 import type { HostVolume } from '../../../../proto/ports/volume-host.ts';
+import type { RemappedRoot } from '../../../../common/pure/id-mapping.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { nextReplacedId } from '../../../../common/pure/replaced-content.ts';
 import { Lanes } from '../../../../common/run/lanes.ts';
@@ -68,8 +70,9 @@ export class HostBackupFiles implements BackupFiles {
   readonly #reads = new Lanes(2);
   readonly #changes = new Lanes(2);
 
-  async fillEmpty(target: string): Promise<void> {
+  async fillEmpty(target: string, root: RemappedRoot | undefined): Promise<void> {
     await mkdir(join(target, 'empty'));
+    if (root !== undefined) await chown(join(target, 'empty'), root.uid, root.gid);
     await chmod(join(target, 'empty'), 0o755);
   }
 

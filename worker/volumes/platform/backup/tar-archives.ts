@@ -1,13 +1,15 @@
 import { chmod, chown, mkdir, opendir, stat } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
-import type { HostVolume } from '../../../../proto/ports/volume-host.ts';
+import { readSubordinateIds } from '../../../../common/platform/subordinate-ids.ts';
+import { containerIdOf, hostIdOf, type RemappedRoot } from '../../../../common/pure/id-mapping.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { tarAttributes, tarPipe } from '../../../../common/pure/tar-options.ts';
 import type { Archives, Unpacking } from '../../backup/port.ts';
 import { readBatches, writeBatched } from '../batched-pipes.ts';
 import { ConfinedProcess, systemEnv as env, type ProcessEnd } from '../confined-process.ts';
 import { requireVisible } from '../engine-volume-host.ts';
+import { withOwners, type IdMap } from './tar-owners.ts';
 
 const script = 'exec tar "$@"';
 /** tar accepts an archive that is cut between two entries. With these options it reads all input, and prints where it found zeros. */
@@ -39,14 +41,16 @@ export class TarArchives implements Archives {
   }
 
   async pack(
-    { directory }: Pick<HostVolume, 'directory'>,
+    { directory, root }: Parameters<Archives['pack']>[0],
     write: (bytes: Uint8Array) => Promise<void>,
     signal: AbortSignal,
   ): Promise<boolean> {
     const quiet = '--warning=none';
     const args = ['-c', ...tarPipe, ...tarAttributes, '--format=posix', '--sparse', quiet, '.'];
+    const map = root && (await idMaps(root)).toContainer;
     await using tar = new ConfinedProcess({ directory, access: 'ro', script, args, env }, signal);
-    for await (const bytes of readBatches(tar.pipe(1))) await write(bytes);
+    const archive = readBatches(tar.pipe(1));
+    for await (const bytes of map ? withOwners(archive, map) : archive) await write(bytes);
     const end = await tar.ended();
     // The programs that confine tar also exit with 1, but they print why.
     if (end.exitCode === 1 && end.errors.length === 0) return false;
@@ -57,9 +61,10 @@ export class TarArchives implements Archives {
 
 async function extract(
   directory: string,
-  { archive, keepsPrivileges }: Unpacking,
+  { archive: given, keepsPrivileges, root }: Unpacking,
   signal: AbortSignal,
 ): Promise<void> {
+  const archive = root ? withOwners(given, (await idMaps(root)).toHost) : given;
   const quiet = ['--warning=no-timestamp', '--warning=no-unknown-keyword'];
   const args = [
     '-xpB',
@@ -91,6 +96,24 @@ async function extract(
   const [, zeros, last] = endOfOutput.exec(output) ?? [];
   if (end.exitCode !== 0 || Number(zeros) + 1 !== Number(last))
     throw new ShoalError('invalidArgument', 'the archive is incomplete: its end is missing');
+}
+
+/** An id that is already on the other side stays: releases before 0.7.0 imported and exported owners as they were. */
+async function idMaps(root: RemappedRoot): Promise<Record<'toHost' | 'toContainer', IdMap>> {
+  const [uid, gid] = await readSubordinateIds();
+  const ranges = { uid, gid };
+  return {
+    toContainer: (id, kind) => containerIdOf(id, root[kind], ranges[kind]) ?? id,
+    toHost: (id, kind) => {
+      const mapped = hostIdOf(id, root[kind], ranges[kind]);
+      if (mapped !== undefined) return mapped;
+      if (containerIdOf(id, root[kind], ranges[kind]) !== undefined) return id;
+      throw new ShoalError(
+        'invalidArgument',
+        `the engine's userns-remap does not map the ${kind} ${id}, so no container could own such a file: give the files another owner, as "tar --owner=0 --group=0" does`,
+      );
+    },
+  };
 }
 
 /** Leaves `input` open after a failure, so that tar cannot succeed. */

@@ -8,7 +8,6 @@ import {
   lstat,
   mkdir,
   readdir,
-  readFile,
   rename,
   rm,
   stat,
@@ -24,6 +23,7 @@ import type { HostVolume } from '../../../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import type { TreeEntry } from '../../../../common/pure/file-tree.ts';
 import { hostIdOf, remappedRoot, type RemappedRoot } from '../../../../common/pure/id-mapping.ts';
+import { readSubordinateIds } from '../../../../common/platform/subordinate-ids.ts';
 import { formatOwnership, type Ownership } from '../../../../common/pure/mount-owners.ts';
 import { SingleFlight } from '../../../../common/run/single-flight.ts';
 import type { CopyUpdate, FileWork, TreeHost, TreeSource } from '../../trees/port.ts';
@@ -286,8 +286,7 @@ export class EngineTreeHost implements TreeHost {
   ): Promise<readonly Entry[]> {
     const { remapped } = await this.#place(signal);
     if (remapped === undefined) return entries;
-    const read = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '');
-    const [users, groups] = await Promise.all([read('/etc/subuid'), read('/etc/subgid')]);
+    const [users, groups] = await readSubordinateIds();
     return entries.map((entry) => {
       const uid = hostIdOf(entry.uid, remapped.uid, users);
       const gid = hostIdOf(entry.gid, remapped.gid, groups);
