@@ -2,6 +2,12 @@ import type { ClientRequest, IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
 
 import { errorCodeHeader } from '../../proto/http/error-codes.ts';
+import {
+  isOlder,
+  negotiateVersion,
+  newestApiVersion,
+  type ApiRange,
+} from '../../common/pure/engine-versions.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { parseExactJson } from '../../common/pure/json.ts';
 import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
@@ -15,7 +21,7 @@ import {
 import { Semaphore } from '../../common/run/semaphore.ts';
 import { defaultHost } from './contexts.ts';
 import { systemClock } from './system-clock.ts';
-import { at } from '../render/json-fields.ts';
+import { at, textAt } from '../render/json-fields.ts';
 import { printable } from '../render/text.ts';
 import type { Transport } from './transport.ts';
 
@@ -24,10 +30,14 @@ type Body = string | Uint8Array | undefined;
 /** The reads in progress over ssh. Each connection is a process on the host, and one of the 10 sessions that sshd allows. */
 const sshReads = { clock: systemClock, width: 3, permitMs: 10_000 };
 
+/** The calls that a daemon passes to its engine as they are. */
+const passedThrough = /^\/(?:images|build)\b/;
+
 /** A client of one daemon's API. Disposing it closes the transport. */
 export class DaemonClient implements DaemonApi, Disposable {
   readonly transport: Transport;
   readonly #reads: Semaphore | undefined;
+  #range: ApiRange | undefined;
 
   constructor(transport: Transport) {
     this.transport = transport;
@@ -86,6 +96,26 @@ export class DaemonClient implements DaemonApi, Disposable {
     this.transport.close?.();
   }
 
+  /** Adds an API version to the path of a call that an engine serves. */
+  async #versioned(path: string, signal: AbortSignal): Promise<string> {
+    const isForEngine = this.transport.isEngine === true || passedThrough.test(path);
+    if (!isForEngine || path === '/_ping' || path === '/version') return path;
+    const range = (this.#range ??= await this.#readRange(signal));
+    if (range.maximum === '') return path;
+    // A service's spec is written back whole, and an older version would drop its newer fields.
+    const wanted = path.startsWith('/services') ? range.maximum : newestApiVersion;
+    return `/v${negotiateVersion(range, wanted)}${path}`;
+  }
+
+  async #readRange(signal: AbortSignal): Promise<ApiRange> {
+    const ping = await this.#send({ method: 'GET', path: '/_ping' }, undefined, signal);
+    await this.#readText(ping, signal);
+    const maximum = textAt(ping.headers, 'api-version');
+    if (!isOlder(newestApiVersion, maximum)) return { minimum: '', maximum };
+    const version = await this.call({ method: 'GET', path: '/version' }, signal);
+    return { minimum: textAt(version, 'MinAPIVersion'), maximum };
+  }
+
   async #send(
     request: ApiRequest,
     body: Body,
@@ -98,9 +128,10 @@ export class DaemonClient implements DaemonApi, Disposable {
       ),
     ).toString();
     const { transport } = this;
+    const path = await this.#versioned(request.path, signal);
     const options = {
       method: request.method,
-      path: query === '' ? request.path : `${request.path}?${query}`,
+      path: query === '' ? path : `${path}?${query}`,
       headers: { 'User-Agent': 'shoal', ...contentHeaders(body), ...request.headers, ...headers },
       signal,
     };
@@ -110,6 +141,8 @@ export class DaemonClient implements DaemonApi, Disposable {
       const response = this.#responseTo(outgoing, request);
       if (request.upload === undefined) outgoing.end(body);
       else sendArchive(outgoing, request.upload, (error) => (source.failure = error));
+      // The engine may have been replaced by one that refuses the version.
+      if ((await response).statusCode === 400) this.#range = undefined;
       return await response;
     } catch (error) {
       if (signal.aborted) throw signal.reason;

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
 import { runProgram } from '../../common/platform/programs.ts';
+import { negotiateVersion, preferredApiVersion } from '../../common/pure/engine-versions.ts';
 import { callSocket, getJson, member } from './socket-http.ts';
 
 /** The image and the volume that demo/compose.yaml names. */
@@ -11,22 +12,37 @@ const demoVolume = 'shoal-demo-count';
 
 const importLimitMs = 120_000;
 
+async function versionPrefix(engineSocket: string): Promise<string> {
+  const version = await getJson(engineSocket, '/version');
+  const bound = (name: string): string => String(member(version, name));
+  return `/v${negotiateVersion({ minimum: bound('MinAPIVersion'), maximum: bound('ApiVersion') }, preferredApiVersion)}`;
+}
+
 /** True when the engine has the image already. */
 export async function hasDemoImage(engineSocket: string): Promise<boolean> {
-  const path = `/images/${demoImage}/json`;
+  const path = `${await versionPrefix(engineSocket)}/images/${demoImage}/json`;
   const call = { socketPath: engineSocket, method: 'GET', path, limitMs: 30_000 };
   return (await callSocket(call)).status === 200;
 }
 
 /** Removes the image and the volume. The engine keeps what one of the user's own containers uses. */
 export async function removeDemoFiles(engineSocket: string): Promise<void> {
-  const names = member(await getJson(engineSocket, `/images/${demoImage}/json`), 'RepoTags');
+  const prefix = await versionPrefix(engineSocket);
+  const names = member(
+    await getJson(engineSocket, `${prefix}/images/${demoImage}/json`),
+    'RepoTags',
+  );
   // `shoal push` has given the image a second tag.
   const tags = (Array.isArray(names) ? names.map(String) : []).filter(
     (tag) => tag === demoImage || tag.startsWith('shoal-pushed:'),
   );
   for (const path of [...tags.map((tag) => `/images/${tag}`), `/volumes/${demoVolume}`])
-    await callSocket({ socketPath: engineSocket, method: 'DELETE', path, limitMs: 30_000 });
+    await callSocket({
+      socketPath: engineSocket,
+      method: 'DELETE',
+      path: prefix + path,
+      limitMs: 30_000,
+    });
 }
 
 /**
@@ -77,7 +93,7 @@ async function importImage(engineSocket: string, archive: Uint8Array): Promise<v
   const answer = await callSocket({
     socketPath: engineSocket,
     method: 'POST',
-    path: `/images/create?${query.toString()}`,
+    path: `${await versionPrefix(engineSocket)}/images/create?${query.toString()}`,
     body: archive,
     contentType: 'application/x-tar',
     limitMs: importLimitMs,

@@ -1,4 +1,4 @@
-import type { EngineConnection } from '../../common/platform/engine/transport.ts';
+import type { EngineConnection } from '../../common/platform/engine/versioned-transport.ts';
 import type { EngineVolumeClient } from '../../common/platform/engine/volume-client.ts';
 import { KernelGauges } from '../../common/platform/host-gauges.ts';
 import { KernelMemory } from '../../common/platform/host-memory.ts';

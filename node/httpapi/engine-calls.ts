@@ -1,4 +1,5 @@
 import { concatBytes } from '../../common/pure/bytes.ts';
+import { negotiateVersion, newestApiVersion } from '../../common/pure/engine-versions.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { decodeUtf8 } from '../../common/pure/utf8.ts';
@@ -53,7 +54,7 @@ export class EngineCalls {
   async ask(call: Call, deadlineMs: number, body?: Uint8Array): Promise<EngineAnswer> {
     const { clock, signal } = { clock: this.#clock, signal: call.context.signal };
     return await withStallLimit({ clock, durationMs: deadlineMs, signal }, async (inner) => {
-      const response = await this.#send(this.#request(call, body), inner);
+      const response = await send(this.#engine, this.#request(call, body), inner);
       return await readWhole(response, inner);
     });
   }
@@ -81,7 +82,7 @@ export class EngineCalls {
     headers: ReadonlyMap<string, string>,
     signal: AbortSignal,
   ): Promise<EngineResponse> {
-    return await this.#send({ ...this.#request(call, undefined), headers }, signal);
+    return await send(this.#engine, { ...this.#request(call, undefined), headers }, signal);
   }
 
   /**
@@ -102,22 +103,6 @@ export class EngineCalls {
     }
   }
 
-  /**
-   * Sends a request. If the engine rejects a GET because its API version is too old, retries with
-   * the engine's minimum version: the swarm routes serve such old clients and depend on these
-   * reads.
-   */
-  async #send(request: EngineRequest, signal: AbortSignal): Promise<EngineResponse> {
-    const response = await this.#engine.request(request, signal);
-    if (request.method !== 'GET' || response.status !== 400) return response;
-    const refusal = await readWhole(response, signal);
-    const text = new TextDecoder().decode(refusal.body);
-    const minimum = /minimum supported API version is (\d+\.\d+)/i.exec(text)?.[1];
-    if (minimum === undefined) return refusal;
-    const path = request.path.replace(/^\/v[\d.]+\//, `/v${minimum}/`);
-    return await this.#engine.request({ ...request, path }, signal);
-  }
-
   #request(call: Call, body: Uint8Array | undefined): EngineRequest {
     const { method, path, query, headers } = call.request;
     const version = this.#engine.apiVersion();
@@ -129,6 +114,41 @@ export class EngineCalls {
     const kept = [...headers].filter(([name]) => !transferHeaders.has(name) && name !== 'host');
     return { method, path: `${prefix}${path}${search}`, headers: new Map(kept), body };
   }
+}
+
+/**
+ * Sends a request. If the engine rejects a GET because its API version is too old, retries with
+ * the engine's minimum version: the swarm routes serve such old clients and depend on these
+ * reads.
+ */
+async function send(
+  engine: EngineHttp,
+  request: EngineRequest,
+  signal: AbortSignal,
+): Promise<EngineResponse> {
+  const response = await engine.request(request, signal);
+  if (request.method !== 'GET' || response.status !== 400) return response;
+  const refusal = await readWhole(response, signal);
+  const text = new TextDecoder().decode(refusal.body);
+  const minimum = /minimum supported API version is (\d+\.\d+)/i.exec(text)?.[1];
+  if (minimum === undefined) return refusal;
+  const path = request.path.replace(/^\/v[\d.]+\//, `/v${minimum}/`);
+  return await engine.request({ ...request, path }, signal);
+}
+
+/** Reads `path` for the daemon's own use, at an API version that Shoal knows. */
+export async function readEngine(
+  engine: EngineHttp,
+  path: string,
+  signal: AbortSignal,
+): Promise<EngineAnswer> {
+  const get = async (target: string): Promise<EngineAnswer> => {
+    const request = { method: 'GET', path: target, headers: new Map(), body: undefined };
+    return await readWhole(await send(engine, request, signal), signal);
+  };
+  if (engine.apiVersion() === undefined) await get('/_ping');
+  const range = { minimum: '', maximum: engine.apiVersion() ?? '' };
+  return await get(`/v${negotiateVersion(range, newestApiVersion)}${path}`);
 }
 
 export type EngineJson = { readonly value: JsonValue } | { readonly error: string };

@@ -25,16 +25,11 @@ import type {
   ExecResult,
   RemoveContainerOptions,
 } from '../../ports/engine-api.ts';
-import { ShoalError, isShoalError } from '../../pure/errors.ts';
+import { ShoalError } from '../../pure/errors.ts';
 import { splitImageReference } from '../../pure/image-reference.ts';
 import { limits } from '../../pure/limits.ts';
 import type { ActivationGuard } from './activation-guard.ts';
-import {
-  isOlder,
-  negotiateVersion,
-  preferredApiVersion,
-  refuseNewerFields,
-} from './api-version.ts';
+import { refuseNewerFields } from './api-version.ts';
 import {
   readContainer,
   readContainerCreated,
@@ -53,12 +48,8 @@ import { jsonLines } from './lines.ts';
 import { containerLogLines } from './log-lines.ts';
 import { member, numberOf, parseEngineJson, textOf } from './parse.ts';
 import { readContainerStats } from './stats.ts';
-import {
-  EngineTransport,
-  engineError,
-  type EngineCall,
-  type EngineConnection,
-} from './transport.ts';
+import { engineError, type EngineCall } from './transport.ts';
+import { pingCall, VersionedTransport, type EngineConnection } from './versioned-transport.ts';
 import { EngineImageClient } from './image-client.ts';
 import { EngineVolumeClient } from './volume-client.ts';
 import { engineAnswerMs, enginePullSilenceMs } from './limits.ts';
@@ -70,22 +61,18 @@ const engineLogSilenceMs = 60_000;
 /** To create a container, the engine may unpack its image and copy the image's files into new volumes. It reports no progress. */
 const engineCreateMs = 900_000;
 
-/**
- * Client for the Docker Engine on a unix socket. It renegotiates the API version after each lost
- * connection, because the engine may have been upgraded.
- */
+/** Client for the Docker Engine on a unix socket. */
 export class EngineClient implements EngineApi, AsyncDisposable {
   readonly images: EngineImageClient;
   readonly imageStore: ImageStoreClient;
   readonly volumes: EngineVolumeClient;
   /** For clients of further calls. It closes with this client. */
   readonly connection: EngineConnection;
-  readonly #transport: EngineTransport;
-  #apiVersion: string | undefined;
+  readonly #transport: VersionedTransport;
 
   /** @param socketPath path of the socket, without `unix://`. Connects when first used. */
   constructor(socketPath: string, guard?: ActivationGuard) {
-    this.#transport = new EngineTransport(socketPath, guard);
+    this.#transport = new VersionedTransport(socketPath, guard);
     this.connection = { transport: this.#transport, socketPath };
     this.images = new EngineImageClient(this.#transport, exportByPush);
     this.imageStore = new ImageStoreClient(this.#transport);
@@ -93,10 +80,7 @@ export class EngineClient implements EngineApi, AsyncDisposable {
   }
 
   async ping(signal: AbortSignal): Promise<EnginePing> {
-    const answer = await this.#transport.request(
-      { method: 'GET', path: '/_ping', pool: 'stream', limitMs: limits.enginePingMs },
-      signal,
-    );
+    const answer = await this.#transport.request(pingCall, signal);
     const header = (name: string): string => {
       const value = answer.headers[name];
       return typeof value === 'string' ? value : '';
@@ -121,7 +105,7 @@ export class EngineClient implements EngineApi, AsyncDisposable {
     body: ContainerCreateBody,
     signal: AbortSignal,
   ): Promise<ContainerCreated> {
-    const version = await this.#negotiated(signal);
+    const version = await this.#transport.version(signal);
     refuseNewerFields(body, version);
     const sent = withShortMounts(body, version);
     const path = `/containers/create?name=${encodeURIComponent(name)}`;
@@ -180,7 +164,7 @@ export class EngineClient implements EngineApi, AsyncDisposable {
     };
     return await finishExec({
       inspect: () => this.#get(`${path}/json`, signal),
-      start: () => this.#stream(start, 0, signal),
+      start: () => this.#transport.stream(start, 0, signal),
     });
   }
 
@@ -223,7 +207,7 @@ export class EngineClient implements EngineApi, AsyncDisposable {
       limitMs: limits.engineLogMs,
     };
     const silenceMs = options.follow ? 0 : engineLogSilenceMs;
-    return containerLogLines(await this.#stream(call, silenceMs, signal), options.tty);
+    return containerLogLines(await this.#transport.stream(call, silenceMs, signal), options.tty);
   }
 
   async containerStats(container: string, signal: AbortSignal): Promise<ContainerStats> {
@@ -241,8 +225,6 @@ export class EngineClient implements EngineApi, AsyncDisposable {
   }
 
   async inspectImage(reference: string, signal: AbortSignal): Promise<ImageDetails> {
-    // Use no version prefix: the engine's newest API has the best information on where an image
-    // came from.
     const path = `/images/${encodePath(reference)}/json`;
     const { text, headers } = await this.#transport.request(
       { method: 'GET', path, pool: 'call', limitMs: engineAnswerMs },
@@ -265,7 +247,7 @@ export class EngineClient implements EngineApi, AsyncDisposable {
       relaysRegistry: true,
       ...(registryAuth === '' ? {} : { headers: { 'x-registry-auth': registryAuth } }),
     };
-    const chunks = await this.#stream(call, enginePullSilenceMs, signal);
+    const chunks = await this.#transport.stream(call, enginePullSilenceMs, signal);
     for await (const line of jsonLines(chunks)) {
       const failure = textOf(member(line, 'errorDetail'), 'message') || textOf(line, 'error');
       if (failure !== '') throw pullError(line, failure);
@@ -315,7 +297,7 @@ export class EngineClient implements EngineApi, AsyncDisposable {
       pool: 'stream',
       limitMs: limits.enginePingMs,
     };
-    return this.#endlessEvents(await this.#stream(call, 0, signal));
+    return this.#endlessEvents(await this.#transport.stream(call, 0, signal));
   }
 
   /** Closes all connections. Calls in flight fail with `engineUnavailable`. */
@@ -348,27 +330,8 @@ export class EngineClient implements EngineApi, AsyncDisposable {
   }
 
   async #request(call: EngineCall, signal: AbortSignal): Promise<unknown> {
-    const prefix = await this.#versionPrefix(signal);
-    try {
-      const answer = await this.#transport.request({ ...call, path: prefix + call.path }, signal);
-      return answer.text === '' ? undefined : parseEngineJson(answer.text);
-    } catch (error) {
-      throw this.#noteLoss(error);
-    }
-  }
-
-  async #stream(
-    call: EngineCall,
-    silenceMs: number,
-    signal: AbortSignal,
-  ): Promise<AsyncIterable<Uint8Array>> {
-    const prefix = await this.#versionPrefix(signal);
-    try {
-      const versioned = { ...call, path: prefix + call.path };
-      return await this.#transport.stream(versioned, silenceMs, signal);
-    } catch (error) {
-      throw this.#noteLoss(error);
-    }
+    const { text } = await this.#transport.request(call, signal);
+    return text === '' ? undefined : parseEngineJson(text);
   }
 
   async *#endlessEvents(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<EngineEvent, void> {
@@ -376,58 +339,9 @@ export class EngineClient implements EngineApi, AsyncDisposable {
       for await (const line of jsonLines(chunks)) yield readEvent(line);
       throw new ShoalError('engineUnavailable', 'the event stream of the engine ended');
     } catch (error) {
-      throw this.#noteLoss(error);
+      this.#transport.noteLoss(error);
     }
   }
-
-  /**
-   * After a lost connection, forgets the API version so that the next call renegotiates it: the
-   * engine may return as another version.
-   */
-  #noteLoss(error: unknown): unknown {
-    const isReplaced = isVersionRefused(error);
-    if (isReplaced || isShoalError(error, 'engineUnavailable')) this.#apiVersion = undefined;
-    // Report a version mismatch as `engineUnavailable`: the call itself was valid, so it must not
-    // fail a task.
-    return isReplaced
-      ? new ShoalError('engineUnavailable', error.message, { cause: error })
-      : error;
-  }
-
-  async #versionPrefix(signal: AbortSignal): Promise<string> {
-    return `/v${await this.#negotiated(signal)}`;
-  }
-
-  async #negotiated(signal: AbortSignal): Promise<string> {
-    if (this.#apiVersion !== undefined) return this.#apiVersion;
-    const { ApiVersion: maximum } = await this.ping(signal);
-    const minimum = isOlder(preferredApiVersion, maximum) ? await this.#minimum(signal) : '';
-    this.#apiVersion = negotiateVersion(minimum, maximum);
-    return this.#apiVersion;
-  }
-
-  /**
-   * Fetches the engine's minimum API version, using a path without a version prefix, which is
-   * always served.
-   */
-  async #minimum(signal: AbortSignal): Promise<string> {
-    const { text } = await this.#transport.request(
-      { method: 'GET', path: '/version', pool: 'call', limitMs: engineAnswerMs },
-      signal,
-    );
-    return readVersion(parseEngineJson(text)).MinAPIVersion;
-  }
-}
-
-/**
- * True if the engine rejected the call's API version, which means that it was replaced without a
- * visible disconnect.
- */
-function isVersionRefused(error: unknown): error is ShoalError {
-  return (
-    isShoalError(error, 'engineRefused') &&
-    /client version \S+ is too (?:old|new)\b/.test(error.message)
-  );
 }
 
 function pullProgress(line: unknown): PullProgress {

@@ -25,7 +25,7 @@ import { isRegistryRefusal } from '../../pure/registry-auth.ts';
 /** Time for the engine to save or load one image. */
 const imageTransferMs = 3_600_000;
 
-/** Saves, loads and tags images. The calls carry no API version, because they mean the same in all of them. */
+/** Saves, loads and tags images. */
 export class EngineImageClient implements EngineImages {
   readonly digestLayer: EngineImages['digestLayer'] = (head, rest) =>
     digestLayer(head, rest, anyDecompressorFor);

@@ -10,8 +10,11 @@ import type { EngineTransport } from './transport.ts';
 /** How many readings of the disk share one `/info` request. */
 const readingsPerInfo = 60;
 const ordinary = { pool: 'call', limitMs: limits.engineWorkMs } as const;
+/** From API 1.52 on, `/system/df` has each list in a summary, and only with `verbose`. */
+const summaries = { Containers: 'ContainerUsage', BuildCache: 'BuildCacheUsage' } as const;
+type UsageList = keyof typeof summaries;
 
-/** The calls carry no API version, because they mean the same in all of them. */
+/** Measures and frees the disk space of the engine's images. */
 export class ImageStoreClient implements ImageStore {
   readonly #transport: EngineTransport;
   readonly #usages = new Lanes(1);
@@ -36,8 +39,8 @@ export class ImageStoreClient implements ImageStore {
 
   async otherLayers(signal: AbortSignal): Promise<Record<'containers' | 'build-cache', number>> {
     const usage = await this.#usage('type=container&type=build-cache', signal);
-    const sum = (list: string, size: string): number =>
-      listOf(usage, list)
+    const sum = (list: UsageList, size: string): number =>
+      itemsOf(usage, list)
         .filter((one) => !this.#isOfImage(one))
         .reduce((bytes: number, one) => bytes + Math.max(0, numberOf(one, size)), 0);
     return { containers: sum('Containers', 'SizeRw'), 'build-cache': sum('BuildCache', 'Size') };
@@ -79,7 +82,7 @@ export class ImageStoreClient implements ImageStore {
   }
 
   async unusedBuildCacheBytes(signal: AbortSignal): Promise<number> {
-    return listOf(await this.#usage('type=build-cache', signal), 'BuildCache')
+    return itemsOf(await this.#usage('type=build-cache', signal), 'BuildCache')
       .filter((one) => !member(one, 'InUse') && !this.#isOfImage(one))
       .reduce((sum: number, one) => sum + numberOf(one, 'Size'), 0);
   }
@@ -91,7 +94,7 @@ export class ImageStoreClient implements ImageStore {
 
   /** Engine 20.10 refuses a second such request while one runs. */
   #usage(query: string, signal: AbortSignal): Promise<unknown> {
-    return this.#usages.run('', () => this.#get(`/system/df?${query}`, signal), signal);
+    return this.#usages.run('', () => this.#get(`/system/df?${query}&verbose=1`, signal), signal);
   }
 
   async #all(kind: string, signal: AbortSignal, query = ''): Promise<readonly unknown[]> {
@@ -110,4 +113,9 @@ export class ImageStoreClient implements ImageStore {
       }
     }
   }
+}
+
+function itemsOf(usage: unknown, list: UsageList): readonly unknown[] {
+  const items = listOf(member(usage, summaries[list]), 'Items');
+  return items.length > 0 ? items : listOf(usage, list);
 }

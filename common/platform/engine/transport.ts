@@ -41,11 +41,6 @@ export interface EngineTextResponse {
   readonly text: string;
 }
 
-export interface EngineConnection {
-  readonly transport: EngineTransport;
-  readonly socketPath: string;
-}
-
 /**
  * HTTP client for one engine's unix socket. Every call has a timeout, and fails with the errors
  * that `EngineApi` documents.

@@ -34,7 +34,7 @@ export interface ContainerStart {
   readonly sources: ReadonlyMap<string, readonly string[]>;
 }
 
-/** Lists, creates and removes volumes. The calls carry no API version, because they mean the same in all of them. */
+/** Lists, creates and removes volumes. */
 export class EngineVolumeClient {
   readonly #transport: EngineTransport;
 

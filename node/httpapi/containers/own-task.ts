@@ -1,9 +1,10 @@
 // What a node checks before a manager's request reaches its engine.
+import { newestApiVersion } from '../../../common/pure/engine-versions.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { taskLabels } from '../../../common/pure/task-labels.ts';
 import type { ContainerRequest } from '../../../proto/gen/containers.ts';
 import type { JsonObject } from '../../../common/pure/json.ts';
-import { readWhole } from '../engine-calls.ts';
+import { readEngine } from '../engine-calls.ts';
 import type { EngineHttp } from '../engine-port.ts';
 import { objectAt, parseObject } from '../shapes/container-networks.ts';
 import { containerOperations, isOnExec, type OperationName } from './operations.ts';
@@ -20,8 +21,7 @@ export async function requireOwnTask(
     if (typeof id !== 'string' || !/^[0-9a-f]{64}$/.test(id))
       throw new ShoalError('invalidArgument', `the id of the ${kind} is malformed`);
     const path = `/${kind === 'exec' ? kind : 'containers'}/${id}/json`;
-    const request = { method: 'GET', path, headers: new Map(), body: undefined };
-    const { status, body } = await readWhole(await engine.request(request, signal), signal);
+    const { status, body } = await readEngine(engine, path, signal);
     if (status === 404) throw new ShoalError('notFound', `the ${kind} no longer exists`);
     if (status !== 200)
       throw new ShoalError('engineRefused', `the engine responded with ${status}`);
@@ -39,14 +39,17 @@ export async function requireOwnTask(
 
 /**
  * The engine's request target. The client has negotiated its API version with the manager's engine,
- * so it is lowered to what this engine supports.
+ * so it is lowered to what this engine supports. Shoal's own client names none.
  */
 export function enginePath(
   { operation, id, apiVersion, query }: Asked,
   engineVersion: string | undefined,
 ): string {
   const minorOf = (version = ''): number => Number(/^1\.(\d+)$/.exec(version)?.[1]);
-  const minor = Math.min(minorOf(apiVersion), minorOf(engineVersion ?? apiVersion));
+  const minor = Math.min(
+    minorOf(apiVersion || newestApiVersion),
+    minorOf(engineVersion ?? apiVersion),
+  );
   const prefix = Number.isNaN(minor) ? '' : `/v1.${minor}`;
   const search = query === '' ? '' : `?${new URLSearchParams(query).toString()}`;
   return prefix + containerOperations[operation].path.replace(':id', id) + search;

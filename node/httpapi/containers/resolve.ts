@@ -4,7 +4,7 @@ import { limits } from '../../../common/pure/limits.ts';
 import type { StackScope } from '../../../common/pure/stack-scope.ts';
 import { withStallLimit } from '../../../common/run/deadline.ts';
 import type { Call } from '../call.ts';
-import { readWhole } from '../engine-calls.ts';
+import { readEngine } from '../engine-calls.ts';
 import type { ApiParts } from '../parts.ts';
 import { splitExecId } from './exec-id.ts';
 import { containerOperations, isOnExec, type OperationName } from './operations.ts';
@@ -114,11 +114,10 @@ async function isLocalContainer(
   ref: string,
 ): Promise<boolean> {
   const path = `/containers/${encodeURIComponent(ref)}/json`;
-  const request = { method: 'GET', path, headers: new Map(), body: undefined };
   const deadline = { clock, durationMs: limits.streamOpenMs, signal: call.request.signal };
   try {
     return await withStallLimit(deadline, async (signal) => {
-      const { status } = await readWhole(await engine.request(request, signal), signal);
+      const { status } = await readEngine(engine, path, signal);
       return status !== 404;
     });
   } catch (cause) {

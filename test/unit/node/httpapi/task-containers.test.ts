@@ -23,13 +23,14 @@ const labelled = (nodeId) => ({
   Config: { Labels: { [taskLabels.nodeId]: nodeId, [taskLabels.taskId]: 't1' } },
 });
 const objects = {
-  [`/containers/${own}/json`]: labelled('n1'),
-  [`/containers/${foreign}/json`]: labelled('other'),
-  [`/containers/${plain}/json`]: { Config: { Labels: null } },
-  [`/exec/${ownExec}/json`]: { ContainerID: own },
-  [`/exec/${plainExec}/json`]: { ContainerID: plain },
+  [`/v1.41/containers/${own}/json`]: labelled('n1'),
+  [`/v1.41/containers/${foreign}/json`]: labelled('other'),
+  [`/v1.41/containers/${plain}/json`]: { Config: { Labels: null } },
+  [`/v1.41/exec/${ownExec}/json`]: { ContainerID: own },
+  [`/v1.41/exec/${plainExec}/json`]: { ContainerID: plain },
 };
 const engine = {
+  apiVersion: () => '1.41',
   request: ({ path }) =>
     Promise.resolve({
       status: path in objects ? 200 : 404,
@@ -63,7 +64,7 @@ test("a node builds the engine's path itself, in a version that its engine has",
     '/v1.41/containers/x/top',
     '/v1.30/containers/x/top',
     '/containers/x/top',
-    '/containers/x/top?a=b+c%0D%0A',
+    '/v1.41/containers/x/top?a=b+c%0D%0A',
   ]);
 });
 
@@ -122,7 +123,10 @@ test("a request for another node's task fails if the manager's own engine hangs"
   const clock = new VirtualClock();
   const containers = { find: () => ({ nodeId: 'n2', fullName: 'web.1.t1', containerId: own }) };
   const facts = () => ({ controlAvailable: true, nodeId: 'n1' });
-  const hanging = { request: (_, inner) => awaitSignal(new Promise(() => undefined), inner) };
+  const hanging = {
+    ...engine,
+    request: (_, inner) => awaitSignal(new Promise(() => undefined), inner),
+  };
   const parts = { clock, engine: hanging, control: { facts, cluster: () => ({ containers }) } };
   const call = { params: { id: 'web.1' }, request: { signal }, caller: { role: 'admin' } };
   const outcome = resolveTask(parts, call, 'kill').catch((error: unknown) => error);

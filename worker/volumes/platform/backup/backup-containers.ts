@@ -5,11 +5,8 @@ import { join } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
 import { NodeClock } from '../../../../common/platform/clock.ts';
 import { member, parseEngineJson, textOf } from '../../../../common/platform/engine/parse.ts';
-import {
-  engineError,
-  type EngineCall,
-  type EngineConnection,
-} from '../../../../common/platform/engine/transport.ts';
+import { engineError, type EngineCall } from '../../../../common/platform/engine/transport.ts';
+import type { EngineConnection } from '../../../../common/platform/engine/versioned-transport.ts';
 import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { LogFrames } from '../../../../common/pure/log-frames.ts';
@@ -157,7 +154,7 @@ export class EngineBackupContainers implements BackupContainers {
     const call = request({
       socketPath: this.#options.socketPath,
       method: 'POST',
-      path: `/exec/${execId}/start`,
+      path: await this.#options.transport.versioned(`/exec/${execId}/start`, signal),
       headers: { 'content-type': 'application/json' },
       agent: false,
       signal,

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { DiskRoom } from '../../../../common/ports/disk-room.ts';
 import { cacheReclaimer } from '../cache-reclaimer.ts';
 import { ResticCache } from './restic-cache.ts';
-import type { EngineConnection } from '../../../../common/platform/engine/transport.ts';
+import type { EngineConnection } from '../../../../common/platform/engine/versioned-transport.ts';
 import type { BackupPorts } from '../../backup/port.ts';
 import type { HostPaths } from '../host-paths.ts';
 import { EngineBackupContainers } from './backup-containers.ts';

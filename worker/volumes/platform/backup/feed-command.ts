@@ -2,7 +2,7 @@ import { request } from 'node:http';
 import { addAbortSignal, type Duplex } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { parseEngineJson, textOf } from '../../../../common/platform/engine/parse.ts';
-import type { EngineConnection } from '../../../../common/platform/engine/transport.ts';
+import type { EngineConnection } from '../../../../common/platform/engine/versioned-transport.ts';
 import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { LogFrames } from '../../../../common/pure/log-frames.ts';
@@ -61,7 +61,7 @@ async function start(
   const call = request({
     socketPath,
     method: 'POST',
-    path: `/exec/${execId}/start`,
+    path: await transport.versioned(`/exec/${execId}/start`, signal),
     headers,
     agent: false,
     signal,

@@ -14,6 +14,10 @@ const script = `
 const fs = require('node:fs');
 const [socketPath, limitMs, containers] = JSON.parse(process.argv[1]);
 const sleep = require('node:timers/promises').setTimeout;
+const send = (method, path) => new Promise((resolve, reject) => {
+  const request = require('node:http').request({ socketPath, path, method, agent: false, timeout: 30000 }, resolve);
+  request.on('timeout', () => request.destroy()).on('error', reject).end();
+});
 const resume = async ([marker, file, thaw, freeze]) => {
   const path = '/containers/' + require('node:path').basename(marker) + '/unpause';
   const set = (word) => { try { fs.writeFileSync(file, word); } catch {} };
@@ -27,10 +31,7 @@ const resume = async ([marker, file, thaw, freeze]) => {
   };
   const unpause = (graceMs) => {
     const timer = setInterval(set, graceMs, thaw);
-    return new Promise((resolve, reject) => {
-      const request = require('node:http').request({ socketPath, path, method: 'POST', agent: false, timeout: 30000 }, resolve);
-      request.on('timeout', () => request.destroy()).on('error', reject).end();
-    }).then(async (response) => {
+    return send('HEAD', '/_ping').then((ping) => send('POST', '/v' + ping.resume().headers['api-version'] + path)).then(async (response) => {
       const text = (await response.toArray()).join('');
       return [204, 404, 409].includes(response.statusCode) || text.includes('is not paused') ? 'resumed' : text;
     }).catch(() => '').finally(() => { clearInterval(timer); set(thaw); });

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { negotiateVersion } from '../../../../../common/platform/engine/api-version.ts';
+import { negotiateVersion } from '../../../../common/pure/engine-versions.ts';
 
 it.each([
   ['1.12', '1.41', '1.41'],
@@ -10,5 +10,5 @@ it.each([
   ['', '2.0', '1.47'],
   ['', '', '1.47'],
 ])('an engine that takes %s to %s is called in %s', (minimum, maximum, version) => {
-  expect(negotiateVersion(minimum, maximum)).toBe(version);
+  expect(negotiateVersion({ minimum, maximum }, '1.47')).toBe(version);
 });
