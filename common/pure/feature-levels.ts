@@ -220,6 +220,8 @@ export const featureLevel = {
   oneOffReleases: 5,
   /** A node's description has the version of its restic. */
   resticVersions: 6,
+  /** A node reports replaced libraries, and that its host needs a reboot. */
+  dueReboots: 7,
   /** The timeline keeps what people did, and failures, for longer than routine. */
   timelineArchive: 6,
   /** An automatic checkpoint has its own time limits. */

@@ -53,6 +53,7 @@ import { OwnAddress } from './own-address.ts';
 import { requireManagerPorts } from './ports-check.ts';
 import { renewCertificate } from './certificates/renew-request.ts';
 import { EngineTreeHost } from '../../worker/volumes/platform/trees/engine-tree-host.ts';
+import { RebootWatch } from './reboot-watch.ts';
 import { ResticWatch } from './restic-watch.ts';
 import { WarningWatch } from './warning-watch.ts';
 import { hostSockets } from '../../common/platform/host-sockets.ts';
@@ -135,6 +136,8 @@ export function roleHost(parts: RoleHostParts): RoleHost {
 type HostWorkerParts = Omit<RoleHostParts, 'net' | 'nets' | 'noteEvent'> &
   Partial<Pick<RoleHostParts, 'net'>>;
 
+const levels = { levelMin: oldestLevel, levelMax: newestLevel };
+
 /** Implements `RoleHost.startWorker`. It uses no secret key, so a locked node can call it. */
 export async function startHostWorker(
   parts: HostWorkerParts,
@@ -144,9 +147,8 @@ export async function startHostWorker(
   const { identity, engine, disk, paths, clock, random, log } = parts;
   const { nodeId } = identity.current;
   let tls = describeTls(identity.current);
-  const warnings = new WarningWatch(clock, parts.warnings);
-  const host = new HostWatch(parts);
-  const restic = new ResticWatch();
+  const [warnings, host] = [new WarningWatch(clock, parts.warnings), new HostWatch(parts)];
+  const [restic, reboots] = [new ResticWatch(), new RebootWatch(parts.publishedPorts)];
   await restic.refresh();
   const agent = await startWorker({
     ...session,
@@ -187,8 +189,8 @@ export async function startHostWorker(
       ...description,
       ...tls,
       ...host.describe(),
-      levelMin: oldestLevel,
-      levelMax: newestLevel,
+      ...reboots.report,
+      ...levels,
       shoalVersion: parts.version,
       resticVersion: restic.version,
       warnings: warnings.reported,
@@ -205,6 +207,7 @@ export async function startHostWorker(
   group.spawn('host networks', (signal) => host.run(changed, signal));
   group.spawn('warnings', (signal) => warnings.run(changed, signal));
   group.spawn('restic version', (signal) => restic.run(clock, changed, signal));
+  group.spawn('due reboots', (signal) => reboots.run(clock, changed, signal));
   return agent;
 }
 

@@ -1911,6 +1911,10 @@ export interface NodeDescription {
   readonly deadTasks: readonly string[];
   /** The ids of the containers that the node has paused and cannot thaw. It needs the feature `frozenContainers`. */
   readonly frozenContainers: readonly string[];
+  /** The file names of the shared libraries that were replaced while the daemon or the proxy uses them. It needs the feature `dueReboots`. */
+  readonly replacedLibraries: readonly string[];
+  /** The host's package manager asks for a reboot. It needs the feature `dueReboots`. */
+  readonly rebootRequired: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1955,6 +1959,8 @@ export function newNodeDescription(fields: Partial<NodeDescription> = {}): NodeD
     resticVersion: fields.resticVersion ?? '',
     deadTasks: fields.deadTasks ?? noItems,
     frozenContainers: fields.frozenContainers ?? noItems,
+    replacedLibraries: fields.replacedLibraries ?? noItems,
+    rebootRequired: fields.rebootRequired ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2057,10 +2063,12 @@ export function writeNodeDescription(writer: Writer, value: NodeDescription): vo
   if (value.resticVersion !== '') writer.string(7042, value.resticVersion);
   for (const item of value.deadTasks) writer.string(7226, item);
   for (const item of value.frozenContainers) writer.string(7602, item);
+  for (const item of value.replacedLibraries) writer.string(8642, item);
+  if (value.rebootRequired) writer.bool(8648, value.rebootRequired);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 48, 70, 80, 95, 140, 300, 430, 580, 870, 880, 903, 950];
+const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 48, 70, 80, 95, 140, 300, 430, 580, 870, 880, 903, 950, 1080, 1081];
 
 export function readNodeDescription(reader: Reader): NodeDescription {
   const value: Draft<NodeDescription> = {
@@ -2101,6 +2109,8 @@ export function readNodeDescription(reader: Reader): NodeDescription {
     resticVersion: '',
     deadTasks: noItems,
     frozenContainers: noItems,
+    replacedLibraries: noItems,
+    rebootRequired: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2252,6 +2262,12 @@ export function readNodeDescription(reader: Reader): NodeDescription {
         break;
       case 7602:
         value.frozenContainers = reader.added('frozenContainers', value.frozenContainers, reader.string('frozenContainers'));
+        break;
+      case 8642:
+        value.replacedLibraries = reader.added('replacedLibraries', value.replacedLibraries, reader.string('replacedLibraries'));
+        break;
+      case 8648:
+        value.rebootRequired = reader.bool('rebootRequired');
         break;
       default:
         unknown = reader.skip(tag, nodeDescriptionFields, unknown);

@@ -49,6 +49,10 @@ export const riskKinds = {
     when: "The cluster has a backup location, and a node's restic is older than 0.14, as on Ubuntu 22.04. It cannot open a repository with compression, so new repositories get none.",
     until: 'the set of such nodes changes',
   },
+  'reboot-due': {
+    when: "A node's daemon or proxy still uses a shared library that an update has replaced, or the host has `/run/reboot-required`. Nodes check once a minute.",
+    until: 'the set of such nodes changes',
+  },
   'manager-copied': {
     when: 'The only manager runs on a copy of its disk, with other hardware and another address. If the original still runs, there are two clusters.',
     until: 'the manager changes machines again',

@@ -149,6 +149,18 @@ describe('the package', { timeout: 600_000 }, () => {
     await expectServed('first');
   });
 
+  test('is not restarted by a needrestart that is installed later', async () => {
+    const daemon = () => running[0].must('systemctl show -p MainPID shoal');
+    const before = await daemon();
+    const output = await running[0].must(`exec 2>&1
+      DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends needrestart >/dev/null
+      library=$(realpath /usr/lib/*/libstdc++.so.6)
+      cp "$library" "$library.dpkg-new"; mv "$library.dpkg-new" "$library"
+      needrestart -l -r a`);
+    expect(output).toMatch(/being deferred:.*systemctl restart shoal\.service/s);
+    expect(await daemon()).toBe(before);
+  });
+
   test('locks a manager at its restart, and unlocks it later', async () => {
     await running[0].must('docker -H unix:///run/shoal.sock swarm update --autolock=true');
     unlockKey = await must('shoal unlock-key -q');
@@ -159,6 +171,16 @@ describe('the package', { timeout: 600_000 }, () => {
     await expectServed('first');
     await must(`echo ${unlockKey} | shoal unlock`);
     await expect.poll(() => running[0].must('shoal status --check'), patience).toBeDefined();
+  });
+
+  test("reports its proxy's replaced library as a risk, and the remedy cures that", async () => {
+    const risk = async () =>
+      JSON.parse(await must('shoal risk ls --json')).find(({ Kind }) => Kind === 'reboot-due');
+    await expect.poll(async () => (await risk())?.Cause, patience).toMatch(/on s1 .*\(libstdc/);
+    await expectHealthy();
+    await must(`${/"(.*)"/.exec((await risk()).Remedy)[1]} --yes`);
+    expect(await risk()).toBeUndefined();
+    await expectServed('first');
   });
 
   test('lets a stack token deploy its own stack, and no other', async () => {
@@ -195,6 +217,7 @@ describe('the cluster', { timeout: 600_000 }, () => {
     expect(await must(`shoal cluster up --yes --restore ${repository} ${hosts()} 2>&1`)).toContain(
       unlockKey,
     );
+    for (const server of running) await server.must('docker system prune -af');
     await expectServed('first\nsecond');
     expect(await must('shoal status')).toMatch(/^Cluster +production\n/);
     expect(await must('shoal exec shop_web cat /version /site.conf /run/secrets/key')).toBe(
@@ -202,5 +225,13 @@ describe('the cluster', { timeout: 600_000 }, () => {
     );
     expect((await must('shoal encryption status')).match(/^s\d .* encrypted/gm)).toHaveLength(2);
     await expectHealthy();
+    await must('shoal stack rollback --yes shop');
+    expect(await must('shoal exec shop_web cat /version')).toBe('one');
+  });
+
+  test('leaves no setting for needrestart after the removal of the package', async () => {
+    const list = 'find /etc -path "*needrestart*" -type f';
+    expect(await running[1].must(list)).toBe('/etc/needrestart/conf.d/shoal.conf');
+    expect(await running[1].must(`dpkg --remove shoal >/dev/null; ${list}`)).toBe('');
   });
 });

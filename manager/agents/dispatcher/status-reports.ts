@@ -164,6 +164,7 @@ export function nodeStatusOp(view: StoreView, nodeId: NodeId, seen: SeenStatus):
           : [],
         deadTasks: hasFeature(view, 'deadTasks') ? seen.description.deadTasks : [],
         resticVersion: hasFeature(view, 'resticVersions') ? seen.description.resticVersion : '',
+        ...(!hasFeature(view, 'dueReboots') && { replacedLibraries: [], rebootRequired: false }),
         impairment: hasFeature(view, 'nodeHealth')
           ? seen.description.impairment
           : Impairment.unimpaired,

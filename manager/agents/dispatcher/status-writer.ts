@@ -93,6 +93,8 @@ export class StatusWriter {
       paths,
       memoryPressure,
       standby,
+      replacedLibraries = [],
+      rebootRequired = false,
     } = view.node(nodeId)?.status.description ?? {};
     const description = status.description && {
       ...status.description,
@@ -103,6 +105,8 @@ export class StatusWriter {
       paths,
       memoryPressure,
       standby,
+      replacedLibraries,
+      rebootRequired,
       listeners: undefined,
     };
     return nodeStatusOp(view, nodeId, { ...status, description }) === undefined;

@@ -9,6 +9,7 @@ import type { StoreView } from '../../store/view.ts';
 import { clusterBackupRisks, volumeBackupRisks } from './backups.ts';
 import { clearTrafficRisks } from './clear-traffic.ts';
 import { databaseRisks, exposedDatabaseRisks } from './databases.ts';
+import { dueRebootRisks } from './due-reboots.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 import { homelessRisks } from './homeless.ts';
 import { copiedManagerRisks, managerRisks } from './managers.ts';
@@ -36,6 +37,7 @@ const checks: readonly ((sources: RiskSources) => readonly RiskFinding[])[] = [
   repositoryRisks,
   clusterBackupRisks,
   oldResticRisks,
+  dueRebootRisks,
   copiedManagerRisks,
   managerRisks,
   sharedNameRisks,

@@ -64,6 +64,7 @@ test('the tarball holds the built programs, which load without any other package
     'deploy/systemd/memory/docker.service.conf',
     'deploy/systemd/memory/system.slice.conf',
     'deploy/systemd/shoal.default',
+    'deploy/systemd/shoal.needrestart',
     'deploy/systemd/shoal.service',
     'deploy/systemd/shoal.sysctl',
     'package.json',

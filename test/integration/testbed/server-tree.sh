@@ -27,7 +27,7 @@ inside "$base" "
   apt-get install -y -qq --no-install-recommends systemd systemd-sysv dbus libpam-systemd iproute2 nftables iptables procps \
     ufw firewalld openssh-server sudo curl ca-certificates
   apt-get clean
-  apt-get install -y -qq --no-install-recommends --download-only $packages systemd-resolved
+  apt-get install -y -qq --no-install-recommends --download-only $packages systemd-resolved needrestart
   mkdir /srv/packages
   mv /var/cache/apt/archives/*.deb /srv/packages"
 (cd "$base/srv/packages" && dpkg-scanpackages . >Packages)

@@ -529,6 +529,7 @@ export class Daemon {
         levelMin: oldestLevel,
         levelMax: newestLevel,
         resticVersion: '0.12.1',
+        rebootRequired: true,
       }),
     });
   }

@@ -73,6 +73,20 @@ test.each([
   },
 );
 
+test('the nodes with replaced libraries or a due reboot are one risk, with their command', async () => {
+  const rig = await withDatabase();
+  expect(await open(rig, 'reboot')).toEqual([]);
+  rig.nodeDescription('n2', { replacedLibraries: ['libc.so.6'] });
+  rig.nodeDescription('n3', { rebootRequired: true });
+  expect(await open(rig, 'reboot')).toEqual([
+    expect.stringMatching(
+      /on n2 .*\(libc\.so\.6\), and .* n3 asks .*"shoal cluster reboot --node n2 --node n3"$/,
+    ),
+  ]);
+  for (const { id } of rig.view.nodes()) rig.nodeDescription(id, { rebootRequired: true });
+  expect(await open(rig, 'reboot')).toEqual(only('"shoal cluster reboot"'));
+});
+
 describe('a database', () => {
   test('without a backup is a risk and no problem, until the schedule has stored it', async () => {
     const rig = await withDatabase();
