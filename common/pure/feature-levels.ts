@@ -53,7 +53,7 @@ export const levels: readonly Level[] = [
   {
     level: 7,
     release: '0.7.0',
-    story: 'The name of the cluster.',
+    story: 'The name of the cluster; the nodes that need a reboot.',
   },
 ];
 

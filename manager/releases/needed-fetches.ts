@@ -25,6 +25,7 @@ import { droppedVolumesOf } from '../volumes/rules/slots.ts';
 import { activeRelease, isMember, partsOf, serviceOfPart, stackOf } from './stack.ts';
 import { healthOf, isStalled } from '../lifecycle/node-health.ts';
 import { volumeRow } from '../volumes/rules/users.ts';
+import { archiveNeeds } from './archive-needs.ts';
 import { entriesFor } from './data-record.ts';
 import { hashesOf } from '../volumes/rules/file-trees.ts';
 
@@ -51,15 +52,18 @@ export function needsOfRelease(
     const replaced = tasks.filter((task) => isLive(task) && isPlaced(task));
     const [data] = entriesFor(record, spec);
     const formerImage = service ? imageOf(service.current.spec) : data?.image;
+    const archives =
+      formerImage === imageOf(spec) ? [] : archiveNeeds(view, { release, parts, spec });
     const isKnown = (formerImage ?? imageOf(spec)) === imageOf(spec);
-    if (onlyAdds && isKnown && droppedVolumesOf(view, spec).length === 0) return [];
+    if (onlyAdds && isKnown && droppedVolumesOf(view, spec).length === 0)
+      return archives.length > 0 ? { part, needs: archives } : [];
     const homeId = data && volumeRow(view, data.volume)?.home.nodeId;
     const hasRun = (id: string): boolean =>
       id === homeId || replaced.some(({ nodeId }) => nodeId === id);
     const needs = needsOf(view, { scope: part.id, service, spec, replaced, homeId }).map((need) =>
       hasRun(need.nodeId) ? { ...need, formerImage } : need,
     );
-    return { part, needs };
+    return { part, needs: [...needs, ...archives] };
   });
 }
 

@@ -22,6 +22,7 @@ import {
   decodeImageInventory,
   decodeImageList,
   decodeImageOrigin,
+  decodeImageToArchive,
   decodeKeepImagesRequest,
   decodeKeepImagesResponse,
   decodeListImagesRequest,
@@ -50,6 +51,7 @@ import {
   encodeImageInventory,
   encodeImageList,
   encodeImageOrigin,
+  encodeImageToArchive,
   encodeKeepImagesRequest,
   encodeKeepImagesResponse,
   encodeListImagesRequest,
@@ -70,6 +72,7 @@ import {
   type ImageInventory,
   type ImageList,
   type ImageOrigin,
+  type ImageToArchive,
   type KeepImagesRequest,
   type KeepImagesResponse,
   type ListImagesRequest,
@@ -214,6 +217,7 @@ export const nodeImagesMethods: {
   readonly dropImage: RpcMethod<DropImageRequest, DropImageResponse>;
   readonly listImages: RpcMethod<ListImagesRequest, ImageInventory>;
   readonly keepImages: RpcMethod<KeepImagesRequest, KeepImagesResponse>;
+  readonly archiveImage: RpcMethod<ImageToArchive, KeepImagesResponse>;
 } = {
   describeImage: {
     name: 'NodeImages/describeImage',
@@ -251,6 +255,15 @@ export const nodeImagesMethods: {
     encodeResponse: encodeKeepImagesResponse,
     decodeResponse: decodeKeepImagesResponse,
   },
+  archiveImage: {
+    name: 'NodeImages/archiveImage',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeImageToArchive,
+    decodeRequest: decodeImageToArchive,
+    encodeResponse: encodeKeepImagesResponse,
+    decodeResponse: decodeKeepImagesResponse,
+  },
 };
 
 /** Served by every node with the capability `images`, through `NodeCalls`. */
@@ -263,6 +276,8 @@ export interface NodeImagesServer {
   listImages(request: ListImagesRequest, call: ServerCall): Promise<ImageInventory>;
   /** Replaces the node's assignment of archives. The node writes them in the background. */
   keepImages(request: KeepImagesRequest, call: ServerCall): Promise<KeepImagesResponse>;
+  /** Returns once the node has archived the image, or has failed to. Since 0.7.0. */
+  archiveImage(request: ImageToArchive, call: ServerCall): Promise<KeepImagesResponse>;
 }
 
 /** Served by every node with the capability `images`, through `NodeCalls`. */
@@ -287,6 +302,11 @@ export interface NodeImagesClient {
     request: KeepImagesRequest,
     options: CallOptions,
   ): Promise<KeepImagesResponse>;
+  /** Returns once the node has archived the image, or has failed to. Since 0.7.0. */
+  archiveImage(
+    request: ImageToArchive,
+    options: CallOptions,
+  ): Promise<KeepImagesResponse>;
 }
 
 /** Calls NodeImages over `channel`. */
@@ -300,6 +320,8 @@ export function nodeImagesClient(channel: RpcChannel): NodeImagesClient {
       channel.unary(nodeImagesMethods.listImages, request, options),
     keepImages: (request, options) =>
       channel.unary(nodeImagesMethods.keepImages, request, options),
+    archiveImage: (request, options) =>
+      channel.unary(nodeImagesMethods.archiveImage, request, options),
   };
 }
 
@@ -331,6 +353,12 @@ export function nodeImagesHandlers(
       method: nodeImagesMethods.keepImages,
       handle: (request, call) =>
         server.keepImages(request as KeepImagesRequest, call),
+    },
+    {
+      kind: 'unary',
+      method: nodeImagesMethods.archiveImage,
+      handle: (request, call) =>
+        server.archiveImage(request as ImageToArchive, call),
     },
   ];
 }

@@ -17,6 +17,7 @@ import type { StoreView } from '../../store/view.ts';
 import { isReporting } from '../../volumes/rules/copies.ts';
 import { planArchives, type NodeInventory } from './archive-plan.ts';
 import { MissedDrops } from './missed-drops.ts';
+import { holdersOf } from './pushed-image.ts';
 
 /** The time between passes: while archives are being written, otherwise, and in a cluster without pushed images. */
 const busyMs = 3000;
@@ -83,7 +84,9 @@ function keepersOf(view: StoreView): readonly NodeRow[] {
 /** A text that changes when a pass is due at once. */
 function inputsOf(view: StoreView): string {
   const needed = view.rows(Table.pushedImages).length > 0 ? [...imageUsers(view).keys()] : [];
-  return [...needed, ...keepersOf(view).map(({ id }) => id)].join(' ');
+  // An image can be archived only once a node has it, which after a restore is later than the need.
+  const held = needed.filter((image) => holdersOf(view, digestOf(image)).some(({ down }) => !down));
+  return [...needed, ...held, ...keepersOf(view).map(({ id }) => id)].join(' ');
 }
 
 /** Returns true if a node has an archive still to write, or is still connecting. */

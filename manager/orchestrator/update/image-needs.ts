@@ -22,6 +22,8 @@ export interface ImageNeed {
   readonly formerImage?: string | undefined;
   /** Set to the service's id if the need is for the file trees of `spec`, and not for its image. */
   readonly filesOf?: string;
+  /** Set if the need is for an archive of the pushed image, with the longest wait for it. */
+  readonly archive?: { readonly sizeBytes: number; readonly waitMs: number };
 }
 
 /** A service's image is not on all of its nodes. */

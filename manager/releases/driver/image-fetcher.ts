@@ -6,7 +6,7 @@ import { canonicalTag } from '../../../common/pure/image-reference.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { Table, newImagePaths, type ImagePaths } from '../../../proto/gen/objects.ts';
-import { imageFetchesClient } from '../../../proto/rpc/images.ts';
+import { imageFetchesClient, nodeImagesClient } from '../../../proto/rpc/images.ts';
 import { watchTables, type Subscribe } from '../../leader/jobs.ts';
 import {
   pollPauseMs,
@@ -174,13 +174,19 @@ export class ImageFetcher implements ImageFetches {
 
   /** Returns why the node cannot get the image, or an empty text. The release or the update owns the deadline. */
   async #fetch(
-    { nodeId, spec, formerImage, filesOf }: ImageNeed,
+    { nodeId, spec, formerImage, filesOf, archive }: ImageNeed,
     { paths }: Fetch,
     signal: AbortSignal,
   ): Promise<string> {
     const { view, channelTo, clock } = this.#parts;
     const step = { nodes: [{ nodeId }], repeat: 'until-removed', signal } as const;
     try {
+      if (archive) {
+        const request = { image: imageOf(spec), sizeBytes: archive.sizeBytes };
+        const options = { signal, deadlineMs: archive.waitMs };
+        await nodeImagesClient(channelTo(nodeId)).archiveImage(request, options);
+        return '';
+      }
       return await runStep({ proposer: { view: view() }, clock }, step, async () => {
         const client = imageFetchesClient(channelTo(nodeId));
         const options = { signal, deadlineMs: deadlines.imageFetchMs };

@@ -57,6 +57,7 @@ function pruneSteps(cluster: Cluster, project: Project): void {
       await build(version);
       const images = await cluster.bed.host(1).api('GET', '/shoal/images');
       ids.push(JSON.parse(images.text).find((one) => one.Current && /pruned/.test(one.Tag)).ID);
+      expect(counts(), 'archives at the end of a deploy').not.toContain(0);
     }
     expect(await engine('images', '-qf', 'dangling=true')).toBe(dangling);
     expect((await engine('images', '-q', 'shoal-build')).split('\n')).toHaveLength(2);

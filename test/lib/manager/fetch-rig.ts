@@ -11,6 +11,7 @@ export class FetchRig extends ReleasesRig {
   imagePgdata = {};
   /** What a node does with an image. */
   fetch = async (_image) => undefined;
+  archive = async () => undefined;
   progress = () => '';
   #term = new AbortController();
 
@@ -36,8 +37,12 @@ export class FetchRig extends ReleasesRig {
         return () => clearInterval(timer);
       },
       channelTo: (nodeId) => ({
-        unary: async ({ name }, request) =>
-          name.endsWith('readProgress') ? { text: this.progress() } : await call(nodeId, request),
+        unary: async ({ name }, request) => {
+          if (name.endsWith('readProgress')) return { text: this.progress() };
+          if (!name.endsWith('archiveImage')) return await call(nodeId, request);
+          this.asked.push(`${nodeId} archive`);
+          return await this.archive();
+        },
       }),
       clock: { nowMs: () => this.nowMs, sleep: (_, signal) => turn(undefined, { signal }) },
     });

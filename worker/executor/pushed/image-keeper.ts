@@ -7,6 +7,7 @@ import { nothing, type Amount } from '../../../common/pure/amount.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag, digestOf } from '../../../common/pure/image-reference.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
+import { Lanes } from '../../../common/run/lanes.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { newImageInventory } from '../../../proto/gen/images.ts';
 import type {
@@ -44,6 +45,7 @@ export class ImageKeeper implements Reclaimer {
   readonly kind = 'images';
   readonly #parts: ImageKeeperParts;
   readonly #wakeup = new Wakeup();
+  readonly #writes = new Lanes(1);
   readonly #unassigned: GracePeriod;
   readonly #leftovers: BuildLeftovers;
   readonly #failures = new Map<string, { readonly atMs: number; readonly reason: string }>();
@@ -51,6 +53,7 @@ export class ImageKeeper implements Reclaimer {
   #request: KeepImagesRequest | undefined;
   /** The images that the leader has assigned again after their failure, because no other node can take them. */
   #unprotected: readonly string[] = [];
+  #copies: readonly string[] = [];
   #assigned = { ids: new Array<string>(), atMs: -Infinity };
 
   constructor(parts: ImageKeeperParts) {
@@ -74,8 +77,12 @@ export class ImageKeeper implements Reclaimer {
     const { engine, archives, clock } = this.#parts;
     const copies = await sendableCopies(engine, signal);
     const archived = await archives.list();
+    // An image that has arrived since its failure is tried again at once.
+    const arrived = copies.filter((imageId) => !this.#copies.includes(imageId));
+    this.#copies = copies;
     for (const [imageId, { atMs }] of this.#failures)
-      if (clock.nowMs() - atMs >= failureKeptMs) this.#failures.delete(imageId);
+      if (clock.nowMs() - atMs >= failureKeptMs || arrived.includes(imageId))
+        this.#failures.delete(imageId);
     const held = [...new Set([...copies, ...archived])];
     return newImageInventory({ held, archived, failed: [...this.#failures.keys()] });
   }
@@ -89,6 +96,15 @@ export class ImageKeeper implements Reclaimer {
       .filter((image) => this.#failures.has(digestOf(image)));
     this.#wakeup.notify();
     for (const imageId of request.misrecorded) await this.#parts.images.report(imageId, signal);
+  }
+
+  /** Writes an image's archive unless the node has it, also without an assignment. The next inventory reports a failure. */
+  async protect(wanted: ImageToArchive, signal: AbortSignal): Promise<void> {
+    const write = async (): Promise<void> => {
+      if (!(await this.#parts.archives.list()).includes(digestOf(wanted.image)))
+        await this.#archive(wanted, signal);
+    };
+    await this.#writes.run('', write, signal);
   }
 
   async drop(imageId: string): Promise<void> {
@@ -142,7 +158,7 @@ export class ImageKeeper implements Reclaimer {
     for (const one of missing) {
       const failedAtMs = this.#failures.get(digestOf(one.image))?.atMs ?? -Infinity;
       if (clock.nowMs() - failedAtMs < retryMs) continue;
-      await this.#archive(one, signal);
+      await this.protect(one, signal);
       if (this.#request !== undefined) return;
     }
     await this.#leftovers.collect(request.needed, signal);

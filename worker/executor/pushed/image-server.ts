@@ -28,6 +28,8 @@ import { PushedImages, type PushedImagesParts } from './pushed-images.ts';
 
 type Chunks = AsyncIterable<Uint8Array>;
 
+const maxLoads = 3;
+
 interface Holder {
   readonly engine: EngineImages;
   readonly archives: ImageArchives | undefined;
@@ -43,8 +45,8 @@ export interface ImageServer {
   readonly streams: readonly StreamHandler[];
   /** Streams what `docker save` writes for a pushed image. */
   readonly archive: (imageId: string, signal: AbortSignal) => AsyncIterable<Uint8Array>;
-  /** Makes such an archive this node's copy, unless it has one, and tells the managers. */
-  readonly load: (imageId: string, archive: Chunks, signal: AbortSignal) => Promise<void>;
+  /** Makes such an archive this node's copy, unless it has one, tells the managers, and protects the copy from a prune. */
+  readonly load: (imageId: string, read: () => Chunks, signal: AbortSignal) => Promise<void>;
 }
 
 function imageCalls(
@@ -72,6 +74,10 @@ function imageCalls(
     listImages: (_request, { signal }) => requireKeeper().inventory(signal),
     keepImages: async (request, { signal }) => {
       await requireKeeper().keep(request, signal);
+      return newKeepImagesResponse();
+    },
+    archiveImage: async (request, { signal }) => {
+      await requireKeeper().protect(request, signal);
       return newKeepImagesResponse();
     },
   });
@@ -109,21 +115,36 @@ export function imageServer(
     },
     ...(store ? layerStreams(holder, { ...parts, store }) : []),
   ];
-  return { images, keeper, calls, streams, archive, load: (...job) => load(holder, ...job) };
+  return {
+    images,
+    keeper,
+    calls,
+    streams,
+    archive,
+    load: (...job) => load({ ...holder, keeper }, ...job),
+  };
 }
 
 async function load(
-  { engine, images }: Holder,
+  { engine, images, keeper }: Holder & Pick<ImageServer, 'keeper'>,
   imageId: string,
-  archive: Chunks,
+  read: () => Chunks,
   signal: AbortSignal,
 ): Promise<void> {
-  if ((await engine.find(keeperTag(imageId), signal)) === undefined) {
-    await using source = readerOf(archive);
-    const identity = new ImageIdentity(imageId, (content) => engine.digest(content));
-    await images.keep(imageId, untaggedArchive(source.reader, { identity }), signal);
+  const tag = keeperTag(imageId);
+  // A prune can remove the copy before its archive is complete.
+  for (let attempt = 0; attempt < maxLoads; attempt += 1) {
+    if ((await engine.find(tag, signal)) === undefined) {
+      await using source = readerOf(read());
+      const identity = new ImageIdentity(imageId, (content) => engine.digest(content));
+      await images.keep(imageId, untaggedArchive(source.reader, { identity }), signal);
+    }
+    await images.report(imageId, signal);
+    const sizeBytes = (await engine.find(tag, signal))?.sizeBytes ?? 0;
+    await keeper?.protect({ image: `${tag}@${imageId}`, sizeBytes }, signal);
+    if ((await images.isStored(imageId)) || (await engine.find(tag, signal))) return;
   }
-  await images.report(imageId, signal);
+  throw new ShoalError('notFound', 'the image was removed from its engine');
 }
 
 /** Checks the archive even if the engine has the image, so that knowing an id does not give a client that image. */

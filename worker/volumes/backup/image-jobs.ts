@@ -26,7 +26,7 @@ export interface ImageJobParts {
   readonly pushedArchive: ((imageId: string, signal: AbortSignal) => Archive) | undefined;
   /** Makes such an archive the node's copy of the image. */
   readonly loadPushed:
-    | ((imageId: string, archive: Archive, signal: AbortSignal) => Promise<void>)
+    | ((imageId: string, read: () => Archive, signal: AbortSignal) => Promise<void>)
     | undefined;
 }
 
@@ -53,7 +53,11 @@ export async function loadImage(
   signal: AbortSignal,
 ): Promise<BackupResult> {
   if (loadPushed === undefined) throw noImages();
-  await loadPushed(imageId, repository.dump(snapshot, imageFileName(imageId), signal), signal);
+  await loadPushed(
+    imageId,
+    () => repository.dump(snapshot, imageFileName(imageId), signal),
+    signal,
+  );
   return newBackupResult();
 }
 

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
+import { keepImagesArchived } from '../../../../manager/controlapi/images/archive-job.ts';
 import { planArchives } from '../../../../manager/controlapi/images/archive-plan.ts';
 import { MissedDrops } from '../../../../manager/controlapi/images/missed-drops.ts';
 import { missingImageFindings } from '../../../../manager/reports/problems/images.ts';
@@ -22,6 +23,7 @@ import {
   newRegistryLoginSpec,
 } from '../../../../proto/gen/objects.ts';
 import { newContainerSpec, newPlatform, newTaskSpec } from '../../../../proto/gen/specs.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 import { context, ControlRig, spec } from '../../../lib/manager/control-rig.ts';
 
 const idOf = (digit: number) => `sha256:${String(digit).repeat(64)}`;
@@ -213,6 +215,32 @@ describe('pushed images', () => {
       request.archives.map(({ image }) => [name, image]),
     );
     expect(planned).toEqual(expected.map((name) => [name, `app:latest@${idOf(1)}`]));
+  });
+
+  test('an image is assigned to an archive as soon as a node has it again', async () => {
+    const { rig, add, images, push } = pushing();
+    const report = (nodeId, held) =>
+      images.reportImage({ imageId: idOf(1), held }, { ...context, peer: { nodeId } });
+    await push(1);
+    await rig.create(running('app'));
+    await report('n1', false);
+    add('new', { capabilities: ['image-archives'] });
+    const [clock, stop, store, assigned] = [new VirtualClock(), new AbortController(), {}, []];
+    const unary = async (_, { archives = [] }) => {
+      assigned.push(...archives);
+      return { held: [], archived: [], failed: [] };
+    };
+    const subscribe = (_, wake) => ((store.wake = wake), () => {});
+    const parts = { proposer: rig.proposer, subscribe, channelTo: () => ({ unary }), clock };
+    const job = keepImagesArchived(parts, stop.signal).catch(() => {});
+    await clock.advance(5000);
+    expect(assigned).toEqual([]);
+    await report('new', true);
+    store.wake();
+    await clock.advance(1000);
+    expect(assigned).toMatchObject([{ image: `app:latest@${idOf(1)}` }]);
+    stop.abort();
+    await job;
   });
 
   test('an image of a service or its rollback that no node has is a problem', async () => {

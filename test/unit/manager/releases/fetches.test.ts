@@ -3,7 +3,8 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { Impairment } from '../../../../proto/gen/objects.ts';
+import { pushChange } from '../../../../manager/controlapi/images/pushed-image.ts';
+import { Impairment, newImageVersion } from '../../../../proto/gen/objects.ts';
 import { FetchRig } from '../../../lib/manager/fetch-rig.ts';
 import { uploadChange } from '../../../../manager/trees/tree-changes.ts';
 
@@ -42,6 +43,29 @@ test('a new leader asks again, and continues once the nodes have the images', as
   expect((await rig.status(started.Release)).Services[0].Message).toBe('fetching its image');
   rig.fetch = async () => undefined;
   rig.lead();
+  expect(await rig.verdict(started)).toMatchObject({ State: 'succeeded' });
+});
+
+test.each([
+  [0, 'a release waits for its archive, also a failing one'],
+  [1, 'a container protects it'],
+])('a pushed image with %i replicas: %s', async (replicas) => {
+  using rig = await deployed();
+  const imageId = `sha256:${'a'.repeat(64)}`;
+  const version = newImageVersion({ imageId, holders: ['n2'] });
+  rig.fixture.change(pushChange(rig.view, { id: 'image', tag: 'job:1', version }));
+  const archived = Promise.withResolvers();
+  rig.archive = () => archived.promise;
+  const started = await rig.start({
+    ...stack(1),
+    job: { image: `job:1@${imageId}`, deploy: { replicas } },
+  });
+  if (replicas === 0) {
+    await expect.poll(() => rig.asked).toContain('n2 archive');
+    rig.run(60_000);
+    expect(await rig.status(started.Release)).toMatchObject({ State: 'running' });
+    archived.reject(new ShoalError('timeout', 'no response'));
+  }
   expect(await rig.verdict(started)).toMatchObject({ State: 'succeeded' });
 });
 

@@ -126,6 +126,17 @@ test('no archive fills the disk above its threshold, and the node warns if it is
   expect([await assign([one], 60_000), keeper.warnings]).toEqual([[one], []]);
 });
 
+test('a failed archive is tried again as soon as the image arrives', async () => {
+  const { assign, space, keeper, tags } = node();
+  Object.assign(space, { freeBytes: 16e9 });
+  await assign([one]);
+  expect((await keeper.inventory()).failed).toEqual([one]);
+  Object.assign(space, { freeBytes: 50e9 });
+  tags.set(keeperTag(one), one);
+  await keeper.inventory();
+  expect(await assign([one])).toEqual([one]);
+});
+
 test("the tags of a build go an hour after its result was last needed, and a user's stay", async () => {
   const { assign, tags } = node();
   const [live, dead] = ['a', 'b'].map((digit) => `shoal-build:${digit.repeat(32)}`);

@@ -8,6 +8,7 @@ import { LayerDirectory } from '../../../../../common/platform/layer-directory.t
 import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { keeperTag } from '../../../../../common/pure/image-reference.ts';
 import { seededRandom } from '../../../../../common/pure/random.ts';
+import { awaitSignal } from '../../../../../common/run/await-signal.ts';
 import { layerArchive } from '../../../../../common/run/image-archive/layer-archive.ts';
 import { message, writeLayers } from '../../../../../common/run/image-archive/layer-transfer.ts';
 import { padded, readerOf, tarFile } from '../../../../../common/run/image-archive/tar.ts';
@@ -20,6 +21,10 @@ import { MemoryDisk } from '../../../../lib/fakes/memory-disk.ts';
 const { signal } = new AbortController();
 const base = Buffer.alloc(2_000_000, 'base');
 const admin = { IsAdmin: true };
+/** Pauses end at once, and deadlines never. */
+const sleep = async (durationMs, until) => {
+  if (durationMs > 60_000) await awaitSignal(new Promise(() => {}), until);
+};
 const newDisk = () => new MemoryDisk({ random: seededRandom(1) });
 
 async function imageOf(...contents) {
@@ -96,7 +101,7 @@ function connect(handler, request, wire) {
 /** A node that fetches from `holder`. */
 function node(holder?, disk = newDisk()) {
   const [engine, wire, state] = [fakeEngine(), { bytes: 0, cutAt: 0 }, { nowMs: 0, free: 50e9 }];
-  const clock = { nowMs: () => state.nowMs, sleep: async () => {} };
+  const clock = { nowMs: () => state.nowMs, sleep };
   const archives = new ImageArchiveFiles(disk, '/images');
   const unary = async () => ({ sizeBytes: 2e6, holders: [{ hostname: 'n1' }] });
   const server = imageServer({
@@ -169,6 +174,18 @@ test('an image that is pruned before it has an archive is still sent, loaded and
   await n1.archive(first);
   expect(await n1.archives.list()).toEqual([first.id]);
 });
+
+test.each([0, 1])(
+  'an image from a backup outlasts a prune, and %i during its load',
+  async (prunes) => {
+    const n1 = node(node());
+    let reads = 0;
+    n1.engine.tag = async () => void (reads <= prunes && n1.engine.images.clear());
+    await n1.server.load(first.id, () => ((reads += 1), first.save()), signal);
+    n1.engine.images.clear();
+    expect([await n1.ensure(first), reads]).toEqual([first.id, prunes + 1]);
+  },
+);
 
 test('a holder without files exports only what the receiver lacks', async () => {
   const n1 = node();
