@@ -1,4 +1,4 @@
-// Images that are pushed before and during an upgrade survive a prune after it. 0.3.0 has no archives, and 0.5.0 has whole ones.
+// Images that are pushed before and during an upgrade survive a prune after it. 0.3.0 has no archives, 0.5.0 has whole ones, and 0.6.0 has layers.
 import { existsSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 
@@ -7,7 +7,7 @@ import { outputOf } from './lib/clients.ts';
 import { Cluster, patience } from './lib/project-cluster.ts';
 import { shoalProgram } from './lib/shoal-node.ts';
 
-describe.for(['0.3.0', '0.5.0'])('from %s', (from) => {
+describe.for(['0.3.0', '0.5.0', '0.6.0'])('from %s', (from) => {
   const cluster = new Cluster(
     {},
     releases.find(({ version }) => version === from),

@@ -26,7 +26,7 @@ import { Traffic } from './lib/traffic.ts';
 import { UpgradeStacks } from './lib/upgrade-stacks.ts';
 
 const port = 8080;
-const stackTask = /^(blog|paused|shop|pr-1|notes|staging)_/;
+const stackTask = /^(blog|paused|shop|pr-1|notes|staging|wiki)_/;
 const secret = { Name: 'key', Data: btoa('hunter2') };
 const refused = [1, expect.stringContaining('upgrade all managers')];
 const makeExclusive = [
@@ -74,6 +74,7 @@ for (const release of releases) {
       await rm(directory, { recursive: true });
     });
 
+    if (release.level >= 6) newClientSteps();
     managerSteps(release);
     if (release.level === 1) levelOneWorkerSteps();
     else laterWorkerSteps();
@@ -85,6 +86,12 @@ for (const release of releases) {
     if (release.level === 1) oldBridgeSteps();
     else engineUpgradeSteps(() => bed, port);
     upgradedSteps(release);
+  });
+}
+
+function newClientSteps(): void {
+  test('the new client finds nothing to change or ask in the old cluster', async () => {
+    await stacks.expectWikiUnchanged(shoalProgram);
   });
 }
 
@@ -138,7 +145,8 @@ function managerSteps(release: Release): void {
   });
 
   test('neither the old follower nor the slower heartbeats have caused an election', async () => {
-    await sleep(5000);
+    // The heartbeats of an idle leader slow down when the level reaches 6.
+    if (release.level < 6) await sleep(5000);
     console.log(`term ${termOf(swarm.managers)} after the upgrade`);
     expect(termOf(swarm.managers)).toBe(term);
   });
@@ -216,7 +224,7 @@ function stackSteps(release: Release): void {
     await stacks.expectValueKept(shoalProgram);
   });
 
-  test('unchanged deploys by an admin and a stack token restart no task, with either client', async () => {
+  test('unchanged deploys by an admin and a stack token restart no task and ask no question, with either client', async () => {
     await stacks.expectUnchanged(oldProgram());
     await stacks.expectUnchanged(shoalProgram);
     // These writes also give the orchestrator time to replace a task, if it wanted to.
@@ -225,6 +233,7 @@ function stackSteps(release: Release): void {
   });
 
   if (release.level >= 5) stackDataSteps();
+  if (release.level >= 6) wikiSteps();
 
   test('a service that the old release stopped starts in its container', async () => {
     const paused = async () =>
@@ -244,8 +253,27 @@ function stackDataSteps(): void {
     await stacks.expectCopyIsolated(shoalProgram);
   });
 
-  test("a rollback returns to the old release's checkpoint and variables", async () => {
+  test('a rollback returns to the old checkpoint and variables', { tags: ['long'] }, async () => {
     await stacks.expectCheckpointRestored(shoalProgram);
+  });
+}
+
+function wikiSteps(): void {
+  test('named routes keep their ports and timeouts', async () => {
+    await stacks.expectRoutesServed();
+  });
+
+  test('a mail notifier sends', { tags: ['long'] }, async () => {
+    await stacks.expectMailSent(shoalProgram);
+  });
+
+  // This comes before the next step, whose starting task would make the schedule wait a minute.
+  test("the old release's schedule applies a new image", async () => {
+    await stacks.expectScheduleApplied(shoalProgram);
+  });
+
+  test("a pruned image returns from the old release's layer archives", async () => {
+    await stacks.expectArchiveLoaded(shoalProgram);
   });
 }
 
@@ -348,6 +376,20 @@ function upgradedSteps(release: Release): void {
     );
   });
 
+  if (release.level < 6) oldProxySteps(release);
+
+  test('an old node cannot join as a manager, and the cluster goes on', async () => {
+    const [manager, old] = [bed.host(1), bed.host(4)];
+    await old.wipe();
+    old.node.program = oldProgram();
+    await old.startDaemon();
+    await expect(swarm.join(old, 'manager', manager)).rejects.toThrow('upgrade the node first');
+    expect(await swarm.nodes(manager)).toHaveLength(4);
+    await expectAgreement();
+  });
+}
+
+function oldProxySteps(release: Release): void {
   test('each host counts the requests of two routes apart, which no older proxy does', async () => {
     const labels = ['host=a.test', 'rate-limit=1/h', 'b.host=b.test', 'b.rate-limit=1/h'];
     // No other node reaches a task on an ingress bridge of 0.1.0, which n1 and n2 still have.
@@ -381,16 +423,6 @@ function upgradedSteps(release: Release): void {
         expect(status).toBe('200');
       }
     await bed.host(1).mustDocker('service', 'rm', 'sites');
-  });
-
-  test('an old node cannot join as a manager, and the cluster goes on', async () => {
-    const [manager, old] = [bed.host(1), bed.host(4)];
-    await old.wipe();
-    old.node.program = oldProgram();
-    await old.startDaemon();
-    await expect(swarm.join(old, 'manager', manager)).rejects.toThrow('upgrade the node first');
-    expect(await swarm.nodes(manager)).toHaveLength(4);
-    await expectAgreement();
   });
 }
 
@@ -426,7 +458,7 @@ async function startOldCluster(release: Release): Promise<void> {
     ({ name, isRunning }) => isRunning || !name.startsWith('notes'),
   );
   expect(current.filter(({ name }) => stackTask.test(name))).toHaveLength(
-    (release.level >= 4 ? 6 : 0) + (release.level >= 5 ? 2 : 0),
+    (release.level >= 4 ? 6 : 0) + (release.level >= 5 ? 2 : 0) + (release.level >= 6 ? 2 : 0),
   );
 }
 

@@ -3,13 +3,18 @@ import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
 
 import { loadBusyboxImage } from '../../integration/lib/busybox-image.ts';
+import type { Host } from '../../integration/testbed/host.ts';
 import type { Testbed } from '../../integration/testbed/testbed.ts';
 import type { Release } from '../../lib/releases.ts';
 import { outputOf, runCommand } from './clients.ts';
+import { startMailServer } from './mail-server.ts';
+
+const soon = { timeout: 90_000, interval: 300 };
 
 /**
  * The stacks of `test/testdata/compose/upgrade`: `blog` and the stopped `paused` of an admin, and `shop` and the preview `pr-1` of a stack token.
  * Since 0.5.0 there are also `notes`, with stored variables and a checkpoint, and its copy `staging`.
+ * Since 0.6.0 there are also a mail notifier, and `wiki` with named routes, layer archives and an update schedule.
  * The first host must serve the remote API.
  */
 export class UpgradeStacks {
@@ -37,6 +42,7 @@ export class UpgradeStacks {
       this.#deploy(program, '--yes'),
       this.#run(program, 'site', 'deploy paused'),
       this.#level >= 5 && this.#createNotes(program),
+      this.#level >= 6 && this.#createWiki(program),
     ]);
     await this.#run(program, 'site', 'compose -p paused stop');
   }
@@ -44,10 +50,15 @@ export class UpgradeStacks {
   /** Deploys the running stacks again. A question in a plan fails the command. */
   async expectUnchanged(program: string): Promise<void> {
     const notes = this.#noteStacks.map((name) => this.#run(program, 'notes', `deploy ${name}`));
-    for (const output of (await Promise.all([this.#deploy(program), ...notes])).flat()) {
-      expect(output).toContain('up to date');
-      expect(output).not.toMatch(/^\s*[~+-] /m);
-    }
+    const [outputs] = await Promise.all([
+      Promise.all([this.#deploy(program), ...notes]),
+      this.#level >= 6 && this.expectWikiUnchanged(program),
+    ]);
+    for (const output of outputs.flat()) expectNoChange(output);
+  }
+
+  async expectWikiUnchanged(program: string): Promise<void> {
+    expectNoChange(await this.#run(program, 'wiki', 'deploy'));
   }
 
   async expectValueKept(program: string): Promise<void> {
@@ -72,9 +83,50 @@ export class UpgradeStacks {
     expect(await this.#exec(program, 'notes', 'cat /data/words')).toBe('one\none');
   }
 
+  async expectRoutesServed(): Promise<void> {
+    const answersOf = async ({ address }: Host): Promise<readonly string[]> => [
+      await this.#get('wiki.test', address),
+      await this.#get('admin.wiki.test', address),
+      await this.#get('admin.wiki.test', `${address}/cgi-bin/slow`),
+    ];
+    for (const answers of await Promise.all(this.#bed.hosts.map(answersOf)))
+      expect(answers).toEqual(['front\n200', 'admin\n200', expect.stringMatching(/504$/)]);
+  }
+
+  async expectArchiveLoaded(program: string): Promise<void> {
+    const spare = await this.#run(program, '.', 'service inspect wiki_spare');
+    const [, id] = JSON.parse(spare)[0].Spec.TaskTemplate.ContainerSpec.Image.split('@sha256:');
+    expect(id).toHaveLength(64);
+    for (const host of this.#bed.hosts) {
+      outputOf(await host.dockerOfEngine('image', 'prune', '-af'));
+      expect(outputOf(await host.dockerOfEngine('images', '--no-trunc'))).not.toContain(id);
+    }
+    await this.#run(program, '.', 'service scale --detach wiki_spare=1');
+    const title = () => this.#run(program, '.', 'exec wiki_spare cat /front/index.html');
+    await expect.poll(title, soon).toBe('spare');
+  }
+
+  async expectScheduleApplied(program: string): Promise<void> {
+    await this.#publishApi(2);
+    // The schedule's own next lookup may be a day away.
+    expect(await this.#run(program, '.', 'outdated wiki')).toContain('1 outdated');
+    const latest = async () =>
+      JSON.parse((await this.#bed.host(1).api('GET', '/shoal/stacks/wiki')).text).Releases[0];
+    await expect.poll(latest, soon).toMatchObject({ Number: 2, State: 'succeeded' });
+    await this.#run(program, '.', 'outdated wiki --check');
+  }
+
+  async expectMailSent(program: string): Promise<void> {
+    const { mails } = await startMailServer(this.#bed.host(1));
+    await this.#run(program, '.', 'notify test mail');
+    await expect.poll(() => mails().join(), soon).toContain('this is a test');
+    await this.#run(program, '.', 'notify rm mail');
+  }
+
   async remove(program: string): Promise<void> {
     const remove = (name: string) => this.#run(program, '.', `stack rm --yes --volumes ${name}`);
-    await Promise.all(['blog', 'paused', 'shop', 'pr-1', ...this.#noteStacks].map(remove));
+    const wiki = this.#level >= 6 ? ['wiki'] : [];
+    await Promise.all(['blog', 'paused', 'shop', 'pr-1', ...this.#noteStacks, ...wiki].map(remove));
   }
 
   get #noteStacks(): readonly string[] {
@@ -91,6 +143,30 @@ export class UpgradeStacks {
       'deploy staging --data-from notes',
     ])
       await this.#run(program, 'notes', line);
+  }
+
+  async #createWiki(program: string): Promise<void> {
+    await this.#publishApi(1);
+    await this.#run(program, 'wiki', 'deploy');
+    const mail = '--type email --from shoal@example.test --to ops@example.test';
+    await this.#run(program, '.', `notify add mail ${mail} smtp://${this.#bed.host(1).address}`);
+  }
+
+  /** Moves the registry's tag that `wiki_api` follows. */
+  async #publishApi(version: number): Promise<void> {
+    const docker = async (...args: readonly string[]): Promise<string> =>
+      outputOf(await this.#bed.host(1).dockerOfEngine(...args));
+    const [container, tag] = [await docker('create', this.#bed.image), `${this.#bed.image}-wiki`];
+    await docker('commit', '--change', `ENV VERSION=${version}`, container, tag);
+    await docker('rm', container);
+    await docker('push', tag);
+  }
+
+  /** Returns the response's body, followed by its status. */
+  async #get(site: string, url: string): Promise<string> {
+    const curl = ['curl', '-s', '--noproxy', '*', '-m', '20', '-w', '%{http_code}'];
+    return (await runCommand([...this.#bed.outside, ...curl, '-H', `Host: ${site}`, url], {}))
+      .stdout;
   }
 
   async #exec(program: string, stack: string, script: string): Promise<string> {
@@ -124,4 +200,9 @@ export class UpgradeStacks {
     });
     return outputOf(result);
   }
+}
+
+function expectNoChange(output: string): void {
+  expect(output).toContain('up to date');
+  expect(output).not.toMatch(/^\s*[~+-] |--accept/m);
 }
