@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { anyDecompressorFor } from './engine/layer-digest.ts';
+import { anyDecompressorFor } from './engine/any-decompressor.ts';
 import type { Disk, DiskEntry } from '../ports/disk.ts';
 import { unfinished, type ImageArchives } from '../ports/image-archives.ts';
 import { sumOf, type Amount } from '../pure/amount.ts';

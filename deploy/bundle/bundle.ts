@@ -3,10 +3,11 @@ import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { build, type Plugin, type RolldownOutput } from 'rolldown';
+import type { Plugin, RolldownOutput } from 'rolldown';
 
 import { packageCommit, packageVersion } from '../../common/platform/package-version.ts';
 import { bundleDashboard } from './dashboard/dashboard.ts';
+import { faithfulBuild } from './faithful-build.ts';
 import { billOfMaterials, librariesOf, licenseNotices } from './libraries.ts';
 import { forOlderNode } from './older-node/transform.ts';
 
@@ -53,7 +54,7 @@ async function writeDashboard(directory: string): Promise<readonly string[]> {
  * they halve the start time of a command.
  */
 export async function bundleClient(file: string): Promise<RolldownOutput> {
-  return await build({
+  return await faithfulBuild({
     cwd: root,
     input: 'cli/main.ts',
     platform: 'node',
@@ -63,7 +64,6 @@ export async function bundleClient(file: string): Promise<RolldownOutput> {
     output: {
       file,
       format: 'cjs',
-      minify: true,
       codeSplitting: false,
       paths: { [agePackage]: `./${ageFile}`, [yamlFile]: `./${yamlFile}` },
     },
@@ -72,12 +72,12 @@ export async function bundleClient(file: string): Promise<RolldownOutput> {
 
 /** Only `backup` and `restore` load this file. Inside the client it would slow down the start of every command. */
 async function bundleAge(file: string): Promise<RolldownOutput> {
-  return await build({
+  return await faithfulBuild({
     cwd: root,
     input: fileURLToPath(import.meta.resolve(agePackage)),
     platform: 'node',
     transform: forOlderNode,
-    output: { file, format: 'esm', minify: true, codeSplitting: false },
+    output: { file, format: 'esm', codeSplitting: false },
   });
 }
 
@@ -86,12 +86,12 @@ async function bundleAge(file: string): Promise<RolldownOutput> {
  * Node.js reads a variable of the environment for every token.
  */
 async function bundleYaml(file: string): Promise<RolldownOutput> {
-  return await build({
+  return await faithfulBuild({
     cwd: root,
     input: 'yaml',
     platform: 'browser',
     transform: forOlderNode,
-    output: { file, format: 'cjs', exports: 'named', minify: true, codeSplitting: false },
+    output: { file, format: 'cjs', exports: 'named', codeSplitting: false },
   });
 }
 
@@ -100,7 +100,7 @@ async function bundleYaml(file: string): Promise<RolldownOutput> {
  * so a running process never loads a part of another version. Not minified, for stack traces.
  */
 export async function bundleProgram(entry: string, directory: string): Promise<RolldownOutput> {
-  return await build({
+  return await faithfulBuild({
     cwd: root,
     input: entry,
     platform: 'node',
@@ -111,7 +111,6 @@ export async function bundleProgram(entry: string, directory: string): Promise<R
       comments: false,
       // V8 keeps the source in memory, with two bytes for each character unless all fit into one.
       minify: {
-        compress: false,
         mangle: false,
         codegen: { removeWhitespace: false, asciiOnly: true },
       },

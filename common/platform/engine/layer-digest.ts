@@ -44,14 +44,6 @@ export async function* digestLayer(
   }
 }
 
-export function anyDecompressorFor(head: Uint8Array): Gunzip | undefined {
-  const zlib = process.getBuiltinModule('node:zlib');
-  // Node.js has zstd from 22.15.
-  const { createZstdDecompress } = zlib as { readonly createZstdDecompress?: () => Gunzip };
-  const isZstd = Buffer.from(head.subarray(0, 4)).toString('hex') === '28b52ffd';
-  return isZstd ? createZstdDecompress?.() : gunzipFor(head);
-}
-
 /** For the client, whose Node.js may know only gzip. */
 export function gunzipFor(head: Uint8Array): Gunzip | undefined {
   if (Buffer.from(head.subarray(0, 3)).toString('hex') !== '1f8b08') return undefined;

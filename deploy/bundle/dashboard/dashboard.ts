@@ -2,7 +2,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { build } from 'rolldown';
+import { faithfulBuild } from '../faithful-build.ts';
 
 const sources = resolve(import.meta.dirname, '..', '..', '..', 'dashboard');
 const terminalSheet = fileURLToPath(import.meta.resolve('@xterm/xterm/css/xterm.css'));
@@ -17,14 +17,13 @@ export interface DashboardBundle {
 /** Bundles the dashboard in memory, with xterm.js in a file that the page loads on demand. The style sheets are joined in the order of their names. */
 export async function bundleDashboard(): Promise<DashboardBundle> {
   const read = (path: string): string => readFileSync(resolve(sources, path), 'utf8');
-  const { output } = await build({
+  const { output } = await faithfulBuild({
     cwd: sources,
     input: 'main.tsx',
     platform: 'browser',
     write: false,
     output: {
       format: 'esm',
-      minify: true,
       entryFileNames: 'app.js',
       chunkFileNames: 'terminal.js',
     },

@@ -4,6 +4,7 @@ import * as modules from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { isMainThread } from 'node:worker_threads';
 
+import { faithfulBuild } from '../faithful-build.ts';
 import { forOlderNode } from './transform.ts';
 
 // oxlint-disable-next-line typescript/no-deprecated -- Node.js 22.12 has no registerHooks
@@ -20,14 +21,14 @@ export const load: modules.LoadHook = async (url, context, next) => {
     return { format: 'module', source: code, shortCircuit: true };
   }
   // Only a build includes the helper that replaces `using`.
-  const { build } = await import('rolldown');
-  const { output } = await build({
+  const { output } = await faithfulBuild({
     input,
     platform: 'node',
     transform: forOlderNode,
     external: (id) => !id.includes('@oxc-project'),
     makeAbsoluteExternalsRelative: false,
     write: false,
+    output: { minify: { mangle: false, codegen: { removeWhitespace: false } } },
   });
   return { format: 'module', source: output[0].code, shortCircuit: true };
 };
