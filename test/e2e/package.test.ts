@@ -41,7 +41,7 @@ services:
     deploy: { placement: { constraints: [node.hostname == s2] } }
   db:
     image: ${image}
-    command: sh -c 'echo listening; exec httpd -f -h /data'
+    command: sh -c 'echo listening >&2; exec httpd -f -h /data'
     stop_signal: KILL
     restart: always
     volumes: ['data:/data']
@@ -159,6 +159,14 @@ describe('the package', { timeout: 600_000 }, () => {
       needrestart -l -r a`);
     expect(output).toMatch(/being deferred:.*systemctl restart shoal\.service/s);
     expect(await daemon()).toBe(before);
+  });
+
+  test('checks input as its source does', async () => {
+    const mail = '--type email --from a@example.com --to b@example.com';
+    expect(await run(`shoal notify add ops ${mail} smtp://me:sure100%@127.0.0.1`)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('invalid percent-encoding'),
+    });
   });
 
   test('locks a manager at its restart, and unlocks it later', async () => {

@@ -186,7 +186,9 @@ export async function runComposeLogs(
   if (deployed.length === 0) return;
   const services = args.services.filter((name) => deployed.includes(name));
   const flags = { ...args.flags, taskIds: false, raw: !args.flags.logPrefix };
-  await runStackLogs(context, { name: found.name, services, flags }, signal);
+  // Compose prints both of a container's streams on standard output.
+  const sinks = { out: context.sinks.out, err: context.sinks.out };
+  await runStackLogs({ ...context, sinks }, { name: found.name, services, flags }, signal);
 }
 
 function printLines(context: CommandContext, lines: readonly string[]): void {

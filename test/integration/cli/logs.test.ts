@@ -52,6 +52,18 @@ test('lines carry their task and node, and go where the container wrote them', a
   expect(daemon.seen('GET /tasks/t1')).toHaveLength(1);
 });
 
+test("compose logs prints both of a container's streams on standard output", async () => {
+  const pieces = [logFrame(`${ids('t1')} hello\n`), logFrame(`${ids('t1')} oh no\n`, 2)];
+  daemon
+    .answer('GET /shoal/stacks/shop', { json: { Services: [{ Name: 'web' }] } })
+    .answer('GET /shoal/stacks/shop/logs', { pieces });
+  expect(await shoal('compose -p shop logs web')).toEqual({
+    code: 0,
+    out: 'web.1@box     | hello\nweb.1@box     | oh no\n',
+    err: '',
+  });
+});
+
 test('options choose what is asked for and how it is shown', async () => {
   const time = '2026-11-24T12:00:00.000000001Z';
   daemon.answer('GET /services/web/logs', {
