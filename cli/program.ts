@@ -57,7 +57,7 @@ export interface Program {
 export const exitCodeHelp: string = `
 Exit codes:
   0    done; a command that waits says so only when the service has converged to what was asked for
-  1    the daemon refused, could not be reached, the service cannot converge, or a check failed
+  1    a request, a change or a check failed, or the connection was lost: the change may then continue
   2    wrong command, option or argument: nothing was asked of the daemon
   3    the update failed and was rolled back: the service runs as before
   4    the update or the rollback stopped half-way: tasks of two specs are there

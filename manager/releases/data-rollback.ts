@@ -88,11 +88,11 @@ export function whyUnstoppable(
 ): string | undefined {
   const release = activeRelease(stack);
   if (stack && release?.data?.phase === DataPhase.dataSwapping)
-    return `is ${dataProgress(view, stack)}: wait for it, or remove a node that is lost for good with "shoal node rm"`;
+    return `is ${dataProgress(view, stack)}: follow it with "shoal stack wait ${stack.id}", or remove a node that is lost for good with "shoal node rm"`;
   if (release?.data?.phase !== DataPhase.dataSwapped) return undefined;
   const steps = partsOf(view, release).map(({ updatedAtMs }) => updatedAtMs);
   if (nowMs >= Math.max(countsFromMs(release), ...steps) + stuckAfterMs) return undefined;
-  return `is starting the services on the data that it has rolled back: wait for it. It can be stopped only after ${stuckAfterMs / 1000} s without progress`;
+  return `is starting the services on the data that it has rolled back: follow it with "shoal stack wait ${stack?.id}". It can be stopped only after ${stuckAfterMs / 1000} s without progress`;
 }
 
 /** The last rollback that may have swapped a volume. */

@@ -13,7 +13,7 @@ import { adviseOnOutage } from '../outage.ts';
 import { parseEnv, splitWords } from '../service/spec/shell-words.ts';
 import { callRoute } from '../shoal-api.ts';
 import type { DeployArgs } from '../stack/deploy.ts';
-import { followRelease } from '../stack/follow.ts';
+import { adviseOnLostStart, followRelease } from '../stack/follow.ts';
 import { onlyServices } from '../stack/partial.ts';
 import { prepareProject, type PreparedProject } from '../stack/project.ts';
 import { getStackPaths } from '../stack/stack-paths.ts';
@@ -240,7 +240,7 @@ async function startDependencies(
     'POST /shoal/stacks/:name/releases',
     { name, body },
     signal,
-  ).catch(adviseOnOutage(`The release may have started: see "shoal stack history ${name}".`));
+  ).catch(adviseOnLostStart(name, signal));
   await followRelease(context, { plan: Plan, number: Release }, {}, signal).catch(asComposeFailure);
   return true;
 }

@@ -11,10 +11,9 @@ import type { DockerHost } from '../image/build/host.ts';
 import { getStack } from '../compose/find-stack.ts';
 import { loadProject } from '../compose/project.ts';
 import { type CommandContext, usageError, isRefusal } from '../context.ts';
-import { adviseOnOutage } from '../outage.ts';
 import { callRoute } from '../shoal-api.ts';
 import { printUrls, warnOfMissingCertificates } from './sites.ts';
-import { followRelease } from './follow.ts';
+import { adviseOnLostStart, followRelease } from './follow.ts';
 import { ProjectImages } from './images.ts';
 import { withLabelLines } from './label-errors.ts';
 import { importLargeData, planLargeData } from './large-data.ts';
@@ -23,6 +22,7 @@ import { onlyServices } from './partial.ts';
 import { checkMeantAsStack } from './service-hint.ts';
 import { acceptPlan, printPlan, timeoutSeconds } from './plan.ts';
 import { pathQuestions, prepareProject, type PreparedProject } from './project.ts';
+import { withStackName } from './stack-name.ts';
 import { getStackPaths } from './stack-paths.ts';
 import { uploadTrees, withLostData } from './upload-trees.ts';
 import { SnapshotOffer, type OfferFlags } from './snapshot-offer.ts';
@@ -136,7 +136,7 @@ async function deployProject(
     'POST /shoal/stacks/:name/releases',
     { name, body: { ...body, ...consent, Basis: plan.Basis } },
     signal,
-  ).catch(adviseOnOutage(`The release may have started: see "shoal stack history ${name}".`));
+  ).catch(adviseOnLostStart(name, signal));
   await followRelease(
     context,
     { plan: started.Plan, number: started.Release },
@@ -155,10 +155,7 @@ async function load(
   signal: AbortSignal,
 ): Promise<{ readonly project: ComposeProject; readonly host: ComposeHost }> {
   const { stack, flags } = args;
-  const { projectName = stack } = flags;
-  if (stack !== undefined && stack !== projectName)
-    throw usageError('the stack and --project-name differ: give only one');
-  const options = { ...flags, projectName };
+  const options = withStackName(flags, stack);
   const lookup = { options, host: args.host, preview: flags.expires !== undefined };
   const host = await withStoredVariables(context, lookup, signal);
   let project: ComposeProject;

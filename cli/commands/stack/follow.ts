@@ -4,6 +4,7 @@ import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { ReleaseStateName, ReleaseStatus, StackPlan } from '../../../proto/http/stacks.ts';
 import { printable, printableLog, shortId } from '../../render/text.ts';
 import { CliError, type CommandContext, exitCodes } from '../context.ts';
+import { adviseOnOutage } from '../outage.ts';
 import { getObject } from '../resources.ts';
 import { runServiceLogs } from '../service/logs.ts';
 import { callRoute } from '../shoal-api.ts';
@@ -30,12 +31,11 @@ export interface FollowFlags {
 }
 
 /** A release that has started. `number` is undefined if nothing had to change. */
-export interface Started {
-  readonly plan: StackPlan;
+type Started = ({ readonly plan: StackPlan } | { readonly stack: string }) & {
   readonly number: number | undefined;
   /** The user has asked for this release to be rolled back, so that is no failure. */
   readonly isRollbackWanted?: boolean;
-}
+};
 
 const failureCodes: Partial<Record<ReleaseStateName, number>> = {
   'rolled-back': exitCodes.rolledBack,
@@ -44,16 +44,17 @@ const failureCodes: Partial<Record<ReleaseStateName, number>> = {
 
 /**
  * Unless detached, prints a release's progress until it has ended, and then its verdict.
+ * @returns the release's services; none unless it was followed
  * @throws CliError unless it has succeeded
  */
 export async function followRelease(
   context: CommandContext,
-  { plan, number, isRollbackWanted = false }: Started,
+  { number, isRollbackWanted = false, ...known }: Started,
   flags: FollowFlags,
   signal: AbortSignal,
-): Promise<void> {
-  const { Stack } = plan;
-  let { Checkpoint } = plan;
+): Promise<ReleaseStatus['Services']> {
+  const [Stack, plan] = 'plan' in known ? [known.plan.Stack, known.plan] : [known.stack];
+  let Checkpoint = plan?.Checkpoint;
   let SiteFailure: string | undefined;
   const conclude = (Outcome: string, Message: string, exitCode: number = exitCodes.ok): void => {
     const verdict = { Stack, Release: number, Outcome, Message, Checkpoint, Plan: plan };
@@ -61,9 +62,16 @@ export async function followRelease(
     if (exitCode !== exitCodes.ok) throw new CliError(printable(Message), exitCode);
     if (flags.json !== true) context.out(`${printable(Message)}\n`);
   };
-  if (number === undefined) return conclude('unchanged', unchangedText(plan));
+  if (number === undefined) {
+    conclude('unchanged', unchangedText(Stack, plan?.Warnings));
+    return [];
+  }
   const release = `release ${number} of ${Stack}`;
-  if (flags.detach === true) return conclude('started', `${release} has started`);
+  if (flags.detach === true) {
+    conclude('started', `${release} has started`);
+    context.err(`${followAdvice(Stack)}\n`);
+    return [];
+  }
   const status = await awaitEnd(context, Stack, number, signal);
   for (const { Warning } of status.Services)
     if (Warning !== undefined) context.err(`Warning: ${printable(Warning)}\n`);
@@ -87,14 +95,28 @@ export async function followRelease(
   const isSuccess = status.State === (isRollbackWanted ? 'rolled-back' : 'succeeded');
   const exitCode = isSuccess ? exitCodes.ok : (failureCodes[status.State] ?? exitCodes.failed);
   conclude(status.State, `${release} ${verdictText(status)}`, exitCode);
+  return status.Services;
 }
 
-function unchangedText({ Stack, Warnings }: StackPlan): string {
+function followAdvice(stack: string): string {
+  return `follow it with "shoal stack wait ${printable(stack)}"`;
+}
+
+/** Returns the rejection handler of a request that starts a release, whose response an outage or Ctrl-C may cut off. */
+export function adviseOnLostStart(stack: string, signal: AbortSignal): (error: unknown) => never {
+  const advice = `The release may have started: "shoal stack wait ${printable(stack)}" follows it, or else reports the one before.`;
+  return (error) => {
+    if (signal.aborted) throw new CliError(advice, exitCodes.interrupted);
+    return adviseOnOutage(advice)(error);
+  };
+}
+
+function unchangedText(stack: string, warnings: StackPlan['Warnings'] = []): string {
   const names = new Set(
-    Warnings.flatMap(({ NoEffect, Service = '' }) => (NoEffect ? Service : [])),
+    warnings.flatMap(({ NoEffect, Service = '' }) => (NoEffect ? Service : [])),
   );
   const rest = `, but some keys of ${[...names].join(', ')} have no effect: see the warnings above`;
-  return `${Stack} is up to date${names.size > 0 ? rest : ''}`;
+  return `${stack} is up to date${names.size > 0 ? rest : ''}`;
 }
 
 function verdictText({
@@ -186,7 +208,7 @@ export function awaitEnd(
     return { result: isRunning ? undefined : status };
   };
   const advice = (): string =>
-    `release ${number} of ${name} continues in the cluster: see "shoal stack history ${name}"`;
+    `release ${number} of ${name} continues in the cluster: ${followAdvice(name)}`;
   return waitFor(context, { observe, advice, pollMs }, signal);
 }
 

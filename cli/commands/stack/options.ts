@@ -20,6 +20,7 @@ import {
 import type { RollbackFlags } from './stacks.ts';
 import type { OutdatedFlags, StackUpdateFlags } from './updates.ts';
 import { inProjectFolder, runOnProject } from '../compose/runner-options.ts';
+import type { StackWaitFlags } from './wait.ts';
 
 /** Adds `deploy`, `outdated` and the verbs of `stack`. */
 export function addStackVerbs(program: Command, { run, lazy }: VerbPorts): void {
@@ -56,6 +57,7 @@ export function addStackVerbs(program: Command, { run, lazy }: VerbPorts): void 
   const stack = program.command('stack').description('list, update, roll back and remove stacks');
   lazy.add(program, stack, () => {
     addReadVerbs(stack, inProjectFolder(run));
+    addWaitVerb(stack, run);
     addWriteVerbs(stack, inProjectFolder(run));
   });
   program
@@ -129,6 +131,20 @@ function addReadVerbs(stack: Command, run: RunBody): void {
     .action(async (name: string, flags: OutputFlags) => {
       const { runStackHistory } = await import('./stacks.ts');
       await run((context, signal) => runStackHistory(context, { name, flags }, signal));
+    });
+}
+
+function addWaitVerb(stack: Command, run: RunBody): void {
+  addComposeOptions(stack.command('wait'))
+    .description("follow the release in progress, or report the last; exits with a deploy's codes")
+    .argument('[stack]', "name of the stack; else the project's")
+    .addOption(jsonOption('print the verdict as JSON'))
+    .action(async (name: string | undefined, flags: StackWaitFlags) => {
+      const { runStackWait } = await import('./wait.ts');
+      const options = { ...flags, projectName: flags.projectName ?? name };
+      await runOnProject(run, options, (context, host, signal) =>
+        runStackWait(context, { stack: name, flags, host }, signal),
+      );
     });
 }
 

@@ -10,9 +10,13 @@ import { callRoute } from '../shoal-api.ts';
 const orderWaitMs = 5000;
 const pollMs = 250;
 
+interface Sites extends Pick<StackPlan, 'Stack' | 'Unchanged'> {
+  readonly Services: readonly { readonly Name: string }[];
+}
+
 export async function printUrls(
   context: CommandContext,
-  plan: StackPlan,
+  plan: Sites,
   signal: AbortSignal,
 ): Promise<void> {
   // The check of the certificates reports a failure to read the routes.
@@ -23,7 +27,7 @@ export async function printUrls(
 /** Prints only warnings, also if the routes cannot be read: the release has succeeded. */
 export async function warnOfMissingCertificates(
   context: CommandContext,
-  plan: StackPlan,
+  plan: Sites,
   signal: AbortSignal,
 ): Promise<void> {
   const { clock } = context;
@@ -48,7 +52,7 @@ export async function warnOfMissingCertificates(
 
 async function routesOf(
   context: CommandContext,
-  { Stack, Services }: StackPlan,
+  { Stack, Services }: Sites,
   signal: AbortSignal,
 ): Promise<readonly RouteSummary[]> {
   const names = new Set(Services.map(({ Name }) => `${Stack}_${Name}`));

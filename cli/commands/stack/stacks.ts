@@ -6,7 +6,7 @@ import { printJson } from '../resources.ts';
 import { runServicePs, type ServicePsFlags } from '../service/ps.ts';
 import { callRoute } from '../shoal-api.ts';
 import { parseCount } from '../service/spec/quantities.ts';
-import { followRelease } from './follow.ts';
+import { adviseOnLostStart, followRelease } from './follow.ts';
 import { acceptPlan, printPlan, timeoutSeconds, type ReleaseFlags } from './plan.ts';
 import { humanAgo } from '../../render/age.ts';
 import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
@@ -88,7 +88,7 @@ export async function runStackRollback(
     route,
     { name, body: { ...body, Answers, Basis: plan.Basis, HostPaths: plan.HostPaths } },
     signal,
-  );
+  ).catch(adviseOnLostStart(name, signal));
   const isRollbackWanted = started.Release === latest?.Number;
   await followRelease(
     context,

@@ -4,10 +4,9 @@ import type { ServiceImage, UpdateRequest } from '../../../proto/http/updates.ts
 import { humanAgo } from '../../render/age.ts';
 import { renderList } from '../../render/format.ts';
 import { CliError, type CommandContext } from '../context.ts';
-import { adviseOnOutage } from '../outage.ts';
 import { printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
-import { awaitSchedule, followRelease } from './follow.ts';
+import { adviseOnLostStart, awaitSchedule, followRelease } from './follow.ts';
 import { acceptPlan, printPlan, timeoutSeconds, type ReleaseFlags } from './plan.ts';
 import { renderPlan } from './render/stacks.ts';
 
@@ -77,7 +76,7 @@ export async function runStackUpdate(
   if (flags.plan !== true && (await awaitSchedule(context, plan, signal)))
     return await runStackUpdate(context, args, signal);
   if (plan.Unchanged && !(flags.json === true && flags.plan === true))
-    return await followRelease(context, { plan, number: undefined }, flags, signal);
+    return void (await followRelease(context, { plan, number: undefined }, flags, signal));
   const text = renderPlan(plan, 'not in the project; it does not run again');
   await printPlan(context, { json: { ...plan, Lookups: undefined }, text, flags }, signal);
   const Answers = await acceptPlan(context, { plan, flags }, signal);
@@ -88,6 +87,6 @@ export async function runStackUpdate(
     route,
     { name, body: { ...body, Answers, Basis, HostPaths, Lookups } },
     signal,
-  ).catch(adviseOnOutage(`The release may have started: see "shoal stack history ${name}".`));
+  ).catch(adviseOnLostStart(name, signal));
   await followRelease(context, { plan: started.Plan, number: started.Release }, flags, signal);
 }

@@ -14,7 +14,7 @@ import type { FileReference, ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { PlannedService, StackPlan } from '../../../proto/http/stacks.ts';
 import { conditionOf } from '../../releases/condition.ts';
 import type { PathSurvey } from '../../releases/path-survey.ts';
-import { currentRelease, servicesOfStack, shortName } from '../../releases/stack.ts';
+import { activeRelease, currentRelease, servicesOfStack, shortName } from '../../releases/stack.ts';
 import { trySchedule, type TrialOutcome } from '../../releases/trial.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { ServiceRow } from '../../store/rows.ts';
@@ -421,7 +421,9 @@ function checkUnchanged(
     const Message = `it is unchanged, but not ready: ${message}. The release may wait for it and fail: first fix what "shoal status" names`;
     return isUp ? [] : { Service: name, Message };
   });
-  draft.warnings.push(...down);
+  // A person's release that is in progress is still starting them, and the plan's error names it.
+  const active = activeRelease(stored.row(Table.stacks, draft.stack));
+  if (active === undefined || active.isScheduled) draft.warnings.push(...down);
   return down.length === 0;
 }
 

@@ -128,12 +128,13 @@ export function busyText(
   const active = activeRelease(stack);
   if (stack === undefined || active === undefined) return undefined;
   const busy = `${releaseTitle(stack.id, active)} is in progress`;
-  if (active.failure) return `${busy}: wait for its rollback`;
+  const follow = `with "shoal stack wait ${stack.id}"`;
+  if (active.failure) return `${busy}: wait for its rollback ${follow}`;
   const committed = whyUnstoppable(view, stack, nowMs);
   if (committed) return `${busy}, and ${committed}`;
   const awaited = awaitedText(view, active, nowMs);
   const undoes = active.hasFallback ? ', which undoes all its changes, also the healthy ones' : '';
-  return `${busy}${awaited && ` and waits for ${awaited}`}: wait for it, fix what "shoal status" names, or stop it with "shoal stack rollback ${stack.id}"${undoes}`;
+  return `${busy}${awaited && ` and waits for ${awaited}`}: follow it ${follow}, or stop it with "shoal stack rollback ${stack.id}"${undoes}`;
 }
 
 type LockedChange<Result> = (view: StoreView, stack: StackRow) => Change<Result>;

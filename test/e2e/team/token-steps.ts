@@ -54,8 +54,10 @@ export function tokenSteps(cluster: Cluster): void {
   test('deploys, shows why a release fails, and rolls back', async () => {
     await expectOutput('shoal deploy --plan', /web/);
     await expectOutput('shoal deploy -y', /release 1/i);
-    await expectOutput('SAY=two shoal deploy -y', /release 2/i);
+    await expectOutput('SAY=two shoal deploy -y --detach', /shoal stack wait till/);
+    await expectOutput('shoal stack wait', /release 2 of till succeeded/);
     await expectOutput('SAY=broken THEN=false shoal deploy -y', /hello from broken/, 3);
+    await expectOutput('shoal stack wait till', /release 3 of till was rolled back/, 3);
     await expectOutput('shoal stack rollback -y till', /release 4/i);
     await expectOutput('shoal stack history till', /till-ci/);
   });
