@@ -264,6 +264,8 @@ export const featureLevel = {
   sidecarRestarts: 6,
   /** The cluster has a name. */
   clusterNames: 7,
+  /** A release without a fallback records the names of its new services. */
+  reservedNames: 7,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

@@ -3145,7 +3145,7 @@ export interface ServiceNetwork {
    * the serving members.
    */
   readonly vip: string;
-  /** The service's name and its aliases on this network. */
+  /** The service's name and its aliases on this network. Empty until the service is written and has its VIP. */
   readonly names: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;

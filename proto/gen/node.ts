@@ -1102,6 +1102,8 @@ export interface ProxyHello {
   readonly tellsDrained: boolean;
   /** The proxy reads the `name` and `timeout_ms` of a route. */
   readonly hasNamedRoutes: boolean;
+  /** The proxy's DNS server resolves the name of a stack's service only within that stack. */
+  readonly hasOwnNames: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1115,6 +1117,7 @@ export function newProxyHello(fields: Partial<ProxyHello> = {}): ProxyHello {
     build: fields.build ?? '',
     tellsDrained: fields.tellsDrained ?? false,
     hasNamedRoutes: fields.hasNamedRoutes ?? false,
+    hasOwnNames: fields.hasOwnNames ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1138,10 +1141,11 @@ export function writeProxyHello(writer: Writer, value: ProxyHello): void {
   if (value.build !== '') writer.string(34, value.build);
   if (value.tellsDrained) writer.bool(40, value.tellsDrained);
   if (value.hasNamedRoutes) writer.bool(48, value.hasNamedRoutes);
+  if (value.hasOwnNames) writer.bool(56, value.hasOwnNames);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const proxyHelloFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const proxyHelloFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
 
 export function readProxyHello(reader: Reader): ProxyHello {
   const value: Draft<ProxyHello> = {
@@ -1151,6 +1155,7 @@ export function readProxyHello(reader: Reader): ProxyHello {
     build: '',
     tellsDrained: false,
     hasNamedRoutes: false,
+    hasOwnNames: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1173,6 +1178,9 @@ export function readProxyHello(reader: Reader): ProxyHello {
         break;
       case 48:
         value.hasNamedRoutes = reader.bool('hasNamedRoutes');
+        break;
+      case 56:
+        value.hasOwnNames = reader.bool('hasOwnNames');
         break;
       default:
         unknown = reader.skip(tag, proxyHelloFields, unknown);

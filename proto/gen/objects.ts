@@ -9281,6 +9281,8 @@ export interface Release {
   readonly heldUntilMs: number;
   /** The routes that failed their probes at the end of a rollback. Needs the feature `rollbackProbes`. */
   readonly siteFailure: string;
+  /** The new services of a release without a fallback. Their names stay reserved if it fails. Needs the feature `reservedNames`. */
+  readonly addedNames: readonly ReservedName[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -9317,6 +9319,7 @@ export function newRelease(fields: Partial<Release> = {}): Release {
     isScheduled: fields.isScheduled ?? false,
     heldUntilMs: fields.heldUntilMs ?? 0,
     siteFailure: fields.siteFailure ?? '',
+    addedNames: fields.addedNames ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -9395,10 +9398,15 @@ export function writeRelease(writer: Writer, value: Release): void {
   if (value.isScheduled) writer.bool(6776, value.isScheduled);
   if (value.heldUntilMs !== 0) writer.uint64(7440, value.heldUntilMs, 'Release.heldUntilMs');
   if (value.siteFailure !== '') writer.string(7762, value.siteFailure);
+  for (const item of value.addedNames) {
+    const mark = writer.begin(8666);
+    writeReservedName(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150, 750, 760, 761, 762, 800, 801, 820, 830, 845, 846, 847, 930, 970];
+const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150, 750, 760, 761, 762, 800, 801, 820, 830, 845, 846, 847, 930, 970, 1083];
 
 export function readRelease(reader: Reader): Release {
   const value: Draft<Release> = {
@@ -9431,6 +9439,7 @@ export function readRelease(reader: Reader): Release {
     isScheduled: false,
     heldUntilMs: 0,
     siteFailure: '',
+    addedNames: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -9547,8 +9556,74 @@ export function readRelease(reader: Reader): Release {
       case 7762:
         value.siteFailure = reader.string('siteFailure');
         break;
+      case 8666: {
+        const outerEnd = reader.enter('addedNames');
+        value.addedNames = reader.added('addedNames', value.addedNames, readReservedName(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, releaseFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ReservedName {
+  /** The service's name in the Compose file. */
+  readonly name: string;
+  readonly networkIds: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ReservedName of `fields`, with defaults for the rest. */
+export function newReservedName(fields: Partial<ReservedName> = {}): ReservedName {
+  const value: ReservedName = {
+    name: fields.name ?? '',
+    networkIds: fields.networkIds ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeReservedName(value: ReservedName): Uint8Array {
+  const writer = new Writer();
+  writeReservedName(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeReservedName(bytes: Uint8Array): ReservedName {
+  return readReservedName(new Reader(bytes, 'ReservedName'));
+}
+
+export function writeReservedName(writer: Writer, value: ReservedName): void {
+  if (value.name !== '') writer.string(10, value.name);
+  for (const item of value.networkIds) writer.string(18, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const reservedNameFields: readonly number[] = [1, 2];
+
+export function readReservedName(reader: Reader): ReservedName {
+  const value: Draft<ReservedName> = {
+    name: '',
+    networkIds: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18:
+        value.networkIds = reader.added('networkIds', value.networkIds, reader.string('networkIds'));
+        break;
+      default:
+        unknown = reader.skip(tag, reservedNameFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -7,10 +7,11 @@ import type {
   NetworkUpdate,
   Topology,
 } from '../../proto/gen/dispatcher.ts';
+import { OwnNames, type NameCaller } from './own-names.ts';
 import { RecordIndex } from './record-index.ts';
 
 /** A container of this node that may send queries. */
-export interface DnsClient {
+export interface DnsClient extends NameCaller {
   /**
    * The networks whose names the container can resolve, in search order: encrypted ones first.
    * Never the ingress network.
@@ -26,7 +27,6 @@ export interface DnsClient {
    * used.
    */
   readonly nameservers: readonly string[];
-  readonly stack?: string;
   /** The id of the container's task, while its service's names lead to itself. */
   readonly selfId?: string;
   /** That also holds for an alias that other services have too. */
@@ -64,7 +64,14 @@ interface NameRecord {
   readonly selves?: ReadonlyMap<string, string>;
 }
 
+interface LocalMember extends NetworkMember {
+  readonly stack: string;
+  /** The member is a task whose service has been removed, or an attached container. */
+  readonly hasNoService: boolean;
+}
+
 const reversePattern = /^(\d+)\.(\d+)\.(\d+)\.(\d+)\.in-addr\.arpa$/;
+const noAddress: DnsAnswer = { kind: 'addresses', addresses: [], areVips: false };
 
 /**
  * The cluster's DNS records as seen by the containers of one node. The cost of an update depends
@@ -77,12 +84,13 @@ export class DnsZone {
   /** Names by `recordKey` of network and address. */
   readonly #pointers = new RecordIndex<string>();
   /** The members on this node, by each of their addresses. */
-  readonly #locals = new RecordIndex<NetworkMember & { readonly stack: string }>();
+  readonly #locals = new RecordIndex<LocalMember>();
   /**
    * The members on this node, by container name. A container that was attached to several networks
    * is one member on each.
    */
   readonly #localsByName = new RecordIndex<NetworkMember>();
+  readonly #ownNames = new OwnNames();
   #networks = new Map<string, ZoneNetwork>();
   #tunnelAddress: string | undefined;
   #tokenStacks: StackScope = { stacks: [], grants: [] };
@@ -104,12 +112,17 @@ export class DnsZone {
   /** Applies an incremental update. Apply a complete update to a new zone instead. */
   apply({ topology, put, remove }: NetworkUpdate): void {
     if (topology !== undefined) this.#setTopology(topology);
-    for (const id of remove) this.#remove(id);
+    for (const id of remove) {
+      this.#ownNames.replace(id, undefined, this.#locals.values());
+      this.#remove(id);
+    }
     for (const set of put) {
+      this.#ownNames.replace(set.serviceId, set, this.#locals.values());
       this.#remove(set.serviceId);
       this.#addMembers(set);
       this.#addServiceNames(set);
     }
+    this.#ownNames.keepOnly(this.#locals.values());
   }
 
   /** The local container with this address. Queries from any other source must be dropped. */
@@ -130,12 +143,16 @@ export class DnsZone {
     const self = findsItself(member)
       ? { selfId: member.id, isStarting: member.resolvesToSelf }
       : {};
-    return { networks, mayForward, nameservers: member.nameservers, stack: member.stack, ...self };
+    const { nameservers, stack } = member;
+    const leavingId = member.hasNoService ? member.id : '';
+    return { networks, mayForward, nameservers, stack, leavingId, ...self };
   }
 
   /** @param name in any case, without the final dot. */
   lookup(client: DnsClient, name: string): DnsAnswer {
     const lower = name.toLowerCase();
+    if (this.#ownNames.has(client, lower))
+      return this.#lookupName(client, lower, ({ stack }) => stack === client.stack) ?? noAddress;
     // The name of another stack that a token deploys must not hide a later neighbour's, even while that has no task.
     const isTrusted = ({ stack }: NameRecord): boolean =>
       stack === client.stack || !isInScope(this.#tokenStacks, stack);
@@ -226,14 +243,15 @@ export class DnsZone {
     this.#localsByName.remove(setId);
   }
 
-  #addMembers({ serviceId, members, stack }: EndpointSet): void {
+  #addMembers({ serviceId, serviceName, members, stack }: EndpointSet): void {
+    const hasNoService = serviceName === '';
     for (const member of members) {
       const { name, serving } = member;
       const isLocal = member.nodeId === this.#nodeId;
       if (isLocal) this.#localsByName.add(serviceId, name, member);
       for (const { networkId, address: cidr } of member.addresses) {
         const address = withoutPrefix(cidr);
-        if (isLocal) this.#locals.add(serviceId, address, { ...member, stack });
+        if (isLocal) this.#locals.add(serviceId, address, { ...member, stack, hasNoService });
         if (name === '') continue;
         this.#pointers.add(serviceId, recordKey(networkId, address), name);
         const record = {

@@ -124,6 +124,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
   #hasCertificates = false;
   #isReplacing = false;
   #hasNamedRoutes = false;
+  #hasOwnNames = false;
   #sequence = 0;
   #pid = 0;
   #version = 0;
@@ -261,7 +262,10 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
   async #applyNames(nodeId: string, update: NetworkUpdate, signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
     const names = this.#names;
-    for (const part of names.update(nodeId, update)) this.#session?.sendNames(part);
+    const parts = names.update(nodeId, update);
+    // The next connection replaces the proxy.
+    if (this.#session !== undefined && !this.#isUsable()) this.#session.close();
+    else for (const part of parts) this.#session?.sendNames(part);
     this.#changed.notify();
     const isDone = (): boolean => names.isApplied || (this.#phase === 'absent' && !names.isNeeded);
     if (isDone()) return;
@@ -386,6 +390,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
       const hello = await withStallLimit(deadline, (inner) => awaitSignal(session.hello, inner));
       this.#watchdog.reset();
       this.#hasNamedRoutes = hello.hasNamedRoutes;
+      this.#hasOwnNames = hello.hasOwnNames;
       if (hello.protocol !== proxyProtocol || !this.#isUsable()) {
         await this.#replace(session, hello, signal);
         return;
@@ -459,8 +464,9 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
     return this.#wanted.needsProxy;
   }
 
-  /** A replacement interrupts traffic, so the proxy of 0.5.0 stays until a route has a name or a timeout. */
+  /** A replacement interrupts traffic, so an older proxy stays until the node needs something that it lacks. */
   #isUsable(): boolean {
+    if (!this.#hasOwnNames && this.#names.needsOwnNames()) return false;
     return this.#hasNamedRoutes || this.#wanted?.needsNamedRoutes !== true;
   }
 

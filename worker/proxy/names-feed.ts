@@ -6,6 +6,7 @@ import {
   type Topology,
 } from '../../proto/gen/dispatcher.ts';
 import { newProxyNames, type ProxyNames } from '../../proto/gen/node.ts';
+import { hasContestedName } from '../dataplane/own-names.ts';
 import { checkFrameLength } from './frames.ts';
 
 /** Size of the endpoint sets after which an update of DNS records continues in another frame. */
@@ -33,6 +34,12 @@ export class NamesFeed {
   /** True when this node has a member on a network other than ingress, so that a proxy has to run. */
   get isNeeded(): boolean {
     return this.#localNetworks.values().some((ids) => !ids.isDisjointFrom(this.#namedNetworks));
+  }
+
+  /** True when a proxy without `hasOwnNames` could lead a task of this node to another stack. */
+  needsOwnNames(): boolean {
+    const sets = Array.from(this.#sets.values(), ({ set }) => set);
+    return hasContestedName(sets, this.#nodeId ?? '');
   }
 
   /** True when a proxy has confirmed the newest update. */

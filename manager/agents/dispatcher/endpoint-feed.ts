@@ -11,6 +11,7 @@ import { presenceOn } from './presence.ts';
 import { isSamePeer, isSameRouteSettings, peerOf } from './topology.ts';
 import { servesTraffic } from '../../specs/serving.ts';
 import { isSameMember } from '../../specs/floating.ts';
+import { affectsNames } from '../../releases/reserved-names.ts';
 import { affectsRoutes } from '../../releases/reserved-routes.ts';
 import { hasSameDeadTasks } from '../../store/node-status.ts';
 
@@ -21,7 +22,7 @@ import { hasSameDeadTasks } from '../../store/node-status.ts';
 export const topologyKey = 'topology';
 /** Stands for `topologyKey` when the topology only gains a peer. */
 export const joinKey = 'join';
-/** Stands for the sets of all reserved routes, whose ids begin with it. */
+/** Stands for the sets of all reserved routes and names, whose ids begin with it. */
 export const reservedKey = 'reserved/';
 
 /** Creates a feed of changes to the endpoint sets and the topology. */
@@ -29,7 +30,7 @@ export function endpointFeed(view: () => StoreView): Feed<string> {
   const feed: Feed<string> = new Feed((event) => {
     if (event.table === Table.nodes && !isSamePresence(event.before, event.after))
       for (const id of setsOn(view(), asId<'node'>(event.key))) feed.add(id);
-    if (affectsRoutes(event)) feed.add(reservedKey);
+    if (affectsRoutes(event) || affectsNames(event)) feed.add(reservedKey);
     return keyOf(event);
   });
   return feed;

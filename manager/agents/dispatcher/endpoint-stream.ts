@@ -1,11 +1,16 @@
 import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
-import { newEndpointSet, newNetworkUpdate } from '../../../proto/gen/dispatcher.ts';
+import {
+  newEndpointSet,
+  newNetworkUpdate,
+  newServiceNetwork,
+} from '../../../proto/gen/dispatcher.ts';
 import type {
   EndpointSet,
   EndpointsMessage,
   NetworkUpdate,
 } from '../../../proto/gen/dispatcher.ts';
+import { Table } from '../../../proto/gen/objects.ts';
 import type { StoreView } from '../../store/view.ts';
 import { joinKey, reservedKey, topologyKey } from './endpoint-feed.ts';
 import { endpointMessages } from './endpoint-messages.ts';
@@ -13,6 +18,7 @@ import { endpointSetOf } from './endpoint-set.ts';
 import type { Feed } from './feed.ts';
 import { overlaySetIds, overlaySetOf } from './overlay-set.ts';
 import { topologyFor } from './topology.ts';
+import { reservedNames } from '../../releases/reserved-names.ts';
 import { reservedRoutes } from '../../releases/reserved-routes.ts';
 
 /** Every node works for each join, so joins in quick succession are sent together. A new node's path tests last 5 s. */
@@ -110,7 +116,7 @@ function updateOf(
   return newNetworkUpdate({ topology, put, remove });
 }
 
-/** Yields undefined for each reserved route that the node has, and then a set without endpoints for each present one. */
+/** Yields undefined for each reserved route and name that the node has, and then a set without endpoints for each present one. */
 function* reservedSets(
   view: StoreView,
   known: ReadonlySet<string>,
@@ -120,6 +126,15 @@ function* reservedSets(
     const id = reservedKey + name;
     yield [id, newEndpointSet({ serviceId: id, serviceName: id, version: view.revision, route })];
   }
+  for (const row of view.rows(Table.stacks))
+    for (const { name, networkIds } of reservedNames(view, row)) {
+      const [id, serviceName] = [`${reservedKey}/${row.id}/${name}`, `${row.id}_${name}`];
+      const networks = [...new Set(networkIds)].map((networkId) =>
+        newServiceNetwork({ networkId }),
+      );
+      const set = { serviceId: id, serviceName, version: view.revision, stack: row.id, networks };
+      yield [id, newEndpointSet(set)];
+    }
 }
 
 /** A node without the `networks` capability serves no HTTP routes either. */

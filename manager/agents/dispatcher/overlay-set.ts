@@ -183,7 +183,7 @@ function hostnameOf(view: StoreView, task: TaskRow): string {
   }
 }
 
-/** The service's names and VIPs. A network whose VIP is not allocated yet is left out, so its names never resolve to tasks by mistake. */
+/** The service's names and VIPs. A network whose VIP is not allocated yet has no names, so they never resolve to tasks by mistake. */
 function serviceNetworksOf(view: StoreView, service: ServiceRow): ServiceNetwork[] {
   const { name, task, endpoint } = service.current.spec;
   const needsVip = endpoint?.mode !== EndpointMode.dnsrr;
@@ -191,7 +191,7 @@ function serviceNetworksOf(view: StoreView, service: ServiceRow): ServiceNetwork
     const network = view.network(asId<'network'>(target));
     if (network === undefined || network.spec.ingress || !network.allocation?.subnet) return [];
     const held = service.endpoint?.virtualIps.find(({ networkId }) => networkId === target);
-    if (needsVip && held === undefined) return [];
+    if (needsVip && held === undefined) return newServiceNetwork({ networkId: target });
     const vip = needsVip ? (held?.address.split('/')[0] ?? '') : '';
     return newServiceNetwork({ networkId: target, vip, names: [...new Set([name, ...aliases])] });
   });

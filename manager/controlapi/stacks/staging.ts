@@ -40,6 +40,7 @@ import {
 import { withSetByHand } from '../../releases/updates/checks.ts';
 import { awaitedText } from '../../releases/waiting.ts';
 import { readServiceSpec } from '../../orchestrator/slot/drafts.ts';
+import { networksOf } from '../../specs/host-sharing.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
 import { createOp, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { ServiceRow } from '../../store/rows.ts';
@@ -340,6 +341,28 @@ async function stagePart(
   await lock.write(() => stagingChange([putOp({ ...homeOf.releaseBefore, key: id }, value)]));
 }
 
+/** Whether a failure of the release is rolled back, and otherwise the names that it leaves reserved. */
+function fallbackOf(
+  view: StoreView,
+  stack: StackRow,
+  changed: readonly ServicePlan[],
+  nowMs: number,
+): Pick<Release, 'hasFallback' | 'addedNames'> {
+  const latest = latestRelease(stack);
+  const present = servicesOfStack(view, stack.id);
+  // What a failed first release has left may have been repaired by hand since.
+  const works = (row: ServiceRow): boolean =>
+    isScheduled(row.current.spec) ||
+    conditionOf(view, row, { sinceRevision: Infinity, nowMs }).isUp;
+  const hasFallback =
+    present.length > 0 && (latest?.state !== ReleaseState.releaseFailed || present.every(works));
+  const addedNames = changed
+    .filter(({ before }) => before === undefined)
+    .map(({ name, spec }) => ({ name, networkIds: networksOf(spec) }));
+  const isKept = !hasFallback && hasFeature(view, 'reservedNames');
+  return { hasFallback, addedNames: isKept ? addedNames : [] };
+}
+
 function startChange(
   view: StoreView,
   stack: StackRow,
@@ -347,13 +370,8 @@ function startChange(
   begun: Release,
 ): Change<number> {
   const { services, timeoutMs, rollbackTo, pathClasses, pathStates, key, origin } = staged;
-  const latest = latestRelease(stack);
   const present = servicesOfStack(view, stack.id);
   const changed = services.filter(({ action }) => action !== 'unchanged' && action !== 'orphan');
-  // What a failed first release has left may have been repaired by hand since.
-  const works = (row: ServiceRow): boolean =>
-    isScheduled(row.current.spec) ||
-    conditionOf(view, row, { sinceRevision: Infinity, nowMs: begun.startedAtMs }).isUp;
   const release = {
     ...begun,
     number: lastNumberOf(stack.releases) + 1,
@@ -365,8 +383,7 @@ function startChange(
     rollbackTo,
     checkpoint: staged.checkpoint,
     data: staged.data,
-    hasFallback:
-      present.length > 0 && (latest?.state !== ReleaseState.releaseFailed || present.every(works)),
+    ...fallbackOf(view, stack, changed, begun.startedAtMs),
     ...staged.release,
   };
   const volumes = volumesOfStack(

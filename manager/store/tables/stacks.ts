@@ -87,6 +87,7 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
           checkpoints:
             rest.takesCheckpoints ||
             [...rest.removed, ...history].some(({ checkpoint, data }) => checkpoint ?? data),
+          reservedNames: [...rest.removed, ...history].some((one) => one.addedNames.length > 0),
           rollbackProbes: history.some(({ siteFailure }) => siteFailure !== ''),
           heldReleases:
             rest.lastNumber > 0 ||

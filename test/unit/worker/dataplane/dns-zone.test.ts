@@ -2,8 +2,10 @@
 // answers as a full state.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { objectName } from '../../../../cli/compose/translate/names.ts';
 import { newNetworkUpdate, type EndpointSet } from '../../../../proto/gen/dispatcher.ts';
 import { DnsZone } from '../../../../worker/dataplane/dns-zone.ts';
+import { hasContestedName } from '../../../../worker/dataplane/own-names.ts';
 import {
   completeUpdate,
   localNode,
@@ -53,6 +55,89 @@ function attachmentOf(id: string, address: string): EndpointSet {
   const member = memberOf('box', [address], { id, nodeId: localNode });
   return { ...serviceOf(id, [member], { aliases: ['shell'] }), serviceName: '' };
 }
+
+describe("the name of a stack's own service", () => {
+  const [caller, ownTask, ownVip] = ['127.50.0.7', '127.51.0.1', '127.51.0.200'];
+  const [otherTask, otherVip] = ['127.50.0.2', '127.50.0.201'];
+  const app = { ...localServiceOf('shop_app', [caller, '127.51.0.7']), stack: 'shop' };
+  const redisOf = (stack, address, vips, { name = 'redis', ...member } = {}) => {
+    const members = [memberOf(`${stack}.1`, [address], member)];
+    const aliases = [name, 'cache'];
+    return { ...serviceOf(objectName(`${stack}_${name}`), members, { vips, aliases }), stack };
+  };
+  const other = redisOf('blog', otherTask, [otherVip]);
+  const own = redisOf('shop', ownTask, [ownVip]);
+  const unwritten = { ...own, members: [], networks: [{ networkId: '51', vip: '', names: [] }] };
+
+  it.each([
+    ['runs', own, [ownVip], [ownTask]],
+    ['has no task', { ...own, members: [] }, [ownVip], []],
+    ['is unhealthy', redisOf('shop', ownTask, [ownVip], { serving: false }), [ownVip], []],
+    ['starts', redisOf('shop', ownTask, [ownVip], { resolvesToSelf: true }), [ownVip], [ownTask]],
+    ['runs with dnsrr', redisOf('shop', ownTask, []), [ownTask], [ownTask]],
+    ['is down with dnsrr', redisOf('shop', ownTask, [], { serving: false }), [], []],
+    [
+      'runs on the shared network',
+      redisOf('shop', '127.50.0.1', []),
+      ['127.50.0.1'],
+      ['127.50.0.1'],
+    ],
+    ['is not written yet', unwritten, [], []],
+    [
+      'shares no network with the caller',
+      redisOf('shop', '127.52.0.1', []),
+      [otherVip],
+      [otherTask],
+    ],
+  ])('has its answers while the service %s', (_, set, addresses, tasks) => {
+    const zone = zoneOf(app, other, set);
+    const answers = ['redis', 'REDIS', 'tasks.redis'].map((name) => ask(zone, caller, name));
+    expect(answers).toEqual([addresses, addresses, tasks]);
+  });
+
+  it('is not forwarded before the service is written', () => {
+    expect(ask(zoneOf(app, unwritten), caller, 'redis')).toEqual([]);
+  });
+
+  it.each(['Redis', 'my.redis', 'r'.repeat(60)])('may be %s', (name) => {
+    const sets = [redisOf('blog', otherTask, [], { name }), redisOf('shop', ownTask, [], { name })];
+    expect(ask(zoneOf(app, ...sets), caller, name)).toEqual([ownTask]);
+  });
+
+  it('leaves other callers, qualified names and aliases alone', () => {
+    const zone = zoneOf(app, other, { ...own, members: [] });
+    expect(ask(zone, onBoth, 'redis')).toEqual([otherVip]);
+    for (const name of ['redis.app_front', 'blog_redis', 'cache'])
+      expect(ask(zone, caller, name)).toEqual([otherVip]);
+  });
+
+  it('also leads to a service of the same stack that has it as an alias', () => {
+    const member = memberOf('shop_next.1', ['127.51.0.3']);
+    const next = { ...serviceOf('shop_next', [member], { aliases: ['redis'] }), stack: 'shop' };
+    const zone = zoneOf(app, other, own, next);
+    expect(ask(zone, caller, 'redis')).toEqual([ownVip, '127.51.0.3']);
+  });
+
+  it('ends with the service, except for the last tasks of a removed stack', () => {
+    const zone = zoneOf(app, other, own);
+    zone.apply(newNetworkUpdate({ remove: [own.serviceId] }));
+    expect(ask(zone, caller, 'redis')).toEqual([otherVip]);
+    const leaving = { ...app, serviceName: '', networks: [] };
+    zone.apply(newNetworkUpdate({ put: [leaving] }));
+    expect(ask(zone, caller, 'redis')).toEqual([]);
+    zone.apply(newNetworkUpdate({ remove: [app.serviceId] }));
+    zone.apply(newNetworkUpdate({ put: [leaving] }));
+    expect(ask(zone, caller, 'redis')).toEqual([otherVip]);
+  });
+
+  it('is contested only on a node where a task of the stack could meet the other', () => {
+    const apart = redisOf('blog', '127.52.0.1', []);
+    expect(hasContestedName([app, unwritten, other], localNode)).toBe(true);
+    expect(hasContestedName([app, own, other], 'elsewhere')).toBe(false);
+    expect(hasContestedName([app, own, apart], localNode)).toBe(false);
+    expect(hasContestedName([app, other], localNode)).toBe(false);
+  });
+});
 
 describe('DnsZone', () => {
   it("answers another stack with a token's service only if nothing else has the name", () => {

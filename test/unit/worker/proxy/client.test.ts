@@ -271,6 +271,29 @@ describe('ProxyClient', () => {
     stage.end();
   });
 
+  it("keeps the proxy of 0.6.0 until another stack has the name of a local stack's service", async () => {
+    const stage = await new Stage().prepare();
+    const old = new OldProxy(proxyProtocol);
+    const listener = await stage.network
+      .host('node')
+      .listen({ kind: 'unix', path: stage.process.socketPath }, (stream) => {
+        old.accept(stream, () => void listener.close());
+      });
+    const sink = stage.daemon().namesSink(localNode);
+    await stage.clock.advance(1000);
+    const own = { ...localServiceOf('shop_redis', ['127.50.0.1']), stack: 'shop' };
+    const first = sink.apply(completeUpdate([own]), never);
+    await stage.clock.advance(1000);
+    expect(old.messages).toContain('names');
+    expect(old.messages).not.toContain('stop');
+    old.messages.length = 0;
+    const other = serviceOf('blog_redis', [], { vips: ['127.50.0.2'], aliases: ['redis'] });
+    const second = sink.apply(newNetworkUpdate({ put: [{ ...other, stack: 'blog' }] }), never);
+    await stage.during(Promise.all([first, second]));
+    expect([old.messages, stage.process.spawned]).toEqual([['hello', 'stop'], 1]);
+    stage.end();
+  });
+
   it('starts its own in the place of another version before the agent has said anything', async () => {
     const stage = await new Stage().prepare();
     const old = new OldProxy(proxyProtocol + 1);

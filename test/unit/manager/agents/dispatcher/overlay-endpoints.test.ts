@@ -80,6 +80,17 @@ test('a task is a member from its placement to its end, and serves only while it
   expect(endpoints.last.remove).toEqual(['db']);
 });
 
+test('a service without its VIP is on its network, but has no names there', async () => {
+  const networks = [specs.newNetworkAttachmentConfig({ target: 'back' })];
+  rig.fixture.service('mq', {
+    spec: specs.newServiceSpec({ name: 'mq', task: specs.newTaskSpec({ networks }) }),
+  });
+  const { endpoints } = await connect('two');
+  expect(endpoints.last.put.find(({ serviceId }) => serviceId === 'mq').networks).toEqual([
+    { networkId: 'back', vip: '', names: [] },
+  ]);
+});
+
 test("a serving task has its host name and its container's short id as names", async () => {
   const networks = [specs.newNetworkAttachmentConfig({ target: 'back' })];
   const container = specs.newContainerSpec({ hostname: '{{.Service.Name}}-{{.Task.Slot}}' });
