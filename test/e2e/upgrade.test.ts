@@ -21,6 +21,7 @@ import { outputOf, runCommand } from './lib/clients.ts';
 import { Endurance } from './lib/endurance.ts';
 import { unexplained, type Outage } from './lib/failures.ts';
 import { termOf } from './lib/raft-term.ts';
+import { RouteList } from './lib/route-list.ts';
 import { eventually, shoalProgram } from './lib/shoal-node.ts';
 import { Traffic } from './lib/traffic.ts';
 import { UpgradeStacks } from './lib/upgrade-stacks.ts';
@@ -75,6 +76,7 @@ for (const release of releases) {
     });
 
     if (release.level >= 6) newClientSteps();
+    if (release.level === 5) routeListSteps();
     managerSteps(release);
     if (release.level === 1) levelOneWorkerSteps();
     else laterWorkerSteps();
@@ -92,6 +94,25 @@ for (const release of releases) {
 function newClientSteps(): void {
   test('the new client finds nothing to change or ask in the old cluster', async () => {
     await stacks.expectWikiUnchanged(shoalProgram);
+  });
+}
+
+function routeListSteps(): void {
+  test('the new client refuses a route list, which the old client stores without effect', async () => {
+    await new RouteList(bed).expectRefused([bed.host(1)]);
+    await new RouteList(bed).store(oldProgram());
+  });
+}
+
+function mixedRouteListSteps(): void {
+  test('a route list is refused through an old and a new manager', async () => {
+    await new RouteList(bed).expectRefused([bed.host(1), bed.host(2)]);
+  });
+}
+
+function dormantRouteSteps(): void {
+  test('the plan and the status name the stored route, and their command applies it', async () => {
+    await new RouteList(bed).expectNamedAndCured();
   });
 }
 
@@ -116,6 +137,8 @@ function managerSteps(release: Release): void {
     // A manager before 0.3.0 knows no versions, and still lists the nodes.
     expect((await bed.host(3).shoal('node', 'ls')).stdout).toContain('n4');
   });
+
+  if (release.level === 5) mixedRouteListSteps();
 
   test('an old manager agrees with a new leader', async () => {
     await upgrade(bed.host(1));
@@ -377,6 +400,8 @@ function upgradedSteps(release: Release): void {
   });
 
   if (release.level < 6) oldProxySteps(release);
+
+  if (release.level === 5) dormantRouteSteps();
 
   test('an old node cannot join as a manager, and the cluster goes on', async () => {
     const [manager, old] = [bed.host(1), bed.host(4)];
