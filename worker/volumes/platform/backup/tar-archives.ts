@@ -98,7 +98,7 @@ async function extract(
     throw new ShoalError('invalidArgument', 'the archive is incomplete: its end is missing');
 }
 
-/** An id that is already on the other side stays: releases before 0.7.0 imported and exported owners as they were. */
+/** An id that only the other side has stays: releases before 0.7.0 imported and exported owners as they were. */
 async function idMaps(root: RemappedRoot): Promise<Record<'toHost' | 'toContainer', IdMap>> {
   const [uid, gid] = await readSubordinateIds();
   const ranges = { uid, gid };
