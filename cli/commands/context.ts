@@ -79,7 +79,7 @@ export interface TargetChoice {
   use(context: string): void;
   /** The cluster of each context. Unless `isFresh`, remote ones are not asked, and give what they last said. */
   survey(isFresh: boolean, signal: AbortSignal): Promise<readonly ReachedCluster[]>;
-  /** Asks one daemon for its cluster. Undefined if the context does not exist. */
+  /** Asks one context, given by its name or address, for its cluster. Undefined if the user has no such context. */
   ask(
     target: { readonly context: string } | { readonly host: string },
     signal: AbortSignal,

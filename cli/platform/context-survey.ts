@@ -5,6 +5,7 @@ import {
   defaultContext,
   defaultHost,
   type Endpoint,
+  hostsOf,
   meansCluster,
   readContexts,
   resolveEndpoint,
@@ -36,14 +37,16 @@ export async function survey(
   );
 }
 
-/** Undefined if the context does not exist. */
+/** Undefined unless the user has that context, or one with that address. A project's file must not send a login or a token anywhere else. */
 export async function askCluster(
-  target: Target,
+  { host, context: given }: Target,
   signal: AbortSignal,
 ): Promise<ReachedCluster | undefined> {
-  const { context = defaultContext } = target;
-  if (context !== defaultContext && !readContexts().endpoints.has(context)) return undefined;
-  return { context, ...(await reach(resolveEndpoint(target), 'at-once', signal)) };
+  const context = [defaultContext, ...readContexts().endpoints.keys()].find(
+    (name) => name === given || hostsOf(resolveEndpoint({ context: name })).includes(host ?? ''),
+  );
+  if (context === undefined) return undefined;
+  return { context, ...(await reach(resolveEndpoint({ context }), 'at-once', signal)) };
 }
 
 function remembered(endpoint: Endpoint): Pick<ReachedCluster, 'id' | 'name'> {

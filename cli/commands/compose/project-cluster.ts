@@ -24,23 +24,32 @@ export async function reachProjectCluster(
 ): Promise<void> {
   const { cluster, setting, errors } = loadTarget(options, host);
   if (errors.length > 0) refuse(...errors);
-  const isFlagGiven = context.api.target?.givenBy()?.startsWith('--') === true;
-  if (cluster !== undefined) await reach(context, cluster, signal);
-  if (setting !== undefined) await checkSetting(context, { ...setting, isFlagGiven }, signal);
+  const { target } = context.api;
+  const isGiven = target?.givenBy() !== undefined;
+  if (cluster && target && !isGiven)
+    await choose(context, target, { ...cluster, maySwitch: true }, signal);
+  else if (cluster) await check(context, cluster, signal);
+  if (setting !== undefined) await checkSetting(context, { ...setting, isGiven }, signal);
 }
 
-/** The same for a verb that takes no `--env-file`. An explicit target may stand for the variables of such a file. */
+/**
+ * The same for a verb that takes neither `-f` nor `--env-file`. The user may have deployed with them, so the folder's cluster is only a guess:
+ * a flag overrides it, and a verb that changes something never leaves the current context's cluster for it.
+ */
 export async function reachFolderCluster(
   context: CommandContext,
-  host: ComposeHost,
+  { host, isChange }: { readonly host: ComposeHost; readonly isChange: boolean },
   signal: AbortSignal,
 ): Promise<void> {
+  const { target } = context.api;
+  const givenBy = target?.givenBy();
+  if (target === undefined || givenBy?.startsWith('--') === true) return;
   const { cluster, errors } = loadTarget({}, host);
-  const isGiven = context.api.target?.givenBy() !== undefined;
-  if (errors.length > 0 && !isGiven)
-    refuse(...errors, 'Choose the cluster with "shoal --context NAME".');
-  if (cluster !== undefined && !(isGiven && cluster.hasVariables))
-    await reach(context, cluster, signal);
+  const remedy = 'To choose the cluster yourself, put --context or --host after "shoal".';
+  if (givenBy !== undefined) {
+    if (cluster?.hasVariables === false) await check(context, cluster, signal, remedy);
+  } else if (errors.length > 0) refuse(...errors, remedy);
+  else if (cluster) await choose(context, target, { ...cluster, maySwitch: !isChange }, signal);
 }
 
 /** Checks the files that a stored `COMPOSE_FILE` chooses, which are known only once a cluster has been asked. */
@@ -55,13 +64,12 @@ export async function checkStoredFiles(
   if (cluster !== undefined) await check(context, cluster, signal);
 }
 
-async function reach(context: CommandContext, cluster: Wanted, signal: AbortSignal): Promise<void> {
-  const { target } = context.api;
-  if (target === undefined || target.givenBy() !== undefined) await check(context, cluster, signal);
-  else await choose(context, target, cluster, signal);
-}
-
-async function check(context: CommandContext, cluster: Wanted, signal: AbortSignal): Promise<void> {
+async function check(
+  context: CommandContext,
+  cluster: Wanted,
+  signal: AbortSignal,
+  ...remedy: readonly string[]
+): Promise<void> {
   const givenBy = context.api.target?.givenBy() ?? 'the current context';
   const { Name } = await askIdentity(context, signal);
   if (Name === cluster.name) return;
@@ -70,6 +78,7 @@ async function check(context: CommandContext, cluster: Wanted, signal: AbortSign
     : `a cluster without a name. If that is the right one, run "shoal cluster rename ${cluster.name}" on it`;
   refuse(
     `${cluster.place}: the project is for the cluster ${cluster.name}, but ${givenBy} leads to ${reached}`,
+    ...remedy,
   );
 }
 
@@ -77,11 +86,12 @@ async function check(context: CommandContext, cluster: Wanted, signal: AbortSign
 async function choose(
   context: CommandContext,
   target: TargetChoice,
-  { name, place }: Wanted,
+  { name, place, maySwitch }: Wanted & { readonly maySwitch: boolean },
   signal: AbortSignal,
 ): Promise<void> {
   // Of several contexts of one cluster, the current one goes first, and then the cluster's namesake.
-  const favourites = [name, currentContext(target)];
+  const current = currentContext(target);
+  const favourites = [name, current];
   let all: readonly ReachedCluster[] = [];
   for (const isFresh of [false, true]) {
     all = await target.survey(isFresh, signal);
@@ -98,7 +108,16 @@ async function choose(
       );
     }
     target.use(best.context);
-    if ((await askIdentity(context, signal)).Name === name) return;
+    if ((await askIdentity(context, signal)).Name !== name) continue;
+    if (!all.some((one) => one.context === current && one.id !== best.id)) return;
+    if (!maySwitch)
+      refuse(
+        `${place}: the project in this folder is for the cluster ${name}, but your current context "${current}" leads to another. Say which one you mean: begin the command with "shoal --context ${best.context}" or "shoal --context ${current}"`,
+      );
+    context.err(
+      printable(`Using the context "${best.context}" for the project's cluster ${name}`) + '\n',
+    );
+    return;
   }
   refuse(
     `${place}: no context leads to a cluster named ${name}`,
@@ -123,7 +142,7 @@ function currentContext(target: TargetChoice): string | undefined {
 /** An env file never chooses the daemon, but one that names another cluster was not meant for this one. */
 async function checkSetting(
   context: CommandContext,
-  { name, value, file, isImplicit, isFlagGiven }: Setting & { readonly isFlagGiven: boolean },
+  { name, value, file, isImplicit, isGiven }: Setting & { readonly isGiven: boolean },
   signal: AbortSignal,
 ): Promise<void> {
   const { target } = context.api;
@@ -137,9 +156,8 @@ async function checkSetting(
     `this command goes to the cluster ${clusterText(target, own.Name)}`,
   ];
   if (meant === undefined)
-    context.err(`WARNING: ${printable(`${line}, but you have no such context: ${goes}`)}\n`);
-  else if (isImplicit && isFlagGiven)
-    context.err(`WARNING: ${printable(`${line}, but ${goes}`)}\n`);
+    context.err(`WARNING: ${printable(`${line}, which is none of your contexts: ${goes}`)}\n`);
+  else if (isImplicit && isGiven) context.err(`WARNING: ${printable(`${line}, but ${goes}`)}\n`);
   else
     refuse(
       `${line}, but ${goes}. An env file does not choose the cluster: run the command with "shoal --${key} ${value}", or name the cluster in x-shoal.cluster`,

@@ -19,12 +19,13 @@ export async function runOnProject(
 }
 
 /** For verbs that need no project, but in the folder of one mean its cluster. */
-export function inProjectFolder(run: RunBody): RunBody {
+export function inProjectFolder(run: RunBody, effect: 'reads' | 'changes'): RunBody {
   return async (body) => {
-    const host = (await import('./platform/compose-host.ts')).composeHost();
+    const host = (await import('./platform/compose-host.ts')).folderHost();
+    if (host === undefined) return await run(body);
     const { reachFolderCluster } = await import('./project-cluster.ts');
     await run(async (context, signal) => {
-      await reachFolderCluster(context, host, signal);
+      await reachFolderCluster(context, { host, isChange: effect === 'changes' }, signal);
       await body(context, signal);
     });
   };

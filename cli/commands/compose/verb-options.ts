@@ -1,7 +1,14 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 
 import type { ComposeOptions } from '../../compose/load/discover.ts';
-import { acceptOption, choiceOption, collect, type RunBody, yesOption } from '../../verbs.ts';
+import {
+  acceptOption,
+  choiceOption,
+  collect,
+  type CommandBody,
+  type RunBody,
+  yesOption,
+} from '../../verbs.ts';
 import type { CommandContext } from '../context.ts';
 import type { StackRmFlags } from '../stack/remove.ts';
 import type { ComposeExecFlags } from './containers.ts';
@@ -50,7 +57,7 @@ export function addProjectVerbs(compose: Command, run: RunBody): void {
   const runner = new Runner(compose, run);
   addUpAndDown(compose, runner);
   addLifecycle(compose, runner);
-  addLists(compose, runner, inProjectFolder(run));
+  addLists(compose, runner, run);
   addContainerVerbs(compose, runner);
   addImageVerbs(compose, runner);
 }
@@ -165,7 +172,11 @@ function addLists(compose: Command, runner: Runner, run: RunBody): void {
     .option('--format <template>', format)
     .action(async (flags: ListFlags) => {
       const { runComposeLs } = await import('./inspect.ts');
-      await run((context, signal) => runComposeLs(context, flags, signal));
+      const options = compose.opts<ComposeOptions>();
+      const body: CommandBody = (context, signal) => runComposeLs(context, flags, signal);
+      await (Object.keys(options).length === 0
+        ? inProjectFolder(run, 'reads')(body)
+        : runOnProject(run, options, (context, _, signal) => body(context, signal)));
     });
   verbOn(compose, 'logs', 'show the logs of services, merged by time')
     .option('-f, --follow', 'follow the logs until interrupted')

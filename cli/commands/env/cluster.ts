@@ -3,7 +3,7 @@ import type { ProjectArgs } from '../compose/find-stack.ts';
 import { reachProjectCluster } from '../compose/project-cluster.ts';
 import type { CommandContext } from '../context.ts';
 
-/** Chooses the cluster for a verb of `shoal env`. An imported file has its say like one of `--env-file`, so that the values for one cluster are not stored in another. */
+/** Chooses the cluster for a verb of `shoal env`. An imported file goes before `.env`, so that the values for one cluster are not stored in another. */
 export async function reachEnvCluster(
   context: CommandContext,
   { options: given, host, imported }: ProjectArgs & { readonly imported: string | undefined },
@@ -15,7 +15,9 @@ export async function reachEnvCluster(
     [`${loadName(options, host).found?.directory ?? host.directory}/.env`].filter((path) =>
       host.isFile(path),
     );
-  const envFile =
-    imported === undefined ? options.envFile : [...(options.envFile ?? usual()), imported];
+  // Later files win.
+  const withImported = (file: string): readonly string[] =>
+    options.envFile ? [file, ...options.envFile] : [...usual(), file];
+  const envFile = imported === undefined ? options.envFile : withImported(imported);
   await reachProjectCluster(context, { options: { ...options, envFile }, host }, signal);
 }

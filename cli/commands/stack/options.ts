@@ -56,9 +56,9 @@ export function addStackVerbs(program: Command, { run, lazy }: VerbPorts): void 
   });
   const stack = program.command('stack').description('list, update, roll back and remove stacks');
   lazy.add(program, stack, () => {
-    addReadVerbs(stack, inProjectFolder(run));
+    addReadVerbs(stack, inProjectFolder(run, 'reads'));
     addWaitVerb(stack, run);
-    addWriteVerbs(stack, inProjectFolder(run));
+    addWriteVerbs(stack, inProjectFolder(run, 'changes'));
   });
   program
     .command('outdated')
@@ -68,9 +68,10 @@ export function addStackVerbs(program: Command, { run, lazy }: VerbPorts): void 
     .addOption(jsonOption())
     .action(async (name: string | undefined, flags: OutdatedFlags) => {
       const { runOutdated } = await import('./updates.ts');
-      await inProjectFolder(run)((context, signal) =>
-        runOutdated(context, { stack: name, flags }, signal),
-      );
+      await inProjectFolder(
+        run,
+        'reads',
+      )((context, signal) => runOutdated(context, { stack: name, flags }, signal));
     });
 }
 
@@ -142,6 +143,13 @@ function addWaitVerb(stack: Command, run: RunBody): void {
     .action(async (name: string | undefined, flags: StackWaitFlags) => {
       const { runStackWait } = await import('./wait.ts');
       const options = { ...flags, projectName: flags.projectName ?? name };
+      if (name !== undefined && !(flags.file ?? flags.envFile ?? flags.projectDirectory)) {
+        const host = (await import('../compose/platform/compose-host.ts')).composeHost();
+        return await inProjectFolder(
+          run,
+          'reads',
+        )((context, signal) => runStackWait(context, { stack: name, flags, host }, signal));
+      }
       await runOnProject(run, options, (context, host, signal) =>
         runStackWait(context, { stack: name, flags, host }, signal),
       );

@@ -133,7 +133,6 @@ test.each([
   ['shoal -H ssh://live', 'compose down'],
   ['SHOAL_CONTEXT=prod shoal', 'compose run web true'],
   ['SHOAL_HOST=ssh://live shoal', 'env set A=1'],
-  ['shoal --context prod', 'stack rm -y shop'],
 ])('%s %s is refused for a project of another cluster', async (shoal, verb) => {
   await project('staging');
   expect(await sh(`${shoal} ${verb}`)).toMatchObject({
@@ -144,6 +143,21 @@ test.each([
     ),
   });
 });
+
+test("a verb of stack changes nothing while the folder's cluster is only a guess", async () => {
+  await project('staging');
+  await write('live.yaml', 'x-shoal: { cluster: production }');
+  const stderrOf = async (script: string) => (await sh(script)).stderr;
+  expect(await stderrOf('shoal stack ls')).toMatch(/^Using the context "test" for the project/);
+  expect(await stderrOf('shoal compose -f compose.yaml -f live.yaml ls')).toBe('');
+  expect(await stderrOf('shoal stack rm -y shop')).toContain('Say which one you mean');
+  expect(await stderrOf('SHOAL_CONTEXT=prod shoal stack rm -y shop')).toContain('leads to the');
+  for (const verb of ['rollback', 'wait'])
+    expect(await stderrOf(`shoal --context prod stack ${verb} other`)).toMatch(
+      /not found|no such stack/,
+    );
+  expect(await sh('mkdir gone; cd gone; rmdir ../gone; shoal stack ls')).toMatchObject({ code: 0 });
+}, 60_000);
 
 test('only a local variable names the cluster', async () => {
   await project('${CLUSTER}');
@@ -158,6 +172,7 @@ test('only a local variable names the cluster', async () => {
   await write('.env', 'CLUSTER=production\n');
   await sh('shoal env import .env.staging');
   expect((await trial.shoal('env', 'export', '-p', 'shop')).stdout).toContain('NEW=');
+  expect((await sh('shoal env import .env --env-file .env.staging')).stderr).toContain('"test"');
   await project('${CLUSTER:-production}');
   expect((await sh('shoal compose -p shop --env-file .env.stagin down')).stderr).toMatch(
     /^.env.stagin: cannot read/,
@@ -217,9 +232,13 @@ test('an env file that names another cluster is refused', async () => {
   expect(await deploy('SHOAL_CONTEXT=test', 'shoal -H ssh://trial')).toMatchObject(planned);
   expect(await deploy('SHOAL_CONTEXT=nowhere')).toMatchObject({
     ...planned,
-    stderr: expect.stringContaining('no such context: this command goes to the cluster production'),
+    stderr: expect.stringContaining(
+      'none of your contexts: this command goes to the cluster production',
+    ),
   });
+  expect((await deploy('SHOAL_HOST=ssh://stranger')).stderr).toContain('none of your contexts');
+  expect(await readFile(`${home}/logins`, 'utf8')).not.toContain('stranger');
   await write('.env', 'SHOAL_CONTEXT=test\n');
   expect(await reached()).toContain('.env sets SHOAL_CONTEXT=test');
-  expect(await reached('shoal --context prod')).toBe('live');
+  expect(await reached('SHOAL_CONTEXT=prod shoal')).toBe('live');
 }, 60_000);

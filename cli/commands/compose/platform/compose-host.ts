@@ -16,6 +16,16 @@ export function composeHost(): ComposeHost {
   return { directory: workingDirectory(), variable: readVariable, isFile, read: readOnce };
 }
 
+/** Undefined if the working directory has been deleted. */
+export function folderHost(): ComposeHost | undefined {
+  try {
+    return composeHost();
+  } catch (error) {
+    if ((error as { code?: unknown }).code === 'ENOENT') return undefined;
+    throw error;
+  }
+}
+
 /** Like Compose, prefers the shell's path, because the name of a linked directory names the project. */
 function workingDirectory(): string {
   const [real, logical = ''] = [process.cwd(), process.env['PWD']];
