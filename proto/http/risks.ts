@@ -49,6 +49,10 @@ export const riskKinds = {
     when: "The cluster has a backup location, and a node's restic is older than 0.14, as on Ubuntu 22.04. It cannot open a repository with compression, so new repositories get none.",
     until: 'the set of such nodes changes',
   },
+  'name-borrowed': {
+    when: "A project declares a service that is not deployed, and another stack has a service of that name on a shared network. The project's containers then reach that one.",
+    until: 'the stack is created again',
+  },
   'reboot-due': {
     when: "A node's daemon or proxy still uses a shared library that an update has replaced, or the host has `/run/reboot-required`. Nodes check once a minute.",
     until: 'the set of such nodes changes',

@@ -87,12 +87,25 @@ async function script(world: World, endpoint_mode: string): Promise<void> {
   expect(await shoal('compose stop redis', shop(2))).toEqual([true, 'nowhere', 'own']);
   expect(await shoal('compose start redis', shop(2))).toEqual([true, 'nowhere', 'own']);
   expect(await shoal('deploy shop --prune', { app })).toContain('other');
+  const risks = async () =>
+    (await api.call({ method: 'GET', path: '/shoal/risks' }, new AbortController().signal)).map(
+      ({ ID }) => ID,
+    );
+  expect(await risks()).not.toContain('name-borrowed:shop_redis');
+  const file = JSON.stringify({ name: 'shop', services: shop(3), networks });
+  expect(
+    JSON.stringify(
+      await runShoal(world, api, 'compose up app'.split(' '), { file, answer: () => true }),
+    ),
+  ).toContain("leads to another stack's service on the network shared");
+  expect(await risks()).toContain('name-borrowed:shop_redis');
   const adding = shoal('deploy shop', shop(3));
   while (!seen.has('nowhere')) await world.sleep(10);
   expect(world.manager.view.claimOwner('service-name', 'shop_redis')).toBeUndefined();
   await world.sleep(500);
   seen.clear();
   expect(await adding).toEqual([true, 'nowhere', 'own']);
+  expect(await risks()).not.toContain('name-borrowed:shop_redis');
   expect(await shoal('stack rm shop')).toEqual([true, 'nowhere', 'own']);
   await shoal('stack rm blog');
 }

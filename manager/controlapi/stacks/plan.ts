@@ -66,6 +66,7 @@ import { copyOf } from '../../specs/stack-copy.ts';
 import { openDatabase } from '../../specs/open-database.ts';
 import { checkHeirs, withMovedRoutes } from './plan-routes.ts';
 import { recordedDependencies } from '../../releases/compose-dependencies.ts';
+import { warnOfBorrowedNames } from './plan-names.ts';
 
 /** The change set of a release's verdict also prunes. */
 const removalsMax = 200;
@@ -84,6 +85,8 @@ export interface Goal {
   /** The names of the services in the cluster that must stay although they are not planned. */
   readonly spared: readonly string[];
   readonly prune: boolean;
+  /** The services of the whole project, also if only some are planned. */
+  readonly declared?: readonly string[] | undefined;
   /** True for a one-off, whose plan does not concern the stack's services. */
   readonly isAlone?: boolean;
   readonly expires?: boolean;
@@ -150,7 +153,8 @@ export function goalOfProject(
     };
   });
   const expires = project.lifetimeMs !== undefined;
-  return { services, spared: [], prune: project.prune && project.errors.length === 0, expires };
+  const prune = project.prune && project.errors.length === 0;
+  return { services, spared: [], prune, expires, declared: project.updates?.Services };
 }
 
 /** A file or network with an error is left out, so that the service's other errors show in the same run. */
@@ -193,6 +197,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   }
   askEmptyStarts(draft, stored, members, context.losses);
   warnOfIdleLabels(draft, members);
+  warnOfBorrowedNames(draft, members, goal.declared ?? []);
   warnOfSleepers(draft, members);
   warnOfBypassedGuards(draft, members);
   warnOfCutRequests(draft, members);

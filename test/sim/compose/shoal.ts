@@ -49,6 +49,8 @@ const verbs: Record<string, (context: CommandContext, words: string[], args) => 
     'stack update': (context, [name, ...services], args) =>
       runStackUpdate(context, { ...args, name, services }, signal),
     'stack rm': (context, [name], args) => runStackRm(context, { ...args, name }, signal),
+    'compose up': (context, services, args) =>
+      runDeploy(context, { ...args, flags: { ...args.flags, services } }, signal),
     'compose down': (context, services, args) =>
       runComposeDown(context, { ...args, services }, signal),
     'compose stop': (context, services, args) =>
