@@ -37,14 +37,17 @@ export async function survey(
   );
 }
 
-/** Undefined unless the user has that context, or one with that address. A project's file must not send a login or a token anywhere else. */
+/** Undefined unless the user has that context, or one with that address or a cluster of that name. A project's file must not send a login or a token anywhere else. */
 export async function askCluster(
   { host, context: given }: Target,
   signal: AbortSignal,
 ): Promise<ReachedCluster | undefined> {
-  const context = [defaultContext, ...readContexts().endpoints.keys()].find(
-    (name) => name === given || hostsOf(resolveEndpoint({ context: name })).includes(host ?? ''),
-  );
+  const names = [defaultContext, ...readContexts().endpoints.keys()];
+  const leadsThere = (name: string): boolean => {
+    const endpoint = resolveEndpoint({ context: name });
+    return hostsOf(endpoint).includes(host ?? '') || remembered(endpoint).name === given;
+  };
+  const context = names.find((name) => name === given) ?? names.find(leadsThere);
   if (context === undefined) return undefined;
   return { context, ...(await reach(resolveEndpoint({ context }), 'at-once', signal)) };
 }

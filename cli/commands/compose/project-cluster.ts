@@ -44,12 +44,14 @@ export async function reachFolderCluster(
   const { target } = context.api;
   const givenBy = target?.givenBy();
   if (target === undefined || givenBy?.startsWith('--') === true) return;
-  const { cluster, errors } = loadTarget({}, host);
+  const { cluster, setting, errors } = loadTarget({}, host);
   const remedy = 'To choose the cluster yourself, put --context or --host after "shoal".';
   if (givenBy !== undefined) {
-    if (cluster?.hasVariables === false) await check(context, cluster, signal, remedy);
+    if (cluster?.isSettled === true) await check(context, cluster, signal, remedy);
   } else if (errors.length > 0) refuse(...errors, remedy);
   else if (cluster) await choose(context, target, { ...cluster, maySwitch: !isChange }, signal);
+  if (setting !== undefined && isChange)
+    await checkSetting(context, { ...setting, isGiven: givenBy !== undefined }, signal);
 }
 
 /** Checks the files that a stored `COMPOSE_FILE` chooses, which are known only once a cluster has been asked. */
@@ -160,7 +162,7 @@ async function checkSetting(
   else if (isImplicit && isGiven) context.err(`WARNING: ${printable(`${line}, but ${goes}`)}\n`);
   else
     refuse(
-      `${line}, but ${goes}. An env file does not choose the cluster: run the command with "shoal --${key} ${value}", or name the cluster in x-shoal.cluster`,
+      `${line}, but ${goes}. An env file does not choose the cluster: run the command with "shoal --context ${meant.context}", or name the cluster in x-shoal.cluster`,
       ...(meant.id === '' ? [`The cluster of ${value} could not be asked: ${meant.failure}`] : []),
     );
 }

@@ -1,6 +1,7 @@
 import { parseByteSize } from '../../../common/pure/byte-size.ts';
 import { parseDuration } from '../../../common/pure/duration.ts';
 import type { KeyPath } from '../model.ts';
+import { editDistance } from '../../../common/pure/edit-distance.ts';
 
 /** What became of a key that does not mean on a cluster what it means to Compose. It quotes no variable's value. */
 export interface Finding {
@@ -42,6 +43,7 @@ export class Place {
     for (const [key, given] of Object.entries(value ?? {})) {
       if (known.includes(key) || !isSet(given)) continue;
       if (key === 'x-shoal') this.at(key).ignored('it belongs directly in a service');
+      else if (isNearExtension(key)) this.at(key).ignored(nearExtensionText);
       else if (!key.startsWith('x-')) this.at(key).ignored('it has no effect on a cluster');
     }
   }
@@ -59,6 +61,13 @@ export class Place {
     if (value === undefined) this.refused('it must be a size such as 64m');
     return value;
   }
+}
+
+export const nearExtensionText = 'did you mean x-shoal, with its keys nested below it?';
+
+/** True for a misspelt `x-shoal`, and for one that is joined to its key with a dot. */
+export function isNearExtension(key: string): boolean {
+  return key !== 'x-shoal' && editDistance(key.split('.')[0] ?? '', 'x-shoal') <= 1;
 }
 
 /** False for a value that asks for nothing. */

@@ -6,7 +6,7 @@ import type { ComposeBuild, ComposeModel, ComposeService } from '../model.ts';
 import { suggestion } from '../load/suggestion.ts';
 import { isMapping, isServiceKey, projectKeys, readExtension } from './extension.ts';
 import { translateFile, type FileKind } from './files.ts';
-import { Place, type Finding } from './findings.ts';
+import { isNearExtension, nearExtensionText, Place, type Finding } from './findings.ts';
 import { translateNetwork } from './networks.ts';
 import type { ProjectFacts } from './scope.ts';
 import { imageOf, translateService } from './service.ts';
@@ -54,6 +54,8 @@ export function translateProject(model: ComposeModel, facts: ProjectFacts): Tran
     if (volume.driver_opts?.[standbyLabel] !== undefined)
       place.at('driver_opts').refused(`${standbyLabel} belongs in the volume's labels`);
   }
+  for (const key of Object.keys(model).filter(isNearExtension))
+    root.at(key).ignored(nearExtensionText);
   const groups = findGroups(model, facts);
   const settings = projectSettings(model, root.at('x-shoal'));
   const request: ReleaseRequest = {

@@ -169,6 +169,10 @@ test('only a local variable names the cluster', async () => {
   expect(await reached('shoal', '-p shop')).toBe('live');
   expect(await reached('CLUSTER=staging shoal', '-p shop')).toBe('trial');
   expect(await reached('shoal', '--env-file .env.staging')).toBe('trial');
+  expect(await reached('CLUSTER=production shoal', '--env-file .env.staging')).toContain(
+    'the shell and .env.staging give CLUSTER different values',
+  );
+  expect(await sh('CLUSTER=staging SHOAL_CONTEXT=prod shoal stack ls')).toMatchObject({ code: 1 });
   await write('.env', 'CLUSTER=production\n');
   await sh('shoal env import .env.staging');
   expect((await trial.shoal('env', 'export', '-p', 'shop')).stdout).toContain('NEW=');
@@ -189,6 +193,22 @@ test.each([
     code: 1,
     stderr: expect.stringContaining(cause),
   });
+});
+
+test.each(['x-shoal.cluster: staging', 'x-shaol: { cluster: staging }', 'x-shoal: { clustr: a }'])(
+  '%s is refused',
+  async (line) => {
+    await write('compose.yaml', `${line}\nservices: { web: { image: nginx } }`);
+    expect(await reached()).toMatch(/^compose.yaml:1: x-sh.*: to name the project's cluster/);
+  },
+);
+
+test('the plan names other keys beside x-shoal that look like it', async () => {
+  await write(
+    'compose.yaml',
+    'x-shoal.checkpoint: off\nx-shop: { cluster: a }\nservices: { web: { image: nginx, x-shaol: { a: b } } }',
+  );
+  expect((await sh('shoal deploy --plan')).stdout.match(/did you mean x-shoal/g)).toHaveLength(2);
 });
 
 test('a file that a stored variable chooses cannot name another cluster', async () => {
@@ -222,6 +242,7 @@ test('an env file that names another cluster is refused', async () => {
   expect(await deploy('SHOAL_CONTEXT=test')).toMatchObject(refusal);
   expect(await sh('shoal env import .env.staging')).toMatchObject(refusal);
   expect(await deploy('SHOAL_CONTEXT=test', 'SHOAL_CONTEXT=prod shoal')).toMatchObject(refusal);
+  expect((await deploy('SHOAL_CONTEXT=staging')).stderr).toContain('"shoal --context test"');
   expect(await deploy('SHOAL_CONTEXT=old')).toMatchObject(refusal);
   expect(await deploy('SHOAL_HOST=ssh://trial')).toMatchObject(refusal);
   const planned = {
@@ -240,5 +261,8 @@ test('an env file that names another cluster is refused', async () => {
   expect(await readFile(`${home}/logins`, 'utf8')).not.toContain('stranger');
   await write('.env', 'SHOAL_CONTEXT=test\n');
   expect(await reached()).toContain('.env sets SHOAL_CONTEXT=test');
+  expect(await sh('shoal stack rm -y shop')).toMatchObject({
+    stderr: expect.stringMatching(/^.env sets/),
+  });
   expect(await reached('SHOAL_CONTEXT=prod shoal')).toBe('live');
 }, 60_000);
