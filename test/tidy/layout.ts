@@ -217,7 +217,13 @@ function pureManager(): Folder[] {
         ...aboveReports.slice(0, index),
       ]),
     ),
-    folder('pure', 'manager/reports/risks', [...shapes, ...model, ...deciders, ...aboveReports]),
+    folder('pure', 'manager/reports/risks', [
+      ...shapes,
+      ...model,
+      ...deciders,
+      ...aboveReports,
+      'manager/releases',
+    ]),
     folder('pure', 'manager/controlapi/validate', [...shapes, ...managerPure]),
   ];
 }
