@@ -7,6 +7,7 @@ import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import {
   CopyState,
+  encodeCopyRecord,
   encodeVolumeCopy,
   encodeVolumeInventory,
   newCopyRecord,
@@ -32,6 +33,8 @@ const pauseMs = 100;
 const contentsMs = { afterEvent: 200, idle: 40 };
 /** The pause between two checks of the copies that may fail over: `factor` times as long as the last check took, and at least `minMs`. */
 const recheck = { minMs: 2_000, factor: 100 };
+/** How long a copy must stay without its data before that is reported. */
+const emptiedMs = 3_000;
 /** The most bytes that a copy's tag and length add to the encoded inventory. */
 const entryOverheadBytes = 3;
 /** With names of up to 255 bytes, these still fit into the node's description. */
@@ -60,6 +63,8 @@ export class Inventory {
   /** By volume, in the order in which they were last read. */
   readonly #contents = new Map<string, VolumeContents | undefined>();
   #volumes: readonly HostVolume[] = [];
+  /** When each copy was first seen without the data that `current` still reports. */
+  #emptiedAtMs = new Map<string, number>();
   #hasTried = false;
   #pollMs = poll.firstMs;
 
@@ -143,6 +148,24 @@ export class Inventory {
     }
   }
 
+  /**
+   * The engine deletes a volume's files before its record. A listing in between looks as if the service had deleted
+   * them, after which the managers would let it start empty. So a copy keeps its last entry until a later listing agrees.
+   */
+  #confirmed(copies: readonly VolumeCopy[]): readonly VolumeCopy[] {
+    const [nowMs, earlier] = [this.#parts.clock.nowMs(), this.#emptiedAtMs];
+    const reported = new Map(this.#current?.copies.map((copy) => [copy.name, copy]));
+    this.#emptiedAtMs = new Map();
+    return copies.map((copy) => {
+      const [before, sinceMs = nowMs] = [reported.get(copy.name), earlier.get(copy.name)];
+      if (before === undefined || !isEmptied(before, copy) || nowMs - sinceMs >= emptiedMs)
+        return copy;
+      this.#emptiedAtMs.set(copy.name, sinceMs);
+      this.#pollMs = poll.firstMs;
+      return before;
+    });
+  }
+
   async #list(signal: AbortSignal): Promise<void> {
     const before = this.#current;
     try {
@@ -150,7 +173,9 @@ export class Inventory {
       const described = await describeCopies(this.#parts, volumes, signal);
       await this.#readContents(volumes, signal);
       this.#volumes = volumes;
-      const copies = described.map((copy) => ({ ...copy, ...this.#contents.get(copy.name) }));
+      const copies = this.#confirmed(
+        described.map((copy) => ({ ...copy, ...this.#contents.get(copy.name) })),
+      );
       const checkpoints = oneOfEach((await this.#parts.shadows?.kept()) ?? []);
       const usedBytes = encodeVolumeInventory(newVolumeInventory({ checkpoints })).length;
       const { kept, truncated } = bounded(copies, maxVolumeInventoryBytes - usedBytes);
@@ -184,6 +209,15 @@ export class Inventory {
     this.#listed.notify();
     if (!isSame(before, this.#current)) this.#parts.changed();
   }
+}
+
+function isEmptied(before: VolumeCopy, after: VolumeCopy): boolean {
+  const lacksData = ({ empty, isOnlyShipped }: VolumeCopy): boolean => empty || isOnlyShipped;
+  const isSameRecord =
+    before.record &&
+    after.record &&
+    equalBytes(encodeCopyRecord(before.record), encodeCopyRecord(after.record));
+  return isSameRecord === true && !lacksData(before) && lacksData(after);
 }
 
 /** Describes each of `volumes` as the managers see it. */

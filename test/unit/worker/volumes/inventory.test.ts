@@ -88,6 +88,26 @@ test('polls once a minute when idle, and changes only when a fact does', async (
   expect([rig.changes, rig.listed?.[0]?.empty]).toEqual([2, false]);
 });
 
+test.each([
+  ['a slow prune never shows as an emptied copy', true, [false, undefined]],
+  ['a copy that its service has emptied shows within seconds', false, [false, true]],
+])('%s', async (_, isPruned, expected) => {
+  await using rig = new Rig();
+  rig.host.write('db', 'rows', 'x');
+  rig.host.setRecord('db', recordOf(live, 1));
+  await rig.start();
+  const list = rig.host.list.bind(rig.host);
+  const seen = new Set();
+  rig.host.list = async (inner) => (await list(inner)).map((one) => ({ ...one, isEmpty: true }));
+  rig.inventory.refresh();
+  for (let tenths = 0; tenths < 50; tenths += 1) {
+    if (isPruned && tenths === 20) rig.host.list = async () => [];
+    await rig.clock.advance(100);
+    seen.add(rig.listed[0]?.empty);
+  }
+  expect([...seen]).toEqual(expected);
+});
+
 test('shows a record as soon as the job that wrote it has ended', async () => {
   await using rig = new Rig();
   rig.host.write('db', 'rows', 'x');
