@@ -93,11 +93,10 @@ async function script(world: World, endpoint_mode: string): Promise<void> {
     );
   expect(await risks()).not.toContain('name-borrowed:shop_redis');
   const file = JSON.stringify({ name: 'shop', services: shop(3), networks });
-  expect(
-    JSON.stringify(
-      await runShoal(world, api, 'compose up app'.split(' '), { file, answer: () => true }),
-    ),
-  ).toContain("leads to another stack's service on the network shared");
+  for (const line of ['compose run --rm --detach app', 'compose up app']) {
+    const { text } = await runShoal(world, api, line.split(' '), { file, answer: () => true });
+    expect(text).toContain("leads to another stack's service on the network shared");
+  }
   expect(await risks()).toContain('name-borrowed:shop_redis');
   const adding = shoal('deploy shop', shop(3));
   while (!seen.has('nowhere')) await world.sleep(10);

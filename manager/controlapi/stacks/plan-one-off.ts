@@ -41,7 +41,7 @@ export function goalOfOneOff(context: PlanContext, goal: Goal, options: OneOffOp
     ...service,
     spec: withDatabasesReadOnly(context, service.name, jobOf(context, service, options)),
   }));
-  return { services, spared: [], prune: false, isAlone: true };
+  return { services, spared: [], prune: false, isAlone: true, declared: goal.declared };
 }
 
 function jobOf(context: PlanContext, service: WantedService, options: OneOffOptions): ServiceSpec {
