@@ -1,3 +1,4 @@
+import { namedEnvFiles } from '../../compose/load/discover.ts';
 import { loadName } from '../../compose/load/load.ts';
 import type { ProjectArgs } from '../compose/find-stack.ts';
 import { reachProjectCluster } from '../compose/project-cluster.ts';
@@ -15,9 +16,10 @@ export async function reachEnvCluster(
     [`${loadName(options, host).found?.directory ?? host.directory}/.env`].filter((path) =>
       host.isFile(path),
     );
+  const named = namedEnvFiles(options, host.variable);
   // Later files win.
   const withImported = (file: string): readonly string[] =>
-    options.envFile ? [file, ...options.envFile] : [...usual(), file];
+    named.length > 0 ? [file, ...named] : [...usual(), file];
   const envFile = imported === undefined ? options.envFile : withImported(imported);
   await reachProjectCluster(context, { options: { ...options, envFile }, host }, signal);
 }

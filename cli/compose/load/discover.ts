@@ -42,7 +42,7 @@ export function discover(options: ComposeOptions, sources: Sources): Discovery |
     const first = files.find((file) => file !== '-');
     return absolute(options.projectDirectory || (first === undefined ? '.' : parentOf(first)));
   };
-  const named = (options.envFile ?? split(host.variable('COMPOSE_ENV_FILES'), ',')).map(absolute);
+  const named = namedEnvFiles(options, host.variable).map(absolute);
   const withDotenv = (outer: Variables, directory: string): Variables => {
     const isDisabled = /^(?:1|t|true)$/i.test(host.variable('COMPOSE_DISABLE_ENV_FILE') ?? '');
     const path = resolvePath(directory, '.env');
@@ -85,6 +85,11 @@ export function discover(options: ComposeOptions, sources: Sources): Discovery |
     variables: (key) => (key === 'COMPOSE_PROJECT_NAME' ? name : variables(key)),
     profiles: options.profile ?? split(variables('COMPOSE_PROFILES'), ','),
   };
+}
+
+/** The files that stand in for `.env`. */
+export function namedEnvFiles({ envFile }: ComposeOptions, shell: Variables): readonly string[] {
+  return envFile ?? split(shell('COMPOSE_ENV_FILES'), ',');
 }
 
 function split(list: string | undefined, separator: string): string[] {

@@ -30,7 +30,7 @@ export interface Setting {
   readonly name: 'SHOAL_HOST' | 'SHOAL_CONTEXT';
   readonly value: string;
   readonly file: string;
-  /** True for a `.env` that no flag names. */
+  /** True for the project's own `.env`, which a flag or the shell may override. */
   readonly isImplicit: boolean;
 }
 
@@ -112,8 +112,8 @@ function clusterOf(
   const name = interpolate(text, { file: '' }, { variables, problems, reads })?.trim() ?? '';
   // The shell wins, as for every variable. But a leftover export must not send a file's values to another cluster.
   for (const { name: variable, value } of reads) {
-    const { file = '.env', value: written = value } = assigned.get(variable) ?? {};
-    if (written !== value && !/(?:^|\/)\.env$/.test(file))
+    const { file, isImplicit, value: written = value } = assigned.get(variable) ?? {};
+    if (written !== value && !isImplicit)
       return {
         errors: [
           `${place}: the shell and ${file} give ${variable} different values: run "unset ${variable}", or use another file`,
@@ -140,7 +140,7 @@ function assignmentsOf({ host, filled, dotenvs }: Sources): Assignments {
     const path = origins.get(name)?.envFile ?? '';
     return [
       name,
-      { value, file: placeOf({ file: path }, host), isImplicit: dotenvs.get(path) === 'stored' },
+      { value, file: placeOf({ file: path }, host), isImplicit: dotenvs.has(path) },
     ] as const;
   });
   return new Map(entries);

@@ -177,6 +177,14 @@ test('only a local variable names the cluster', async () => {
   await sh('shoal env import .env.staging');
   expect((await trial.shoal('env', 'export', '-p', 'shop')).stdout).toContain('NEW=');
   expect((await sh('shoal env import .env --env-file .env.staging')).stderr).toContain('"test"');
+  await write('more.env', 'MORE=1\n');
+  expect((await sh('COMPOSE_ENV_FILES=.env.staging shoal env import more.env')).stderr).toContain(
+    '"test"',
+  );
+  await sh('mkdir staging; cp .env.staging staging/.env');
+  expect(await reached('CLUSTER=production shoal', '--env-file staging/.env')).toContain(
+    'different values',
+  );
   await project('${CLUSTER:-production}');
   expect((await sh('shoal compose -p shop --env-file .env.stagin down')).stderr).toMatch(
     /^.env.stagin: cannot read/,
@@ -265,4 +273,6 @@ test('an env file that names another cluster is refused', async () => {
     stderr: expect.stringMatching(/^.env sets/),
   });
   expect(await reached('SHOAL_CONTEXT=prod shoal')).toBe('live');
+  await write('live.env', 'MORE=1\n');
+  expect(await sh('shoal --context prod env import live.env')).toMatchObject({ code: 0 });
 }, 60_000);
