@@ -20,7 +20,7 @@ import { unkeptPathsOf } from '../volumes/rules/slots.ts';
 import { isRestorable, restoreGap } from '../volumes/rules/unrestored.ts';
 import { servicesWithMounts, slotUsesOf, volumeRow } from '../volumes/rules/users.ts';
 import { describeContent } from '../releases/contents.ts';
-import { activeRelease, releaseTitle } from '../releases/stack.ts';
+import { activeRelease, releaseTitle } from '../specs/stack.ts';
 import { whyNotRehearsed } from '../specs/rehearsal-mounts.ts';
 import { hasFeature } from '../store/levels.ts';
 import type { NodeRow, ServiceRow } from '../store/rows.ts';

@@ -26,7 +26,7 @@ import {
   volumeVerdict,
   type RestoreScope,
 } from '../releases/restore-progress.ts';
-import { currentRelease, isMember, partsOf, serviceOfPart, stackOf } from '../releases/stack.ts';
+import { currentRelease, isMember, partsOf, serviceOfPart, stackOf } from '../specs/stack.ts';
 import { loadOf, whyNotDestination } from '../volumes/placement/destination.ts';
 import { putRestore, readRestore } from '../store/cluster-restore.ts';
 import { homeOf, putOp, readOf } from '../store/ops.ts';

@@ -3,7 +3,7 @@ import { asId } from '../../common/pure/ids.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { namesOn, networksOf } from '../specs/host-sharing.ts';
 import type { StoreView } from '../store/view.ts';
-import { stackOf } from './stack.ts';
+import { stackOf } from '../specs/stack.ts';
 
 interface Project {
   readonly stack: string;

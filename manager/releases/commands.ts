@@ -15,10 +15,10 @@ import { isStopped } from '../store/replicas.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import { isLive, isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
-import { runtimeDependencies } from './compose-dependencies.ts';
+import { runtimeDependencies } from '../specs/compose-dependencies.ts';
 import { serviceCondition } from './current-condition.ts';
 import { networkGuests } from './network-guests.ts';
-import { activeRelease } from './stack.ts';
+import { activeRelease } from '../specs/stack.ts';
 
 /** How long a failed command is reported, unless another request follows. */
 export const failureKeptMs = 86_400_000;

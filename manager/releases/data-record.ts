@@ -19,7 +19,7 @@ import { imageVolumesOf } from '../volumes/rules/slots.ts';
 import { volumeRow } from '../volumes/rules/users.ts';
 import { givenToStack } from './given-variables.ts';
 import { overlaps } from './host-paths.ts';
-import { isMember, keptReleases, partsOf, servicesOfStack } from './stack.ts';
+import { isMember, keptReleases, partsOf, servicesOfStack } from '../specs/stack.ts';
 import { pgdataIn } from '../../common/pure/databases.ts';
 
 export function mountsOf(spec: ServiceSpec | undefined): readonly Mount[] {

@@ -11,7 +11,7 @@ import type { StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 import { nodeRefOf } from '../volumes/rules/copies.ts';
 import { slotsUsing, volumeRow } from '../volumes/rules/users.ts';
-import { activeRelease, partsOf, stackOf, allReleases } from './stack.ts';
+import { activeRelease, partsOf, stackOf, allReleases } from '../specs/stack.ts';
 import { whyIncomplete } from './checkpoints/retention.ts';
 import { isPlaced, isTerminal } from '../store/task-state.ts';
 import { shellQuote } from '../../common/pure/shell-quote.ts';

@@ -2,7 +2,7 @@ import { shellQuote } from '../../common/pure/shell-quote.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { hasFeature } from '../store/levels.ts';
 import type { StoreView } from '../store/view.ts';
-import { shortName, stackOf } from './stack.ts';
+import { shortName, stackOf } from '../specs/stack.ts';
 
 /** Says that the labels are dormant, in the plan and in `shoal status`. */
 export function dormantCause(labels: readonly string[]): string {

@@ -8,7 +8,7 @@ import type { TaskRow } from '../store/rows.ts';
 import type { PartRow } from '../store/tables/stacks.ts';
 import { isLive } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
-import { serviceOfPart } from './stack.ts';
+import { serviceOfPart } from '../specs/stack.ts';
 
 /** How long a service that runs may still need until it accepts connections. */
 const warmUpMs = 90_000;

@@ -14,7 +14,7 @@ import type { Draft } from '../store/decider.ts';
 import type { TaskRow } from '../store/rows.ts';
 import type { PartRow, StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
-import { putRelease, readReleases, serviceOfPart, tasksOfRemoved } from './stack.ts';
+import { putRelease, readReleases, serviceOfPart, tasksOfRemoved } from '../specs/stack.ts';
 import { isUp } from '../store/task-state.ts';
 import { copiedVolumes } from './checkpoints/scope.ts';
 import { longestTimeoutMs } from '../specs/routes.ts';

@@ -10,7 +10,7 @@ import {
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import type { StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
-import { isMember, partsOf, serviceOfPart } from './stack.ts';
+import { isMember, partsOf, serviceOfPart } from '../specs/stack.ts';
 
 export function environmentOf({ task }: ServiceSpec): ReadonlyMap<string, string> {
   const pairs = task?.container?.env.map((line) => line.split(/=(.*)/s));

@@ -9,7 +9,7 @@ import { nodeName } from '../volumes/rules/copies.ts';
 import type { Condition } from './condition.ts';
 import { nodeHold } from '../lifecycle/update-hold.ts';
 import { nodeIs } from '../store/node-status.ts';
-import { stackOf, tasksOfRemoved } from './stack.ts';
+import { stackOf, tasksOfRemoved } from '../specs/stack.ts';
 
 /** Names the impaired nodes on which a service's tasks fail, start or stop, so that a verdict does not blame the version alone. */
 export function withImpairedNodes(

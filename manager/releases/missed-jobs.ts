@@ -14,7 +14,7 @@ import {
   partsOf,
   serviceOfPart,
   stackOf,
-} from './stack.ts';
+} from '../specs/stack.ts';
 
 /** A completed job that other services of its stack wait for. */
 export interface Migration {

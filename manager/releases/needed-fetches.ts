@@ -22,7 +22,7 @@ import { isLive, isPlaced, isUp } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { boundUses } from '../volumes/rules/mounts.ts';
 import { droppedVolumesOf } from '../volumes/rules/slots.ts';
-import { activeRelease, isMember, partsOf, serviceOfPart, stackOf } from './stack.ts';
+import { activeRelease, isMember, partsOf, serviceOfPart, stackOf } from '../specs/stack.ts';
 import { healthOf, isStalled } from '../lifecycle/node-health.ts';
 import { volumeRow } from '../volumes/rules/users.ts';
 import { archiveNeeds } from './archive-needs.ts';

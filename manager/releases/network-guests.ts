@@ -3,7 +3,7 @@ import type { ServiceSpec, Share } from '../../proto/gen/specs.ts';
 import { deployedStack } from '../specs/deployed.ts';
 import { sharesOf, sharingServices } from '../specs/shares.ts';
 import type { StoreView } from '../store/view.ts';
-import { activeRelease, partsOf } from './stack.ts';
+import { activeRelease, partsOf } from '../specs/stack.ts';
 
 /** The names of the services that run in the network namespace of `spec`, or will once its release has written them. */
 export function networkGuests(view: StoreView, spec: ServiceSpec): ReadonlySet<string> {

@@ -12,7 +12,7 @@ import type { StoreView } from '../store/view.ts';
 import type { FailingRoute } from '../traffic/failing-routes.ts';
 import { progressOf, type PartProgress } from './progress.ts';
 import { probedOf } from './route-probes.ts';
-import { activeRelease, partsOf, predecessorsOf, releaseTitle } from './stack.ts';
+import { activeRelease, partsOf, predecessorsOf, releaseTitle } from '../specs/stack.ts';
 import { routesOf } from '../../common/pure/service-routes.ts';
 
 /** An ordinary stop-first update is over sooner. */

@@ -6,7 +6,7 @@ import { mountsKey } from '../store/buckets.ts';
 import { volumeKey } from '../store/tables/slots.ts';
 import type { StoreView } from '../store/view.ts';
 import { hashesOf } from '../volumes/rules/file-trees.ts';
-import { keptSpecs, stackOf } from './stack.ts';
+import { keptSpecs, stackOf } from '../specs/stack.ts';
 
 /** The stacks that have created a volume, also removed ones. Two projects can give a volume the same name. */
 export function stacksOfVolume(view: StoreView, name: string): readonly string[] {

@@ -16,7 +16,7 @@ import type { PartRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 import { conditionOf, done, failed, ready, type Condition } from './condition.ts';
 import { isFailedOneShot, warmUpIn, type WarmUp } from './exemptions.ts';
-import { isMember, partsOf, serviceOfPart, isChanged } from './stack.ts';
+import { isMember, partsOf, serviceOfPart, isChanged } from '../specs/stack.ts';
 import { standbyCondition } from './standby-progress.ts';
 import { withImpairedNodes } from './impaired-nodes.ts';
 import { skippedNodes } from '../lifecycle/update-hold.ts';

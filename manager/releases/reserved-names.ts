@@ -4,7 +4,7 @@ import { networksOf } from '../specs/host-sharing.ts';
 import type { StoreEvent } from '../store/events.ts';
 import type { StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
-import { activeRelease, isChanged, partsOf } from './stack.ts';
+import { activeRelease, isChanged, partsOf } from '../specs/stack.ts';
 
 /** The services that the stack's running release changes, and those that a failed one was to add. */
 export function reservedNames(view: StoreView, stack: StackRow): readonly ReservedName[] {

@@ -4,7 +4,7 @@ import type { HttpRoute } from '../../proto/gen/specs.ts';
 import { commonHosts, routeOwner } from '../specs/routes.ts';
 import type { StoreEvent } from '../store/events.ts';
 import type { StoreView } from '../store/view.ts';
-import { activeRelease, partsOf } from './stack.ts';
+import { activeRelease, partsOf } from '../specs/stack.ts';
 import { routesOf } from '../../common/pure/service-routes.ts';
 
 /** The reserved hosts with their former route, by the names of its service and of itself. */

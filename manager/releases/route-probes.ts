@@ -12,7 +12,7 @@ import { isServing, servesTraffic } from '../specs/serving.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import type { PartRow, StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
-import { activeRelease, latestRelease, partsOf, serviceOfPart, stackOf } from './stack.ts';
+import { activeRelease, latestRelease, partsOf, serviceOfPart, stackOf } from '../specs/stack.ts';
 import { routesOf, routeTitle } from '../../common/pure/service-routes.ts';
 
 /** Stands for a probe without a response. */

@@ -8,7 +8,7 @@ import { volumeRow } from '../volumes/rules/users.ts';
 import type { Draft } from '../store/decider.ts';
 import type { StoreView } from '../store/view.ts';
 import { reasonWith } from '../reports/timeline/reasons.ts';
-import { isMember, partsOf, serviceOfPart } from './stack.ts';
+import { isMember, partsOf, serviceOfPart } from '../specs/stack.ts';
 import { trySchedule } from './trial.ts';
 import { groupNodeOf } from '../volumes/rules/group-node.ts';
 import { asId } from '../../common/pure/ids.ts';

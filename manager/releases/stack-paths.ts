@@ -8,7 +8,7 @@ import { hashesOf, pendingSeed } from '../volumes/rules/file-trees.ts';
 import { volumeRow } from '../volumes/rules/users.ts';
 import { hasVanished } from '../volumes/rules/vanished.ts';
 import { volumesOfStack } from './stack-volumes.ts';
-import { servicesOfStack } from './stack.ts';
+import { servicesOfStack } from '../specs/stack.ts';
 
 const firstEngineWithSubpaths = 26;
 

@@ -3,7 +3,7 @@ import { MountType, type ServiceSpec } from '../../proto/gen/specs.ts';
 import { imageVolumesOfStack } from '../volumes/rules/slots.ts';
 import { compareText } from '../store/order.ts';
 import type { StoreView } from '../store/view.ts';
-import { servicesOfStack, stackOf } from './stack.ts';
+import { servicesOfStack, stackOf } from '../specs/stack.ts';
 
 /**
  * The volumes that belong to a stack: those that it remembers, and those that its services or

@@ -3,7 +3,7 @@ import { shortList } from '../../proto/http/doctor-report.ts';
 import type { Draft } from '../store/decider.ts';
 import type { StackRow } from '../store/tables/stacks.ts';
 import { tallyText } from '../traffic/rollout-words.ts';
-import { putRelease, readReleases, releaseTitle } from './stack.ts';
+import { putRelease, readReleases, releaseTitle } from '../specs/stack.ts';
 import { changedNothing } from '../../common/pure/unchanged-cause.ts';
 
 /** Says where a release stands, for the timeline and the list of problems. */

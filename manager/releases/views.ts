@@ -37,7 +37,7 @@ import {
   shortName,
   stackOf,
   allReleases,
-} from './stack.ts';
+} from '../specs/stack.ts';
 import { seededByStack, volumesOfStack } from './stack-volumes.ts';
 import { pathWarning } from '../specs/path-warning.ts';
 import { isVisiblePreview, previewView } from './previews.ts';

@@ -3,7 +3,7 @@ import { newTimeStep, type TimeRecord, type TimeStep } from '../../proto/gen/cha
 import { NodeState, Table } from '../../proto/gen/objects.ts';
 import { catchUp } from '../leader/jobs.ts';
 import { LeaderWriter, type LeaderWriterParts } from '../leader/leader-writer.ts';
-import { activeRelease } from '../releases/stack.ts';
+import { activeRelease } from '../specs/stack.ts';
 import { agreeing, betterTime, type ClockReading } from '../specs/clock-vote.ts';
 import { hasFeature } from '../store/levels.ts';
 import { isImpossible, timeSlackMs } from '../store/time/step-plan.ts';

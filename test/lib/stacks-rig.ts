@@ -6,7 +6,7 @@ import { encodeTree } from '../../common/pure/file-tree.ts';
 import { ControlApi } from '../../manager/controlapi/control-api.ts';
 import { clusterEvents } from '../../manager/controlapi/events/cluster-events.ts';
 import { taskName } from '../../manager/controlapi/tasks/task.ts';
-import { stackOf } from '../../manager/releases/stack.ts';
+import { stackOf } from '../../manager/specs/stack.ts';
 import { createOp, take } from '../../manager/store/ops.ts';
 import { PendingView } from '../../manager/store/pending-view.ts';
 import { TreeKeeper } from '../../manager/trees/tree-keeper.ts';

@@ -10,7 +10,7 @@ import {
 import type { EndpointSet, NetworkMember, ServiceNetwork } from '../../../proto/gen/dispatcher.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { EndpointMode } from '../../../proto/gen/specs.ts';
-import { stackOf } from '../../releases/stack.ts';
+import { stackOf } from '../../specs/stack.ts';
 import { balancingOf } from '../../specs/balancing-labels.ts';
 import { hasBehaviour } from '../../specs/behaviours.ts';
 import { awaitsRestart } from '../../specs/exits.ts';

@@ -10,7 +10,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import { slotIdOf, slotIn } from '../../orchestrator/slot/slot.ts';
 import { networkGuests } from '../../releases/network-guests.ts';
-import { activeRelease, stackOf } from '../../releases/stack.ts';
+import { activeRelease, stackOf } from '../../specs/stack.ts';
 import { isDeployed } from '../../specs/deployed.ts';
 import { obstacleCauses, publishedTargets, servedTargets } from '../../specs/readiness.ts';
 import { isSameVersion, routePorts } from '../../specs/same-container.ts';

@@ -3,7 +3,7 @@ import { containerPathOf } from '../../../common/pure/image-volumes.ts';
 import type { Assignment } from '../../../proto/gen/dispatcher.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec, Share } from '../../../proto/gen/specs.ts';
-import { activeRelease, partsOf } from '../../releases/stack.ts';
+import { activeRelease, partsOf } from '../../specs/stack.ts';
 import { deployedStack } from '../../specs/deployed.ts';
 import { isOpenToOperators } from '../../specs/privileged.ts';
 import { sharedServices } from '../../specs/shares.ts';

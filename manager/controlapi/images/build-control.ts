@@ -13,7 +13,7 @@ import type { BuildApi } from '../../../proto/ports/build-api.ts';
 import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import { nodeImagesClient } from '../../../proto/rpc/images.ts';
 import { type Change, submitChange, type SubmitParts } from '../../proposer/submit.ts';
-import { checkStackName } from '../../releases/stack.ts';
+import { checkStackName } from '../../specs/stack.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { pushedVersion, versionsFor } from '../services/image.ts';

@@ -4,7 +4,7 @@ import { Table, type ImageVersion, type PushedImageSpec } from '../../../proto/g
 import type { ListedImage } from '../../../proto/http/images.ts';
 import { imageUsers } from '../../releases/image-users.ts';
 import { storedSpecs } from '../../releases/owners.ts';
-import { stackOf } from '../../releases/stack.ts';
+import { stackOf } from '../../specs/stack.ts';
 import type { StoreView } from '../../store/view.ts';
 import { pushedVersion, versionsFor } from '../services/image.ts';
 import { holdersOf } from './pushed-image.ts';

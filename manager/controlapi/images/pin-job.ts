@@ -17,7 +17,7 @@ import { deadlines } from '../../deadlines.ts';
 import { watchTables, type Subscribe } from '../../leader/jobs.ts';
 import { LeaderWriter, type LeaderWriterParts, type Write } from '../../leader/leader-writer.ts';
 import { imageOf } from '../../releases/needed-fetches.ts';
-import { isMember, partsOf } from '../../releases/stack.ts';
+import { isMember, partsOf } from '../../specs/stack.ts';
 import { deployedStack } from '../../specs/deployed.ts';
 import { fetchRequestOf } from '../../specs/image-fetch.ts';
 import { pinKey, pinnedImage, pinOf } from '../../specs/image-pin.ts';

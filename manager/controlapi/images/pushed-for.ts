@@ -3,7 +3,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag } from '../../../common/pure/image-reference.ts';
 import { isInScope } from '../../../common/pure/stack-scope.ts';
 import { Table, type ImageVersion } from '../../../proto/gen/objects.ts';
-import { checkStackName, servicesOfStack } from '../../releases/stack.ts';
+import { checkStackName, servicesOfStack } from '../../specs/stack.ts';
 import { isOpenToOperators } from '../../specs/privileged.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';

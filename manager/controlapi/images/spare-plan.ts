@@ -1,6 +1,6 @@
 import type { Steps } from '../../../common/pure/steps.ts';
 import { isInProgress } from '../../orchestrator/slot/update-state.ts';
-import { activeRelease } from '../../releases/stack.ts';
+import { activeRelease } from '../../specs/stack.ts';
 import { spareNeeds, type SpareNeed } from '../../volumes/placement/spare-needs.ts';
 import { deployedStack } from '../../specs/deployed.ts';
 import { pinnedImage } from '../../specs/image-pin.ts';

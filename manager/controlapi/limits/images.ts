@@ -12,7 +12,7 @@ import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { versionsWithId } from '../../releases/contents.ts';
 import { storedSpecs } from '../../releases/owners.ts';
-import { stackOf } from '../../releases/stack.ts';
+import { stackOf } from '../../specs/stack.ts';
 import { pushedVersion } from '../services/image.ts';
 import type { RequestLimit } from './references.ts';
 import type { Refusal } from './refusal.ts';

@@ -4,7 +4,7 @@ import { isGranted, isInScope } from '../../../common/pure/stack-scope.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { PlanNote, StackPlan } from '../../../proto/http/stacks.ts';
 import { ownsVolume } from '../../releases/owners.ts';
-import { stackOf } from '../../releases/stack.ts';
+import { stackOf } from '../../specs/stack.ts';
 import type { Planned } from '../stacks/plan.ts';
 import { foreignSpecs, type Limit } from './refusal.ts';
 

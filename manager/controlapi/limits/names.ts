@@ -6,7 +6,7 @@ import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { ownsVolume } from '../../releases/owners.ts';
-import { stackOf } from '../../releases/stack.ts';
+import { stackOf } from '../../specs/stack.ts';
 import { nameKey } from '../../store/buckets.ts';
 import { dependenciesOf } from '../../store/dependency-label.ts';
 import { serviceNamed } from '../services/service.ts';

@@ -8,7 +8,7 @@ import type { HostListener } from '../../../proto/gen/objects.ts';
 import { portProtocolName, type PortConfig, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { newReportListenersRequest } from '../../../proto/gen/usage.ts';
 import { listenerReportsClient } from '../../../proto/rpc/usage.ts';
-import { servicesOfStack } from '../../releases/stack.ts';
+import { servicesOfStack } from '../../specs/stack.ts';
 import { hostListeners, isShoalPort, listensOn } from '../../specs/host-sharing.ts';
 import { routeSettingsOf } from '../../specs/routes.ts';
 import type { NodeRow } from '../../store/rows.ts';

@@ -6,7 +6,7 @@ import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import type { Project, ProjectService } from '../../../proto/ports/stack-api.ts';
 import { routeSecretsIn } from '../../../common/pure/route-secret-name.ts';
 import { ownsVolume } from '../../releases/owners.ts';
-import { stackOf } from '../../releases/stack.ts';
+import { stackOf } from '../../specs/stack.ts';
 import type { Nodes } from '../stacks/local-images.ts';
 import { fileTables } from '../stacks/plan-objects.ts';
 import type { ServicePlan } from '../stacks/plan-service.ts';

@@ -6,7 +6,7 @@ import { isGranted, isInScope, type StackScope } from '../../../common/pure/stac
 import type { ServiceSpec, Share } from '../../../proto/gen/specs.ts';
 import { isPredefinedNetwork } from '../../../common/pure/network-kinds.ts';
 import { declaredVolumes, storedSpecs } from '../../releases/owners.ts';
-import { stackOf } from '../../releases/stack.ts';
+import { stackOf } from '../../specs/stack.ts';
 import { shareKeys } from '../../specs/privileged.ts';
 import { parseShares } from '../../specs/share-labels.ts';
 import { sharesOf } from '../../specs/shares.ts';

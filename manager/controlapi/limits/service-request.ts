@@ -1,7 +1,7 @@
 // Limits a stack token's `service create`, `update` and `rollback`.
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import type { StackScope } from '../../../common/pure/stack-scope.ts';
-import { checkStackName, stackOf } from '../../releases/stack.ts';
+import { checkStackName, stackOf } from '../../specs/stack.ts';
 import type { ServiceRequest } from '../services/admission.ts';
 import { findService } from '../services/service.ts';
 import { previousSpec } from '../services/update.ts';

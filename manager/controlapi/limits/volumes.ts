@@ -4,7 +4,7 @@ import { isGranted, isInScope, type StackScope } from '../../../common/pure/stac
 import { Table } from '../../../proto/gen/objects.ts';
 import { MountType, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { declaredVolumes, ownsVolume, stacksOfVolume, storedSpecs } from '../../releases/owners.ts';
-import { stackOf } from '../../releases/stack.ts';
+import { stackOf } from '../../specs/stack.ts';
 import type { StoreView } from '../../store/view.ts';
 import { copiesOf } from '../../volumes/rules/copies.ts';
 import { pendingSeed } from '../../volumes/rules/file-trees.ts';

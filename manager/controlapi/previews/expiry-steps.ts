@@ -11,7 +11,7 @@ import {
   readReleases,
   servicesOfStack,
   stackOf,
-} from '../../releases/stack.ts';
+} from '../../specs/stack.ts';
 import { deleteOp, homeOf, putOp } from '../../store/ops.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';

@@ -8,7 +8,7 @@ import type { StackPlan } from '../../../proto/http/stacks.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { isExpired, isVisiblePreview, previewView } from '../../releases/previews.ts';
 import { volumesOfStack } from '../../releases/stack-volumes.ts';
-import { putReleases, readReleases, servicesOfStack } from '../../releases/stack.ts';
+import { putReleases, readReleases, servicesOfStack } from '../../specs/stack.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { localMountsOf } from '../../volumes/rules/mounts.ts';

@@ -2,7 +2,7 @@ import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { NodeId, ServiceId } from '../../../common/pure/ids.ts';
 import { isGranted, isInScope, type StackScope } from '../../../common/pure/stack-scope.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import { stackOf } from '../../releases/stack.ts';
+import { stackOf } from '../../specs/stack.ts';
 import { networkBucket, secretBucket } from '../../store/buckets.ts';
 import type { FacetKey } from '../../store/ops.ts';
 import type { SpecRevisionRow, TaskRow } from '../../store/rows.ts';

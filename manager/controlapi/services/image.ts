@@ -7,7 +7,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { isGranted, type StackScope } from '../../../common/pure/stack-scope.ts';
 import { imageOf } from '../../releases/needed-fetches.ts';
 import { storedSpecs } from '../../releases/owners.ts';
-import { servicesOfStack, stackOf } from '../../releases/stack.ts';
+import { servicesOfStack, stackOf } from '../../specs/stack.ts';
 import { isOpenToOperators } from '../../specs/privileged.ts';
 
 export function isPushed(spec: ServiceSpec): boolean {

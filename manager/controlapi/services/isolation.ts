@@ -4,7 +4,7 @@ import { isOverlay } from '../../../common/pure/network-kinds.ts';
 import type { Mount, ServiceSpec } from '../../../proto/gen/specs.ts';
 import { overlaps } from '../../releases/host-paths.ts';
 import { volumesOfStack } from '../../releases/stack-volumes.ts';
-import { servicesOfStack, shortName, stackOf } from '../../releases/stack.ts';
+import { servicesOfStack, shortName, stackOf } from '../../specs/stack.ts';
 import { sharedServices, sharesOf } from '../../specs/shares.ts';
 import { copyOf, isBarred } from '../../specs/stack-copy.ts';
 import type { StoreView } from '../../store/view.ts';

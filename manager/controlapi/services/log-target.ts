@@ -1,6 +1,6 @@
 import type { LogOptions, LogSelector } from '../../../proto/ports/cluster-api.ts';
 import type { LogTarget } from '../../agents/logbroker/log-reader.ts';
-import { shortName, stackOf, partsOf, isMember, servicesOfStack } from '../../releases/stack.ts';
+import { shortName, stackOf, partsOf, isMember, servicesOfStack } from '../../specs/stack.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { findTask } from '../tasks/task.ts';

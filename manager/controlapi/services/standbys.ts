@@ -6,7 +6,7 @@ import { ComposeLabel, standbyLabel } from '../../../common/pure/labels.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isVisiblePreview } from '../../releases/previews.ts';
-import { stackOf } from '../../releases/stack.ts';
+import { stackOf } from '../../specs/stack.ts';
 import { hasBehaviour } from '../../specs/behaviours.ts';
 import type { StoreView } from '../../store/view.ts';
 import { offerPairs } from '../../volumes/placement/pair-offer.ts';

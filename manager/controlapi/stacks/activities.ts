@@ -6,7 +6,7 @@ import { imageFetchesClient } from '../../../proto/rpc/images.ts';
 import { nodeVolumesClient } from '../../../proto/rpc/volumes.ts';
 import { copiedVolumes } from '../../releases/checkpoints/scope.ts';
 import { needsOfRelease } from '../../releases/needed-fetches.ts';
-import { activeRelease } from '../../releases/stack.ts';
+import { activeRelease } from '../../specs/stack.ts';
 import { nodeNameOf } from '../../reports/timeline/names.ts';
 import { pinnedImage } from '../../specs/image-pin.ts';
 import { Table } from '../../../proto/gen/objects.ts';

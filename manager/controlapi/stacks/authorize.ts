@@ -11,7 +11,7 @@ import {
   newTaskSpec,
 } from '../../../proto/gen/specs.ts';
 import type { PlanNote } from '../../../proto/http/stacks.ts';
-import { partsOf } from '../../releases/stack.ts';
+import { partsOf } from '../../specs/stack.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isRestorable, type ServicePlan } from './plan-service.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';

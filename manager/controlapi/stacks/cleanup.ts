@@ -14,7 +14,7 @@ import {
   readReleases,
   servicesOfStack,
   stackOf,
-} from '../../releases/stack.ts';
+} from '../../specs/stack.ts';
 import type { Draft } from '../../store/decider.ts';
 import { deleteOp } from '../../store/ops.ts';
 import { stackKey, type StackRow } from '../../store/tables/stacks.ts';

@@ -17,7 +17,7 @@ import type { ReleaseCaller } from '../../../proto/ports/stack-api.ts';
 import { submitChange } from '../../proposer/submit.ts';
 import { isAction, isKept, withoutServices } from '../../releases/commands.ts';
 import { serviceCondition } from '../../releases/current-condition.ts';
-import { activeRelease, putReleases, servicesOfStack, stackOf } from '../../releases/stack.ts';
+import { activeRelease, putReleases, servicesOfStack, stackOf } from '../../specs/stack.ts';
 import { joinedServiceIds, sharedServices } from '../../specs/shares.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { hasFeature } from '../../store/levels.ts';

@@ -3,7 +3,7 @@ import type { SpecComparison, SpecRange } from '../../../proto/ports/stack-api.t
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { isMember, keptReleases, partsOf, stackOf } from '../../releases/stack.ts';
+import { isMember, keptReleases, partsOf, stackOf } from '../../specs/stack.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { shownChanges } from './plan-service.ts';

@@ -3,7 +3,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { StackContents } from '../../../proto/http/stacks.ts';
 import { seededByStack, volumesOfStack } from '../../releases/stack-volumes.ts';
-import { latestRelease, servicesOfStack } from '../../releases/stack.ts';
+import { latestRelease, servicesOfStack } from '../../specs/stack.ts';
 import type { StoreView } from '../../store/view.ts';
 import { copiesOf } from '../../volumes/rules/copies.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';

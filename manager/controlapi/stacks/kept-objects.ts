@@ -4,7 +4,7 @@ import type { Op } from '../../../proto/gen/changeset.ts';
 import { newKeptObject, newKeptObjectSpec, Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { heldParts } from '../../releases/checkpoints/held.ts';
-import { stackOf } from '../../releases/stack.ts';
+import { stackOf } from '../../specs/stack.ts';
 import { routeSecretIds } from '../../store/buckets.ts';
 import { createOp, deleteOp } from '../../store/ops.ts';
 import { stackKey } from '../../store/tables/stacks.ts';

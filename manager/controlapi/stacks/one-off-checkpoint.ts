@@ -3,7 +3,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { Project } from '../../../proto/ports/stack-api.ts';
 import { heldText } from '../../releases/data-rollback.ts';
-import { latestRelease, servicesOfStack } from '../../releases/stack.ts';
+import { latestRelease, servicesOfStack } from '../../specs/stack.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { planCheckpoint } from './plan-checkpoint.ts';

@@ -9,7 +9,7 @@ import type { OneOffCreated } from '../../../proto/http/one-offs.ts';
 import type { Project } from '../../../proto/ports/stack-api.ts';
 import { submitChange, type Change } from '../../proposer/submit.ts';
 import { volumesOfStack } from '../../releases/stack-volumes.ts';
-import { putReleases, readReleases } from '../../releases/stack.ts';
+import { putReleases, readReleases } from '../../specs/stack.ts';
 import { isRestoring } from '../../store/cluster-restore.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';

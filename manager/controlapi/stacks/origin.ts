@@ -3,7 +3,7 @@ import type { Project } from '../../../proto/ports/stack-api.ts';
 import { isSameRemote } from '../../../common/pure/git-remote.ts';
 import { Table, type StackOrigin } from '../../../proto/gen/objects.ts';
 import { volumesOfStack } from '../../releases/stack-volumes.ts';
-import { servicesOfStack } from '../../releases/stack.ts';
+import { servicesOfStack } from '../../specs/stack.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { PlanDraft } from './draft.ts';
 

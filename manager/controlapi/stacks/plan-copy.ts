@@ -5,7 +5,7 @@ import { newStack, newStackMemory, Table, type StackCopy } from '../../../proto/
 import { allowances } from '../../../proto/http/stacks.ts';
 import type { Project, ProjectService } from '../../../proto/ports/stack-api.ts';
 import { checkpointScope } from '../../releases/checkpoints/scope.ts';
-import { servicesOfStack, shortName, stackOf } from '../../releases/stack.ts';
+import { servicesOfStack, shortName, stackOf } from '../../specs/stack.ts';
 import { copyOf } from '../../specs/stack-copy.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { createOp, homeOf, putOp } from '../../store/ops.ts';

@@ -31,7 +31,7 @@ import {
   allReleases,
   lastGood,
   lastRollbacks,
-} from '../../releases/stack.ts';
+} from '../../specs/stack.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isLive } from '../../store/task-state.ts';

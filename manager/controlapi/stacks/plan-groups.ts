@@ -3,7 +3,7 @@ import { asId } from '../../../common/pure/ids.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { PlannedGroup, PlanNote } from '../../../proto/http/stacks.ts';
 import { whyStopsFirst } from '../../orchestrator/move/drain-order.ts';
-import { shortName, stackOf } from '../../releases/stack.ts';
+import { shortName, stackOf } from '../../specs/stack.ts';
 import type { TrialOutcome } from '../../releases/trial.ts';
 import { roomFacts } from '../../scheduler/fit-together.ts';
 import { nodeMatcher } from '../../specs/constraint.ts';

@@ -9,7 +9,7 @@ import { canonicalTag, digestOf, registryOf } from '../../../common/pure/image-r
 import type { ImageVersion } from '../../../proto/gen/objects.ts';
 import { newPlacement, type Platform, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { imageOf } from '../../releases/needed-fetches.ts';
-import { stackOf } from '../../releases/stack.ts';
+import { stackOf } from '../../specs/stack.ts';
 import type { StoreView } from '../../store/view.ts';
 import { platformText } from '../images/image-copies.ts';
 import { isPushed, pushedVersion, type ImageUser } from '../services/image.ts';

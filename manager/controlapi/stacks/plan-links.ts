@@ -15,7 +15,7 @@ import type { StoreView } from '../../store/view.ts';
 import { hasOptedOut, linksOf } from '../../volumes/rules/groups.ts';
 import { serviceNamed } from '../services/service.ts';
 import type { PlanDraft } from './draft.ts';
-import { shortName } from '../../releases/stack.ts';
+import { shortName } from '../../specs/stack.ts';
 import { sharedServices } from '../../specs/shares.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import { proxiesAskedFor } from '../../../common/pure/proxy-marks.ts';

@@ -1,6 +1,6 @@
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { borrowedNames } from '../../releases/borrowed-names.ts';
-import { servicesOfStack, shortName } from '../../releases/stack.ts';
+import { servicesOfStack, shortName } from '../../specs/stack.ts';
 import type { PlanDraft } from './draft.ts';
 
 /** For a part of a project: warns if the name of a service that is left out leads to another stack. */

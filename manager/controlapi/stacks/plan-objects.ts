@@ -14,7 +14,7 @@ import {
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { copiesOf } from '../../volumes/rules/copies.ts';
 import { mayMount, volumeRow } from '../../volumes/rules/users.ts';
-import { managedLabel, servicesOfStack, stackOf } from '../../releases/stack.ts';
+import { managedLabel, servicesOfStack, stackOf } from '../../specs/stack.ts';
 import { allNetworks, createNetworkChange } from '../networks/network.ts';
 import { createSecretChange } from '../secrets/secret.ts';
 import type { PlanDraft } from './draft.ts';

@@ -6,7 +6,7 @@ import { withoutProxyMarks } from '../../../common/pure/proxy-marks.ts';
 import * as specs from '../../../proto/gen/specs.ts';
 import type { Mount, ServiceSpec, TaskSpec } from '../../../proto/gen/specs.ts';
 import type { OneOffOptions } from '../../../proto/http/one-offs.ts';
-import { shortName } from '../../releases/stack.ts';
+import { shortName } from '../../specs/stack.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { isLive, isPlaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';

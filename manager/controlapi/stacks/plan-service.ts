@@ -9,7 +9,7 @@ import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import type { PlannedService } from '../../../proto/http/stacks.ts';
 import { settingsOf } from '../../orchestrator/update/update-config.ts';
 import { conditionOf } from '../../releases/condition.ts';
-import { stackOf } from '../../releases/stack.ts';
+import { stackOf } from '../../specs/stack.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
 import { isSameContainer, routePorts } from '../../specs/same-container.ts';
 import { retargetsPort, servedTargets } from '../../specs/readiness.ts';

@@ -14,7 +14,7 @@ import type { FileReference, ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { PlannedService, StackPlan } from '../../../proto/http/stacks.ts';
 import { conditionOf } from '../../releases/condition.ts';
 import type { PathSurvey } from '../../releases/path-survey.ts';
-import { activeRelease, currentRelease, servicesOfStack, shortName } from '../../releases/stack.ts';
+import { activeRelease, currentRelease, servicesOfStack, shortName } from '../../specs/stack.ts';
 import { trySchedule, type TrialOutcome } from '../../releases/trial.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { ServiceRow } from '../../store/rows.ts';
@@ -65,7 +65,7 @@ import { nodeHold } from '../../lifecycle/update-hold.ts';
 import { copyOf } from '../../specs/stack-copy.ts';
 import { openDatabase } from '../../specs/open-database.ts';
 import { checkHeirs, withMovedRoutes } from './plan-routes.ts';
-import { recordedDependencies } from '../../releases/compose-dependencies.ts';
+import { recordedDependencies } from '../../specs/compose-dependencies.ts';
 import { warnOfBorrowedNames } from './plan-names.ts';
 
 /** The change set of a release's verdict also prunes. */

@@ -7,7 +7,7 @@ import { Table } from '../../../proto/gen/objects.ts';
 import type * as http from '../../../proto/http/stacks.ts';
 import type { RouteCertificates } from '../../https/route-certificates.ts';
 import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
-import { activeRelease, checkStackName } from '../../releases/stack.ts';
+import { activeRelease, checkStackName } from '../../specs/stack.ts';
 import type { OutageSources } from '../../releases/outage.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { PendingView } from '../../store/pending-view.ts';

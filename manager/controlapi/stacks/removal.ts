@@ -18,7 +18,7 @@ import {
   servicesOfStack,
   shortName,
   tasksOfRemoved,
-} from '../../releases/stack.ts';
+} from '../../specs/stack.ts';
 import { deleteOp, homeOf, putOp } from '../../store/ops.ts';
 import { stackKey, type StackRow } from '../../store/tables/stacks.ts';
 import { isOver } from '../../store/task-state.ts';

@@ -11,7 +11,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import type { ReleaseDependency } from '../../../proto/http/release-request.ts';
 import type { StackPlan } from '../../../proto/http/stacks.ts';
-import { appliedReleases } from '../../releases/compose-dependencies.ts';
+import { appliedReleases } from '../../specs/compose-dependencies.ts';
 import {
   currentRelease,
   isMember,
@@ -19,7 +19,7 @@ import {
   partsOf,
   previousRelease,
   heldReleases,
-} from '../../releases/stack.ts';
+} from '../../specs/stack.ts';
 import type { PartRow, StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Goal, PlanContext } from './plan.ts';

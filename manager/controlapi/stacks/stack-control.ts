@@ -21,7 +21,7 @@ import {
   readReleases,
   releaseTitle,
   keptCheckpoints,
-} from '../../releases/stack.ts';
+} from '../../specs/stack.ts';
 import { withTried } from '../../releases/updates/checks.ts';
 import { verdictDraft } from '../../releases/verdict.ts';
 import { listStacks, releaseStatus, stackDetails } from '../../releases/views.ts';

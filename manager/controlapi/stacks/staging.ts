@@ -36,7 +36,7 @@ import {
   releaseTitle,
   servicesOfStack,
   allReleases,
-} from '../../releases/stack.ts';
+} from '../../specs/stack.ts';
 import { withSetByHand } from '../../releases/updates/checks.ts';
 import { awaitedText } from '../../releases/waiting.ts';
 import { readServiceSpec } from '../../orchestrator/slot/drafts.ts';

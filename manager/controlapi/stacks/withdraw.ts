@@ -2,7 +2,7 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { ReleaseState, Table } from '../../../proto/gen/objects.ts';
 import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
-import { latestRelease, putReleases, readReleases } from '../../releases/stack.ts';
+import { latestRelease, putReleases, readReleases } from '../../specs/stack.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { Planned } from './plan.ts';
 import { stagingChange, stalePlan, commandsAfter } from './staging.ts';

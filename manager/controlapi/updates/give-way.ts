@@ -4,7 +4,7 @@ import { ReleaseState, Table, type Release } from '../../../proto/gen/objects.ts
 import type { Change } from '../../proposer/submit.ts';
 import { withEffects } from '../../releases/checkpoints/advice.ts';
 import { afterFailure, faultWith } from '../../releases/progress.ts';
-import { activeRelease, partsOf, readStep } from '../../releases/stack.ts';
+import { activeRelease, partsOf, readStep } from '../../specs/stack.ts';
 import { verdictDraft } from '../../releases/verdict.ts';
 import type { StoreView } from '../../store/view.ts';
 import { stalePlan } from '../stacks/staging.ts';

@@ -20,7 +20,7 @@ import { imageOriginsClient } from '../../../proto/rpc/images.ts';
 import { deadlines } from '../../deadlines.ts';
 import { catchUp, watchTables, type Subscribe } from '../../leader/jobs.ts';
 import { LeaderWriter, type LeaderWriterParts } from '../../leader/leader-writer.ts';
-import { activeRelease } from '../../releases/stack.ts';
+import { activeRelease } from '../../specs/stack.ts';
 import {
   checksDraft,
   dueImage,

@@ -9,7 +9,7 @@ import type { ReleaseAuthor, ReleaseCaller } from '../../../proto/ports/stack-ap
 import type { UpdateApi } from '../../../proto/ports/update-api.ts';
 import { deadlines } from '../../deadlines.ts';
 import { submitAnyway } from '../../proposer/submit.ts';
-import { currentRelease } from '../../releases/stack.ts';
+import { currentRelease } from '../../specs/stack.ts';
 import {
   failedLookup,
   foundLookup,

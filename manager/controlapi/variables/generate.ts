@@ -6,7 +6,7 @@ import { Table } from '../../../proto/gen/objects.ts';
 import type { VariableGeneration } from '../../../proto/http/variables.ts';
 import { dataRecord } from '../../releases/data-record.ts';
 import { environmentOf } from '../../releases/given-variables.ts';
-import { latestRelease, partsOf, servicesOfStack } from '../../releases/stack.ts';
+import { latestRelease, partsOf, servicesOfStack } from '../../specs/stack.ts';
 import type { StoreView } from '../../store/view.ts';
 import { deployedRecords, ownValues, storedFor } from './stored.ts';
 

@@ -11,7 +11,7 @@ import {
 import type { Project, ProjectService } from '../../../proto/ports/stack-api.ts';
 import { dataRecord } from '../../releases/data-record.ts';
 import { environmentOf } from '../../releases/given-variables.ts';
-import { currentRelease, partsOf } from '../../releases/stack.ts';
+import { currentRelease, partsOf } from '../../specs/stack.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { homeOf, putOp } from '../../store/ops.ts';
 import type { StoreView } from '../../store/view.ts';

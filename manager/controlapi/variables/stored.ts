@@ -8,7 +8,7 @@ import {
   latestRelease,
   partsOf,
   serviceOfPart,
-} from '../../releases/stack.ts';
+} from '../../specs/stack.ts';
 import type { StoreView } from '../../store/view.ts';
 import { hashOfText, type Naming } from '../stacks/plan-objects.ts';
 

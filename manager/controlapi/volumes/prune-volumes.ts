@@ -21,7 +21,7 @@ import {
 import { listedKept } from './remove-pair.ts';
 import { isLeaving } from '../../volumes/rules/standby/conversions.ts';
 import { isInSync } from '../../volumes/rules/standby/pairs.ts';
-import { keptCheckpoints } from '../../releases/stack.ts';
+import { keptCheckpoints } from '../../specs/stack.ts';
 
 /** Volumes that are pruned at once. It stays below `maxNodeCalls`. */
 const batchSize = 8;

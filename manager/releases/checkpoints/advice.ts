@@ -2,7 +2,7 @@
 import type { Release } from '../../../proto/gen/objects.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
-import { allReleases, keptCheckpoints, partsOf } from '../stack.ts';
+import { allReleases, keptCheckpoints, partsOf } from '../../specs/stack.ts';
 import { defaultCheckpoint, endsFailures } from './retention.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { isJobSpec } from '../../store/job.ts';

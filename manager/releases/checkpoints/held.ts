@@ -18,7 +18,7 @@ import {
   lastNumberOf,
   lastRollbacks,
   partsOf,
-} from '../stack.ts';
+} from '../../specs/stack.ts';
 import { volumesOfStack } from '../stack-volumes.ts';
 import { checkpointKeptMs, hasData } from './retention.ts';
 

@@ -23,7 +23,7 @@ import {
   type Checkpointed,
   allReleases,
   isGoodVersion,
-} from '../stack.ts';
+} from '../../specs/stack.ts';
 import { checkpointDraft } from './steps.ts';
 import { volumesOfStack } from '../stack-volumes.ts';
 import { earlier } from '../../orchestrator/slot/decision-time.ts';

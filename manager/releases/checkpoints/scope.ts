@@ -21,7 +21,7 @@ import { slotsUsing, slotUsesOf, tasksMounting, volumeRow } from '../../volumes/
 import { hasVanished, holdsData, vanishedText } from '../../volumes/rules/vanished.ts';
 import { mountsOf, writtenBy } from '../data-record.ts';
 import { otherOwnerOf, volumesOfStack } from '../stack-volumes.ts';
-import { partsOf, servicesOfStack, stackOf } from '../stack.ts';
+import { partsOf, servicesOfStack, stackOf } from '../../specs/stack.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 
 const systemPath = /^\/(?:dev|proc|sys|run|var\/run|etc\/localtime|etc\/timezone)(?:\/|$)/;

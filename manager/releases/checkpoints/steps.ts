@@ -10,7 +10,7 @@ import type { StackRow } from '../../store/tables/stacks.ts';
 import { frozenContainersOf } from '../../store/node-status.ts';
 import type { StoreView } from '../../store/view.ts';
 import { afterFailure, faultWith, type ReleaseEvidence } from '../progress.ts';
-import { activeRelease, putRelease, readReleases, stackOf } from '../stack.ts';
+import { activeRelease, putRelease, readReleases, stackOf } from '../../specs/stack.ts';
 import { verdictDraft } from '../verdict.ts';
 import { unchangedBecause } from '../../../common/pure/unchanged-cause.ts';
 

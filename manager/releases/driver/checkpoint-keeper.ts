@@ -21,7 +21,7 @@ import { isReporting } from '../../volumes/rules/copies.ts';
 import { copiesOn } from '../checkpoints/retention.ts';
 import { scopeOfRelease, isInOperation, type CheckpointScope } from '../checkpoints/scope.ts';
 import { checkpointDraft, takingRelease } from '../checkpoints/steps.ts';
-import { withCopies, lastGood } from '../stack.ts';
+import { withCopies, lastGood } from '../../specs/stack.ts';
 import { repeatable, runStep } from '../../leader/node-step.ts';
 import { isStalled } from '../../lifecycle/node-health.ts';
 import { asId } from '../../../common/pure/ids.ts';

@@ -19,7 +19,7 @@ import {
   servicesOfStack,
   shortName,
   stackOf,
-} from '../stack.ts';
+} from '../../specs/stack.ts';
 import { withoutHistory } from '../checkpoints/held.ts';
 
 /** The client of a `down` gets this long to remove the stack itself, which also reports on the volumes. */

@@ -29,7 +29,7 @@ import {
   readReleases,
   releaseTitle,
   serviceOfPart,
-} from '../stack.ts';
+} from '../../specs/stack.ts';
 import { verdictDraft } from '../verdict.ts';
 import type { Scope } from './steps.ts';
 import { unchangedBecause } from '../../../common/pure/unchanged-cause.ts';

@@ -20,7 +20,7 @@ import type { Finding } from '../../volumes/transition/transition.ts';
 import { currentData, knownImages } from '../data-record.ts';
 import { imageOf, needsOfRelease } from '../needed-fetches.ts';
 import { afterFailure, faultWith } from '../progress.ts';
-import { partsOf, putRelease, readReleases } from '../stack.ts';
+import { partsOf, putRelease, readReleases } from '../../specs/stack.ts';
 import { withTried } from '../updates/checks.ts';
 import { verdictDraft } from '../verdict.ts';
 import type { Scope } from './steps.ts';

@@ -18,7 +18,7 @@ import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { imageOf, needsOfRelease, needsOfUpdate } from '../needed-fetches.ts';
-import { activeRelease } from '../stack.ts';
+import { activeRelease } from '../../specs/stack.ts';
 import { fetchRequestOf } from '../../specs/image-fetch.ts';
 import { UpdatingServices } from './updating-services.ts';
 import { deadlines } from '../../deadlines.ts';

@@ -37,7 +37,7 @@ import {
   readStep,
   serviceOfPart,
   stackOf,
-} from '../stack.ts';
+} from '../../specs/stack.ts';
 import { verdictDraft } from '../verdict.ts';
 import { undoneGuardsText } from '../../specs/lost-guards.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';

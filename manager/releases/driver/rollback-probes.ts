@@ -14,7 +14,7 @@ import type { StoreView } from '../../store/view.ts';
 import type { StartProbe } from '../../traffic/route-probes.ts';
 import { RouteTrial } from '../../traffic/route-trial.ts';
 import { gatewayTimeout, type FailedProbe } from '../route-probes.ts';
-import { partsOf, serviceOfPart } from '../stack.ts';
+import { partsOf, serviceOfPart } from '../../specs/stack.ts';
 
 /** A node that does not respond delays the verdict by at most this time. */
 const waitMsMax = 10_000;

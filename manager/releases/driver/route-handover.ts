@@ -4,7 +4,7 @@ import { endpointDraft } from '../../allocator/drafts.ts';
 import { routeClaims } from '../../specs/routes.ts';
 import type { Draft } from '../../store/decider.ts';
 import type { StoreView } from '../../store/view.ts';
-import { isMember, partsOf, serviceOfPart } from '../stack.ts';
+import { isMember, partsOf, serviceOfPart } from '../../specs/stack.ts';
 import { routesOf } from '../../../common/pure/service-routes.ts';
 
 /** The ids of the pruned services that run until the release has succeeded. */

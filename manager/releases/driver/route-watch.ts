@@ -43,7 +43,7 @@ import { trafficWindowMsMax, type TrafficReading } from '../../traffic/traffic-v
 import { faultWith, isSettled, type PartProgress, type ReleaseEvidence } from '../progress.ts';
 import { noticeMs } from '../outage.ts';
 import { gatewayTimeout, statusBefore } from '../route-probes.ts';
-import { isMember, partsOf, serviceOfPart, servicesOfStack } from '../stack.ts';
+import { isMember, partsOf, serviceOfPart, servicesOfStack } from '../../specs/stack.ts';
 import { routesOf, routeTitle } from '../../../common/pure/service-routes.ts';
 import { routeLabel } from '../../../common/pure/route-names.ts';
 import { commonHosts, formerRoute } from '../../specs/routes.ts';

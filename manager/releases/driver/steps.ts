@@ -17,7 +17,7 @@ import {
   readStep,
   serviceOfPart,
   putReleases,
-} from '../stack.ts';
+} from '../../specs/stack.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
 import { placeholderId, type Draft } from '../../store/decider.ts';
 import { createOp } from '../../store/ops.ts';

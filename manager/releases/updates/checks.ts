@@ -24,7 +24,7 @@ import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { imageOf } from '../needed-fetches.ts';
-import { currentRelease, servicesOfStack } from '../stack.ts';
+import { currentRelease, servicesOfStack } from '../../specs/stack.ts';
 import { isSetByHand, tagGroups, type TagGroup, type TagMember } from './tags.ts';
 
 /** Bounds of a stack's record. */

@@ -19,7 +19,7 @@ import {
   oneOffsOfStack,
   servicesOfStack,
   stackOf,
-} from '../stack.ts';
+} from '../../specs/stack.ts';
 import { isSetByHand, type TagGroup } from './tags.ts';
 
 const maintenanceKinds: ReadonlySet<ProblemKind> = new Set(['node-draining', 'node-recovering']);

@@ -11,7 +11,7 @@ import type { ServiceRow } from '../../store/rows.ts';
 import { tagKey } from '../../store/tables/pushed-images.ts';
 import type { PartRow, StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
-import { appliedReleases, recordedDependencies } from '../compose-dependencies.ts';
+import { appliedReleases, recordedDependencies } from '../../specs/compose-dependencies.ts';
 import { conditionOf } from '../condition.ts';
 import { imageOf } from '../needed-fetches.ts';
 import {
@@ -21,7 +21,7 @@ import {
   servicesOfStack,
   shortName,
   stackOf,
-} from '../stack.ts';
+} from '../../specs/stack.ts';
 
 export interface TagMember {
   /** The service's name in the Compose file. */

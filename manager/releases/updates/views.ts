@@ -11,7 +11,7 @@ import type { ImageNotice, ServiceImage } from '../../../proto/http/updates.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { dataRollbackAdvice, failureAdvice } from '../checkpoints/advice.ts';
-import { keptReleases } from '../stack.ts';
+import { keptReleases } from '../../specs/stack.ts';
 import { hasImage, isChecked, isTried, laterImages, triedText } from './checks.ts';
 import { tagGroups, type TagGroup, type TagMember } from './tags.ts';
 

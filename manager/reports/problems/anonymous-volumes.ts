@@ -2,7 +2,7 @@ import { mapInSteps, type Steps } from '../../../common/pure/steps.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { copiesOf } from '../../volumes/rules/copies.ts';
 import { imageVolumesOfTask, droppedVolumesOf, unkeptPathsOf } from '../../volumes/rules/slots.ts';
-import { servicesOfStack } from '../../releases/stack.ts';
+import { servicesOfStack } from '../../specs/stack.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';

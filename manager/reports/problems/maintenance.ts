@@ -7,7 +7,7 @@ import { asId } from '../../../common/pure/ids.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { groupProblems } from '../../../proto/http/problem-groups.ts';
 import type { Problem } from '../../../proto/http/problems.ts';
-import { stackOf } from '../../releases/stack.ts';
+import { stackOf } from '../../specs/stack.ts';
 import { clusterSubject, nodeSubject, type Finding, type ProblemSources } from './finding.ts';
 
 /** The node that a live `cluster reboot` or `upgrade` works on. Without a leader, nothing goes to plan. */

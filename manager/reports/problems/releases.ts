@@ -5,7 +5,7 @@ import {
   releaseTitle,
   servicesOfStack,
   keptCheckpoints,
-} from '../../releases/stack.ts';
+} from '../../specs/stack.ts';
 import { releaseSentence } from '../../releases/verdict.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import { idOf, serviceSubject, type Finding, type ProblemSources } from './finding.ts';

@@ -7,7 +7,7 @@ import {
   previousRelease,
   servicesOfStack,
   stackOf,
-} from '../../releases/stack.ts';
+} from '../../specs/stack.ts';
 import { upSinceMs } from '../../specs/exits.ts';
 import { servesTraffic } from '../../specs/serving.ts';
 import { isAsleep, isStopped, replicasOf } from '../../store/replicas.ts';

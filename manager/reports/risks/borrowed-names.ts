@@ -1,7 +1,7 @@
 import { Table } from '../../../proto/gen/objects.ts';
 import { borrowedNames } from '../../releases/borrowed-names.ts';
 import { reservedNames } from '../../releases/reserved-names.ts';
-import { shortName, stackOf } from '../../releases/stack.ts';
+import { shortName, stackOf } from '../../specs/stack.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 
 /** Stacks that reach another stack's service under the name of one of their own. */

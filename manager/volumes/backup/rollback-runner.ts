@@ -2,7 +2,7 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { DataPhase, newReleaseExtension, Table, type Release } from '../../../proto/gen/objects.ts';
 import type { LeaderWriter, Write } from '../../leader/leader-writer.ts';
-import { putRelease, readReleases } from '../../releases/stack.ts';
+import { putRelease, readReleases } from '../../specs/stack.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { OperationRun, OperationRunner } from '../operation.ts';

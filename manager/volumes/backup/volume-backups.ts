@@ -31,7 +31,7 @@ import { backUpPair, type Batch } from './standby-backups.ts';
 import { seriesOf } from '../../store/tables/volumes.ts';
 import { takingRelease } from '../../releases/checkpoints/steps.ts';
 import { isSettled, progressOf } from '../../releases/progress.ts';
-import { activeRelease } from '../../releases/stack.ts';
+import { activeRelease } from '../../specs/stack.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import { deployedStack } from '../../specs/deployed.ts';

@@ -1,7 +1,7 @@
 import { Facet, Table } from '../../../proto/gen/objects.ts';
 import { remainingMs } from '../../orchestrator/slot/decision-time.ts';
 import { readServiceSpec } from '../../orchestrator/slot/drafts.ts';
-import { activeRelease, isMember, partsOf, stackOf } from '../../releases/stack.ts';
+import { activeRelease, isMember, partsOf, stackOf } from '../../specs/stack.ts';
 import { isRestoring } from '../../store/cluster-restore.ts';
 import {
   noDecision,

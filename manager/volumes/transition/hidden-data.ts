@@ -13,7 +13,7 @@ import {
   writtenBy,
 } from '../../releases/data-record.ts';
 import { otherOwnerOf } from '../../releases/stack-volumes.ts';
-import { stackOf } from '../../releases/stack.ts';
+import { stackOf } from '../../specs/stack.ts';
 import { isHostPath } from '../rules/policy.ts';
 import { disposablePaths, imageVolumesOf } from '../rules/slots.ts';
 import {

@@ -12,7 +12,7 @@ import type { StoreView } from '../../store/view.ts';
 import { membersOf, type Finding, type ServiceChange, type Transition } from './transition.ts';
 import { newDataMount, Table, type DataMount } from '../../../proto/gen/objects.ts';
 import { exists } from '../../releases/data-record.ts';
-import { shortName } from '../../releases/stack.ts';
+import { shortName } from '../../specs/stack.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { askToLeave, formerData, isMountedBy, isObserved, whereIs } from './left-data.ts';
 import { leaveConsents } from '../../../proto/http/plan-questions.ts';

@@ -15,7 +15,7 @@ import { isAllowed } from './replicas.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { dataRecord } from '../../releases/data-record.ts';
-import { servicesOfStack, stackOf } from '../../releases/stack.ts';
+import { servicesOfStack, stackOf } from '../../specs/stack.ts';
 import type { StoreView } from '../../store/view.ts';
 
 /** Refuses a second server in any stack, and asks if only a path suggests one. Two that run already are only warned about. */

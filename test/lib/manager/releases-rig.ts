@@ -37,7 +37,7 @@ import { StoreProposer } from './store-proposer.ts';
 import { Disturbances } from '../../../manager/orchestrator/verdict/disturbances.ts';
 import { checkpointDraft, takingRelease } from '../../../manager/releases/checkpoints/steps.ts';
 import { checkpointScope } from '../../../manager/releases/checkpoints/scope.ts';
-import { lastGood } from '../../../manager/releases/stack.ts';
+import { lastGood } from '../../../manager/specs/stack.ts';
 
 const sha256 = (bytes) => createHash('sha256').update(bytes).digest();
 

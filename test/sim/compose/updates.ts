@@ -1,5 +1,5 @@
 import { failureAdvice } from '../../../manager/releases/checkpoints/advice.ts';
-import { activeRelease, partsOf } from '../../../manager/releases/stack.ts';
+import { activeRelease, partsOf } from '../../../manager/specs/stack.ts';
 import type { StoreEvent } from '../../../manager/store/events.ts';
 import type { StackRow } from '../../../manager/store/tables/stacks.ts';
 import { PartAction, Table, type Release } from '../../../proto/gen/objects.ts';

@@ -5,7 +5,7 @@ import { renderPlan, renderReleases } from '../../../../cli/commands/stack/rende
 import { translateProject } from '../../../../cli/compose/translate/translate.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { CheckpointKeeper } from '../../../../manager/releases/driver/checkpoint-keeper.ts';
-import { putReleases } from '../../../../manager/releases/stack.ts';
+import { putReleases } from '../../../../manager/specs/stack.ts';
 import { putHome, putOperation } from '../../../../manager/volumes/rules/changes.ts';
 import {
   decodeBackupJob,

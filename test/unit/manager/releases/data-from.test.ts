@@ -18,7 +18,7 @@ import {
   Table,
   VolumeOperationState,
 } from '../../../../proto/gen/objects.ts';
-import { latestRelease } from '../../../../manager/releases/stack.ts';
+import { latestRelease } from '../../../../manager/specs/stack.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
 const data = { type: 'volume', source: 'data', target: '/files' };

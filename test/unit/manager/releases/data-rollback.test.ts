@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { checkpointDraft } from '../../../../manager/releases/checkpoints/steps.ts';
 import { expendableOn } from '../../../../manager/releases/checkpoints/retention.ts';
 import { rollbackNotes } from '../../../../manager/releases/data-rollback.ts';
-import { latestRelease } from '../../../../manager/releases/stack.ts';
+import { latestRelease } from '../../../../manager/specs/stack.ts';
 import { releaseFindings } from '../../../../manager/reports/problems/releases.ts';
 import { putHome } from '../../../../manager/volumes/rules/changes.ts';
 import {

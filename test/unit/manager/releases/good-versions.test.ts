@@ -6,7 +6,7 @@ import { Impairment, newTaskStatus, Table, TaskState } from '../../../../proto/g
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 import { putValue } from '../../../lib/manager/store-fixture.ts';
 import { extensionFor } from '../../../../manager/releases/extensions.ts';
-import { partsOf } from '../../../../manager/releases/stack.ts';
+import { partsOf } from '../../../../manager/specs/stack.ts';
 
 const worker = (tag) => ({
   image: `worker:${tag}`,

@@ -5,7 +5,7 @@ import { ShoalError } from '../../../../common/pure/errors.ts';
 import { admitService } from '../../../../manager/controlapi/services/admission.ts';
 import { UpdateScheduler } from '../../../../manager/controlapi/updates/schedule-job.ts';
 import { expendableOn } from '../../../../manager/releases/checkpoints/retention.ts';
-import { keptCheckpoints } from '../../../../manager/releases/stack.ts';
+import { keptCheckpoints } from '../../../../manager/specs/stack.ts';
 import { newVerdicts } from '../../../../manager/reports/notify/verdicts.ts';
 import { imageUpdateFindings } from '../../../../manager/reports/problems/image-updates.ts';
 import { CheckpointState, newNotifierState, Table } from '../../../../proto/gen/objects.ts';

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { renderPlan } from '../../../../cli/commands/stack/render/stacks.ts';
 import { withStandbys } from '../../../../manager/controlapi/services/standby-labels.ts';
 import { unmetStandbys } from '../../../../manager/volumes/placement/unmet-standbys.ts';
-import { latestRelease, putRelease } from '../../../../manager/releases/stack.ts';
+import { latestRelease, putRelease } from '../../../../manager/specs/stack.ts';
 import {
   CheckpointState,
   newCheckpoint,

@@ -1,7 +1,7 @@
 // Reads a service's `depends_on`, which only the releases of its stack record.
 import { type PartDependency, ReleaseState, Table, type Release } from '../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
-import { deployedStack } from '../specs/deployed.ts';
+import { deployedStack } from './deployed.ts';
 import { dependenciesOf, type Dependency } from '../store/dependency-label.ts';
 import { isJobSpec } from '../store/job.ts';
 import type { StackRow } from '../store/tables/stacks.ts';
