@@ -53,7 +53,8 @@ export const levels: readonly Level[] = [
   {
     level: 7,
     release: '0.7.0',
-    story: 'The name of the cluster; the nodes that need a reboot.',
+    story:
+      'The name of the cluster; the nodes that need a reboot; operations that wait for each other.',
   },
 ];
 
@@ -266,6 +267,8 @@ export const featureLevel = {
   clusterNames: 7,
   /** A release without a fallback records the names of its new services. */
   reservedNames: 7,
+  /** Releases, locks and volume operations record what the table of operations needs to let one wait for another. */
+  waitingOperations: 7,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

@@ -254,7 +254,7 @@ groups:
   - name: shoal-problems
     rules:
       - alert: ShoalReleaseFailed
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"release-failed|release-stuck|command-unfinished"}[45s]))
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"release-failed|release-stuck|operation-waiting|command-unfinished"}[45s]))
         for: 1m
         labels: { severity: warning }
         annotations:

@@ -213,7 +213,7 @@ function begin(
   return {
     reason,
     reads: [...reads, ...rows.flatMap((row) => readVolume(view, row.id))],
-    ops: [...ops, ...beginOperation(rows, operation)],
+    ops: [...ops, ...beginOperation(view, rows, operation)],
   };
 }
 

@@ -94,7 +94,7 @@ import { BackupControl } from './volumes/backup-control.ts';
 import { CheckControl } from './volumes/check-control.ts';
 import { VolumeControl } from './volumes/volume-control.ts';
 import { VolumeMoveControl } from './volumes/volume-move-control.ts';
-import { runJobChange } from './services/job.ts';
+import { runJobChange, stopJobChange } from './services/job.ts';
 import { promoteChange } from './services/rollout.ts';
 import { ImageControl } from './images/image-control.ts';
 import { LoginControl } from './images/login-control.ts';
@@ -405,6 +405,10 @@ export class ControlApi implements ClusterApi {
         needsFreshView: true,
       };
     });
+  }
+
+  stopJob(context: RequestContext, ref: string): Promise<number> {
+    return submitAnyway(this.#parts, context, (view) => stopJobChange(findService(view, ref)));
   }
 
   promoteService(context: RequestContext, ref: string): Promise<string> {

@@ -4,7 +4,7 @@ import { Facet, Table, TaskState } from '../../proto/gen/objects.ts';
 import type { NodeEvent, ServiceEvent, StoreEvent, TableEvent } from '../store/events.ts';
 import { hasSameDeadTasks, isDown } from '../store/node-status.ts';
 import type { NodeRow, TaskRow } from '../store/rows.ts';
-import { isTerminal } from '../store/task-state.ts';
+import { isTerminal, isLive } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { readVolume } from '../volumes/rules/changes.ts';
 import { isOpen } from '../volumes/rules/group-member.ts';
@@ -16,6 +16,8 @@ import { nodeLoss } from './course.ts';
 import { restartsInPlace } from './in-place.ts';
 import { healthOf } from './node-health.ts';
 import { servicesWithNewHold } from '../specs/data-hold.ts';
+import { isPatientDrain } from '../specs/reboot.ts';
+import { activeRelease } from '../specs/stack.ts';
 
 /** The tasks whose course the event may have changed, apart from those of `tasksRegroupedBy`. */
 export function tasksAffectedBy(view: StoreView, event: StoreEvent): readonly TaskRow[] {
@@ -35,6 +37,21 @@ export function tasksRegroupedBy(view: StoreView, event: StoreEvent): readonly T
     .flat()
     .flatMap((service) => placedTasks(view, service))
     .filter(({ nodeId }) => !isOpen(view.node(nodeId)));
+}
+
+/** The tasks on drained nodes, if the event may end a release or a job for which their drain waits. */
+export function tasksFreedBy(view: StoreView, event: StoreEvent): readonly TaskRow[] {
+  const nodes = mayEndWork(event) ? view.nodes().filter(isPatientDrain) : [];
+  return nodes.flatMap(({ id }) => view.tasksOfNode(id).filter(isLive));
+}
+
+export function mayEndWork(event: StoreEvent): boolean {
+  if (event.table === Table.services)
+    return event.before?.job !== undefined && event.before.job !== event.after?.job;
+  return (
+    event.table === Table.stacks &&
+    activeRelease(event.before)?.id !== activeRelease(event.after)?.id
+  );
 }
 
 /** True for a change of a node, a volume or a member's spec, which may change the node of a group. */

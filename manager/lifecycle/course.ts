@@ -1,7 +1,8 @@
 // The life cycle table: what becomes of a task, given its node and what ties it there.
 import { TaskState } from '../../proto/gen/objects.ts';
 import { NodeAvailability, RestartCondition, UpdateOrder } from '../../proto/gen/specs.ts';
-import { asksToPrepare, isRebooting } from '../specs/reboot.ts';
+import { awaitedByDrain } from '../operations/turns.ts';
+import { asksToPrepare, isRebooting, isPatientDrain } from '../specs/reboot.ts';
 import { deadTasksOf, isDown } from '../store/node-status.ts';
 import type { NodeRow, TaskRow } from '../store/rows.ts';
 import { isLive, isPlaced, isTerminal } from '../store/task-state.ts';
@@ -26,14 +27,14 @@ import { haveDied } from '../specs/dead-tasks.ts';
 export type NodeLoss = 'gone' | 'down' | 'drained' | 'unfit' | 'volume' | 'reboot';
 
 /**
- * - `stay`: nothing is in the task's way.
+ * - `stay`: nothing is in the task's way, or with `work` a drain waits for a release or a job.
  * - `restartHere`: the container does not run now, and its node will start it again.
  * - `wait`: the node is of no use to the task, which keeps its place all the same. Meanwhile the move decider
  *   starts a stand-in for a `suspect` or `dead` one, and looks for a healthy node for an `impaired` one.
  * - `replace`: the task ends, and the restart policy decides on a successor.
  */
 export type Course =
-  | { readonly action: 'stay'; readonly cause: 'none' | 'home' | 'stopsLast' }
+  | { readonly action: 'stay'; readonly cause: 'none' | 'home' | 'stopsLast' | 'work' }
   | { readonly action: 'restartHere'; readonly cause: 'reboot' | 'onlyNode' }
   | {
       readonly action: 'wait';
@@ -75,6 +76,7 @@ const table: readonly Row[] = [
     (one) => healthOf(one.node) === 'suspect' && hasStarted(one) && !isTerminal(one.task),
   ],
   [{ action: 'replace', cause: 'down' }, ({ node }) => isDown(node)],
+  [{ action: 'stay', cause: 'work' }, isKeptForWork],
   [{ action: 'replace', cause: 'drained' }, isDrained],
   [{ action: 'replace', cause: 'unfit' }, breaksConstraints],
   [
@@ -110,7 +112,7 @@ export function needsStandIn(view: StoreView, task: TaskRow): boolean {
 export function isParked(view: StoreView, task: TaskRow): boolean {
   if (task.slot !== 0) return false;
   const { action, cause } = courseOf(view, task);
-  if (cause === 'suspect' || cause === 'stopsLast') return true;
+  if (cause === 'suspect' || cause === 'stopsLast' || cause === 'work') return true;
   return action === 'restartHere' && task.reportedState === TaskState.running;
 }
 
@@ -125,6 +127,12 @@ function stopsLast(one: Case): boolean {
   const { view, task, node, tie } = one;
   if (!asksToPrepare(node.spec) || !hasFeature(view, 'preparedReboots')) return false;
   return isPlaced(task) && tie.home !== 'displaced' && waitsForReboot(one);
+}
+
+/** A move that the drain has begun is left to finish. */
+function isKeptForWork({ view, task, node }: Case): boolean {
+  if (!isPatientDrain(node) || !isPlaced(task) || task.move !== undefined) return false;
+  return awaitedByDrain(view, node.id, view.service(task.serviceId)) !== undefined;
 }
 
 function sleepsForReboot(one: Case): boolean {

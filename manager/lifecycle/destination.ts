@@ -65,8 +65,13 @@ export interface Room {
 }
 
 /** The first that applies: a hold, the volumes' home, the preassigned node, the node that has rebooted, the sticky node, the group's node. */
-export function destinationOf(view: StoreView, task: TaskRow, room: Room): Destination {
-  const { hold, anchor, preferred, claims: homes } = gateOf(view, task);
+export function destinationOf(
+  view: StoreView,
+  task: TaskRow,
+  room: Room,
+  drainedIds?: readonly string[],
+): Destination {
+  const { hold, anchor, preferred, claims: homes } = gateOf(view, task, drainedIds);
   if (hold !== undefined) return { place: refusalOf(hold), homes };
   const atHome = anchor && {
     nodeId: anchor.home.nodeId,

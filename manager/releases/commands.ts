@@ -7,6 +7,8 @@ import { shortList } from '../../proto/http/doctor-report.ts';
 import type { CommandAction, CommandStatus } from '../../proto/http/stack-commands.ts';
 import { hasReached } from '../../proto/http/stop-start.ts';
 import { isStalled } from '../lifecycle/node-health.ts';
+import type { Activity } from '../operations/activity.ts';
+import { onStack, rulingOn } from '../operations/ruling.ts';
 import { deployedStack } from '../specs/deployed.ts';
 import { joinedServiceIds } from '../specs/shares.ts';
 import { isKeptStopped } from '../specs/stopped.ts';
@@ -18,7 +20,8 @@ import type { StoreView } from '../store/view.ts';
 import { runtimeDependencies } from '../specs/compose-dependencies.ts';
 import { serviceCondition } from './current-condition.ts';
 import { networkGuests } from './network-guests.ts';
-import { activeRelease } from '../specs/stack.ts';
+import { stackOf, isChanged, partsOf } from '../specs/stack.ts';
+import type { PartRow } from '../store/tables/stacks.ts';
 
 /** How long a failed command is reported, unless another request follows. */
 export const failureKeptMs = 86_400_000;
@@ -68,18 +71,43 @@ export function withoutServices(
     .filter(({ steps }) => steps.length > 0);
 }
 
+/** The work for which the table lets a step wait. The second half of a restart counts as a start, so that nothing stays stopped. */
+export function workBefore(
+  view: StoreView,
+  { verb }: StackCommand,
+  step: CommandStep,
+): Activity | undefined {
+  const service = view.service(asId<'service'>(step.serviceId));
+  const stops = isAction(step, 'stop');
+  const isRestart = isAction(step, 'await-release') || (verb === 'restart' && stops);
+  const kind = isRestart ? 'restart' : verb === 'start' || verb === 'restart' ? 'start' : 'stop';
+  if (service === undefined) return undefined;
+  const { spec } = service.current;
+  // A release may need the service to start, and fails for that only if it has yet to write its spec.
+  const isDue = (part: PartRow): boolean =>
+    !part.step && isChanged(part) && part.spec.service?.name === spec.name;
+  const owns = ({ release }: Activity): boolean =>
+    kind === 'start' &&
+    release !== undefined &&
+    !release.data &&
+    !partsOf(view, release).some(isDue);
+  return rulingOn(view, { ...onStack(kind, stackOf(spec), stops ? [service.id] : []), owns })
+    .awaited[0];
+}
+
 /** What a due step waits for; undefined if it can be taken. */
 export function awaitedBy(
   view: StoreView,
-  { verb, steps }: StackCommand,
+  command: StackCommand,
   step: CommandStep,
   nowMs: number,
 ): string | undefined {
+  const { verb, steps } = command;
   const service = view.service(asId<'service'>(step.serviceId));
   if (service === undefined) return undefined;
   const { spec } = service.current;
-  if (isAction(step, 'await-release'))
-    return activeRelease(deployedStack(view, spec)) && 'the release in progress';
+  const awaited = workBefore(view, command, step);
+  if (awaited || isAction(step, 'await-release')) return awaited?.title;
   if (isAction(step, 'await-up')) {
     const condition = serviceCondition(view, service, nowMs);
     if (condition.State === 'failed' || hasReached(condition, 'up')) return undefined;
@@ -152,6 +180,7 @@ export function commandStatus(
     Message: shortList(
       dueSteps(command).flatMap((step) => awaitedBy(view, command, step, nowMs) ?? []),
     ),
+    Awaits: dueSteps(command).flatMap((step) => workBefore(view, command, step) ?? [])[0]?.title,
     Error: command.error || undefined,
   };
 }

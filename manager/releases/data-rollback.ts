@@ -9,12 +9,11 @@ import { nodeIs } from '../store/node-status.ts';
 import type { TaskRow } from '../store/rows.ts';
 import type { StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
-import { nodeRefOf } from '../volumes/rules/copies.ts';
-import { slotsUsing, volumeRow } from '../volumes/rules/users.ts';
+import { slotsUsing } from '../volumes/rules/users.ts';
 import { activeRelease, partsOf, stackOf, allReleases } from '../specs/stack.ts';
 import { whyIncomplete } from './checkpoints/retention.ts';
 import { isPlaced, isTerminal } from '../store/task-state.ts';
-import { shellQuote } from '../../common/pure/shell-quote.ts';
+import { wayBack } from './checkpoints/advice.ts';
 import { countsFromMs } from './extensions.ts';
 
 /** After the swap, a rollback that takes no step for this long is stuck. */
@@ -42,12 +41,8 @@ export function dataObstacles(view: StoreView, stack: string, data: DataRollback
     return `node ${nodeNameOf(view, id)}, which has ${what}, is ${nodeIs(node, 'suspect', 'down') ? 'down' : 'impaired'}: see "shoal status"`;
   });
   const gap = whyIncomplete(view, { id: data.checkpointId, volumes });
-  const moved = volumes.find(
-    ({ name, nodeId }) => (volumeRow(view, name)?.home.nodeId ?? nodeId) !== nodeId,
-  );
-  const back = moved
-    ? `: first run "shoal volume move ${shellQuote(moved.name)} ${nodeRefOf(view, moved.nodeId)}"`
-    : '';
+  const steps = wayBack(view, volumes);
+  const back = steps && `: first ${steps}`;
   const shared = volumes.flatMap(({ name }) => otherWriter(view, stack, name) ?? []);
   return [...away, ...(gap ? [gap + back] : []), ...shared];
 }
@@ -80,15 +75,17 @@ export function heldText(view: StoreView, stack: StackRow | undefined): string |
   return `Shoal keeps ${shortList(names)} stopped, because the data was rolled back and the code was not`;
 }
 
-/** Why nothing may stop the release in progress: that would leave services stopped. */
+export function swapText(view: StoreView, stack: StackRow): string {
+  return `is ${dataProgress(view, stack)}: follow it with "shoal stack wait ${stack.id}", or remove a node that is lost for good with "shoal node rm"`;
+}
+
+/** Why nothing may stop a release that has swapped its data: that would leave services stopped. */
 export function whyUnstoppable(
   view: StoreView,
   stack: StackRow | undefined,
   nowMs: number,
 ): string | undefined {
   const release = activeRelease(stack);
-  if (stack && release?.data?.phase === DataPhase.dataSwapping)
-    return `is ${dataProgress(view, stack)}: follow it with "shoal stack wait ${stack.id}", or remove a node that is lost for good with "shoal node rm"`;
   if (release?.data?.phase !== DataPhase.dataSwapped) return undefined;
   const steps = partsOf(view, release).map(({ updatedAtMs }) => updatedAtMs);
   if (nowMs >= Math.max(countsFromMs(release), ...steps) + stuckAfterMs) return undefined;

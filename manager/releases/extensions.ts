@@ -1,4 +1,4 @@
-// The default timeout of a release starts again after a grace period, a copy of data, and a pull or a copy of files that advances.
+// The default timeout of a release starts again after a wait for its turn, a grace period, a copy of data, and a pull or a copy of files that advances.
 import { asId } from '../../common/pure/ids.ts';
 import {
   newReleaseExtension,
@@ -38,7 +38,8 @@ export function countsFromMs(release: Release, part?: PartRow): number {
       ? Math.min(atMs, part.updatedAtMs)
       : atMs,
   );
-  return Math.max(release.startedAtMs, release.checkpoint?.createdAtMs ?? 0, ...times);
+  const beganAtMs = release.isExtensible ? release.beganAtMs : 0;
+  return Math.max(release.startedAtMs, beganAtMs, release.checkpoint?.createdAtMs ?? 0, ...times);
 }
 
 /** The change set that moves the deadline for a service that waits now, if one is due. */
@@ -46,6 +47,7 @@ export function extensionFor(
   moment: Moment,
   part: PartRow,
   image: MissingImage | undefined,
+  isWaiting: boolean,
 ): Draft | undefined {
   const { view, stack, release, nowMs } = moment;
   const { name } = part.spec;
@@ -56,7 +58,7 @@ export function extensionFor(
   );
   const isTransferring =
     nowMs <= part.updatedAtMs + transferMsMax && (isCopying || isPulling(moment, part, image));
-  if (!isTransferring && !awaitsStop(moment, part)) return undefined;
+  if (!isWaiting && !isTransferring && !awaitsStop(moment, part)) return undefined;
   const extensions = [
     ...release.extensions.filter(({ service }) => service !== name),
     newReleaseExtension({ service: name, atMs: nowMs }),

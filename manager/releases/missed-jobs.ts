@@ -1,11 +1,18 @@
 // Finds the jobs of a stack, such as migrations, whose work its data lacks.
-import { JobRunState, Table, type Release, type ReleasePartSpec } from '../../proto/gen/objects.ts';
+import { replacedAtMs } from '../../common/pure/replaced-content.ts';
+import {
+  JobRunState,
+  Table,
+  type Release,
+  type ReleasePartSpec,
+  type VolumeOperation,
+} from '../../proto/gen/objects.ts';
 import { isScheduled } from '../specs/cron-labels.ts';
 import { latestRun } from '../specs/job.ts';
 import { hasFeature } from '../store/levels.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
-import { slotUsesOf, volumeRow } from '../volumes/rules/users.ts';
+import { volumeRow, volumesOfService } from '../volumes/rules/users.ts';
 import { setAsideBy } from './data-rollback.ts';
 import {
   currentRelease,
@@ -15,6 +22,8 @@ import {
   serviceOfPart,
   stackOf,
 } from '../specs/stack.ts';
+import { isRestoring } from '../store/cluster-restore.ts';
+import type { VolumeRow } from '../store/tables/volumes.ts';
 
 /** A completed job that other services of its stack wait for. */
 export interface Migration {
@@ -42,7 +51,7 @@ function migrationsIn(view: StoreView, release: Release | undefined): readonly M
   const parts = (release === undefined ? [] : partsOf(view, release)).filter(isMember);
   const awaited = new Set(parts.flatMap(({ spec }) => dependenciesOf(spec)));
   const volumesIn = (some: typeof parts): readonly string[] =>
-    some.flatMap((part) => volumesOf(view, serviceOfPart(view, part)));
+    some.flatMap((part) => volumesOfService(view, serviceOfPart(view, part)));
   return parts.flatMap((part) => {
     const job = awaited.has(part.spec.name) ? serviceOfPart(view, part) : undefined;
     const run = job && !isScheduled(job.current.spec) ? latestRun(job) : undefined;
@@ -102,14 +111,28 @@ export function volumeRolledBack(view: StoreView, migration: Migration): string 
   return last.data.volumes.find(({ name }) => volumes.includes(name))?.name;
 }
 
-/** The volumes that a service may write to. */
-export function volumesOf(view: StoreView, service: ServiceRow | undefined): readonly string[] {
-  if (service === undefined) return [];
-  return slotUsesOf(view, service).flatMap(({ uses }) =>
-    uses.filter((use) => !use.isReadOnly).map(({ name }) => name),
-  );
-}
-
 function dependenciesOf({ dependsOn }: ReleasePartSpec): readonly string[] {
   return dependsOn.map(({ name }) => name);
+}
+
+/** The value of `missedRuns` at the end of a restore, which may have waited for a migration. */
+export function runsUndoneBy(
+  view: StoreView,
+  volume: string,
+  operation: VolumeOperation,
+): readonly string[] {
+  const { restored, replacedId, startedAtMs, missedRuns, rollbackOf, source } = operation;
+  if (rollbackOf !== '' || source !== undefined || isRestoring(view)) return missedRuns;
+  const timeMs = restored?.atMs ?? replacedAtMs(replacedId) ?? startedAtMs;
+  return [...new Set([...missedRuns, ...runsAfter(view, volume, timeMs)])];
+}
+
+/** What a user must know after a restore of the volume. */
+export function undoneJobNotes(view: StoreView, { id, home }: VolumeRow): readonly string[] {
+  return (home.missedRuns.length === 0 ? [] : migrationsAfter(view, id, 0))
+    .filter(({ runId }) => home.missedRuns.includes(runId))
+    .map(
+      ({ job }) =>
+        `the restore undid the last run of job ${job.current.spec.name}: ${missedJobRemedy(job)}`,
+    );
 }

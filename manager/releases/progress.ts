@@ -1,3 +1,4 @@
+import { changedNothing } from '../../common/pure/unchanged-cause.ts';
 import {
   newReleaseFault,
   PartAction,
@@ -184,7 +185,11 @@ export function messageOf({ condition, awaits }: PartProgress): string {
 }
 
 /** Evidence, with what the release records if it fails for it. */
-export type ReleaseEvidence = Evidence & { readonly fault: ReleaseFault };
+export type ReleaseEvidence = Evidence & {
+  readonly fault: ReleaseFault;
+  /** The parts whose images a schedule must not try again. */
+  readonly refuses?: readonly PartRow[];
+};
 
 /** The evidence of the services that have not settled. Those that are not up come first, so that a verdict names them. */
 export function evidenceOf(
@@ -216,7 +221,11 @@ export function faultWith(service: string, cause: string): ReleaseFault {
 
 /** The release after a failure: it rolls back, or stays in place if there is nothing to return to. */
 export function afterFailure(release: Release, failure: ReleaseFault, nowMs: number): Release {
-  const failing = { ...release, failure, failedAtMs: nowMs };
+  const { interruption } = release;
+  // The cause may quote a task's output, which must come last.
+  const isExplained = interruption !== '' && !changedNothing(failure.cause) && !failure.isRemoval;
+  const cause = isExplained ? `${interruption} interrupted it; ${failure.cause}` : failure.cause;
+  const failing = { ...release, failure: { ...failure, cause }, failedAtMs: nowMs };
   if (release.hasFallback) return { ...failing, state: ReleaseState.releaseRollingBack };
   return { ...failing, state: ReleaseState.releaseFailed, endedAtMs: nowMs };
 }

@@ -16,7 +16,7 @@ export function releaseSentence(stack: string, release: Release): string {
     [ReleaseState.releaseSucceeded]: `succeeded${tally && ` (${tally})`}${but}`,
     [ReleaseState.releaseRollingBack]: `failed and is being rolled back: ${cause}`,
     [ReleaseState.releaseRolledBack]: `was rolled back: ${cause}`,
-    [ReleaseState.releaseFailed]: `failed${changedNothing(cause) ? '' : ' and stays in place'}: ${cause}`,
+    [ReleaseState.releaseFailed]: `failed${changedNothing(cause) || release.failure?.isRemoval ? '' : ' and stays in place'}: ${cause}`,
     [ReleaseState.releaseRollbackFailed]: `failed, and so did its rollback: ${secondCause}`,
   };
   return `${releaseTitle(stack, release)} ${predicates[release.state]}`;

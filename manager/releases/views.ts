@@ -23,6 +23,7 @@ import { tallyText } from '../traffic/rollout-words.ts';
 import { conflictWarning } from './file-conflicts.ts';
 import { strandedTasks } from './impaired-nodes.ts';
 import { mayMigrate } from '../lifecycle/tie.ts';
+import { awaitedByRelease } from '../operations/turns.ts';
 import { needsOfRelease } from './needed-fetches.ts';
 import { outagesOf, type OutageSources } from './outage.ts';
 import { messageOf, progressOf, restorationOf, type PartProgress } from './progress.ts';
@@ -129,7 +130,7 @@ function releaseSummary(view: StoreView, stack: StackRow, release: Release): htt
     RollbackTo: release.rollbackTo || undefined,
     DataBefore: swapped?.before,
     DataUndoable: swapped && isUndoable(stack, swapped),
-    DataAdvice: failureAdvice(stack, release) || (release.failure && ''),
+    DataAdvice: failureAdvice(view, stack, release) || (release.failure && ''),
     SiteFailure: release.siteFailure || undefined,
     Current: release === currentRelease(stack),
     Kept: keptReleases(stack.releases).includes(release),
@@ -146,8 +147,20 @@ function originOf(origin: StackOrigin | undefined): http.StackOrigin | undefined
   return { Remote: remote, Path: path, Commit: commit || undefined, Dirty: isDirty || undefined };
 }
 
-function failureOf({ service, cause, timedOut, taskIds }: ReleaseFault): http.ReleaseFailure {
-  return { Service: service, Cause: cause, TimedOut: timedOut, TaskIDs: taskIds };
+function failureOf({
+  service,
+  cause,
+  timedOut,
+  taskIds,
+  isRemoval,
+}: ReleaseFault): http.ReleaseFailure {
+  return {
+    Service: service,
+    Cause: cause,
+    TimedOut: timedOut,
+    TaskIDs: taskIds,
+    Removed: isRemoval || undefined,
+  };
 }
 
 export function releaseStatus(
@@ -164,6 +177,7 @@ export function releaseStatus(
   if (release.state === ReleaseState.releaseRunning) {
     const fetching = needsOfRelease(view, release).filter(({ needs }) => needs.length > 0);
     const names = new Map(fetching.map(({ part, needs }) => [part.spec.name, needs[0]?.filesOf]));
+    const Awaits = awaitedByRelease(view, stack, release, nowMs)?.title;
     const isTaking = summary.Checkpoint?.State === 'taking';
     const awaited = (name: string): string =>
       isTaking ? 'taking a checkpoint' : `fetching its ${names.get(name) ? 'files' : 'image'}`;
@@ -175,13 +189,13 @@ export function releaseStatus(
     );
     const Services = progressOf(view, release, nowMs)
       .map((one) => ({ ...advancing(one), ...outages.get(one.part.spec.name) }))
-      .map((one) => ({ ...one, Message: dataProgress(view, stack) ?? one.Message }))
+      .map((one) => ({ ...one, Message: (!Awaits && dataProgress(view, stack)) || one.Message }))
       .map((one) =>
         isTaking || names.has(one.Name)
           ? { ...one, Message: one.Message || awaited(one.Name) }
           : one,
       );
-    return { ...summary, Services };
+    return { ...summary, Services, Awaits };
   }
   const Services = summary.Kept
     ? progressOf(view, release, nowMs).map((one) => concluded(view, release, one))

@@ -1,10 +1,19 @@
 import type { Release } from '../../proto/gen/objects.ts';
 import { shortList } from '../../proto/http/doctor-report.ts';
+import { awaitedByRelease } from '../operations/turns.ts';
+import type { StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 import { isSettled, progressOf, type PartProgress } from './progress.ts';
 
-/** Names the services that a running release waits for; empty if there are none. */
-export function awaitedText(view: StoreView, release: Release, nowMs: number): string {
+/** Names the operation or the services that a running release waits for; empty if there are none. */
+export function awaitedText(
+  view: StoreView,
+  stack: StackRow,
+  release: Release,
+  nowMs: number,
+): string {
+  const awaited = awaitedByRelease(view, stack, release, nowMs);
+  if (awaited) return awaited.title;
   const open = progressOf(view, release, nowMs).filter((one) => !isSettled(one));
   return shortList(open.map(nameWithCause));
 }

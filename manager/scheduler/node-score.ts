@@ -1,3 +1,4 @@
+import { NodeAvailability } from '../../proto/gen/specs.ts';
 import type { NodeRow } from '../store/rows.ts';
 import { healthOf, isStalled } from '../lifecycle/node-health.ts';
 
@@ -27,13 +28,13 @@ export function isNearlyFull({ status }: NodeRow): boolean {
 
 /**
  * How much the scheduler avoids a node: 0 not at all, 1 for a nearly full disk, 2 if it is slow, 3 for the service's failures there, 4 if
- * its peers cannot reach it, 5 if it is stalled.
+ * its peers cannot reach it, 5 if it is stalled or drained.
  */
 export const reluctances = [0, 1, 2, 3, 4, 5] as const;
 export type Reluctance = (typeof reluctances)[number];
 
 export function reluctanceOf({ row, failures, isUnreached }: NodeScore): Reluctance {
-  if (isStalled(row)) return 5;
+  if (isStalled(row) || row.spec.availability === NodeAvailability.drain) return 5;
   if (isUnreached === true) return 4;
   if (failures > 0) return 3;
   if (healthOf(row) === 'impaired') return 2;

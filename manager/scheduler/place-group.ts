@@ -36,7 +36,7 @@ export interface GroupPlacement {
 }
 
 /** The nodes and their load, as seen while scheduling one service. */
-export interface Nodes {
+export interface Nodes extends Pick<Demand, 'drainedIds'> {
   readonly view: StoreView;
   /** Lazily yields all nodes, best first for tasks of the given spec version. */
   inOrder(specVersion: number): Iterable<NodeScore>;
@@ -57,7 +57,7 @@ export function placeGroup(
   if (first === undefined) return { placed: [], explanation: '' };
   const atHolder = placeAtHolder(nodes, first);
   if (atHolder !== undefined) return atHolder;
-  const demand = demandOf(nodes.view, first.serviceId, first.revision.spec);
+  const demand = demandAmong(nodes, first);
   const pipeline = new FilterPipeline(demand);
   const preferences = demand.spec.placement?.spreadPreferences ?? [];
   const root = arrange(nodes.inOrder(first.revision.version), preferences, {
@@ -100,7 +100,7 @@ function placeAtHolder(nodes: Nodes, task: TaskRow): GroupPlacement | undefined 
 /** Confirms a task on one node, by default its preassigned one, or explains why the node cannot run it. */
 export function confirm(nodes: Nodes, task: TaskRow, nodeId: string = task.nodeId): GroupPlacement {
   const score = nodes.scoreOf(nodeId);
-  const demand = demandOf(nodes.view, task.serviceId, task.revision.spec);
+  const demand = demandAmong(nodes, task);
   const pipeline = new FilterPipeline(demand);
   const candidate = score && new Candidate(score, nodes.loadOf(nodeId), demand);
   if (candidate === undefined || !pipeline.admits(candidate))
@@ -108,6 +108,10 @@ export function confirm(nodes: Nodes, task: TaskRow, nodeId: string = task.nodeI
   candidate.place();
   const placed = { task, node: candidate.row, genericResources: candidate.picked };
   return { placed: [placed], explanation: '' };
+}
+
+function demandAmong({ view, drainedIds }: Nodes, { serviceId, revision }: TaskRow): Demand {
+  return { ...demandOf(view, serviceId, revision.spec), drainedIds };
 }
 
 /** Returns the placement requirements of a task with the given spec. */

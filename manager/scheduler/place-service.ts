@@ -13,6 +13,7 @@ import { isBetter, isLessLoaded, reluctanceOf, type NodeScore } from './node-sco
 import type { UnplacedGroup } from './unplaced-tasks.ts';
 import { unreachedNodes } from '../specs/paths.ts';
 import { bindsOthers, mayBeTied } from '../lifecycle/destination.ts';
+import { nodesAwaitingWork } from '../operations/turns.ts';
 
 interface Explained {
   readonly task: TaskRow;
@@ -140,6 +141,7 @@ function confirmGroup(
 class PlacedOn implements Nodes {
   readonly placed: Placed[] = [];
   readonly view: StoreView;
+  readonly drainedIds: readonly string[];
   readonly #scope: ServiceScope;
   readonly #tasks = new Map<string, TaskRow[]>();
   #unreached: ReadonlySet<string> | undefined;
@@ -147,6 +149,7 @@ class PlacedOn implements Nodes {
   constructor(scope: ServiceScope) {
     this.#scope = scope;
     this.view = scope.view;
+    this.drainedIds = nodesAwaitingWork(scope.view, scope.service);
   }
 
   inOrder(specVersion: number): Iterable<NodeScore> {

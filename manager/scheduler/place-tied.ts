@@ -12,7 +12,7 @@ import { confirm, placeGroup, type GroupPlacement, type Nodes } from './place-gr
 /** Schedules one task that may be tied to a node. The result's placement names the homes to claim. */
 export function placeTied(nodes: Nodes, task: TaskRow): GroupPlacement & Refusal {
   const { view } = nodes;
-  const { place, homes } = destinationOf(view, task, roomFacts(view));
+  const { place, homes } = destinationOf(view, task, roomFacts(view), nodes.drainedIds);
   if ('explanation' in place) return { ...place, placed: [] };
   const { placed, explanation } =
     'nodeId' in place ? placeAt(nodes, task, place) : placeAnywhere(nodes, task, place);
@@ -48,6 +48,7 @@ function placeAnywhere(nodes: Nodes, task: TaskRow, choice: Choice): GroupPlacem
 function without(nodes: Nodes, isLeftOut: (node: NodeRow) => boolean): Nodes {
   return {
     view: nodes.view,
+    drainedIds: nodes.drainedIds,
     inOrder: (version) =>
       Iterator.from(nodes.inOrder(version)).filter(({ row }) => !isLeftOut(row)),
     scoreOf: (id) => nodes.scoreOf(id),

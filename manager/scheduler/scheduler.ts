@@ -18,7 +18,7 @@ import {
   type Decision,
   type Draft,
 } from '../store/decider.ts';
-import { dependentsAffectedBy, placementHold, type Hold } from '../specs/dependencies.ts';
+import { dependentsAffectedBy, type Hold } from '../specs/dependencies.ts';
 import { taskOf, type ServiceEvent, type StoreEvent } from '../store/events.ts';
 import { keyPages } from '../store/key-pages.ts';
 import { hasFeature } from '../store/levels.ts';
@@ -34,6 +34,7 @@ import { mayBeHeir } from './vacancies.ts';
 import { joinWaitMs } from './join-wait.ts';
 import { mayRegroup, readVolumesOf } from '../lifecycle/affected.ts';
 import { claimHomes } from '../lifecycle/destination.ts';
+import { startHold } from '../operations/turns.ts';
 
 /**
  * Decider that assigns allocated tasks to nodes, one service per call, or records why no node fits.
@@ -90,8 +91,7 @@ export class Scheduler implements Decider {
     if (waitMs > 0) return { ...noDecision, wakeAtMs: now.nowMs + waitMs };
     const holds = new Map<SpecRevisionRow, Hold | undefined>();
     const holdOf = (revision: SpecRevisionRow): Hold | undefined => {
-      if (!holds.has(revision))
-        holds.set(revision, placementHold(view, service, revision, clusterMs));
+      if (!holds.has(revision)) holds.set(revision, startHold(view, service, revision, clusterMs));
       return holds.get(revision);
     };
     const placement = placeService({ service, view, index, clusterMs }, waiting, holdOf, budget);

@@ -2,6 +2,7 @@
 import { rebootLabel, keepVolumesLabel } from '../../common/pure/labels.ts';
 import { NodeAvailability, type NodeSpec } from '../../proto/gen/specs.ts';
 import { hasFeature } from '../store/levels.ts';
+import { isDown } from '../store/node-status.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 
@@ -18,4 +19,10 @@ export function isRebooting(view: StoreView, node: NodeRow | undefined): boolean
 /** True in the first stage of that drain, in which the tasks that will wait for the node still run. */
 export function asksToPrepare(spec: NodeSpec): boolean {
   return asksForReboot(spec) && spec.labels.get(rebootLabel)?.endsWith(',preparing') === true;
+}
+
+/** True for a drain that can wait. The last stage of a reboot cannot, because the machine is about to stop. */
+export function isPatientDrain(node: NodeRow | undefined): boolean {
+  if (node?.spec.availability !== NodeAvailability.drain || isDown(node)) return false;
+  return !asksForReboot(node.spec) || asksToPrepare(node.spec);
 }

@@ -8,8 +8,10 @@ export interface OperationRun {
   readonly operation: VolumeOperation;
   /** The operation's volumes at that time, in order of name. They have one home, except in a data rollback. */
   readonly volumes: readonly VolumeRow[];
+  /** Tells the tasks that mount the volumes to stop. If that has to wait for work on the data, it aborts the runner, which starts again later. */
+  beginStop(): Promise<void>;
   /**
-   * Stops the tasks that mount the volumes at their home, and resolves once all have ended. No task
+   * Calls `beginStop`, and resolves once the tasks at the volumes' home have ended. No task
    * starts there until the operation ends. Idempotent.
    * @throws ShoalError `unavailable` if the home is given up or was removed
    */

@@ -26,6 +26,9 @@ import {
   leftOutOfMove,
   stopsTasks,
   withHomeFields,
+  begunOperation,
+  operationVerb,
+  volumesOfOperation,
 } from './rules/changes.ts';
 import { copyOn, homeName, homeNode, isReporting } from './rules/copies.ts';
 import { isHostPath } from './rules/policy.ts';
@@ -41,19 +44,15 @@ import { isLeaving } from './rules/standby/conversions.ts';
 import { activeStandby } from './rules/standby/pairs.ts';
 import { setPlainHome } from './rules/standby/lost.ts';
 import { runStep } from '../leader/node-step.ts';
+import { runsUndoneBy } from '../releases/missed-jobs.ts';
 import { nodeIs } from '../store/node-status.ts';
+import { givesUpAtMs, turnChange } from './placement/turn.ts';
 
 /** Volume moves, restores and backups with stopped tasks that the leader runs at once. */
 const maxVolumeOperations = 4;
 
 /** How often copies whose marking failed are tried again. */
 const markRetryMs = 10_000;
-
-const verbs: Readonly<Record<VolumeOperationKind, string>> = {
-  [VolumeOperationKind.operationMove]: 'move',
-  [VolumeOperationKind.operationRestore]: 'restore',
-  [VolumeOperationKind.operationBackup]: 'backup',
-};
 
 export interface VolumeKeeperParts {
   readonly proposer: ProposerPort;
@@ -72,6 +71,7 @@ export class VolumeKeeper {
   readonly #volumesChanged = new Wakeup();
   readonly #copiesChanged = new Wakeup();
   readonly #storeChanged = new Wakeup();
+  readonly #workChanged = new Wakeup();
   /** Cancels each running operation, by its id. */
   readonly #running = new Map<string, AbortController>();
 
@@ -87,18 +87,44 @@ export class VolumeKeeper {
     using _volumes = watchTables(subscribe, [volumes], () => this.#volumesChanged.notify());
     using _copies = watchTables(subscribe, [volumes, nodes], () => this.#copiesChanged.notify());
     using _store = watchTables(subscribe, 'all', () => this.#storeChanged.notify());
+    using _work = watchTables(subscribe, 'all', () => this.#workChanged.notify());
     await runJobs(signal, {
       marks: (inner) => this.#markHomes(inner),
+      waits: (inner) => this.#endWaits(inner),
       operations: async (inner, group) => {
         for (; !inner.aborted; await this.#volumesChanged.wait(inner)) this.#reconcile(group);
       },
     });
   }
 
-  /** Starts the operations that do not run yet, and cancels those that have ended in the store. */
+  /** Lets the waiting operations go on, or give up. */
+  async #endWaits(signal: AbortSignal): Promise<void> {
+    const { proposer, clock } = this.#parts;
+    const waiting = (): readonly VolumeRow[] =>
+      proposer.view.rows(Table.volumes).filter((row) => activeOperation(row)?.waitingSinceMs);
+    while (!signal.aborted) {
+      for (const { operation } of waiting())
+        await this.#takeTurn(operation?.id ?? '', false, signal);
+      const durationMs = Math.max(1, Math.min(...waiting().map(givesUpAtMs)) - this.#writer.nowMs);
+      if (durationMs === Infinity) await this.#workChanged.wait(signal);
+      else
+        await withDeadline({ clock, durationMs, signal }, (inner) => this.#workChanged.wait(inner));
+    }
+  }
+
+  /** Asks the table of operations. Returns false if the operation now waits or has ended. */
+  async #takeTurn(id: string, stops: boolean, signal: AbortSignal): Promise<boolean> {
+    await this.#writer.write(
+      (view) => turnChange(view, id, { stops, nowMs: this.#writer.nowMs }),
+      signal,
+    );
+    return this.#volumesOf(id).some((row) => (stops ? stopsTasks(row) : begunOperation(row)));
+  }
+
+  /** Starts the operations that do not run yet, and cancels those that wait or have ended in the store. One that has waited starts from its beginning. */
   #reconcile(group: TaskGroup): void {
     const rows = this.#parts.proposer.view.rows(Table.volumes);
-    const active = new Set(rows.flatMap((row) => activeOperation(row)?.id ?? []));
+    const active = new Set(rows.flatMap((row) => begunOperation(row)?.id ?? []));
     for (const [id, cancel] of this.#running) if (!active.has(id)) cancel.abort();
     // An earlier leader has stopped the tasks for these, so they must not wait for others.
     const urgent = new Set(rows.filter(stopsTasks).map((row) => row.operation?.id));
@@ -113,7 +139,7 @@ export class VolumeKeeper {
           own.abort();
         });
         try {
-          await this.#operate(id, own.signal);
+          if (await this.#takeTurn(id, false, own.signal)) await this.#operate(id, own.signal);
         } catch (error) {
           if (!own.signal.aborted) throw error;
         }
@@ -127,13 +153,14 @@ export class VolumeKeeper {
     const volumes = this.#volumesOf(id);
     const operation = volumes[0]?.operation;
     if (operation === undefined) return;
-    const verb = operation.importSource === '' ? verbs[operation.kind] : 'import';
+    const verb = operationVerb(operation);
     try {
       const runner = this.#parts.runners.get(operation.kind);
       if (runner === undefined) throw new ShoalError('notImplemented', `no manager runs a ${verb}`);
       const run: OperationRun = {
         operation,
         volumes,
+        beginStop: () => this.#beginStop(id, signal),
         stopTasks: () => this.#stopTasks(id, signal),
         write: (reason, change) => this.#write({ id, reason }, change, signal),
         until: (isMet, inner) => this.#until(id, isMet, inner),
@@ -151,11 +178,8 @@ export class VolumeKeeper {
     }
   }
 
-  #finish(
-    row: VolumeRow,
-    { kind, toNodeId, missedRuns }: VolumeOperation,
-    nowMs: number,
-  ): readonly Op[] {
+  #finish(row: VolumeRow, operation: VolumeOperation, nowMs: number): readonly Op[] {
+    const { kind, toNodeId } = operation;
     const { view } = this.#parts.proposer;
     const state = VolumeOperationState.operationDone;
     const done = row.operation
@@ -169,21 +193,23 @@ export class VolumeKeeper {
     if (kind !== VolumeOperationKind.operationRestore)
       return [...done, setHome(view, row.id, node, nowMs)];
     const home = (row.home.nodeId === toNodeId ? setHome : setPlainHome)(view, row.id, node, nowMs);
-    return [...done, withHomeFields(home, { missedRuns })];
+    return [...done, withHomeFields(home, { missedRuns: runsUndoneBy(view, row.id, operation) })];
   }
 
-  async #stopTasks(id: string, signal: AbortSignal): Promise<void> {
+  async #beginStop(id: string, signal: AbortSignal): Promise<void> {
     const [gained] = this.#volumesOf(id).flatMap(
       (row) => leftOutOfMove(this.#parts.proposer.view, row) ?? [],
     );
     if (gained !== undefined)
       throw new ShoalError('conflict', `its services now also use ${gained.id}: repeat the move`);
-    const state = VolumeOperationState.operationStopping;
-    const stop = (row: VolumeRow, stoppedAtMs: number): readonly Op[] =>
-      stopsTasks(row) || row.operation === undefined
-        ? []
-        : [putOperation(row.id, { ...row.operation, state, stoppedAtMs })];
-    await this.#write({ id, reason: 'tasks stop for volume' }, stop, signal);
+    if (await this.#takeTurn(id, true, signal)) return;
+    // The runner must let go of the nodes while it waits, as it does when the leader changes.
+    this.#running.get(id)?.abort();
+    signal.throwIfAborted();
+  }
+
+  async #stopTasks(id: string, signal: AbortSignal): Promise<void> {
+    await this.#beginStop(id, signal);
     const haveEnded = (volumes: readonly VolumeRow[]): boolean => {
       const { view } = this.#parts.proposer;
       const busy = volumes.find((row) => tasksMounting(view, row.id, row.home.nodeId).length > 0);
@@ -228,8 +254,7 @@ export class VolumeKeeper {
   }
 
   #volumesOf(operationId: string): readonly VolumeRow[] {
-    const rows = this.#parts.proposer.view.rows(Table.volumes);
-    return rows.filter((row) => activeOperation(row)?.id === operationId);
+    return volumesOfOperation(this.#parts.proposer.view, operationId);
   }
 
   /** A node marks a copy itself before it starts a task on it. This covers homes on which no task starts, such as an adopted one. */

@@ -7637,6 +7637,12 @@ export interface VolumeOperation {
   readonly source: CheckpointCopy | undefined;
   /** The backup that has `snapshot`. Needs the feature `restoredBackups`. */
   readonly restored: BackupSuccess | undefined;
+  /** Cluster time since which it waits for other work, or 0. Needs the feature `waitingOperations`, as do the next two fields. */
+  readonly waitingSinceMs: number;
+  /** It had to wait when it was ready to stop the tasks, so no new job delays it again. */
+  readonly wasReady: boolean;
+  /** The id of the operation that this one has replaced in the row, if that had succeeded. Its client may not have seen that yet. */
+  readonly followsId: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -7665,6 +7671,9 @@ export function newVolumeOperation(fields: Partial<VolumeOperation> = {}): Volum
     rollbackOf: fields.rollbackOf ?? '',
     source: fields.source,
     restored: fields.restored,
+    waitingSinceMs: fields.waitingSinceMs ?? 0,
+    wasReady: fields.wasReady ?? false,
+    followsId: fields.followsId ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -7711,10 +7720,13 @@ export function writeVolumeOperation(writer: Writer, value: VolumeOperation): vo
     writeBackupSuccess(writer, value.restored);
     writer.finish(mark);
   }
+  if (value.waitingSinceMs !== 0) writer.uint64(8720, value.waitingSinceMs, 'VolumeOperation.waitingSinceMs');
+  if (value.wasReady) writer.bool(8728, value.wasReady);
+  if (value.followsId !== '') writer.string(8738, value.followsId);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeOperationFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 160, 190, 191, 280, 300, 610, 820, 840, 970];
+const volumeOperationFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 160, 190, 191, 280, 300, 610, 820, 840, 970, 1090, 1091, 1092];
 
 export function readVolumeOperation(reader: Reader): VolumeOperation {
   const value: Draft<VolumeOperation> = {
@@ -7739,6 +7751,9 @@ export function readVolumeOperation(reader: Reader): VolumeOperation {
     rollbackOf: '',
     source: undefined,
     restored: undefined,
+    waitingSinceMs: 0,
+    wasReady: false,
+    followsId: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -7813,6 +7828,15 @@ export function readVolumeOperation(reader: Reader): VolumeOperation {
         reader.leave(outerEnd);
         break;
       }
+      case 8720:
+        value.waitingSinceMs = reader.uint64('waitingSinceMs');
+        break;
+      case 8728:
+        value.wasReady = reader.bool('wasReady');
+        break;
+      case 8738:
+        value.followsId = reader.string('followsId');
+        break;
       default:
         unknown = reader.skip(tag, volumeOperationFields, unknown);
     }
@@ -9179,6 +9203,8 @@ export interface StackLock {
   readonly id: string;
   /** Cluster time at which the leader considers the lock abandoned. */
   readonly untilMs: number;
+  /** `removal`, `update-start` for a schedule, or empty for a person's request. Needs the feature `waitingOperations`. */
+  readonly purpose: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -9188,6 +9214,7 @@ export function newStackLock(fields: Partial<StackLock> = {}): StackLock {
   const value: StackLock = {
     id: fields.id ?? '',
     untilMs: fields.untilMs ?? 0,
+    purpose: fields.purpose ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -9207,15 +9234,17 @@ export function decodeStackLock(bytes: Uint8Array): StackLock {
 export function writeStackLock(writer: Writer, value: StackLock): void {
   if (value.id !== '') writer.string(10, value.id);
   if (value.untilMs !== 0) writer.uint64(16, value.untilMs, 'StackLock.untilMs');
+  if (value.purpose !== '') writer.string(8722, value.purpose);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const stackLockFields: readonly number[] = [1, 2];
+const stackLockFields: readonly number[] = [1, 2, 1090];
 
 export function readStackLock(reader: Reader): StackLock {
   const value: Draft<StackLock> = {
     id: '',
     untilMs: 0,
+    purpose: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -9226,6 +9255,9 @@ export function readStackLock(reader: Reader): StackLock {
         break;
       case 16:
         value.untilMs = reader.uint64('untilMs');
+        break;
+      case 8722:
+        value.purpose = reader.string('purpose');
         break;
       default:
         unknown = reader.skip(tag, stackLockFields, unknown);
@@ -9283,6 +9315,12 @@ export interface Release {
   readonly siteFailure: string;
   /** The new services of a release without a fallback. Their names stay reserved if it fails. Needs the feature `reservedNames`. */
   readonly addedNames: readonly ReservedName[];
+  /** Cluster time at which it had nothing left to wait for, or 0. This and the next two fields need the feature `waitingOperations`. */
+  readonly beganAtMs: number;
+  /** The nodes that ran the stack's tasks at that time. A drain of them waits for the verdict. */
+  readonly nodeIds: readonly string[];
+  /** The command that has stopped services while the release was in progress. */
+  readonly interruption: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -9320,6 +9358,9 @@ export function newRelease(fields: Partial<Release> = {}): Release {
     heldUntilMs: fields.heldUntilMs ?? 0,
     siteFailure: fields.siteFailure ?? '',
     addedNames: fields.addedNames ?? noItems,
+    beganAtMs: fields.beganAtMs ?? 0,
+    nodeIds: fields.nodeIds ?? noItems,
+    interruption: fields.interruption ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -9403,10 +9444,13 @@ export function writeRelease(writer: Writer, value: Release): void {
     writeReservedName(writer, item);
     writer.finish(mark);
   }
+  if (value.beganAtMs !== 0) writer.uint64(8720, value.beganAtMs, 'Release.beganAtMs');
+  for (const item of value.nodeIds) writer.string(8730, item);
+  if (value.interruption !== '') writer.string(8738, value.interruption);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150, 750, 760, 761, 762, 800, 801, 820, 830, 845, 846, 847, 930, 970, 1083];
+const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150, 750, 760, 761, 762, 800, 801, 820, 830, 845, 846, 847, 930, 970, 1083, 1090, 1091, 1092];
 
 export function readRelease(reader: Reader): Release {
   const value: Draft<Release> = {
@@ -9440,6 +9484,9 @@ export function readRelease(reader: Reader): Release {
     heldUntilMs: 0,
     siteFailure: '',
     addedNames: noItems,
+    beganAtMs: 0,
+    nodeIds: noItems,
+    interruption: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -9562,6 +9609,15 @@ export function readRelease(reader: Reader): Release {
         reader.leave(outerEnd);
         break;
       }
+      case 8720:
+        value.beganAtMs = reader.uint64('beganAtMs');
+        break;
+      case 8730:
+        value.nodeIds = reader.added('nodeIds', value.nodeIds, reader.string('nodeIds'));
+        break;
+      case 8738:
+        value.interruption = reader.string('interruption');
+        break;
       default:
         unknown = reader.skip(tag, releaseFields, unknown);
     }
@@ -10104,6 +10160,8 @@ export interface ReleaseFault {
   readonly cause: string;
   readonly timedOut: boolean;
   readonly taskIds: readonly string[];
+  /** The removal of the stack has ended the release. Needs the feature `waitingOperations`. */
+  readonly isRemoval: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -10115,6 +10173,7 @@ export function newReleaseFault(fields: Partial<ReleaseFault> = {}): ReleaseFaul
     cause: fields.cause ?? '',
     timedOut: fields.timedOut ?? false,
     taskIds: fields.taskIds ?? noItems,
+    isRemoval: fields.isRemoval ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -10136,10 +10195,11 @@ export function writeReleaseFault(writer: Writer, value: ReleaseFault): void {
   if (value.cause !== '') writer.string(18, value.cause);
   if (value.timedOut) writer.bool(24, value.timedOut);
   for (const item of value.taskIds) writer.string(34, item);
+  if (value.isRemoval) writer.bool(8720, value.isRemoval);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const releaseFaultFields: readonly number[] = [1, 2, 3, 4];
+const releaseFaultFields: readonly number[] = [1, 2, 3, 4, 1090];
 
 export function readReleaseFault(reader: Reader): ReleaseFault {
   const value: Draft<ReleaseFault> = {
@@ -10147,6 +10207,7 @@ export function readReleaseFault(reader: Reader): ReleaseFault {
     cause: '',
     timedOut: false,
     taskIds: noItems,
+    isRemoval: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -10163,6 +10224,9 @@ export function readReleaseFault(reader: Reader): ReleaseFault {
         break;
       case 34:
         value.taskIds = reader.added('taskIds', value.taskIds, reader.string('taskIds'));
+        break;
+      case 8720:
+        value.isRemoval = reader.bool('isRemoval');
         break;
       default:
         unknown = reader.skip(tag, releaseFaultFields, unknown);

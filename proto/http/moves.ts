@@ -34,6 +34,8 @@ export interface DrainedTask {
   readonly State: 'active' | 'stopping' | 'stopped' | 'unknown';
   /** Present while the drain keeps this last serving replica because its replacement cannot start. Says why. */
   readonly Obstacle?: string | undefined;
+  /** The release or job for which a drain keeps the task, or would keep it. */
+  readonly Awaits?: string | undefined;
   /** The newest task that was created in the same slot after this one. */
   readonly Replacement?: {
     readonly Node: string;

@@ -46,6 +46,7 @@ export const problemKinds = {
   'global-service-empty': 'warning',
   'release-failed': 'warning',
   'release-stuck': 'warning',
+  'operation-waiting': 'warning',
   'command-unfinished': 'warning',
   'checkpoint-large': 'warning',
   'preview-stuck': 'warning',

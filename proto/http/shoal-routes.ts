@@ -47,7 +47,7 @@ import type * as volumes from './volumes.ts';
 import type { CancelledRestore, UndoRequest, UndoResponse } from './volume-restores.ts';
 import type { ServiceCondition } from './conditions.ts';
 import type { StandbyChange, StandbyRequest } from './standbys.ts';
-import type { CommandRequest } from './stack-commands.ts';
+import type { CommandRequest, CommandStart } from './stack-commands.ts';
 import type * as variables from './variables.ts';
 
 /**
@@ -167,6 +167,9 @@ export const shoalRoutes = {
     { query: { replace?: boolean | undefined } }
   >,
 
+  /** Stops the active runs of a job or one-off, and counts them. A schedule stays. */
+  'POST /shoal/jobs/:id/stop': operator as Route<{ Stopped: number }>,
+
   /** Lists the secrets and configs with the services that use them, and without their data. */
   'GET /shoal/secrets': { role: 'read-only' } as Route<readonly SecretUsage[]>,
 
@@ -233,7 +236,7 @@ export const shoalRoutes = {
   /** Makes a preview an ordinary stack; 409 once its removal has begun. It is idempotent. */
   'POST /shoal/stacks/:name/keep': { ...operator, status: 204 } as Route<void>,
   /** Stops, starts, restarts or removes services in order. The stack's `Commands` show the progress. */
-  'POST /shoal/stacks/:name/commands': operator as Post<CommandRequest, { readonly ID: string }>,
+  'POST /shoal/stacks/:name/commands': operator as Post<CommandRequest, CommandStart>,
   /** Removes a stack with its releases. `volumes` deletes its data too, except the comma-separated volumes of `keep`, and needs the admin role. */
   'DELETE /shoal/stacks/:name': operator as Route<
     stacks.StackRemoval,
@@ -438,6 +441,8 @@ export const shoalRoutes = {
   'GET /shoal/volumes/backup': reader as Route<backups.BackupStatus, OfVolume>,
   /** Requests a backup of a volume. */
   'POST /shoal/volumes/backup': operator as Route<backups.BackupStatus, OfVolume>,
+  /** Cancels a backup that is yet to stop the volume's tasks. */
+  'POST /shoal/volumes/backup/cancel': operator as Route<{ Name: string }, OfVolume>,
   /** Restores a snapshot of a volume, or of `:cluster`, into scratch space. The last of the JSON lines has `Result` or `Error`. */
   'POST /shoal/volumes/verify': operator as Route<
     Uint8Array,

@@ -20,6 +20,12 @@ export type CommandAction =
   | 'remove';
 
 /** A command that is in progress or has failed. */
+export interface CommandStart {
+  readonly ID: string;
+  /** The release, jobs and one-offs that it cuts. */
+  readonly Interrupted?: string | undefined;
+}
+
 export interface CommandStatus {
   readonly ID: string;
   /** The ids of the services that are yet to be stopped or started. */
@@ -28,5 +34,7 @@ export interface CommandStatus {
   readonly Removing: readonly string[];
   /** What it waits for. */
   readonly Message: string;
+  /** Present if that is a release or a job. */
+  readonly Awaits?: string | undefined;
   readonly Error?: string | undefined;
 }

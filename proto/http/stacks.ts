@@ -268,11 +268,15 @@ export interface ReleaseFailure {
   /** A sentence that names the service. */
   readonly Cause: string;
   readonly TimedOut: boolean;
+  /** True if the removal of the stack has ended the release. */
+  readonly Removed?: boolean | undefined;
   /** The tasks whose logs may show why, newest first. */
   readonly TaskIDs: readonly string[];
 }
 
 export interface ReleaseStatus extends ReleaseSummary {
+  /** The operation or job that it waits for before it begins, such as `the move of volume data`. */
+  readonly Awaits?: string | undefined;
   /** What its checkpoint, or its copy of another stack, may lack because a Redis or Valkey did not save first. */
   readonly Unsaved?: readonly string[] | undefined;
   /** With `activities=true`: how far the nodes are with the images and the copies of data that the release waits for. */
@@ -349,6 +353,8 @@ export interface StackRemoval {
   readonly Services: readonly string[];
   readonly RemovedVolumes: readonly string[];
   readonly KeptVolumes: readonly string[];
+  /** The release, jobs and one-offs that it has cut. */
+  readonly Interrupted?: string | undefined;
   /** What could not be removed, and why. */
   readonly Warnings: readonly string[];
 }

@@ -122,6 +122,8 @@ export interface ReplacedContentInfo {
 
 export interface VolumeOperationInfo {
   readonly ID: string;
+  /** The id of the volume's previous operation, if that has succeeded. */
+  readonly Follows?: string | undefined;
   readonly Kind: 'move' | 'restore' | 'backup';
   /** True for a restore whose files come from `shoal volume import`. */
   readonly Import?: boolean | undefined;
@@ -139,6 +141,10 @@ export interface VolumeOperationInfo {
   readonly EndedAt?: string | undefined;
   /** Why it failed, or empty. */
   readonly Error: string;
+  /** The release or job that it waits for while it is `preparing`, such as `release 7 of shop`. */
+  readonly Awaits?: string | undefined;
+  /** What the volume's moves and restores mean for a migration. */
+  readonly Notes?: readonly string[] | undefined;
 }
 
 /** A copy in the report of a removal. */

@@ -363,6 +363,9 @@ export interface ClusterApi {
     options: { readonly replace: boolean },
   ): Promise<{ readonly id: string; readonly iteration: number }>;
 
+  /** Stops the active runs of a job or one-off, and returns their number. */
+  stopJob(context: RequestContext, ref: string): Promise<number>;
+
   /** Ends the canary of the service's update, and returns the service's id. Throws `conflict` if it has none. */
   promoteService(context: RequestContext, ref: string): Promise<string>;
 

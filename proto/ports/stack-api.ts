@@ -6,7 +6,7 @@ import type * as http from '../http/stacks.ts';
 import type { FileKind } from '../../common/pure/file-references.ts';
 import type { RequestContext } from '../../common/ports/api-call.ts';
 import type { SecretInput } from './secret-api.ts';
-import type { CommandRequest } from '../http/stack-commands.ts';
+import type { CommandRequest, CommandStart } from '../http/stack-commands.ts';
 import type { ServiceVariables } from '../http/variables.ts';
 import type { CheckpointLimits } from '../../common/pure/checkpoint-limits.ts';
 import type { CheckpointMode } from '../http/checkpoints.ts';
@@ -155,7 +155,7 @@ export interface StackApi {
     request: http.RollbackRequest,
   ): Promise<http.ReleaseStart>;
   /** Returns the command's id. */
-  command(caller: ReleaseCaller, stack: string, request: CommandRequest): Promise<string>;
+  command(caller: ReleaseCaller, stack: string, request: CommandRequest): Promise<CommandStart>;
   removeCheckpoint(context: RequestContext, stack: string, release: number): Promise<void>;
   keep(context: RequestContext, stack: string): Promise<void>;
   remove(

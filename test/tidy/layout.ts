@@ -51,7 +51,7 @@ const common = ['common/pure', 'common/ports', 'common/run'];
 const shared = [...common, 'proto/gen', 'proto/http', 'proto/rpc', 'proto/ports', 'proto/streams'];
 const deciders = ['manager/scheduler', 'manager/orchestrator', 'manager/allocator'];
 const rules = ['manager/store', 'manager/specs', 'manager/volumes/rules'];
-const model = [...rules, 'manager/lifecycle', 'manager/traffic'];
+const model = [...rules, 'manager/operations', 'manager/lifecycle', 'manager/traffic'];
 const reports = [
   'manager/reports/explain',
   'manager/reports/timeline',
@@ -183,7 +183,8 @@ function pureManager(): Folder[] {
     folder('pure', 'manager/agents/liveness', shapes),
     folder('pure', 'manager/specs', [...shapes, 'manager/store']),
     folder('pure', 'manager/volumes/rules', [...shapes, 'manager/store', 'manager/specs']),
-    folder('pure', 'manager/lifecycle', [...shapes, ...rules]),
+    folder('pure', 'manager/operations', [...shapes, ...rules]),
+    folder('pure', 'manager/lifecycle', [...shapes, ...rules, 'manager/operations']),
     folder('pure', 'manager/traffic', [...shapes, 'manager/store', 'manager/specs']),
     folder('pure', 'manager/scheduler', [...shapes, ...model]),
     folder('pure', 'manager/allocator', [...shapes, ...model]),

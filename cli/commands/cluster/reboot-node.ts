@@ -148,7 +148,7 @@ export class NodeReboot {
   /** Waits until a reboot would interrupt no work, and the managers and the volumes with a standby can spare the node. */
   async #untilIdle(): Promise<void> {
     const roll = this.#roll;
-    await roll.until(async () => (await this.#volumeWork()) ?? (await this.#runningJob()));
+    await roll.until(async () => (await this.#volumeWork()) ?? (await this.#workOnData()));
     await roll.untilInSync(await roll.pairsOn(this.#node));
     await roll.untilSpare(this.#node);
   }
@@ -171,8 +171,11 @@ export class NodeReboot {
     return undefined;
   }
 
-  async #runningJob(): Promise<string | undefined> {
+  async #workOnData(): Promise<string | undefined> {
     const { context, signal } = this.#roll;
+    const held = await callRoute(context, 'GET /shoal/nodes/:id/drain', this.#node, signal);
+    const work = held.find(({ Awaits }) => Awaits)?.Awaits;
+    if (work) return `${work} has not ended`;
     const tasks = await listTasks(context, { node: [this.#node.id] }, signal);
     const started = tasks.filter(({ state }) => ['starting', 'running'].includes(state));
     const job = (await listServices(context, {}, signal))

@@ -7,6 +7,7 @@ import { CliError, type CommandContext } from '../context.ts';
 import { adviseOnOutage } from '../outage.ts';
 import { askList, listNodes, listTasks } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
+import { interruptionNote } from '../stack/remove.ts';
 import { checkWith, type Observation, waitFor } from '../waiter.ts';
 import { awaitStop } from './await-stop.ts';
 import type { FoundStack, StackService } from './find-stack.ts';
@@ -47,6 +48,7 @@ export async function beginCommand(
     { name, body },
     signal,
   ).catch(adviseOnOutage('The command may have started: see "shoal compose ps -a".'));
+  context.err(interruptionNote(begun));
   return async (wave) => {
     const [service, startMs] = [wave.map(({ ID }) => ID), context.clock.nowMs()];
     const observe = async (): Promise<Observation<string>> => {
@@ -60,6 +62,7 @@ export async function beginCommand(
         Pending = [],
         Removing = [],
         Message = '',
+        Awaits,
         Error: result = '',
       } = Commands?.find(({ ID }) => ID === begun.ID) ?? {};
       // Otherwise the caller would go on to remove what someone has just deployed or started.
@@ -74,7 +77,7 @@ export async function beginCommand(
           result: result || (stopped.every((one) => hasStopMark(one?.Spec)) ? '' : takenOver),
         };
       }
-      const isShown = Message !== '' && context.clock.nowMs() - startMs >= silentMs;
+      const isShown = Message !== '' && (Awaits || context.clock.nowMs() - startMs >= silentMs);
       return { result: undefined, lines: new Map(isShown ? [['', `waiting for ${Message}`]] : []) };
     };
     const error = await waitFor(

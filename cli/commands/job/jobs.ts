@@ -50,3 +50,13 @@ export async function runJobRun(
   if (flags.json !== true) context.out(`${printable(ref)}: run ${String(iteration)} started\n`);
   await waitForService(context, started.ID, { flags, iteration }, signal);
 }
+
+/** `job stop`: tells the tasks of the active runs to stop. */
+export async function runJobStop(
+  context: CommandContext,
+  ref: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const { Stopped } = await callRoute(context, 'POST /shoal/jobs/:id/stop', { id: ref }, signal);
+  context.out(`${printable(ref)}: ${Stopped === 0 ? 'no run is active' : 'stopping'}\n`);
+}

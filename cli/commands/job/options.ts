@@ -36,6 +36,14 @@ function addVerbs(job: Command, run: RunBody): void {
       await run((context, signal) => runJobRun(context, { ref, flags }, signal));
     });
   job
+    .command('stop')
+    .description('stop the active runs of a job or one-off; its schedule stays')
+    .argument('<service>', 'name or id of the job')
+    .action(async (ref: string) => {
+      const { runJobStop } = await import('./jobs.ts');
+      await run((context, signal) => runJobStop(context, ref, signal));
+    });
+  job
     .command('history')
     .description('list the last runs of a job, newest first')
     .argument('<service>', 'name or id of the job')

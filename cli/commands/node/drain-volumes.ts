@@ -1,7 +1,7 @@
 import type { DrainedVolume } from '../../../proto/http/volumes.ts';
 import { drainedVolumeLine } from './render/moves.ts';
 import { CliError, type CommandContext } from '../context.ts';
-import { OperationLines } from '../volume/follow-volume.ts';
+import { OperationLines, printNotes } from '../volume/follow-volume.ts';
 import { isNotFound } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { getVolume } from '../volume/volumes.ts';
@@ -90,7 +90,9 @@ export class DrainVolumes {
 
   async #whereabouts(name: string, signal: AbortSignal): Promise<string> {
     try {
-      const { Home, Standby } = await getVolume(this.#context, { name, measure: false }, signal);
+      const volume = await getVolume(this.#context, { name, measure: false }, signal);
+      const { Home, Standby } = volume;
+      printNotes(this.#context, volume);
       if (Standby !== undefined) this.movedPairs.push(name);
       const standby = Standby === undefined ? '' : `, with its standby on ${Standby.Node}`;
       return Home === undefined ? 'removed' : `now on ${Home.Node}${standby}`;

@@ -134,7 +134,9 @@ class Drain {
     await volumes.read(signal);
     await this.#read(signal);
     const { tasks } = this;
-    const begun = tasks.filter((task) => task.State !== 'active' || task.Replacement !== undefined);
+    const begun = tasks.filter(
+      (task) => task.State !== 'active' || (task.Replacement ?? task.Awaits),
+    );
     const stuck = tasks.filter((task) => isStuck(task) && !volumes.isHeld(task.Name));
     const nowMs = this.#context.clock.nowMs();
     this.#checkBlocked(nowMs);

@@ -5,7 +5,7 @@ import type { ReleaseStateName, ReleaseStatus, StackPlan } from '../../../proto/
 import { printable, printableLog, shortId } from '../../render/text.ts';
 import { CliError, type CommandContext, exitCodes } from '../context.ts';
 import { adviseOnOutage } from '../outage.ts';
-import { getObject } from '../resources.ts';
+import { getObject, isNotFound } from '../resources.ts';
 import { runServiceLogs } from '../service/logs.ts';
 import { callRoute } from '../shoal-api.ts';
 import { type Observation, waitFor } from '../waiter.ts';
@@ -133,7 +133,7 @@ function verdictText({
   const cause = Failure?.Cause.replace(/\.$/, '');
   if (State === 'rolled-back') return `was rolled back (data is not): ${cause}`;
   if (State === 'failed')
-    return `failed${changedNothing(cause) ? '' : ', and stays in place for inspection'}: ${cause}`;
+    return `failed${changedNothing(cause) || Failure?.Removed ? '' : ', and stays in place for inspection'}: ${cause}`;
   return `could not be rolled back: ${RollbackFailure?.Cause}. It had failed: ${cause}`;
 }
 
@@ -173,12 +173,18 @@ export function awaitEnd(
   const noteProgress = progressNotes(context);
   const noteOutages = outageNotes(context);
   let upSinceMs: number | undefined;
+  let wasSeen = false;
   let askAtMs = context.clock.nowMs() + printEveryMs;
   let activities: readonly string[] = [];
   const observe = async (): Promise<Observation<ReleaseStatus>> => {
     const isDue = context.clock.nowMs() >= askAtMs;
     const input = { name, number: String(number), query: { activities: isDue || undefined } };
-    const status = await callRoute(context, statusRoute, input, signal);
+    const status = await callRoute(context, statusRoute, input, signal).catch((error: unknown) => {
+      if (!wasSeen || !isNotFound(error)) throw error;
+      throw new CliError(printable(`release ${number} of ${name} failed: the stack was removed`));
+    });
+    wasSeen = true;
+    if (status.Awaits) sayOnce(`waiting for ${status.Awaits}`);
     if (isDue) askAtMs = context.clock.nowMs() + (screen ? redrawMs : printEveryMs);
     if (isDue || status.EndedAt) activities = status.Activities?.slice(0, activitiesMax) ?? [];
     if (screen === undefined) for (const line of activities) sayOnce(line);
@@ -190,6 +196,7 @@ export function awaitEnd(
     noteUnchanged(status);
     await noteOutages(status, signal);
     const isUp =
+      !status.Awaits &&
       status.Services.length > 0 &&
       status.Services.every(({ State }) => State === 'ready' || State === 'done');
     upSinceMs =
@@ -236,11 +243,13 @@ function unchangedNotes(
   sayOnce: (line: string) => void,
 ): (status: ReleaseStatus) => void {
   let sinceMs: number | undefined;
-  return ({ State, Services }) => {
+  return ({ State, Services, Awaits }) => {
     // A service with a warning is excused.
     const open = Services.filter((one) => !one.Changed && one.State === 'starting' && !one.Warning);
     sinceMs =
-      State === 'running' && open.length > 0 ? (sinceMs ?? context.clock.nowMs()) : undefined;
+      State === 'running' && !Awaits && open.length > 0
+        ? (sinceMs ?? context.clock.nowMs())
+        : undefined;
     if (sinceMs === undefined || context.clock.nowMs() - sinceMs < silenceMs) return;
     const lines = open.map(({ Name, Message }) => `${Name}: unchanged, but not ready (${Message})`);
     for (const line of [...lines, unchangedLine]) sayOnce(line);

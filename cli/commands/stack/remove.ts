@@ -45,6 +45,7 @@ export async function runStackRm(
   // A removal is resumed only if the services still have these versions.
   const current = prepare === undefined ? stack : await read();
   const removal = await remove(context, current, { ...flags, spared }, signal);
+  context.err(interruptionNote(removal));
   const lines = [
     ...removal.Services.map((service) => `removed service ${service}`),
     ...removal.RemovedVolumes.map((volume) => `removed volume ${volume}`),
@@ -57,6 +58,14 @@ export async function runStackRm(
   context.out(lines.map((line) => `${printable(line)}\n`).join(''));
   if (removal.Warnings.length > 0)
     throw new CliError(removal.Warnings.map((line) => printable(line)).join('\n'));
+}
+
+export function interruptionNote({
+  Interrupted,
+}: {
+  readonly Interrupted?: string | undefined;
+}): string {
+  return Interrupted ? `Warning: this interrupts ${printable(Interrupted)}\n` : '';
 }
 
 /** `stack rm-checkpoint` */

@@ -15,10 +15,13 @@ export function addVolumeBackupVerbs(group: Command, run: RunBody): void {
     .description('back up a volume now, as the shoal.backup.* labels of its service say')
     .argument('<volume>', 'name or host path')
     .option('-d, --detach', 'do not wait for the backup')
-    .action(async (name: string, flags: { readonly detach?: boolean }) => {
-      const { runVolumeBackup } = await import('./backups.ts');
-      await run((context, signal) => runVolumeBackup(context, { name, flags }, signal));
-    });
+    .option('--cancel', 'cancel a backup that is yet to stop the tasks')
+    .action(
+      async (name: string, flags: { readonly detach?: boolean; readonly cancel?: boolean }) => {
+        const { runVolumeBackup } = await import('./backups.ts');
+        await run((context, signal) => runVolumeBackup(context, { name, flags }, signal));
+      },
+    );
   group
     .command('snapshots')
     .description("list a volume's backups, the oldest first")

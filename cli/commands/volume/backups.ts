@@ -22,10 +22,20 @@ interface SnapshotRef {
 /** `volume backup` */
 export async function runVolumeBackup(
   context: CommandContext,
-  { name, flags }: { readonly name: string; readonly flags: { readonly detach?: boolean } },
+  {
+    name,
+    flags,
+  }: {
+    readonly name: string;
+    readonly flags: { readonly detach?: boolean; readonly cancel?: boolean };
+  },
   signal: AbortSignal,
 ): Promise<void> {
   const query = { name };
+  if (flags.cancel === true) {
+    await callRoute(context, 'POST /shoal/volumes/backup/cancel', { query }, signal);
+    return context.out(`${printable(`Cancelled the backup of ${name}.`)}\n`);
+  }
   const { Requested } = await callRoute(context, 'POST /shoal/volumes/backup', { query }, signal);
   if (flags.detach === true) return;
   let [askedMs, work] = [context.clock.nowMs(), 'backing up'];
@@ -76,7 +86,8 @@ async function activityOf(
   name: string,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const { Copies } = await getVolume(context, { name, measure: false }, signal);
+  const { Copies, Operation } = await getVolume(context, { name, measure: false }, signal);
+  if (Operation?.Awaits) return `waiting for ${Operation.Awaits}`;
   const work = Copies.find(({ Activity }) => Activity)?.Activity;
   return work && withBytes(work.Text, work.Waiting ? 0 : work.DoneBytes, work.TotalBytes);
 }

@@ -25,19 +25,28 @@ export function followVolumeOperation(
   const observe = async (): Promise<Observation<ClusterVolume>> => {
     const volume = await getVolume(context, { name, measure: false }, signal);
     const { Operation: operation } = volume;
-    if (operation?.ID !== operationId)
+    const isOwn = operation?.ID === operationId;
+    if (isOwn ? operation.State === 'done' : operation?.Follows === operationId) {
+      printNotes(context, volume);
+      return { result: isOwn ? volume : { ...volume, Operation: undefined } };
+    }
+    if (!isOwn)
       throw new CliError(
         printable(
-          `the operation on ${name} was withdrawn or replaced: see "shoal volume inspect ${shellQuote(name)}"`,
+          `the operation on ${name} was withdrawn, or gave way to another: see "shoal volume inspect ${shellQuote(name)}"`,
         ),
       );
     const kind = operationName(operation);
     if (operation.State === 'failed')
       throw new CliError(printable(`the ${kind} of ${name} failed: ${operation.Error}`));
-    if (operation.State === 'done') return { result: volume };
+
     return { lines: new Map([[name, progress.lineOf(volume)]]), result: undefined };
   };
   return waitFor(context, { observe, advice: () => checkWith(`volume inspect ${name}`) }, signal);
+}
+
+export function printNotes(context: CommandContext, { Operation }: ClusterVolume): void {
+  for (const note of Operation?.Notes ?? []) context.err(`Warning: ${printable(note)}\n`);
 }
 
 /** The progress lines of operations, with the byte counts rate-limited. */

@@ -11,13 +11,14 @@ import { isWanted, slotIdOf, slotIn } from '../../orchestrator/slot/slot.ts';
 import type { RebalancePlan } from '../../volumes/placement/rebalance-plan.ts';
 import { compareText } from '../../store/order.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
-import { isPlaced, isTerminal, taskError, shownState } from '../../store/task-state.ts';
+import { isPlaced, isTerminal, taskError, shownState, isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { taskName } from '../../reports/timeline/names.ts';
 import { isStoppedForReboot } from '../../specs/exits.ts';
 import { isDown } from '../../store/node-status.ts';
 import { drainObstacle } from '../../reports/explain/drain-wait.ts';
 import { courseOf } from '../../lifecycle/course.ts';
+import { awaitedByDrain } from '../../operations/turns.ts';
 
 const stateNames: Readonly<Record<MoveState, RebalanceMove['State']>> = {
   [MoveState.moveWaiting]: 'waiting',
@@ -80,6 +81,10 @@ export function drainedTasks(view: StoreView, node: NodeRow): readonly DrainedTa
         ...(courseOf(view, task).cause === 'stopsLast' && { StopsLast: true }),
         State: stateOf(task, node),
         Obstacle: drainObstacle(view, task, view.clusterMs),
+        Awaits:
+          isLive(task) && !task.move && !isDown(node)
+            ? awaitedByDrain(view, node.id, view.service(task.serviceId))?.title
+            : undefined,
         ...(replacement && { Replacement: replacement }),
       };
     })

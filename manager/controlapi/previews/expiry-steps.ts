@@ -3,15 +3,10 @@ import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import { newStackMemory, Table, type Preview } from '../../../proto/gen/objects.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { Write } from '../../leader/leader-writer.ts';
+import { onStack, rulingOn } from '../../operations/ruling.ts';
 import { expiryMsOf, isVisiblePreview } from '../../releases/previews.ts';
 import { otherOwnerOf, volumesOfStack } from '../../releases/stack-volumes.ts';
-import {
-  activeRelease,
-  putReleases,
-  readReleases,
-  servicesOfStack,
-  stackOf,
-} from '../../specs/stack.ts';
+import { putReleases, readReleases, servicesOfStack, stackOf } from '../../specs/stack.ts';
 import { deleteOp, homeOf, putOp } from '../../store/ops.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -32,7 +27,8 @@ export function beginStep(
   nowMs: number,
 ): Write | undefined {
   const { id, releases } = stack;
-  if (preview.removingSinceMs > 0 || releases.lock || activeRelease(stack)) return undefined;
+  if (preview.removingSinceMs > 0 || rulingOn(view, onStack('expiry', id)).obstacle)
+    return undefined;
   const reads = [readReleases(stack)];
   if (releases.history.length === 0 && servicesOfStack(view, id).length > 0) {
     const ops = [putReleases(stack, { preview: undefined })];

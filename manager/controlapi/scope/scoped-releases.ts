@@ -37,7 +37,7 @@ export function releaseStatusFor(
     status.Services.map(({ Name }) => Name),
   );
   const Services = status.Services.map((one) => ({ ...one, Message: mask(one.Message) }));
-  return { ...masked(status, mask), Services };
+  return { ...masked(status, mask), Services, Awaits: status.Awaits && mask(status.Awaits) };
 }
 
 export function timelineFor(

@@ -71,3 +71,20 @@ export function refuseOneOff({ current: { spec } }: ServiceRow): void {
   const message = `${spec.name} is a one-off, which cannot be changed or repeated: use "shoal compose run"`;
   throw new ShoalError('failedPrecondition', message);
 }
+
+/** Stops the active runs of a job or one-off, and keeps its schedule. The result is their number. @throws ShoalError `invalidArgument` */
+export function stopJobChange(service: ServiceRow): Change<number> {
+  const { job, current } = service;
+  if (job === undefined)
+    throw new ShoalError('invalidArgument', `service ${current.spec.name} is not a job`);
+  const result = job.runs.filter(isActiveRun).length;
+  const ops = [putJob(service, withRunsReplaced(job))];
+  return {
+    reason: 'job stop',
+    reads: readJob(service),
+    claims: [],
+    ops,
+    result,
+    needsFreshView: true,
+  };
+}

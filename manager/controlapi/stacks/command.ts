@@ -10,14 +10,22 @@ import {
   newStackReleases,
   Table,
   type CommandStep,
+  type Release,
+  type StackCommand,
 } from '../../../proto/gen/objects.ts';
-import type { CommandAction, CommandRequest } from '../../../proto/http/stack-commands.ts';
+import type {
+  CommandAction,
+  CommandRequest,
+  CommandStart,
+} from '../../../proto/http/stack-commands.ts';
 import { hasExited } from '../../../proto/http/stop-start.ts';
 import type { ReleaseCaller } from '../../../proto/ports/stack-api.ts';
+import { onStack, rulingOn, titlesOf } from '../../operations/ruling.ts';
 import { submitChange } from '../../proposer/submit.ts';
+import { endedByRemoval } from '../../releases/checkpoints/held.ts';
 import { isAction, isKept, withoutServices } from '../../releases/commands.ts';
 import { serviceCondition } from '../../releases/current-condition.ts';
-import { activeRelease, putReleases, servicesOfStack, stackOf } from '../../specs/stack.ts';
+import { putReleases, servicesOfStack, stackOf } from '../../specs/stack.ts';
 import { joinedServiceIds, sharedServices } from '../../specs/shares.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { hasFeature } from '../../store/levels.ts';
@@ -28,18 +36,17 @@ import { submitInScope } from '../limits/service-request.ts';
 import type { Nodes } from './local-images.ts';
 import { stagingChange, type StagingParts } from './staging.ts';
 import { heldText } from '../../releases/data-rollback.ts';
-import { isHeldByData } from '../../specs/data-hold.ts';
 import type { StoreView } from '../../store/view.ts';
 
 const stopSecondsMax = 999_999;
 
-/** Needs the rights of an update of each service that it stops or starts. Returns the command's id. */
+/** Needs the rights of an update of each service that it stops or starts. */
 export async function storeCommand(
   parts: StagingParts & { readonly nodes: Nodes },
   caller: ReleaseCaller,
   stack: string,
   request: CommandRequest,
-): Promise<string> {
+): Promise<CommandStart> {
   const { view } = parts.proposer;
   const { Verb: verb, Waves, StopSeconds, Volumes: withVolumes = false } = request;
   if ((StopSeconds ?? 0) > stopSecondsMax)
@@ -58,7 +65,7 @@ export async function storeCommand(
   const waves = Waves.map((ids) => ids.map(take));
   if (waves.flat().length === 0)
     throw new ShoalError('invalidArgument', 'a command needs a service');
-  if (verb === 'start' || verb === 'restart') checkNotHeld(view, stack, waves.flat());
+
   const steps: CommandStep[] = [];
   for (const [wave, row] of waves.flatMap((rows, at) => rows.map((one) => [at, one] as const))) {
     const actions = actionsOf(parts, row, request, wave === waves.length - 1);
@@ -90,19 +97,42 @@ export async function storeCommand(
     stopTimeout: StopSeconds?.toString() ?? '',
     changedAtMs: parts.nowMs(),
   });
-  await submitChange(parts, caller.context, (now) => {
+  return await submitChange(parts, caller.context, (now) => {
     const row = now.row(Table.stacks, stack);
+    const ids = Waves.flat();
+    const wanted =
+      verb === 'start' || verb === 'restart'
+        ? { ...onStack(verb, stack), needs: ids }
+        : onStack('stop', stack, ids);
+    const { outcome, interrupted } = rulingOn(now, wanted);
+    // Only a release starts what a failed data rollback keeps stopped.
+    if (outcome === 'refuse')
+      throw new ShoalError('conflict', `${heldText(now, row)}: see "shoal status"`);
+    const history = row?.releases.history.map((one) =>
+      interrupted.some(({ id }) => id === one.id) ? afterCommand(now, one, command) : one,
+    );
     const earlier = withoutServices(row?.releases.commands ?? [], Waves.flat(), 'command');
     const commands = [...earlier, command].filter(isKept);
     const memory = newStackMemory({ nameKey: parts.key });
     const releases = newStackReleases({ commands, isForCommands: true });
     const op = row
-      ? putReleases(row, { commands })
+      ? putReleases(row, { commands, history: history ?? [] })
       : createOp({ kind: 'stack', value: newStack({ id: stack, memory, releases }) });
     const reads = [readOf({ ...homeOf.stackReleases, key: stack }, row?.lifecycleVersion ?? 0)];
-    return { ...stagingChange([op]), reads, reason: reasonAs('stackCommand', stack, verb) };
+    const result = { ID: command.id, Interrupted: titlesOf(interrupted) || undefined };
+    return { ...stagingChange([op]), reads, reason: reasonAs('stackCommand', stack, verb), result };
   });
-  return command.id;
+}
+
+/** A `down` ends the release, whose rollback would only bring services back. After another command, a failure names it. */
+function afterCommand(
+  view: StoreView,
+  release: Release,
+  { verb, changedAtMs }: StackCommand,
+): Release {
+  if (verb === 'down') return endedByRemoval(view, release, changedAtMs);
+  const interruption = `"compose ${verb === 'stop' ? verb : 'down'}"`;
+  return hasFeature(view, 'waitingOperations') ? { ...release, interruption } : release;
 }
 
 /** The wave in which a restart stops the service. A sidecar stops with its target, or its node would start it once more. */
@@ -115,13 +145,6 @@ function restartWave(
   const targets = hasFeature(view, 'sidecarRestarts') ? joinedServiceIds(view, current.spec) : [];
   const stops = earlier.filter((one) => isAction(one, 'stop') && targets.includes(one.serviceId));
   return Math.min(ownWave, ...stops.map(({ wave }) => wave));
-}
-
-/** Only a release starts what a failed data rollback keeps stopped. */
-function checkNotHeld(view: StoreView, name: string, rows: readonly ServiceRow[]): void {
-  const stack = view.row(Table.stacks, name);
-  if (!activeRelease(stack) && rows.some((row) => isHeldByData(view, row, row.current)))
-    throw new ShoalError('conflict', `${heldText(view, stack)}: see "shoal status"`);
 }
 
 /** Leaves jobs alone, because a new spec would run them. */

@@ -7,6 +7,7 @@ import { invariant } from '../../../common/pure/invariant.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { OneOffCreated } from '../../../proto/http/one-offs.ts';
 import type { Project } from '../../../proto/ports/stack-api.ts';
+import { onStack } from '../../operations/ruling.ts';
 import { submitChange, type Change } from '../../proposer/submit.ts';
 import { volumesOfStack } from '../../releases/stack-volumes.ts';
 import { putReleases, readReleases } from '../../specs/stack.ts';
@@ -15,16 +16,8 @@ import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { admitService } from '../services/admission.ts';
 import type { Planned } from './plan.ts';
-import {
-  busyText,
-  personsLock,
-  knowsPaths,
-  putMemory,
-  StackLock,
-  stalePlan,
-  type StagingParts,
-} from './staging.ts';
-import { isExpired } from '../../releases/previews.ts';
+import { knowsPaths, putMemory, StackLock, stalePlan, type StagingParts } from './staging.ts';
+import { admitted } from './busy.ts';
 
 /** @throws ShoalError `conflict` if a new plan may succeed */
 export async function storeOneOff(
@@ -44,14 +37,13 @@ export async function storeOneOff(
   const isKnown = (view: StoreView, { memory }: StackRow): boolean =>
     knowsPaths(memory, { pathClasses, pathStates }) &&
     volumesOfStack(view, name, [spec]).every((one) => memory.volumes.includes(one));
-  const checkFree = (view: StoreView, stack: StackRow | undefined): void => {
+  const admit = (view: StoreView): void => {
     if (isRestoring(view))
       throw new ShoalError(
         'unavailable',
         'the cluster is still being restored: see "shoal status"',
       );
-    if (personsLock(stack) || isExpired(stack))
-      throw new ShoalError('conflict', busyText(parts.proposer.view, stack, parts.nowMs()) ?? '');
+    admitted(view, onStack('one-off', name), parts.nowMs());
   };
   const known = parts.proposer.view.row(Table.stacks, name);
   try {
@@ -59,13 +51,13 @@ export async function storeOneOff(
       return await submitChange(parts, context, (view) => {
         const stack = view.row(Table.stacks, name);
         if (stack === undefined) throw stalePlan(name);
-        checkFree(view, stack);
+        admit(view);
         const change = create(view);
         return { ...change, reads: [...change.reads, readReleases(stack)] };
       });
     const lock = new StackLock(parts, context, name);
     const prepare: Parameters<StackLock['hold']>[0] = (view, stack) => {
-      checkFree(view, stack);
+      admit(view);
       return stack?.releases.history ?? [];
     };
     return await lock.hold(prepare, async () => {

@@ -93,7 +93,7 @@ export function withRerunWarning(view: StoreView, planned: Planned): Planned {
   const releases = view.row(Table.stacks, plan.Stack)?.releases;
   const failed = releases && unrepairedFailure(releases);
   if (!failed) return planned;
-  const Message = `it runs on the data that the failed release ${failed.number} has left. To undo a partial migration, first ${dataRollbackAdvice(plan.Stack, failed)}`;
+  const Message = `it runs on the data that the failed release ${failed.number} has left. To undo a partial migration, first ${dataRollbackAdvice(view, plan.Stack, failed)}`;
   const notes = services
     .filter((one) => isJobSpec(one.spec) && !isScheduled(one.spec) && mayMigrate(view, one))
     .map(({ name }) => ({ Service: name, Message }));

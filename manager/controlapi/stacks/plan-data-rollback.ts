@@ -22,7 +22,6 @@ import {
   lastCommitted,
   setAsideBy,
 } from '../../releases/data-rollback.ts';
-import { volumesOf } from '../../releases/missed-jobs.ts';
 import {
   currentRelease,
   keptCheckpoints,
@@ -40,7 +39,7 @@ import { askNodes } from '../volumes/survey.ts';
 import type { Nodes } from './local-images.ts';
 import type { Goal, PlanContext } from './plan.ts';
 import { goalOfRelease } from './rollback.ts';
-import { volumeRow } from '../../volumes/rules/users.ts';
+import { volumeRow, volumesOfService } from '../../volumes/rules/users.ts';
 import { isSameUnforced } from '../../releases/exemptions.ts';
 import { stopsStack } from '../../specs/data-hold.ts';
 import { unsavedDataWarning } from '../../volumes/rules/unsaved-data.ts';
@@ -72,7 +71,7 @@ export function chooseInstant(
   if (to === 0)
     throw new ShoalError(
       'notFound',
-      `stack ${name} keeps no release for that data: first ${dataRollbackAdvice(name, chosen)}`,
+      `stack ${name} keeps no release for that data: first ${dataRollbackAdvice(view, name, chosen)}`,
     );
   const { volumes: stored = [], omitted = [] } = undone ?? checkpoint ?? {};
   // Replaced data lies inside a pair, so it follows a takeover. A node that lacks it refuses before anything stops.
@@ -200,7 +199,7 @@ export function goalWithData(
       draft.warnings.push({ Service: one.name, Message });
     }
     // A volume that no task had created by then is in no checkpoint.
-    for (const name of volumesOf(
+    for (const name of volumesOfService(
       view,
       row && { ...row, current: { ...row.current, spec: one.spec } },
     ))

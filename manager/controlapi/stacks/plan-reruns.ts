@@ -2,7 +2,6 @@
 import {
   asMigration,
   volumeRolledBack,
-  volumesOf,
   volumeWithout,
   type Migration,
 } from '../../releases/missed-jobs.ts';
@@ -11,6 +10,7 @@ import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { hasImageVolumes } from '../../volumes/rules/slots.ts';
 import { asId } from '../../../common/pure/ids.ts';
+import { volumesOfService } from '../../volumes/rules/users.ts';
 import type { PlanDraft } from './draft.ts';
 import { checkTransition } from '../../volumes/transition/check.ts';
 import type { ServiceChange } from '../../volumes/transition/transition.ts';
@@ -42,7 +42,7 @@ function mayLoseWork(
 ): boolean {
   const after = view.service(asId(id));
   if (before === undefined || after === undefined || after.job !== undefined) return false;
-  const [had, has] = [volumesOf(view, before), volumesOf(view, after)];
+  const [had, has] = [volumesOfService(view, before), volumesOfService(view, after)];
   if (had.some((name) => !has.includes(name))) return true;
   if (had.length > 0)
     return hasImageVolumes(view, before.current.spec) && imageOf(before) !== imageOf(after);

@@ -24,7 +24,7 @@ import { chooseImages } from './plan-images.ts';
 import { checkAcceptedPaths, newPathsOf } from './plan-paths.ts';
 import { goalOfProject, planGoal, type Goal, type PlanContext, type Planned } from './plan.ts';
 import { withPulls } from './pulls.ts';
-import { busyText, stalePlan, type StagingParts } from './staging.ts';
+import { stalePlan, type StagingParts } from './staging.ts';
 import { planPreferredHomes, preferredPaths } from './plan-homes.ts';
 import { withOwnPreferences, type LookedUpProject } from '../limits/project.ts';
 import { requireStack } from '../limits/refusal.ts';
@@ -37,6 +37,9 @@ import { isEnforced } from '../../../proto/http/stacks.ts';
 import { planCheckpoint, withRerunWarning } from './plan-checkpoint.ts';
 import { planCopy, withoutExternal } from './plan-copy.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
+import { onStack, rulingOn } from '../../operations/ruling.ts';
+import type { OperationKind } from '../../operations/table.ts';
+import { busyText, requestObstacle, withTurnWarnings } from './busy.ts';
 import { PlanLookups } from './plan-lookups.ts';
 
 const keyBytes = 32;
@@ -220,16 +223,21 @@ export class Planner {
     return await checkedPlan(nodes, caller, { ...planned, plan }, project);
   }
 
-  busyText(stack: string): string | undefined {
+  busyText(stack: string, kind: OperationKind = 'deploy'): string | undefined {
     const { view } = this.#parts.proposer;
-    return busyText(view, view.row(Table.stacks, stack), this.nowMs());
+    const obstacle = requestObstacle(rulingOn(view, onStack(kind, stack)));
+    return obstacle && busyText(view, obstacle, this.nowMs());
   }
 
   /** A plan also says that the stack is busy, which a release reports as a conflict. */
-  shown(planned: Planned, timeoutSeconds = 0): http.StackPlan {
-    const plan = withTimeoutWarnings(planned, timeoutSeconds);
-    const Message = this.busyText(plan.Stack);
+  shown(planned: Planned, timeoutSeconds = 0, kind: OperationKind = 'deploy'): http.StackPlan {
     const { view } = this.#parts.proposer;
+    const plan = withTurnWarnings(
+      view,
+      { ...planned, plan: withTimeoutWarnings(planned, timeoutSeconds) },
+      kind,
+    );
+    const Message = this.busyText(plan.Stack, kind);
     const isOneOff = planned.services.some(({ spec }) => spec.oneOff);
     if (Message === undefined || (!isOneOff && yieldingRelease(view, plan.Stack))) return plan;
     const active = activeRelease(view.row(Table.stacks, plan.Stack));
@@ -244,10 +252,11 @@ export class Planner {
     context: RequestContext,
     planned: Planned,
     options: http.ReleaseOptions,
+    kind: OperationKind = 'deploy',
   ): Promise<void> {
     const { Stack } = planned.plan;
     const yielding = yieldingRelease(this.#parts.proposer.view, Stack);
-    const busy = yielding ? undefined : this.busyText(Stack);
+    const busy = yielding ? undefined : this.busyText(Stack, kind);
     if (busy !== undefined) throw new ShoalError('conflict', busy);
     checkAccepted(planned, options);
     checkAcceptedPaths(planned.plan, options.HostPaths);

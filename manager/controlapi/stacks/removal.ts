@@ -4,7 +4,7 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
-import { newStackMemory, newStackReleases, Table, DataPhase } from '../../../proto/gen/objects.ts';
+import { newStackMemory, newStackReleases, Table } from '../../../proto/gen/objects.ts';
 import type { StackContents, StackRemoval } from '../../../proto/http/stacks.ts';
 import { copiesOf, homeNode, nodeName } from '../../volumes/rules/copies.ts';
 import { usesOfTask } from '../../volumes/rules/mounts.ts';
@@ -20,7 +20,7 @@ import {
   tasksOfRemoved,
 } from '../../specs/stack.ts';
 import { deleteOp, homeOf, putOp } from '../../store/ops.ts';
-import { stackKey, type StackRow } from '../../store/tables/stacks.ts';
+import { stackKey } from '../../store/tables/stacks.ts';
 import { isOver } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { removeServiceChange } from '../services/service.ts';
@@ -29,15 +29,7 @@ import { endSeedChange } from '../../trees/tree-changes.ts';
 import { objectsOfStack } from './cleanup.ts';
 import { checkNothingNew, isStored } from './contents.ts';
 import { errorText } from './draft.ts';
-import {
-  busyText,
-  personsLock,
-  putMemory,
-  StackLock,
-  stagingChange,
-  type StagingParts,
-} from './staging.ts';
-import { isExpired } from '../../releases/previews.ts';
+import { putMemory, StackLock, stagingChange, type StagingParts } from './staging.ts';
 import { deadlines } from '../../deadlines.ts';
 import { isDown } from '../../store/node-status.ts';
 import { withStallLimit } from '../../../common/run/deadline.ts';
@@ -45,14 +37,15 @@ import { TaskGroup } from '../../../common/run/task-group.ts';
 import { stopMsMax } from '../../orchestrator/restart/plan-restart.ts';
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { currentData } from '../../releases/data-record.ts';
-import { dataPhaseOf } from '../../specs/data-hold.ts';
 import { isStalled } from '../../lifecycle/node-health.ts';
+import type { Activity } from '../../operations/activity.ts';
+import { onStack, titlesOf } from '../../operations/ruling.ts';
+import { everyService } from '../../operations/work.ts';
+import { admitted } from './busy.ts';
 import { keptObjectOps } from './kept-objects.ts';
 
 const taskPollMs = 100;
 const renewalMs = 10_000;
-/** Marks a removal's lock, which a resumed removal takes over instead of waiting for it to expire. */
-const lockPrefix = 'rm-';
 
 interface RemovalRequest {
   readonly stack: string;
@@ -92,14 +85,15 @@ export async function removeStack(
 ): Promise<StackRemoval> {
   const { view } = parts.proposer;
   for (const { id } of servicesOfStack(view, stack)) await caller.authorizeRemoval(id);
-  const lock = new StackLock(parts, caller.context, stack, lockPrefix);
-  const prepare = (now: StoreView, row: StackRow | undefined): [] => {
-    if (isExpired(row) || dataPhaseOf(row) === DataPhase.dataSwapping)
-      throw new ShoalError('conflict', busyText(now, row, parts.nowMs()) ?? '');
+  const lock = new StackLock(parts, caller.context, stack, 'removal');
+  let Interrupted: string | undefined;
+  const prepare = (now: StoreView): [] => {
+    // A resumed removal takes the lock of its first attempt over, instead of waiting for it to expire.
+    const owns = ({ kind }: Activity): boolean => resumed !== undefined && kind === 'removal';
+    const wanted = { ...onStack('remove', stack, everyService(now, stack)), owns };
+    Interrupted = titlesOf(admitted(now, wanted, parts.nowMs()).interrupted) || undefined;
     if (resumed) checkNothingNew(now, stack, resumed);
-    const held = personsLock(row);
-    if (held === undefined || (resumed && held.id.startsWith(lockPrefix))) return [];
-    throw lockedError(stack, held.id);
+    return [];
   };
   const work = async (): Promise<StackRemoval> => {
     const [volumes, seeded] = [volumesOfStack(view, stack), seededByStack(view, stack)];
@@ -151,7 +145,7 @@ export async function removeStack(
       return { ...change, reason: reasonAs('stackRemove', stack) };
     });
     const Services = services.map(({ current }) => shortName(stack, current.spec)).toSorted();
-    return { Services, RemovedVolumes, KeptVolumes, Warnings };
+    return { Services, RemovedVolumes, KeptVolumes, Warnings, Interrupted };
   };
   return await lock.hold(prepare, work, submitAnyway);
 }
@@ -167,13 +161,6 @@ async function remember(
     stagingChange([putMemory(row, { volumes, data: currentData(now, row) })]),
   );
   for (const op of keptObjectOps(view, stack)) await lock.write(() => stagingChange([op]));
-}
-
-function lockedError(stack: string, lockId: string): ShoalError {
-  const advice = lockId.startsWith(lockPrefix)
-    ? 'try again when its removal has ended'
-    : 'try again';
-  return new ShoalError('conflict', `another request is changing the stack ${stack}: ${advice}`);
 }
 
 /** Drops the removed volumes from the stack's slots. An inherited host name stays, because a host path may have data under it. */

@@ -19,6 +19,7 @@ import {
   partsOf,
   previousRelease,
   heldReleases,
+  serviceOfPart,
 } from '../../specs/stack.ts';
 import type { PartRow, StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -26,6 +27,9 @@ import type { Goal, PlanContext } from './plan.ts';
 import { checkTransition } from '../../volumes/transition/check.ts';
 import { backwardTransition } from '../../volumes/transition/of-release.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { onStack, rulingOn } from '../../operations/ruling.ts';
+import { isScheduled } from '../../specs/cron-labels.ts';
+import { turnWarnings } from './busy.ts';
 import { withKeptObjects } from './kept-objects.ts';
 
 /** @throws ShoalError `notFound` if the release is not kept */
@@ -136,7 +140,23 @@ export function stopPlan(view: StoreView, stack: string, active: Release): Stack
   const held = Data
     ? '; the services that it has not started stay STOPPED: see "shoal status"'
     : '';
-  const Warnings = [{ Message: stopText(view.row(Table.stacks, stack), active) + held }];
+  const jobs =
+    active.hasFallback && !active.failure ? partsOf(view, active).filter(({ step }) => step) : [];
+  const stops = jobs
+    .flatMap((part) => serviceOfPart(view, part) ?? [])
+    .filter(({ current }) => !isScheduled(current.spec));
+  const wanted = {
+    ...onStack(
+      'rollback',
+      stack,
+      stops.map(({ id }) => id),
+    ),
+    stacks: [],
+  };
+  const Warnings = [
+    { Message: stopText(view.row(Table.stacks, stack), active) + held },
+    ...turnWarnings(rulingOn(view, wanted)),
+  ];
   const lists = { Services: [], Creates: [], Errors: [], Warnings };
   const Questions = stopQuestions(view, stack, active);
   return { Stack: stack, Basis: active.id, Unchanged: false, ...lists, Questions, Data };

@@ -21,6 +21,7 @@ import {
   readReleases,
   releaseTitle,
   keptCheckpoints,
+  allReleases,
 } from '../../specs/stack.ts';
 import { withTried } from '../../releases/updates/checks.ts';
 import { verdictDraft } from '../../releases/verdict.ts';
@@ -56,7 +57,9 @@ import { keepChange, renewChange } from '../previews/plan-preview.ts';
 import { withdrawFailures } from './withdraw.ts';
 import { storeCommand } from './command.ts';
 import { commandStatus } from '../../releases/commands.ts';
-import type { CommandRequest } from '../../../proto/http/stack-commands.ts';
+import type { CommandRequest, CommandStart } from '../../../proto/http/stack-commands.ts';
+import { onStack, rulingOn } from '../../operations/ruling.ts';
+import { releaseKind } from '../../operations/turns.ts';
 import { recordOps } from '../variables/plan-variables.ts';
 import { lacksApplication } from '../../releases/checkpoints/held.ts';
 import {
@@ -66,7 +69,7 @@ import {
   replacedDataWarnings,
 } from './plan-data-rollback.ts';
 import { expectCheckpoint } from './expect-checkpoint.ts';
-import { whyUnstoppable, lastCommitted } from '../../releases/data-rollback.ts';
+import { whyUnstoppable, lastCommitted, swapText } from '../../releases/data-rollback.ts';
 import { deletionDraft } from '../../releases/checkpoints/retention.ts';
 import { releaseActivities } from './activities.ts';
 import { foreignNameMask } from '../limits/masks.ts';
@@ -110,7 +113,9 @@ export class StackControl implements StackApi {
   async status(context: RequestContext, name: string, number: number): Promise<http.ReleaseStatus> {
     const view = await this.#planner.fresh(context);
     const stack = view.row(Table.stacks, name);
-    const release = stack?.releases.history.find((one) => one.number === number);
+    const release = allReleases(stack?.releases).find(
+      (one) => one.number === number && (!one.isRemoved || one.failure),
+    );
     if (stack === undefined || release === undefined)
       throw new ShoalError('notFound', `stack ${name} has no release ${number}`);
     const sources = {
@@ -244,8 +249,13 @@ export class StackControl implements StackApi {
       { stack, runsJobs: false, accepted: request.HostPaths },
       goalOf,
     );
+    const kind = data ? 'data-rollback' : 'rollback';
     if (request.PlanOnly === true) {
-      const plan = withTarget(this.#planner.shown(checked, request.TimeoutSeconds), target, data);
+      const plan = withTarget(
+        this.#planner.shown(checked, request.TimeoutSeconds, kind),
+        target,
+        data,
+      );
       const nodes = this.#planner.nodes(caller.context);
       const gone = data ? await replacedDataWarnings(nodes, data) : [];
       return { Plan: { ...plan, Warnings: [...plan.Warnings, ...gone] } };
@@ -282,7 +292,11 @@ export class StackControl implements StackApi {
     });
   }
 
-  async command(caller: ReleaseCaller, stack: string, request: CommandRequest): Promise<string> {
+  async command(
+    caller: ReleaseCaller,
+    stack: string,
+    request: CommandRequest,
+  ): Promise<CommandStart> {
     const staging = await this.#planner.staging(caller.context, stack);
     return await storeCommand(
       { ...staging, nodes: this.#planner.nodes(caller.context) },
@@ -323,7 +337,12 @@ export class StackControl implements StackApi {
     options: http.ReleaseOptions,
   ): Promise<http.ReleaseStart> {
     const { plan } = checked;
-    await this.#planner.admit(context, checked, options);
+    await this.#planner.admit(
+      context,
+      checked,
+      options,
+      releaseKind({ data: checked.data, rollbackTo: checked.rollbackTo, isScheduled: false }),
+    );
     if (plan.Unchanged) {
       if (plan.Preview)
         await submitChange(this.#parts, context, (view) =>
@@ -376,7 +395,15 @@ export class StackControl implements StackApi {
     if (active === undefined) throw stalePlan(name);
     await authorizeStop(view, caller, active);
     const checkStoppable = (now: StoreView): void => {
-      const why = whyUnstoppable(now, now.row(Table.stacks, name), this.#planner.nowMs());
+      const row = now.row(Table.stacks, name);
+      const { outcome } = rulingOn(now, {
+        ...onStack('rollback', name),
+        owns: ({ id }) => id !== active.id,
+      });
+      const why =
+        row && outcome === 'refuse'
+          ? swapText(now, row)
+          : whyUnstoppable(now, row, this.#planner.nowMs());
       if (why) throw new ShoalError('conflict', `${releaseTitle(name, active)} ${why}`);
     };
     checkStoppable(view);

@@ -28,17 +28,14 @@ import { shortList } from '../../../proto/http/doctor-report.ts';
 import { conditionOf } from '../../releases/condition.ts';
 import { volumesOfStack } from '../../releases/stack-volumes.ts';
 import {
-  activeRelease,
   lastNumberOf,
   latestRelease,
   putReleases,
   readReleases,
-  releaseTitle,
   servicesOfStack,
   allReleases,
 } from '../../specs/stack.ts';
 import { withSetByHand } from '../../releases/updates/checks.ts';
-import { awaitedText } from '../../releases/waiting.ts';
 import { readServiceSpec } from '../../orchestrator/slot/drafts.ts';
 import { networksOf } from '../../specs/host-sharing.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
@@ -57,23 +54,24 @@ import type { Naming } from './plan-objects.ts';
 import { isRestorable, type ServicePlan } from './plan-service.ts';
 import { basisOf, type Planned } from './plan.ts';
 import { isRestoring } from '../../store/cluster-restore.ts';
-import { isExpired } from '../../releases/previews.ts';
 import { nextPreview } from '../previews/plan-preview.ts';
 import { deadlines } from '../../deadlines.ts';
+import type { LockPurpose } from '../../operations/activities.ts';
+import { onStack, rulingOn } from '../../operations/ruling.ts';
+import { releaseKind } from '../../operations/turns.ts';
 import { withoutServices } from '../../releases/commands.ts';
 import { putRecord } from '../variables/plan-variables.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { currentData } from '../../releases/data-record.ts';
 import { objectsOfStack } from './cleanup.ts';
-import { whyUnstoppable } from '../../releases/data-rollback.ts';
 import { unpinOps } from '../../specs/image-pin.ts';
 import { withoutHistory } from '../../releases/checkpoints/held.ts';
+import { busyText, requestObstacle } from './busy.ts';
 import { objectIdsOf } from './kept-objects.ts';
 
 /** The reason of the change sets that the timeline leaves out. */
 const stagingReason = 'release staging';
-/** A lock's id names its release's checkpoint on the nodes, which take only letters and digits there. */
-const scheduledPrefix = 'schedule';
+
 const timeoutMsDefault = 600_000;
 /** Bounds of what a client can make the managers store. */
 const answersMax = 100;
@@ -110,34 +108,6 @@ const actions: Readonly<Record<ServicePlan['action'], PartAction>> = {
   orphan: PartAction.partOrphan,
 };
 
-/** The lock of a person's request. Any request may take over that of a schedule, whose writes then fail. */
-export function personsLock(stack: StackRow | undefined): StackRow['releases']['lock'] {
-  const lock = stack?.releases.lock;
-  return lock?.id.startsWith(scheduledPrefix) ? undefined : lock;
-}
-
-/** Says why no release can start now; undefined if one can. */
-export function busyText(
-  view: StoreView,
-  stack: StackRow | undefined,
-  nowMs: number,
-): string | undefined {
-  if (isExpired(stack))
-    return `the preview ${stack?.id} has expired and is being removed: try again in a moment, or see "shoal status"`;
-  if (stack && personsLock(stack))
-    return `another request is changing the stack ${stack.id}: try again in a moment`;
-  const active = activeRelease(stack);
-  if (stack === undefined || active === undefined) return undefined;
-  const busy = `${releaseTitle(stack.id, active)} is in progress`;
-  const follow = `with "shoal stack wait ${stack.id}"`;
-  if (active.failure) return `${busy}: wait for its rollback ${follow}`;
-  const committed = whyUnstoppable(view, stack, nowMs);
-  if (committed) return `${busy}, and ${committed}`;
-  const awaited = awaitedText(view, active, nowMs);
-  const undoes = active.hasFallback ? ', which undoes all its changes, also the healthy ones' : '';
-  return `${busy}${awaited && ` and waits for ${awaited}`}: follow it ${follow}, or stop it with "shoal stack rollback ${stack.id}"${undoes}`;
-}
-
 type LockedChange<Result> = (view: StoreView, stack: StackRow) => Change<Result>;
 
 /** The exclusive right to change a stack. Every write under it fails once the leader has taken it away. */
@@ -146,10 +116,17 @@ export class StackLock {
   readonly #parts: StagingParts;
   readonly #context: RequestContext;
   readonly #stack: string;
+  readonly #purpose: LockPurpose;
   #renewal: Promise<void> | undefined;
 
-  constructor(parts: StagingParts, context: RequestContext, stack: string, idPrefix = '') {
-    this.id = idPrefix + parts.newId();
+  constructor(
+    parts: StagingParts,
+    context: RequestContext,
+    stack: string,
+    purpose: LockPurpose = 'staging',
+  ) {
+    this.id = parts.newId();
+    this.#purpose = purpose;
     this.#parts = parts;
     this.#context = context;
     this.#stack = stack;
@@ -210,6 +187,8 @@ export class StackLock {
     const history = prepare(view, stack);
     const lock = newStackLock({
       id: this.id,
+      purpose:
+        this.#purpose !== 'staging' && hasFeature(view, 'waitingOperations') ? this.#purpose : '',
       untilMs: this.#parts.nowMs() + deadlines.stackLockMs,
     });
     if (stack !== undefined) {
@@ -253,8 +232,9 @@ export function startRelease(
   staged: Staged,
 ): Promise<number> {
   const { plan, creations, services } = staged;
-  const prefix = staged.release?.isScheduled ? scheduledPrefix : '';
-  const lock = new StackLock(parts, context, plan.Stack, prefix);
+  const isScheduled = staged.release?.isScheduled === true;
+  const kind = releaseKind({ data: staged.data, rollbackTo: staged.rollbackTo, isScheduled });
+  const lock = new StackLock(parts, context, plan.Stack, isScheduled ? 'update-start' : 'staging');
   const checkBasis = (view: StoreView): void => {
     if (basisOf(view, plan.Stack, parts) !== plan.Basis) throw stalePlan(plan.Stack);
     staged.confirm?.(view);
@@ -264,10 +244,11 @@ export function startRelease(
   const used = new Set(services.flatMap(({ spec }) => objectIdsOf(spec)));
   const reused = objectIds(parts.proposer.view).intersection(used);
   const prepare = (view: StoreView, stack: StackRow | undefined): readonly Release[] => {
-    const busy = isRestoring(view)
-      ? 'the cluster is still being restored: see "shoal status"'
-      : busyText(view, stack, parts.nowMs());
-    if (busy !== undefined) throw new ShoalError('conflict', busy);
+    if (isRestoring(view))
+      throw new ShoalError('conflict', 'the cluster is still being restored: see "shoal status"');
+    const ruling = rulingOn(view, onStack(kind, plan.Stack), parts.nowMs());
+    const obstacle = isScheduled ? ruling.obstacle : requestObstacle(ruling);
+    if (obstacle) throw new ShoalError('conflict', busyText(view, obstacle, parts.nowMs()));
     checkBasis(view);
     return stack?.releases.history ?? [];
   };

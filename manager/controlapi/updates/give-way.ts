@@ -1,19 +1,18 @@
 // A schedule's release gives way to a person's. Once it has changed a service it finishes, because a migration must not be cut short.
 import { unchangedBecause } from '../../../common/pure/unchanged-cause.ts';
 import { ReleaseState, Table, type Release } from '../../../proto/gen/objects.ts';
+import { onStack, rulingOn } from '../../operations/ruling.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { withEffects } from '../../releases/checkpoints/advice.ts';
 import { afterFailure, faultWith } from '../../releases/progress.ts';
-import { activeRelease, partsOf, readStep } from '../../specs/stack.ts';
+import { partsOf, readStep } from '../../specs/stack.ts';
 import { verdictDraft } from '../../releases/verdict.ts';
 import type { StoreView } from '../../store/view.ts';
 import { stalePlan } from '../stacks/staging.ts';
 
 export function yieldingRelease(view: StoreView, stack: string): Release | undefined {
-  const active = activeRelease(view.row(Table.stacks, stack));
-  return active?.isScheduled && !active.failure && partsOf(view, active).every(({ step }) => !step)
-    ? active
-    : undefined;
+  return rulingOn(view, onStack('deploy', stack)).interrupted.find(({ release }) => release)
+    ?.release;
 }
 
 /** @throws ShoalError `conflict` if the release has moved on */

@@ -34,16 +34,16 @@ import {
   triedText,
 } from '../../releases/updates/checks.ts';
 import {
-  isClusterBusy,
   whyManual,
   whyUnauthorized,
   whyUnhealthy,
+  whyScheduleWaits,
 } from '../../releases/updates/obstacles.ts';
 import { watchedGroups, type TagGroup } from '../../releases/updates/tags.ts';
 import { fetchRequestOf } from '../../specs/image-fetch.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import { authorizeRemoval, authorizeSpec } from '../access/operator-services.ts';
-import { personsLock, stalePlan } from '../stacks/staging.ts';
+import { stalePlan } from '../stacks/staging.ts';
 import { tokenView } from '../tokens/api-token.ts';
 import { compareBuilds, versionQuestions } from './compare-images.ts';
 import type { Move } from './plan-update.ts';
@@ -197,11 +197,16 @@ export class UpdateScheduler {
       this.#dueMoves().filter(({ group }) => group.stack === name);
     const whyNotNow = (): string | undefined => {
       const [row, { nowMs }] = [view.row(Table.stacks, name), this.#writer];
-      if (!row || isClusterBusy(view, problems, nowMs)) return '';
-      return whyUnauthorized(view, row, nowMs) ?? whyUnhealthy(view, row, problems, nowMs);
+      if (!row) return '';
+      return (
+        whyScheduleWaits(view, name, nowMs) ??
+        whyUnauthorized(view, row, nowMs) ??
+        whyUnhealthy(view, row, problems, nowMs)
+      );
     };
     const [stack, wait] = [view.row(Table.stacks, name), whyNotNow()];
-    if (!stack || personsLock(stack) || activeRelease(stack)) return;
+    // The stack's own release may be the one that applies the image.
+    if (!stack || (wait === '' && (stack.releases.lock ?? activeRelease(stack)))) return;
     const fit: Move[] = [];
     for (const move of due()) {
       // An obstacle of one tag holds up no other.

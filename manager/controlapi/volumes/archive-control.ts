@@ -12,7 +12,7 @@ import type {
   ImportQuery,
   VolumeImport,
 } from '../../../proto/http/volume-archives.ts';
-import { putOperation, readVolume, setHome } from '../../volumes/rules/changes.ts';
+import { putOperation, setHome } from '../../volumes/rules/changes.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { tasksMounting, volumeRow } from '../../volumes/rules/users.ts';
 import type { NodeRow } from '../../store/rows.ts';
@@ -30,6 +30,7 @@ import { checkMayFill } from '../limits/volumes.ts';
 import { restoredPair } from '../../volumes/backup/pair-restore.ts';
 import { deadlines } from '../../deadlines.ts';
 import { withStallLimit } from '../../../common/run/deadline.ts';
+import { onVolumes, readsOf, rulingOn } from '../../operations/ruling.ts';
 
 const taskPollMs = 100;
 
@@ -134,12 +135,14 @@ export class ArchiveControl implements VolumeArchiveApi {
     });
   }
 
-  /** An import is a restore whose files are staged already, so it begins by stopping the tasks at the home. */
+  /** An import is a restore whose files are staged already, so it begins by stopping the tasks at the home, unless it has to wait. */
   #begin(view: StoreView, query: ImportQuery, node: NodeRow, id: string): Change<void> {
     const { name, source, overwrite = false } = query;
     const nowMs = Math.max(view.clusterMs, Math.floor(this.#parts.wallMs()));
     const row = volumeRow(view, name);
-    const isAtHome = row === undefined || row.home.nodeId === node.id;
+    const wanted = onVolumes(view, 'restore', [name]);
+    const stopsNow =
+      row === undefined || (row.home.nodeId === node.id && !rulingOn(view, wanted).obstacle);
     const operation = newVolumeOperation({
       id,
       kind: VolumeOperationKind.operationRestore,
@@ -148,11 +151,11 @@ export class ArchiveControl implements VolumeArchiveApi {
       importSource: source || 'archive',
       stack: hasFeature(view, 'stackTokens') ? (query.stack ?? '') : '',
       startedAtMs: nowMs,
-      ...(isAtHome && { state: VolumeOperationState.operationStopping, stoppedAtMs: nowMs }),
+      ...(stopsNow && { state: VolumeOperationState.operationStopping, stoppedAtMs: nowMs }),
     });
     return {
       reason: reasonWith('volume import', `${name} on ${nodeName(node)}`),
-      reads: readVolume(view, name),
+      reads: readsOf(view, wanted),
       claims: [],
       ops: [...(row ? [] : [setHome(view, name, node, nowMs)]), putOperation(name, operation)],
       result: undefined,

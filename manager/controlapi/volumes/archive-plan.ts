@@ -28,10 +28,9 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { findNode } from '../nodes/node.ts';
-import { refused } from './checks.ts';
+import { refused, checkRestorable } from './checks.ts';
 import { checkVolumeName, planRestore } from './restore-plan.ts';
 import { databaseAtPath } from '../../../common/pure/databases.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { refuseIfPairSurvives } from '../../volumes/rules/standby/lost.ts';
 import { isDown } from '../../store/node-status.ts';
 
@@ -48,11 +47,7 @@ export function importNode(view: StoreView, query: ImportQuery, isAdmin: boolean
       'imports need a newer version of Shoal on every manager: upgrade all managers',
     );
   const row = volumeRow(view, name);
-  if (activeOperation(row) !== undefined)
-    throw new ShoalError(
-      'conflict',
-      `volume ${name} is busy: see "shoal volume inspect ${shellQuote(name)}"`,
-    );
+  checkRestorable(view, name);
   const node = usable(row ? nodeOfHome(view, row, query) : firstHome(view, query));
   if (overwrite !== true && copyOn(node, name)?.empty === false)
     throw new ShoalError(

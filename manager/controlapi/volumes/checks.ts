@@ -1,6 +1,8 @@
 import type { VolumeRequest } from '../../../proto/ports/volume-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { ClusterVolume, ListedCopy, VolumeCopyInfo } from '../../../proto/http/volumes.ts';
+import { refuserOf } from '../../operations/ruling.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
@@ -56,4 +58,13 @@ function stateOf(row: VolumeRow | undefined): string {
 export function changedMeanwhile(name: string): ShoalError {
   const message = `${describeVolume(name)} has changed meanwhile, so nothing was done: try again`;
   return new ShoalError('conflict', message);
+}
+
+/** @throws ShoalError `conflict` if the table of operations refuses a restore of the volume */
+export function checkRestorable(view: StoreView, name: string): void {
+  if (refuserOf(view, 'restore', [name]) === undefined) return;
+  throw new ShoalError(
+    'conflict',
+    `volume ${name} is busy: see "shoal volume inspect ${shellQuote(name)}"`,
+  );
 }

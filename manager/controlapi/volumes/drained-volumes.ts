@@ -1,6 +1,7 @@
 import { Table } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import type { DrainedVolume } from '../../../proto/http/volumes.ts';
+import { onVolumes, rulingOn } from '../../operations/ruling.ts';
 import { activeOperation } from '../../volumes/rules/changes.ts';
 import { isStranded, keepsVolumes } from '../../volumes/rules/holds.ts';
 import { usesOfTask } from '../../volumes/rules/mounts.ts';
@@ -43,7 +44,9 @@ export function drainedVolumes(
     if (Obstacle)
       return { ...about, Fate: 'moves', Text: `moves later, because ${Obstacle}`, Obstacle };
     const why = whyBlocked(view, row, node);
-    if (why === undefined) return { ...about, Fate: 'moves', Text: 'moves to another node' };
+    const [work] = rulingOn(view, onVolumes(view, 'move', [row.id])).awaited;
+    const Text = `moves to another node${work ? `, after ${work.title}` : ''}`;
+    if (why === undefined) return { ...about, Fate: 'moves', Text };
     return { ...about, Fate: 'blocked', Text: `cannot move, so its tasks stop and wait: ${why}` };
   });
   return [...homes, ...drainedStandbys(view, node, isKept), ...perNodeVolumes(view, node)].toSorted(

@@ -2,7 +2,8 @@ import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { CopyState, Table } from '../../../proto/gen/objects.ts';
 import { replacedBytes, type CopyRemoval, type ListedCopy } from '../../../proto/http/volumes.ts';
-import { activeOperation, putHome, readVolume } from '../../volumes/rules/changes.ts';
+import { refuserOf } from '../../operations/ruling.ts';
+import { putHome, readVolume } from '../../volumes/rules/changes.ts';
 import { copiesOf, standingOf } from '../../volumes/rules/copies.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
@@ -113,7 +114,7 @@ function withCheckpoints(view: StoreView, copy: ListedCopy): ListedCopy {
 
 /** A stale copy is the way to recover a lost home, so it stays unless the home is known to be whole. */
 function whyKept(view: StoreView, survey: Survey, copy: ListedCopy): string | undefined {
-  if (activeOperation(survey.row) !== undefined || isLeaving(survey.row))
+  if (refuserOf(view, 'delete', [copy.Volume]) || isLeaving(survey.row))
     return 'a move, restore or backup is running';
   if (view.rows(Table.stacks).some((one) => one.releases.hold?.mixedVolumes.includes(copy.Volume)))
     return "the rollback of its stack's data is unfinished";

@@ -3,7 +3,7 @@ import type { VolumeRequest } from '../../../proto/ports/volume-api.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { CopyRemoval, ListedCopy, VolumeRemoval } from '../../../proto/http/volumes.ts';
-import { activeOperation, readVolume } from '../../volumes/rules/changes.ts';
+import { readVolume } from '../../volumes/rules/changes.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { describeVolume, isHostPath } from '../../volumes/rules/policy.ts';
 import { slotsUsing, tasksMounting, volumeRow } from '../../volumes/rules/users.ts';
@@ -22,6 +22,7 @@ import { surveyVolume, type Survey, type VolumeParts } from './survey.ts';
 import { discardChange, listedKept, withPair } from './remove-pair.ts';
 import { activeStandby } from '../../volumes/rules/standby/pairs.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { refuserOf } from '../../operations/ruling.ts';
 
 /** Implements `VolumeApi.remove`. */
 export async function removeVolume(
@@ -191,7 +192,7 @@ function checkUnused(view: StoreView, name: string, homeId: string): void {
 
 function checkNoOperation(view: StoreView, name: string): void {
   const row = volumeRow(view, name);
-  if (activeOperation(row) !== undefined || row?.home.standby !== activeStandby(row))
+  if (refuserOf(view, 'delete', [name]) || row?.home.standby !== activeStandby(row))
     throw refused(
       `a move, restore or backup of ${describeVolume(name)} is running: try again when it has ended`,
     );

@@ -11,7 +11,7 @@ import {
   VolumeOperationState,
   type VolumeOperation,
 } from '../../../proto/gen/objects.ts';
-import { activeOperation, putOperation, setHome } from '../../volumes/rules/changes.ts';
+import { putOperation, setHome, beginOperation } from '../../volumes/rules/changes.ts';
 import {
   copiesOf,
   copyOn,
@@ -41,6 +41,8 @@ import {
 import { pairReportOf } from '../../volumes/rules/standby/pairs.ts';
 import { checkVolumes } from '../../volumes/transition/check.ts';
 import { keepOffText } from '../../../proto/http/volumes.ts';
+import { onVolumes, rulingOn, titlesOf } from '../../operations/ruling.ts';
+import { checkRestorable } from './checks.ts';
 
 const keptText = 'The node keeps it until "shoal volume prune".';
 
@@ -66,11 +68,7 @@ export function planRestore(view: StoreView, target: RestoreTarget): RestorePlan
   const { name } = target;
   if (!isHostPath(name)) checkVolumeName(name);
   const row = volumeRow(view, name);
-  if (activeOperation(row) !== undefined)
-    throw new ShoalError(
-      'conflict',
-      `volume ${name} is busy: see "shoal volume inspect ${shellQuote(name)}"`,
-    );
+  checkRestorable(view, name);
   const node = destination(view, target);
   if (!isReporting(node)) refuse(`node ${nodeName(node)} or its Docker Engine is not available`);
   const slots = slotsUsing(view, name);
@@ -88,6 +86,11 @@ export function planRestore(view: StoreView, target: RestoreTarget): RestorePlan
   if (isPairLost(view, row))
     consequences.push(
       'The standby is given up. What is left of its two copies is kept as diverged.',
+    );
+  const { awaited } = rulingOn(view, onVolumes(view, 'restore', [name]));
+  if (isInPlace && awaited.length > 0 && !(row && hasVanished(view, row)))
+    consequences.push(
+      `The restore waits for ${titlesOf(awaited)}, and then also replaces what that has written.`,
     );
   consequences.push(...checkVolumes(view, 'restore', [name]).map(({ text }) => text));
   return { name, node, isInPlace, consequences };
@@ -209,7 +212,7 @@ export function restoreOps(
   const row = volumeRow(view, name);
   if (row && isInPlace && isPairLost(view, row))
     return [dropLostPair(view, row), putOperation(name, operation)];
-  if (row !== undefined) return [putOperation(name, operation)];
+  if (row !== undefined) return beginOperation(view, [row], operation);
   if (isInPlace)
     return [setHome(view, name, node, fields.startedAtMs), putOperation(name, operation)];
   // Until the restore succeeds the home is no node, so that no task starts on an empty volume.

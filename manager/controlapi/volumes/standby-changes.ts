@@ -4,6 +4,7 @@ import { standbyLabel } from '../../../common/pure/labels.ts';
 import { Conversion, VolumeOperationKind } from '../../../proto/gen/objects.ts';
 import type { StandbyChange } from '../../../proto/http/standbys.ts';
 import type { StandbyOrder } from '../../../proto/ports/standby-api.ts';
+import { refuserOf } from '../../operations/ruling.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { stacksOfVolume } from '../../releases/owners.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
@@ -16,7 +17,7 @@ import { beginPairs } from '../../volumes/rules/standby/begin.ts';
 import { liveReports, standbyName } from '../../volumes/rules/standby/pairs.ts';
 import { standbyState } from '../../volumes/rules/standby/state.ts';
 import { reservedBytes, tiedNames } from '../../volumes/rules/standby/wanted.ts';
-import { possibleUsers, volumeRow } from '../../volumes/rules/users.ts';
+import { possibleUsers } from '../../volumes/rules/users.ts';
 import { findNode } from '../nodes/node.ts';
 import { isPreview } from '../services/standbys.ts';
 import { refused } from './checks.ts';
@@ -102,7 +103,7 @@ export function removeChange(view: StoreView, order: FoundOrder): Change<Standby
     reason: reasonWith('standby remove', names.join(', ')),
     reads: names.flatMap((name) => readVolume(view, name)),
     claims: [],
-    ops: beginOperation(rows, { ...start, kind, conversion, toNodeId }),
+    ops: beginOperation(view, rows, { ...start, kind, conversion, toNodeId }),
     result: { Volumes, OperationID: start.id, Warnings: [] },
   };
 }
@@ -148,7 +149,7 @@ function checkOneHome(view: StoreView, [first, ...rest]: readonly VolumeRow[]): 
 }
 
 function checkIdle(view: StoreView, names: readonly string[]): void {
-  const busy = names.find((name) => activeOperation(volumeRow(view, name)) !== undefined);
+  const [busy] = refuserOf(view, 'move', names)?.volumes ?? [];
   if (busy === undefined) return;
   throw refused(
     `a move, conversion, restore or backup of volume ${busy} is under way: wait for it, or end a move or conversion with "shoal volume move --cancel ${busy}"`,

@@ -13,7 +13,12 @@ import type {
   UndoRequest,
   UndoResponse,
 } from '../../../proto/http/volume-restores.ts';
-import { activeOperation } from '../../volumes/rules/changes.ts';
+import {
+  activeOperation,
+  failOperation,
+  readVolume,
+  stopsTasks,
+} from '../../volumes/rules/changes.ts';
 import { cleanPath } from '../../volumes/rules/policy.ts';
 import { slotUsesOf, volumeRow } from '../../volumes/rules/users.ts';
 import { volumeProblems } from '../../reports/problems/volume-problems.ts';
@@ -27,10 +32,15 @@ import { removeVolume } from './remove-volume.ts';
 import { surveyVolume, surveyVolumes, type VolumeParts } from './survey.ts';
 import { cancelRestore, undoRestore } from './undo-restore.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
+import { VolumeOperationKind } from '../../../proto/gen/objects.ts';
+import { submitAnyway } from '../../proposer/submit.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
 import { ownsVolume } from '../../releases/owners.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
+import { foreignNameMask } from '../limits/masks.ts';
 import { volumeProblemsFor, withOwnServices } from '../scope/scoped-reports.ts';
 import { viewFor } from '../scope/scoped-view.ts';
+import { refused } from './checks.ts';
 
 /** The use cases of `shoal volume` that neither move nor back up data. */
 export class VolumeControl implements VolumeApi {
@@ -57,7 +67,7 @@ export class VolumeControl implements VolumeApi {
     );
     return all
       .filter(({ Name }) => ownsVolume(view, context.scope, Name))
-      .map((volume) => withOwnServices(view, context, volume));
+      .map((volume) => volumeFor(view, context, volume));
   }
 
   async inspect(context: RequestContext, name: string, query: VolumeQuery): Promise<ClusterVolume> {
@@ -66,7 +76,7 @@ export class VolumeControl implements VolumeApi {
     if (!ownsVolume(view, context.scope, wanted.name))
       throw new ShoalError('notFound', `${describeVolume(wanted.name)} not found`);
     const { volume } = await surveyVolume(this.#parts, wanted, context.signal);
-    return withOwnServices(view, context, volume);
+    return volumeFor(view, context, volume);
   }
 
   async problems(
@@ -143,6 +153,28 @@ export class VolumeControl implements VolumeApi {
     return await cancelRestore(this.#parts, context, name);
   }
 
+  async cancelBackup(context: RequestContext, name: string): Promise<{ Name: string }> {
+    await this.#freshView(context);
+    return await submitAnyway(this.#parts, context, (view) => {
+      const row = volumeRow(view, name);
+      if (
+        !row ||
+        activeOperation(row)?.kind !== VolumeOperationKind.operationBackup ||
+        stopsTasks(row)
+      )
+        throw refused(`no backup of volume ${name} is yet to stop its tasks`);
+      const nowMs = Math.max(view.clusterMs, Math.floor(this.#parts.wallMs()));
+      const ops = failOperation(view, row, { code: 'cancelled', error: 'it was cancelled' }, nowMs);
+      return {
+        reason: reasonWith('volume backup cancelled', name),
+        reads: readVolume(view, name),
+        claims: [],
+        ops,
+        result: { Name: name },
+      };
+    });
+  }
+
   async #freshView({ signal }: RequestContext): Promise<StoreView> {
     await this.#parts.proposer.barrier(signal);
     return this.#parts.proposer.view;
@@ -152,4 +184,13 @@ export class VolumeControl implements VolumeApi {
 /** True when a person has to compare the volume's copies. */
 function isChoice({ Kind }: VolumeProblem): boolean {
   return Kind === 'needs-adoption' || Kind === 'diverged';
+}
+
+/** What an operation waits for may belong to another stack. */
+function volumeFor(view: StoreView, context: RequestContext, volume: ClusterVolume): ClusterVolume {
+  const [{ scope }, { Operation }] = [context, volume];
+  if (!scope || !Operation) return withOwnServices(view, context, volume);
+  const [mask, { Awaits, Notes }] = [foreignNameMask({ view, scope }), Operation];
+  const masked = { ...Operation, Awaits: Awaits && mask(Awaits), Notes: Notes?.map(mask) };
+  return withOwnServices(view, context, { ...volume, Operation: masked });
 }

@@ -2,13 +2,15 @@ import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { MoveOrder, VolumeMoveApi } from '../../../proto/ports/volume-move-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
-import { Table, VolumeOperationKind } from '../../../proto/gen/objects.ts';
+import { VolumeOperationKind } from '../../../proto/gen/objects.ts';
 import type { VolumeMove } from '../../../proto/http/volume-moves.ts';
+import { refuserOf } from '../../operations/ruling.ts';
 import {
   activeOperation,
   beginOperation,
   failOperation,
   readVolume,
+  volumesOfOperation,
 } from '../../volumes/rules/changes.ts';
 import {
   copiesOf,
@@ -67,7 +69,7 @@ export class VolumeMoveControl implements VolumeMoveApi {
       const operation = activeOperation(volume);
       if (operation?.kind !== VolumeOperationKind.operationMove)
         throw new ShoalError('failedPrecondition', `${describeVolume(volume.id)} is not moving`);
-      const volumes = volumesOf(view, operation.id);
+      const volumes = volumesOfOperation(view, operation.id);
       if (volumes.some(isPastCancel))
         throw new ShoalError(
           'failedPrecondition',
@@ -112,7 +114,11 @@ function beginChange(
   };
   const active = activeOperation(volume);
   if (active?.kind === kind && active.toNodeId === node.id && active.overwrite === overwrite)
-    return { ...change, ops: [], result: describeMove(view, volumesOf(view, active.id), active) };
+    return {
+      ...change,
+      ops: [],
+      result: describeMove(view, volumesOfOperation(view, active.id), active),
+    };
   const obstacle = whyNotMovable(view, volume, volumes, node);
   if (obstacle !== undefined) {
     const what = `${describeVolume(volume.id)} to node ${nodeName(node)}`;
@@ -134,7 +140,7 @@ function beginChange(
     );
   const operation = { ...start, kind, toNodeId: node.id, overwrite };
   const result = describeMove(view, volumes, operation);
-  return { ...change, ops: beginOperation(volumes, operation), result };
+  return { ...change, ops: beginOperation(view, volumes, operation), result };
 }
 
 function whyNotMovable(
@@ -145,9 +151,9 @@ function whyNotMovable(
 ): string | undefined {
   if (volume.home.nodeId === node.id) return 'that node is its home already';
   if (isHostPath(volume.id)) return 'copy it yourself, then use shoal volume adopt';
-  const busy = group.find((row) => activeOperation(row) !== undefined);
+  const [busy] = refuserOf(view, 'move', namesOf(group))?.volumes ?? [];
   if (busy !== undefined)
-    return `a move, restore or backup of volume ${busy.id} is under way; wait for it, or end a move with --cancel`;
+    return `a move, restore or backup of volume ${busy} is under way; wait for it, or end a move with --cancel`;
   if (!isReporting(homeNode(view, volume)))
     return `its home, node ${homeName(view, volume)}, is unavailable; wait for it, or see shoal ${volume.home.standby ? 'status' : 'volume recover'}`;
   const refusal = checkVolumes(view, 'move', namesOf(group)).find(
@@ -165,10 +171,6 @@ function findVolume(view: StoreView, given: string): VolumeRow {
   const advice =
     'give it one with the service label shoal.volumes=exclusive or with shoal volume adopt';
   throw new ShoalError('failedPrecondition', `${describeVolume(name)} has no home: ${advice}`);
-}
-
-function volumesOf(view: StoreView, operationId: string): readonly VolumeRow[] {
-  return view.rows(Table.volumes).filter((row) => activeOperation(row)?.id === operationId);
 }
 
 function namesOf(volumes: readonly VolumeRow[]): readonly string[] {

@@ -5,7 +5,6 @@ import {
   Conversion,
   NodeState,
   Table,
-  VolumeOperationKind,
   VolumeOperationState,
   type VolumeCopy,
   type VolumeOperation,
@@ -32,6 +31,8 @@ import type { StoreView } from '../../store/view.ts';
 export type NodeAnswer = readonly CopyDetails[] | string;
 import { backupStatus } from './backup-views.ts';
 import { lacksData } from '../../../common/pure/vanished-data.ts';
+import { leftCheckpointNotes } from '../../releases/checkpoints/advice.ts';
+import { undoneJobNotes } from '../../releases/missed-jobs.ts';
 import { restoredBackup } from '../../volumes/rules/backup-coverage.ts';
 import { lacksFiles } from '../../volumes/rules/backup-method.ts';
 import { lostBackup } from '../../volumes/rules/lost-backup.ts';
@@ -39,12 +40,8 @@ import { leftCopies } from '../../volumes/rules/standby/figures.ts';
 import { isPaired, pairReportOf } from '../../volumes/rules/standby/pairs.ts';
 import { leftCopyView, standbyView } from './standby-views.ts';
 import { isDown } from '../../store/node-status.ts';
-
-const kindNames: Readonly<Record<VolumeOperationKind, VolumeOperationInfo['Kind']>> = {
-  [VolumeOperationKind.operationMove]: 'move',
-  [VolumeOperationKind.operationRestore]: 'restore',
-  [VolumeOperationKind.operationBackup]: 'backup',
-};
+import { awaitedByVolume } from '../../volumes/placement/turn.ts';
+import { operationKindOf } from '../../volumes/rules/changes.ts';
 
 const conversionNames: Readonly<Record<Conversion, VolumeOperationInfo['Conversion']>> = {
   [Conversion.conversionNone]: undefined,
@@ -159,7 +156,7 @@ function volumeView(
     Services: [...new Set(users.map(({ service }) => service))].toSorted(),
     Size: isMeasured ? sizes.reduce((sum, size) => sum + size) : undefined,
     Copies,
-    Operation: row?.operation && operationView(view, row.operation),
+    Operation: row?.operation && operationView(view, row, row.operation),
     LastBackup: Last && { ...Last, Unavailable: lostBackup(view, row)?.place },
     Verification,
   };
@@ -259,12 +256,18 @@ function homeState(
   return isMovedAway(row, copy) ? 'outdated' : 'ready';
 }
 
-function operationView(view: StoreView, operation: VolumeOperation): VolumeOperationInfo {
+function operationView(
+  view: StoreView,
+  row: VolumeRow,
+  operation: VolumeOperation,
+): VolumeOperationInfo {
+  const Notes = [...leftCheckpointNotes(view, row), ...undoneJobNotes(view, row)];
   const toNodeId = operation.conversion === Conversion.conversionNone ? operation.toNodeId : '';
   const to = view.node(asId<'node'>(toNodeId));
   return {
     ID: operation.id,
-    Kind: kindNames[operation.kind],
+    Follows: operation.followsId || undefined,
+    Kind: operationKindOf(operation),
     Import: operation.importSource === '' ? undefined : true,
     Conversion: conversionNames[operation.conversion],
     State: stateNames[operation.state],
@@ -274,6 +277,8 @@ function operationView(view: StoreView, operation: VolumeOperation): VolumeOpera
     StoppedAt: timeText(operation.stoppedAtMs),
     EndedAt: timeText(operation.endedAtMs),
     Error: operation.error,
+    Awaits: awaitedByVolume(view, row)?.title,
+    Notes: Notes.length > 0 ? Notes : undefined,
   };
 }
 

@@ -1,5 +1,6 @@
 import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import { Facet, Table, TaskState } from '../../../proto/gen/objects.ts';
+import { tasksFreedBy } from '../../lifecycle/affected.ts';
 import {
   noDecision,
   placeholderId,
@@ -35,6 +36,11 @@ export class GlobalDecider implements Decider {
 
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.nodes) return [`node/${event.key}`];
+    const freed = new Set(tasksFreedBy(view, event).map(({ nodeId }) => `node/${nodeId}`));
+    return [...freed, ...this.#keysOfService(event, view)];
+  }
+
+  #keysOfService(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.services) {
       const service = event.after;
       const isChanged = event.kind === 'create' || event.facets.includes(Facet.spec);

@@ -11,12 +11,14 @@ import type { StoreView } from '../../store/view.ts';
 import { readServiceSpec } from '../slot/drafts.ts';
 import { parseKey, serviceKey } from '../slot/keys.ts';
 import type { Calendar } from '../../../common/pure/calendar.ts';
+import { awaitedByJob } from '../../operations/turns.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
 import { putJob, readJob, withNewRun, withRunsReplaced } from './runs.ts';
 import { isBarred } from '../../specs/stack-copy.ts';
 
 /** A run that is this late was missed, because no manager was the leader at its time. */
 const missedAfterMs = 10_000;
+const heldPollMs = 1000;
 
 /**
  * Decider that starts the runs of cron jobs.
@@ -63,6 +65,9 @@ export class CronDecider implements Decider {
       return decisionOf(service, 'cron schedule set', { ...job, nextRunAtMs });
     }
     const isNewSchedule = job.nextRunAtMs === 0;
+    // The run stays due, so it fires once afterwards.
+    if (!isNewSchedule && awaitedByJob(view, service, 'cron', now.clusterMs))
+      return { ...noDecision, wakeAtMs: now.nowMs + heldPollMs };
     const due = isBarred(view, service.current.spec, 'cron')
       ? skipRun(job, 'its stack is a copy without --allow cron')
       : planDueRun(job, cron.overlap, lateMs);

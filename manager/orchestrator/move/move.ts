@@ -29,7 +29,7 @@ import { parseKey, slotKeyOf, slotKeysOf } from '../slot/keys.ts';
 import { isWanted, slotIn } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
 import { isUnconfirmed, planMove } from './plan-move.ts';
-import { tasksRegroupedBy } from '../../lifecycle/affected.ts';
+import { tasksRegroupedBy, tasksFreedBy } from '../../lifecycle/affected.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { healthOf } from '../../lifecycle/node-health.ts';
 import type { MoveInput, MoveStep } from './move-step.ts';
@@ -46,7 +46,10 @@ export class MoveDecider implements Decider {
 
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
     const own = this.#ownKeys(event, view);
-    return [...own, ...slotKeysOf(tasksRegroupedBy(view, event))];
+    return [
+      ...own,
+      ...slotKeysOf([...tasksRegroupedBy(view, event), ...tasksFreedBy(view, event)]),
+    ];
   }
 
   #ownKeys(event: StoreEvent, view: StoreView): readonly string[] {

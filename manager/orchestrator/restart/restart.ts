@@ -38,7 +38,12 @@ import { isStopped } from '../../store/replicas.ts';
 import { isOfStopped } from '../../specs/stopped.ts';
 import { clearStoppedSlot } from './stopped.ts';
 import { tieOf } from '../../lifecycle/tie.ts';
-import { tasksRegroupedBy, tasksAffectedBy, readVolumesOf } from '../../lifecycle/affected.ts';
+import {
+  tasksRegroupedBy,
+  tasksAffectedBy,
+  readVolumesOf,
+  tasksFreedBy,
+} from '../../lifecycle/affected.ts';
 
 /**
  * Decider that applies the restart policy. It replaces tasks that ended, or whose node was lost or
@@ -50,7 +55,10 @@ export class RestartDecider implements Decider {
 
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
     const own = this.#ownKeys(event, view);
-    return [...own, ...slotKeysOf(tasksRegroupedBy(view, event))];
+    return [
+      ...own,
+      ...slotKeysOf([...tasksRegroupedBy(view, event), ...tasksFreedBy(view, event)]),
+    ];
   }
 
   #ownKeys(event: StoreEvent, view: StoreView): readonly string[] {

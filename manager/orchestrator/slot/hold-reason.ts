@@ -1,5 +1,4 @@
 import { TaskState } from '../../../proto/gen/objects.ts';
-import { placementHold } from '../../specs/dependencies.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isLive, isPlaced, taskError } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -8,6 +7,7 @@ import { heldMessage } from '../update/held-update.ts';
 import { awaitsRestart } from '../../specs/exits.ts';
 import { bareMessage } from '../../../common/pure/health-note.ts';
 import { dataHoldOf } from '../../lifecycle/destination.ts';
+import { startHold } from '../../operations/turns.ts';
 
 /**
  * Returns why a task is deliberately held back, or undefined: it waits for a dependency, it backs
@@ -18,7 +18,7 @@ import { dataHoldOf } from '../../lifecycle/destination.ts';
  */
 export function holdReason(view: StoreView, task: TaskRow, clusterMs: number): string | undefined {
   const service = isLive(task) && !isPlaced(task) ? view.service(task.serviceId) : undefined;
-  const hold = service && placementHold(view, service, task.revision, clusterMs);
+  const hold = service && startHold(view, service, task.revision, clusterMs);
   return hold?.reason ?? backoffReason(task) ?? heldUpdateOf(view, task);
 }
 

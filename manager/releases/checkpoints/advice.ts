@@ -1,25 +1,75 @@
 // Tells the user how to undo what a failed release has done to the data.
-import type { Release } from '../../../proto/gen/objects.ts';
+import { asId } from '../../../common/pure/ids.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import {
+  type Release,
+  type CheckpointVolume,
+  VolumeOperationKind,
+  Table,
+} from '../../../proto/gen/objects.ts';
+import { NodeAvailability } from '../../../proto/gen/specs.ts';
+import { nodeNameOf } from '../../reports/timeline/names.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { allReleases, keptCheckpoints, partsOf } from '../../specs/stack.ts';
-import { defaultCheckpoint, endsFailures } from './retention.ts';
+import { defaultCheckpoint, endsFailures, unrepairedFailure } from './retention.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import { activeOperation } from '../../volumes/rules/changes.ts';
+import { nodeRef } from '../../volumes/rules/copies.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
 
 /** Says how a stack returns to the checkpoint that a release has taken. */
-export function dataRollbackAdvice(stack: string, { number, checkpoint }: Release): string {
+export function dataRollbackAdvice(
+  view: StoreView,
+  stack: string,
+  { number, checkpoint }: Release,
+): string {
+  const back = wayBack(view, checkpoint?.volumes ?? []);
   const first = checkpoint?.release
     ? ''
     : 'deploy the version of that time or only its database, then ';
-  return `${first}run "shoal stack rollback ${stack} --data --before ${number}"`;
+  return `${back && `${back}, then `}${first}run "shoal stack rollback ${stack} --data --before ${number}"`;
+}
+
+/** A checkpoint stays on its node. Says how its volumes return there, if one has moved or is about to; otherwise empty. */
+export function wayBack(view: StoreView, volumes: readonly CheckpointVolume[]): string {
+  const moved = volumes.find((one) => hasLeft(volumeRow(view, one.name), one));
+  const node = moved && view.node(asId<'node'>(moved.nodeId));
+  if (!node) return '';
+  const ref = nodeRef(view, node);
+  const isClosed = node.spec.availability !== NodeAvailability.active;
+  const reopen = isClosed ? `"shoal node update --availability active ${ref}" and ` : '';
+  return `run ${reopen}"shoal volume move ${shellQuote(moved.name)} ${ref}"`;
+}
+
+function hasLeft(row: VolumeRow | undefined, { nodeId }: CheckpointVolume): boolean {
+  const operation = activeOperation(row);
+  const next =
+    operation?.kind === VolumeOperationKind.operationMove ? operation.toNodeId : undefined;
+  return row !== undefined && (row.home.nodeId !== nodeId || (next ?? nodeId) !== nodeId);
+}
+
+/** What a move of the volume means for the undo of a failed migration. */
+export function leftCheckpointNotes(view: StoreView, row: VolumeRow): readonly string[] {
+  return view.rows(Table.stacks).flatMap(({ id, releases }) => {
+    const failed = unrepairedFailure(releases);
+    const copy = failed?.checkpoint.volumes.find(({ name }) => name === row.id);
+    if (!failed || !copy || !hasLeft(row, copy)) return [];
+    return `the checkpoint of the failed release ${failed.number} of ${id} stays on ${nodeNameOf(view, copy.nodeId)}, and "shoal volume prune" or the removal of that node deletes it. To undo that release's changes to the data, ${dataRollbackAdvice(view, id, failed)}`;
+  });
 }
 
 /** Empty unless the release has its checkpoint, and a one-off or its own failure may have changed the data. */
-export function failureAdvice({ id, releases }: StackRow, release: Release): string {
+export function failureAdvice(
+  view: StoreView,
+  { id, releases }: StackRow,
+  release: Release,
+): string {
   if (release.isCheckpointOnly && keptCheckpoints(releases).some((one) => one === release))
-    return `to return to it, ${dataRollbackAdvice(id, release)}`;
+    return `to return to it, ${dataRollbackAdvice(view, id, release)}`;
   const own = keptCheckpoints(releases).find((one) => one === release && one.failure);
   const first = own && defaultCheckpoint(releases, own);
   if (!first || first.checkpoint.changedNothing) return '';
@@ -30,7 +80,7 @@ export function failureAdvice({ id, releases }: StackRow, release: Release): str
     .filter(({ number }) => number > (end?.number ?? 0) && number < first.number)
     .find(({ failure, checkpoint }) => failure && !checkpoint.changedNothing);
   const further = earlier ? `; --before ${earlier.number} also undoes that earlier failure` : '';
-  const advice = dataRollbackAdvice(id, first) + further;
+  const advice = dataRollbackAdvice(view, id, first) + further;
   if (first !== own)
     return `if the failed releases since ${first.number} have damaged the data, ${advice}; --before ${own.number} undoes only this one`;
   return own.checkpoint.ranNoJob

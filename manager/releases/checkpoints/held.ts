@@ -19,7 +19,9 @@ import {
   lastRollbacks,
   partsOf,
 } from '../../specs/stack.ts';
+import { faultWith } from '../progress.ts';
 import { volumesOfStack } from '../stack-volumes.ts';
+import { withEffects } from './advice.ts';
 import { checkpointKeptMs, hasData } from './retention.ts';
 
 /** The members of a release. A service that it has left alone has its part of an earlier release, if one is stored. */
@@ -62,25 +64,44 @@ export function heldParts(view: StoreView, stack: StackRow): readonly PartRow[] 
   return heldReleases(stack.releases).flatMap((one) => partsThatRan(view, stack, one));
 }
 
+/** Ends the release in progress without a rollback, because its stack is being removed. */
+export function endedByRemoval(view: StoreView, release: Release, nowMs: number): Release {
+  const isRemoval = hasFeature(view, 'waitingOperations');
+  const cause = ['"compose down" or "stack rm" interrupted it', release.failure?.cause];
+  const failure = { ...faultWith('', cause.filter(Boolean).join('; ')), isRemoval };
+  const times = { failedAtMs: release.failedAtMs || nowMs, endedAtMs: nowMs };
+  return {
+    ...release,
+    ...times,
+    state: ReleaseState.releaseFailed,
+    failure,
+    checkpoint: withEffects(view, release),
+  };
+}
+
 /** Empties the history, which ends the release in progress. The checkpoints stay, and so does what a data rollback needs. */
 export function withoutHistory(
   view: StoreView,
   stack: StackRow,
   nowMs: number,
 ): Partial<StackReleases> {
-  const { releases } = stack;
-  if (releases.history.length === 0) return {};
+  const history = stack.releases.history.map((one) =>
+    one.endedAtMs === 0 ? endedByRemoval(view, one, nowMs) : one,
+  );
+  const releases = { ...stack.releases, history };
+  if (history.length === 0) return {};
   const held = new Set(heldParts(view, stack).map(({ spec }) => spec.releaseId));
   const timed = held.size > 0 ? [lastGood(releases), ...lastRollbacks(releases)] : [];
   const checkpoints = keptCheckpoints(releases);
   const revert = checkpoints[0] && releases.history.findLast(({ isWithdrawn }) => isWithdrawn);
   // A data rollback asks about a failure that has followed its checkpoint.
-  const latest = held.size > 0 && releases.history.at(-1);
+  // The client of an interrupted release still reads its verdict.
+  const latest = (held.size > 0 || history.at(-1)?.failure?.isRemoval) && history.at(-1);
   const removed = releases.history
     .filter((one) => held.has(one.id) || [...timed, ...checkpoints, revert, latest].includes(one))
     .map((one) => ({
       ...one,
-      ...(one.endedAtMs === 0 && { state: ReleaseState.releaseFailed, endedAtMs: nowMs }),
+
       ...(one.checkpoint && held.size === 0 && { checkpoint: { ...one.checkpoint, release: 0 } }),
       ...(one.checkpoint?.sourceStack && { checkpoint: undefined }),
       isRemoved: true,

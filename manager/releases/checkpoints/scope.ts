@@ -72,11 +72,6 @@ export function checkpointScope(
   };
 }
 
-/** True while a move, a restore or a backup that stops its tasks holds one of the volumes. That obstacle passes by itself. */
-export function isInOperation(view: StoreView, { volumes }: CheckpointScope): boolean {
-  return volumes.some(({ name }) => activeOperation(volumeRow(view, name)));
-}
-
 function omissionOf(
   view: StoreView,
   stack: string,
@@ -101,7 +96,7 @@ function obstacleOf(view: StoreView, row: VolumeRow): string | undefined {
   if (isStalled(node)) return `${place}, and ${describeImpairment(node)}`;
   if (!node.status.description?.capabilities.includes(Capability.checkpoints))
     return `${place}, which needs a newer version of Shoal`;
-  if (activeOperation(row)) return `volume ${row.id} is being moved, backed up or restored`;
+
   return hasVanished(view, row) ? vanishedText(view, row) : undefined;
 }
 

@@ -9,10 +9,8 @@ import type { Draft } from '../../store/decider.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import { frozenContainersOf } from '../../store/node-status.ts';
 import type { StoreView } from '../../store/view.ts';
-import { afterFailure, faultWith, type ReleaseEvidence } from '../progress.ts';
+import { faultWith, type ReleaseEvidence } from '../progress.ts';
 import { activeRelease, putRelease, readReleases, stackOf } from '../../specs/stack.ts';
-import { verdictDraft } from '../verdict.ts';
-import { unchangedBecause } from '../../../common/pure/unchanged-cause.ts';
 
 export function checkpointDraft(
   stack: StackRow,
@@ -32,23 +30,6 @@ export function takingRelease(
   const release = activeRelease(stack);
   const isTaking = release?.checkpoint?.state === state;
   return isTaking && release.state === ReleaseState.releaseRunning ? release : undefined;
-}
-
-/** Holds the first step until the checkpoint is taken or given up. Returns a change set, or the time to look again. */
-export function awaitCheckpoint(
-  stack: StackRow,
-  release: Release,
-  nowMs: number,
-): Draft | number | undefined {
-  const { state, isDemanded, reason } = release.checkpoint ?? {};
-  if (state === CheckpointState.checkpointWanted)
-    return checkpointDraft(stack, release, { state: CheckpointState.checkpointTaking });
-  if (state === CheckpointState.checkpointTaking) return nowMs + release.timeoutMs;
-  const isSkipped = state === CheckpointState.checkpointSkipped;
-  const lacking = release.isScheduled ? leftOutText(release.checkpoint) : undefined;
-  if (!lacking && !(isSkipped && (isDemanded || release.isScheduled))) return undefined;
-  const fault = faultWith('', unchangedBecause(lacking ?? `the checkpoint failed: ${reason}`));
-  return verdictDraft(stack, afterFailure(release, fault, nowMs));
 }
 
 /** Names data that a checkpoint lacks. A schedule changes nothing without it. */

@@ -19,7 +19,7 @@ import { jobNodeOf, NodeJobs, type NodeJobParts } from '../../volumes/backup/nod
 import { jobsByNode, takeCheckpoint } from '../../volumes/backup/take-checkpoint.ts';
 import { isReporting } from '../../volumes/rules/copies.ts';
 import { copiesOn } from '../checkpoints/retention.ts';
-import { scopeOfRelease, isInOperation, type CheckpointScope } from '../checkpoints/scope.ts';
+import { scopeOfRelease, type CheckpointScope } from '../checkpoints/scope.ts';
 import { checkpointDraft, takingRelease } from '../checkpoints/steps.ts';
 import { withCopies, lastGood } from '../../specs/stack.ts';
 import { repeatable, runStep } from '../../leader/node-step.ts';
@@ -27,8 +27,9 @@ import { isStalled } from '../../lifecycle/node-health.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { ProgressMarks } from '../../../common/pure/progress-text.ts';
 import { releaseActivities, type NodeChannels } from '../../controlapi/stacks/activities.ts';
+import { begunOperation } from '../../volumes/rules/changes.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
 
-const operationPollMs = 2000;
 /** A release that has no image to fetch begins its checkpoint sooner. */
 const prepareAfterMs = 2500;
 const progressPollMs = 10_000;
@@ -99,9 +100,11 @@ export class CheckpointKeeper {
   /** Copies while the images are fetched. The checkpoint itself meets any error again. */
   async #prepare(stack: string, release: Release, signal: AbortSignal): Promise<void> {
     await this.#parts.clock.sleep(prepareAfterMs, signal);
-    const { volumes, obstacle } = scopeOfRelease(this.#parts.proposer.view, stack, release);
+    const { view } = this.#parts.proposer;
+    const { volumes, obstacle } = scopeOfRelease(view, stack, release);
+    const isFree = !obstacle && volumes.every(({ name }) => !begunOperation(volumeRow(view, name)));
     const jobs =
-      release.checkpoint && !obstacle
+      release.checkpoint && isFree
         ? jobsByNode(this.#parts.streams, { ...release.checkpoint, volumes })
         : [];
     await Promise.allSettled(jobs.map(({ client, job }) => client.prepareCheckpoint(job, signal)));
@@ -109,20 +112,19 @@ export class CheckpointKeeper {
   }
 
   async #settle(name: string, release: Release, signal: AbortSignal): Promise<void> {
-    const durationMs = release.checkpoint?.isDemanded
-      ? release.timeoutMs
-      : checkpointLimits(release.checkpoint).copyLimitMs;
-    const key = release.checkpoint?.isDemanded ? '--timeout' : 'x-shoal.checkpoint-timeout';
-    const text = `it took more than ${durationMs / 1000} s, or a backup, move or restore held a volume that long: ${key} sets this limit`;
+    const durationMs = checkpointLimits(release.checkpoint).copyLimitMs;
+    const text = `it took more than ${durationMs / 1000} s: x-shoal.checkpoint-timeout sets this limit`;
     const late = (): Error => new ShoalError('timeout', text);
     const limit = { ...this.#parts, durationMs, signal, error: late };
     let outcome: Partial<Checkpoint>;
     try {
       await using group = new TaskGroup(signal);
       const take = this.#take.bind(this, name, release);
-      const isExtensible = release.isExtensible && release.checkpoint?.isDemanded;
-      if (isExtensible) group.spawn('stall', () => this.#abortAtStall(group, name, durationMs));
-      outcome = await (isExtensible ? take(group.signal) : withDeadline(limit, take));
+      // The release's deadline ends a checkpoint that it demands. The default one moves while nodes copy.
+      const { isDemanded = false } = release.checkpoint ?? {};
+      if (isDemanded && release.isExtensible)
+        group.spawn('stall', () => this.#abortAtStall(group, name, release.timeoutMs));
+      outcome = await (isDemanded ? take(group.signal) : withDeadline(limit, take));
     } catch (error) {
       if (signal.aborted || !isShoalError(error)) throw error;
       const reason = error.message.slice(0, limits.taskTextLength).toWellFormed();
@@ -151,19 +153,13 @@ export class CheckpointKeeper {
   }
 
   async #take(stack: string, release: Release, signal: AbortSignal): Promise<Partial<Checkpoint>> {
-    const { proposer, clock } = this.#parts;
+    const { proposer } = this.#parts;
     const { isDemanded = false } = release.checkpoint ?? {};
     const scope = (): CheckpointScope => scopeOfRelease(proposer.view, stack, release);
-    const awaitOperations = async (): Promise<void> => {
-      while (isInOperation(proposer.view, scope())) await clock.sleep(operationPollMs, signal);
-    };
-    // A move changes the nodes.
-    await awaitOperations();
     const nodes = scope().volumes;
     const step = { ...repeatable, nodes, conflictRetries: isDemanded ? 10 : 1, signal };
     let attempts = 0;
     return await runStep(this.#parts, step, async () => {
-      await awaitOperations();
       const { volumes, omitted, obstacle } = scope();
       const mayPass = volumes.some(({ nodeId }) => isStalled(proposer.view.node(asId(nodeId))));
       if (obstacle !== undefined || volumes.length === 0)

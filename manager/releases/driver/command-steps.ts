@@ -35,11 +35,14 @@ export function nextCommandStep(
     const idleMs = nowMs - command.changedAtMs;
     if (command.steps.length === 0 && idleMs > failureKeptMs)
       return stored(stack, { ...command, error: '' }, noChange);
-    const step = dueSteps(command).find((one) =>
-      isAction(one, 'remove') ? idleMs >= clientMs : !awaitedBy(view, command, one, nowMs),
+    const step = dueSteps(command).find(
+      (one) =>
+        (!isAction(one, 'remove') || idleMs >= clientMs) && !awaitedBy(view, command, one, nowMs),
     );
     if (step === undefined) continue;
     const service = view.service(asId<'service'>(step.serviceId));
+    // The holder of the lock may have removed the service, and ends the command itself.
+    if (service === undefined && stack.releases.lock) continue;
     const rest = { ...command, steps: command.steps.filter((one) => one !== step) };
     if (isAction(step, 'remove')) {
       // Someone may have deployed the service again, with `docker stack deploy`.

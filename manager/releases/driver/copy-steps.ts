@@ -2,37 +2,31 @@ import { asId } from '../../../common/pure/ids.ts';
 import { VolumeOperationState, newCheckpointCopy } from '../../../proto/gen/objects.ts';
 import { restoreOps } from '../../controlapi/volumes/restore-plan.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
-import type { Draft } from '../../store/decider.ts';
-import { activeOperation, readVolume } from '../../volumes/rules/changes.ts';
+import { readVolume, begunOperation } from '../../volumes/rules/changes.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { deadlineOf } from '../deadline.ts';
-import { afterFailure, faultWith } from '../progress.ts';
-import { verdictDraft } from '../verdict.ts';
 import { memoryDraft } from './data-steps.ts';
 import type { Scope } from './steps.ts';
 import { nameChecksum } from '../../../common/pure/name-checksum.ts';
-
-const pollMs = 200;
+import { type Stage, fatal, unfinished } from './stages.ts';
 
 /** Holds the first step of `--data-from` until each volume is restored from the source's checkpoint, one at a time. */
-export function fillCopy({ view, stack, release, nowMs }: Scope): Draft | number | undefined {
+export function fillCopy({ view, stack, release, nowMs }: Scope): ReturnType<Stage> {
   const [{ copy }, { checkpoint }] = [stack.memory, release];
-  if (!copy?.unfilled.size || checkpoint === undefined) return undefined;
+  if (!copy?.unfilled.size || checkpoint === undefined) return [];
   for (const [name, from] of copy.unfilled) {
     const [row, id] = [volumeRow(view, name), release.id + nameChecksum(name)];
-    const fail = (why: string): Draft => {
-      const fault = faultWith('', `${from} was not copied to ${name}: ${why}`);
-      return verdictDraft(stack, afterFailure(release, fault, nowMs));
-    };
-    if (activeOperation(row) !== undefined)
-      return nowMs < deadlineOf(view, release, [], nowMs).atMs()
-        ? nowMs + pollMs
-        : fail('the release has reached its --timeout; see "shoal status"');
+    const because = (why: string): string => `${from} was not copied to ${name}: ${why}`;
+    if (begunOperation(row) !== undefined)
+      return unfinished(
+        because('the release has reached its --timeout; see "shoal status"'),
+        deadlineOf(view, release, [], nowMs).atMs(),
+      );
     const ended = row?.operation?.id === id ? row.operation : undefined;
     if (ended?.state === VolumeOperationState.operationDone) continue;
     const node = view.node(asId(checkpoint.volumes.find((one) => one.name === from)?.nodeId ?? ''));
     if (ended !== undefined || node === undefined || (row && !row.operation?.source))
-      return fail(ended?.error ?? 'one has changed since the plan');
+      return fatal(because(ended?.error ?? 'one has changed since the plan'));
     const source = newCheckpointCopy({ id: checkpoint.id, name: from });
     const fields = { id, source, stack: stack.id, snapshot: '', startedAtMs: nowMs };
     // No slot knows an image's volume yet, and `stack rm --volumes` must find it.

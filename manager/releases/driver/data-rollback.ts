@@ -15,12 +15,14 @@ import {
   beginOperation,
   readVolume,
   stopsTasks,
+  failOperation,
+  volumesOfOperation,
 } from '../../volumes/rules/changes.ts';
 import { volumeRow, tasksMounting } from '../../volumes/rules/users.ts';
 import { dataObstacles, dataProgress, unstoppedTasks, isOnSuspect } from '../data-rollback.ts';
 import { countsFromMs } from '../extensions.ts';
 import { migrationsAfter } from '../missed-jobs.ts';
-import { afterFailure, faultWith } from '../progress.ts';
+import type { ReleaseEvidence } from '../progress.ts';
 import {
   isChanged,
   oneOffsOfStack,
@@ -29,54 +31,57 @@ import {
   readReleases,
   releaseTitle,
   serviceOfPart,
+  servicesOfStack,
 } from '../../specs/stack.ts';
-import { verdictDraft } from '../verdict.ts';
 import type { Scope } from './steps.ts';
 import { unchangedBecause } from '../../../common/pure/unchanged-cause.ts';
 import { asId } from '../../../common/pure/ids.ts';
+import { stopJobChange } from '../../controlapi/services/job.ts';
 import { isStalled } from '../../lifecycle/node-health.ts';
+import { rulingOn } from '../../operations/ruling.ts';
+import { firstStepOf } from '../../operations/turns.ts';
+import { verdictOf } from '../../orchestrator/verdict/verdict.ts';
+import { isActiveRun } from '../../store/job.ts';
+import { type Stage, fatal, untilTimeout, unfinished } from './stages.ts';
 
-const pollMs = 500;
 /** A disk or an engine that does not answer gets this long before it ends the rollback. */
 const stallMs = 20_000;
 
-/** Holds the first step until every volume is swapped. Returns a change set, or when to look again. */
-export function awaitData(scope: Scope): Draft | number | undefined {
-  const { view, stack, release, nowMs } = scope;
+/** Holds the first step until every volume is swapped.  */
+export function awaitData(scope: Scope): ReturnType<Stage> {
+  const { view, stack, release } = scope;
   const { data } = release;
-  if (data === undefined || data.phase === DataPhase.dataSwapped) return undefined;
-  const fault = faultOf(scope, data);
-  if (fault !== undefined) {
-    const cause =
-      data.phase === DataPhase.dataSwapping
-        ? `${stack.id} stays stopped, because ${fault}`
-        : unchangedBecause(fault);
-    return verdictDraft(stack, afterFailure(release, faultWith('', cause), nowMs));
-  }
-  if (data.phase === DataPhase.dataWanted) return begin(scope, data) ?? nowMs + pollMs;
+  if (data === undefined || data.phase === DataPhase.dataSwapped) return [];
+  const evidence = evidenceOfData(scope, data);
+  if (verdictOf(evidence, scope.nowMs).outcome === 'fail') return evidence;
+  if (data.phase === DataPhase.dataWanted) return begin(scope, data) ?? evidence;
   const isUnused = ({ name, nodeId }: CheckpointVolume): boolean =>
     stopsTasks(volumeRow(view, name)) && tasksMounting(view, name, nodeId).length === 0;
   const isStopped =
     data.phase === DataPhase.dataStopping &&
     unstoppedTasks(view, stack.id).length === 0 &&
     data.volumes.every((one) => isUnused(one) && !mayRecover(scope, one));
-  return isStopped ? commit(scope, data) : nowMs + pollMs;
+  return isStopped ? commit(scope, data) : evidence;
 }
 
 /** After the commit there is no way back, so a lost node and a timeout are no faults any more. */
-function faultOf(scope: Scope, data: DataRollback): string | undefined {
-  const { view, stack, release, nowMs } = scope;
+function evidenceOfData(scope: Scope, data: DataRollback): readonly ReleaseEvidence[] {
+  const { view, stack, release } = scope;
+  const isCommitted = data.phase === DataPhase.dataSwapping;
   for (const { name } of data.phase === DataPhase.dataWanted ? [] : data.volumes) {
     const row = volumeRow(view, name);
-    if (activeOperation(row)?.id !== release.id)
-      return `the data could not be restored: ${row?.operation?.error || `volume ${name} has changed`}`;
+    if (activeOperation(row)?.id === release.id) continue;
+    const why = `the data could not be restored: ${row?.operation?.error || `volume ${name} has changed`}`;
+    return fatal(isCommitted ? `${stack.id} stays stopped, because ${why}` : unchangedBecause(why));
   }
-  if (data.phase === DataPhase.dataSwapping) return undefined;
-  if (!release.isExtensible && nowMs >= release.startedAtMs + release.timeoutMs)
-    return `it was still ${dataProgress(view, stack)} after ${release.timeoutMs / 1000} s`;
+  if (isCommitted) return unfinished('it was swapping the data');
   const needed = [...data.volumes, ...unstoppedTasks(view, stack.id)];
-  if (needed.some((one) => mayRecover(scope, one))) return undefined;
-  return dataObstacles(view, stack.id, data)[0];
+  const [obstacle] = needed.some((one) => mayRecover(scope, one))
+    ? []
+    : dataObstacles(view, stack.id, data);
+  return obstacle
+    ? fatal(unchangedBecause(obstacle))
+    : untilTimeout(scope, dataProgress(view, stack) ?? '');
 }
 
 /** A suspect node, such as a former leader, soon returns or is given up. */
@@ -86,16 +91,29 @@ function mayRecover({ view, release, nowMs }: Scope, on: { readonly nodeId: stri
   return isOnSuspect(view, on) || (isStalled(node) && nowMs < sinceMs + stallMs);
 }
 
-/** Begins one restore for all volumes, once none has another operation. */
+/** Begins one restore for all volumes, once none has another operation. One that only waits gives way. */
 function begin({ view, stack, release, nowMs }: Scope, data: DataRollback): Draft | undefined {
   const rows = data.volumes.flatMap(({ name }) => volumeRow(view, name) ?? []);
-  if (rows.some((row) => activeOperation(row))) return undefined;
+  const wanted = { ...firstStepOf(view, stack, release), volumes: rows.map(({ id }) => id) };
+  const { obstacle, interrupted } = rulingOn(view, wanted, nowMs);
+  if (obstacle) return undefined;
+  const reads = [readReleases(stack), ...rows.flatMap(({ id }) => readVolume(view, id))];
+  const yielding = interrupted
+    .filter(({ volumes }) => volumes)
+    .flatMap(({ id }) => volumesOfOperation(view, id));
+  if (yielding.length > 0) {
+    const error = `it gave way to the data rollback of ${stack.id}`;
+    const ops = [...new Set(yielding)].flatMap((row) =>
+      failOperation(view, row, { code: 'cancelled', error }, nowMs),
+    );
+    return { reason: 'release staging', reads, claims: [], ops };
+  }
   // A job that returns to its earlier version has done its work on that data.
   const same = partsOf(view, release).filter(
     ({ spec }) => spec.action === PartAction.partUnchanged,
   );
   const restores = rows.flatMap((row) =>
-    beginOperation([row], {
+    beginOperation(view, [row], {
       id: release.id,
       kind: VolumeOperationKind.operationRestore,
       startedAtMs: nowMs,
@@ -111,7 +129,6 @@ function begin({ view, stack, release, nowMs }: Scope, data: DataRollback): Draf
     ...release,
     data: { ...data, phase: DataPhase.dataStaging },
   });
-  const reads = [readReleases(stack), ...rows.flatMap(({ id }) => readVolume(view, id))];
   return { reason: 'release staging', reads, claims: [], ops: [...restores, staging] };
 }
 
@@ -125,6 +142,9 @@ function commit({ view, stack, release, nowMs }: Scope, data: DataRollback): Dra
     const { reason, reads, claims, ops } = removeServiceChange(view, oneOff.id);
     return { reason, reads, claims, ops };
   }
+  // A job's run must not start again on the earlier data.
+  const cut = servicesOfStack(view, stack.id).find(({ job }) => job?.runs.some(isActiveRun));
+  if (cut !== undefined) return { ...stopJobChange(cut), reason: 'release staging' };
   const changed = partsOf(view, release).filter(isChanged);
   const hold = newDataHold({
     mixedVolumes: data.volumes.map(({ name }) => name),

@@ -19,14 +19,13 @@ import { backwardTransition, forwardTransition } from '../../volumes/transition/
 import type { Finding } from '../../volumes/transition/transition.ts';
 import { currentData, knownImages } from '../data-record.ts';
 import { imageOf, needsOfRelease } from '../needed-fetches.ts';
-import { afterFailure, faultWith } from '../progress.ts';
+import { faultWith } from '../progress.ts';
 import { partsOf, putRelease, readReleases } from '../../specs/stack.ts';
-import { withTried } from '../updates/checks.ts';
-import { verdictDraft } from '../verdict.ts';
 import type { Scope } from './steps.ts';
 import { isEnforced } from '../../../proto/http/stacks.ts';
 import { unchangedBecause } from '../../../common/pure/unchanged-cause.ts';
 import { planQuestion } from '../../../proto/http/plan-questions.ts';
+import type { Stage } from './stages.ts';
 
 /** Bounds what a rollback of many services adds to its verdict. */
 const verdictLengthMax = 4000;
@@ -44,13 +43,13 @@ export function memoryDraft(stack: StackRow, change: Partial<StackMemory>): Draf
   return { reason, claims, ops, reads: [readReleases(stack), memory] };
 }
 
-/** Before the first step: stores the volumes of the fetched images, and fails the release if they need a consent that it lacks. */
-export function checkFetched(scope: Scope, fetches: ImageFetches | undefined): Draft | undefined {
-  const { view, stack, release, nowMs } = scope;
+/** Before the first step: stores the volumes of the fetched images, and speaks against the release if they need a consent that it lacks. */
+export function checkFetched(scope: Scope, fetches: ImageFetches | undefined): ReturnType<Stage> {
+  const { view, stack, release } = scope;
   const needs = needsOfRelease(view, release).flatMap((one) => one.needs);
   const learned = [...(fetches?.declaredPaths(needs) ?? [])];
-  if (learned.length === 0 || !hasFeature(view, 'dataRecords')) return undefined;
-  if (!stack.memory.data && learned.every(([, { paths }]) => paths.length === 0)) return undefined;
+  if (learned.length === 0 || !hasFeature(view, 'dataRecords')) return [];
+  if (!stack.memory.data && learned.every(([, { paths }]) => paths.length === 0)) return [];
   const known = knownImages(view, stack.id);
   const keyOf = (one?: ImagePaths): string => JSON.stringify([one?.paths, one?.pgdata]);
   if (learned.some(([image, one]) => keyOf(known.get(image)) !== keyOf(one))) {
@@ -66,16 +65,16 @@ export function checkFetched(scope: Scope, fetches: ImageFetches | undefined): D
   const open = checkTransition(transition).find(
     (one) => blocks(one, stack.releases.answers) && !settled.includes(one.text),
   );
-  if (open === undefined) return undefined;
+  if (open === undefined) return [];
   const cause =
     open.effect === 'ask'
       ? `${open.text} To continue without it, repeat the command with --accept ${shellQuote(open.id)}`
       : `${open.service} cannot be released: ${open.text}`;
   const fault = faultWith(open.service, unchangedBecause(cause));
-  const refused = partsOf(view, release).filter(
+  const refuses = partsOf(view, release).filter(
     ({ spec }) => release.isScheduled && spec.name === open.service,
   );
-  return withTried(view, stack, refused, verdictDraft(stack, afterFailure(release, fault, nowMs)));
+  return [{ kind: 'fatal', fault, refuses }];
 }
 
 function blocks(finding: Finding, answers: readonly string[]): boolean {

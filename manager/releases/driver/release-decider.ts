@@ -11,11 +11,10 @@ import {
 } from '../../../proto/gen/objects.ts';
 import { scanCost } from '../../orchestrator/slot/chunks.ts';
 import { verdictOf } from '../../orchestrator/verdict/verdict.ts';
-import { pollPauseMs, type ImageFetches } from '../../orchestrator/update/image-needs.ts';
+import type { ImageFetches } from '../../orchestrator/update/image-needs.ts';
 import { isStalled } from '../../lifecycle/node-health.ts';
 import { needsOfRelease } from '../needed-fetches.ts';
 import {
-  afterFailure,
   evidenceOf,
   faultWith,
   isSettled,
@@ -57,6 +56,7 @@ import type { StoreView } from '../../store/view.ts';
 import { removeServiceChange } from '../../controlapi/services/service.ts';
 import { nextCleanup } from '../../controlapi/stacks/cleanup.ts';
 import { attempt, errorText } from '../../controlapi/stacks/draft.ts';
+import { awaitedByRelease } from '../../operations/turns.ts';
 import type { TrafficSource } from '../../orchestrator/update/update-watch.ts';
 import { failedProbes } from '../route-probes.ts';
 import { RollbackProbes } from './rollback-probes.ts';
@@ -70,10 +70,22 @@ import { nextCommandStep } from './command-steps.ts';
 import { earlier } from '../../orchestrator/slot/decision-time.ts';
 import { checkedStepBack, checkFetched, nextRecord } from './data-steps.ts';
 import { copiesOn, nextExpiry } from '../checkpoints/retention.ts';
-import { awaitCheckpoint, frozenEvidence } from '../checkpoints/steps.ts';
+import { frozenEvidence } from '../checkpoints/steps.ts';
 import { awaitData } from './data-rollback.ts';
 import { routeHandovers } from './route-handover.ts';
 import { withEffects } from '../checkpoints/advice.ts';
+import {
+  type Next,
+  type Stage,
+  failing,
+  fatal,
+  firstOpen,
+  stoppingJobs,
+  takeTurn,
+  awaitCheckpoint,
+  judge,
+  unfinished,
+} from './stages.ts';
 
 /** A new service that has failed stays this long, so that the client can read its logs. */
 const logGraceMs = 3000;
@@ -82,9 +94,6 @@ const commandPollMs = 200;
 const routePollMs = 200;
 /** The pause between the probes of a route that fails after a rollback. */
 const reprobeMs = 10_000;
-
-/** The next change set, or the cluster time at which to look again. */
-type Next = Draft | number | undefined;
 
 /**
  * Decider that carries out commands and releases, rolls failed ones back, and removes what no kept release needs.
@@ -152,10 +161,9 @@ export class ReleaseDecider implements Decider {
   #next(view: StoreView, stack: StackRow, now: DecideTime): Next {
     const nowMs = now.clusterMs;
     const { lock } = stack.releases;
-    if (lock !== undefined) return nowMs < lock.untilMs ? lock.untilMs : unlock(stack);
-    // A command would change the specs that a data rollback has yet to write.
-    const step = activeRelease(stack)?.data ? undefined : nextCommandStep(view, stack, nowMs);
+    const step = nextCommandStep(view, stack, nowMs);
     if (step !== undefined) return step;
+    if (lock !== undefined) return nowMs < lock.untilMs ? lock.untilMs : unlock(stack);
     const release = activeRelease(stack);
     if (release === undefined) {
       const chore =
@@ -171,20 +179,22 @@ export class ReleaseDecider implements Decider {
     if (extension !== undefined) return extension;
     const probes = this.#probesOf(stack, release);
     if (release.state !== ReleaseState.releaseRunning) return rollBack(scope, now, probes);
-    if (release.isCheckpointOnly) return awaitCheckpoint(stack, release, nowMs) ?? succeed(scope);
+    if (release.isCheckpointOnly)
+      return firstOpen(scope, [takeTurn, awaitCheckpoint]) ?? succeed(scope);
     // A requested rollback is not judged by the routes, because the user may know that both versions fail.
     if (release.rollbackTo === 0 && !this.#routes.has(stack.id))
       this.#routes.set(stack.id, new RouteWatch(this.#traffic, { view, release, now }));
     const routes = this.#routes.get(stack.id);
-    return (
-      awaitImages(scope, this.#images) ??
-      checkFetched(scope, this.#images) ??
-      awaitProbes(scope, now, routes) ??
-      awaitCheckpoint(stack, release, nowMs) ??
-      awaitData(scope) ??
-      fillCopy(scope) ??
-      advance(scope, now, probes, routes)
-    );
+    const stages: readonly Stage[] = [
+      () => awaitImages(scope, this.#images),
+      () => checkFetched(scope, this.#images),
+      takeTurn,
+      () => awaitProbes(scope, now, routes),
+      awaitCheckpoint,
+      awaitData,
+      fillCopy,
+    ];
+    return firstOpen(scope, stages) ?? advance(scope, now, probes, routes);
   }
 
   #probesOf({ id }: StackRow, release: Release): RollbackProbes {
@@ -218,20 +228,21 @@ function nextExtension(scope: Scope, images?: ImageFetches): Draft | undefined {
   const { view, release, nowMs } = scope;
   if (!release.isExtensible || nowMs < release.startedAtMs + extensionStepMs) return undefined;
   const fetches = needsOfRelease(view, release);
+  const isWaiting = awaitedByRelease(view, scope.stack, release, nowMs) !== undefined;
   for (const part of partsOf(view, release)) {
     const needs = fetches.find((one) => one.part.id === part.id)?.needs ?? [];
     const written = part.step && serviceOfPart(view, part);
     const image = written ? images?.ofUpdate(view, written) : images?.missing(view, needs);
-    const draft = extensionFor(scope, part, image);
+    const draft = extensionFor(scope, part, image, isWaiting);
     if (draft !== undefined) return draft;
   }
   return undefined;
 }
 
 /** Holds the first step until the nodes have every new image, so that a failed pull leaves all services untouched. */
-function awaitImages({ view, stack, release, nowMs }: Scope, images?: ImageFetches): Next {
+function awaitImages({ view, release, nowMs }: Scope, images?: ImageFetches): ReturnType<Stage> {
   const deadlineMs = deadlineOf(view, release, [], nowMs).atMs();
-  const evidence = needsOfRelease(view, release).flatMap(({ part, needs }): ReleaseEvidence[] => {
+  return needsOfRelease(view, release).flatMap(({ part, needs }): ReleaseEvidence[] => {
     const [{ name }, image] = [part.spec, images?.missing(view, needs)];
     if (image === undefined) return [];
     if (image.hasFailed)
@@ -241,26 +252,25 @@ function awaitImages({ view, stack, release, nowMs }: Scope, images?: ImageFetch
     const cause = `${name} is not ready after ${release.timeoutMs / 1000} s: waiting for ${image.text}${image.progress ? ` (${image.progress})` : ''}`;
     return [{ kind: 'unready', deadlineMs, fault: { ...faultWith(name, cause), timedOut: true } }];
   });
-  const verdict = verdictOf(evidence, nowMs);
-  if (verdict.outcome === 'wait') return nowMs + pollPauseMs(nowMs - release.startedAtMs);
-  if (verdict.outcome !== 'fail') return undefined;
-  return verdictDraft(stack, afterFailure(release, verdict.cause.fault, nowMs));
 }
 
 /** Holds the first step until the store says which quiet routes work, and later stores which of them fail. */
-function awaitProbes({ view, stack, release }: Scope, now: DecideTime, routes?: RouteWatch): Next {
+function awaitProbes(
+  { view, stack, release }: Scope,
+  now: DecideTime,
+  routes?: RouteWatch,
+): ReturnType<Stage> {
   const moment = { view, release, now };
   const probed = routes?.probesToStore(moment) ?? routes?.probeBefore(moment) ?? [];
-  if (probed === 'wait') return now.clusterMs + pollPauseMs(now.clusterMs - release.startedAtMs);
-  if (probed.length === 0) return undefined;
+  if (probed === 'wait') return unfinished('its routes were being probed');
+  if (probed.length === 0) return [];
   const ops = [putRelease(stack, { ...release, probed })];
   return { reason: 'release staging', reads: [readReleases(stack)], claims: [], ops };
 }
 
 function advance(scope: Scope, now: DecideTime, probes: RollbackProbes, routes?: RouteWatch): Next {
   const { view, stack, release, nowMs } = scope;
-  const fail = (fault: ReleaseFault): Draft =>
-    verdictDraft(stack, withFinalTally(afterFailure(release, fault, nowMs), all));
+
   const all = progressOf(view, release, nowMs);
   const open = all.filter((progress) => !isSettled(progress));
   const deadline = deadlineOf(view, release, all, nowMs);
@@ -274,7 +284,7 @@ function advance(scope: Scope, now: DecideTime, probes: RollbackProbes, routes?:
     ],
     nowMs,
   );
-  if (verdict.outcome === 'fail') return fail(verdict.cause.fault);
+  if (verdict.outcome === 'fail') return failing(scope, verdict.cause, all);
   if (verdict.outcome === 'succeed') {
     const results = routes ? { probed: routes.probed(release) } : probes.poll(view, now.nowMs);
     if (results === undefined) return nowMs + routePollMs;
@@ -289,7 +299,7 @@ function advance(scope: Scope, now: DecideTime, probes: RollbackProbes, routes?:
   if (refused === undefined || (mayResolve && isCollision(refused.error)))
     return wakeAtMs(open, deadlineMs, nowMs);
   const { name } = refused.part.spec;
-  return fail(faultWith(name, `${name} cannot be released: ${errorText(refused.error)}`));
+  return judge(scope, fatal(`${name} cannot be released: ${errorText(refused.error)}`, name), all);
 }
 
 function isStarting(all: readonly PartProgress[]): boolean {
@@ -354,6 +364,7 @@ function rollBack(scope: Scope, now: DecideTime, probes: RollbackProbes): Next {
   const judged = restorationOf(view, release, nowMs);
   const open = judged.filter((progress) => !isSettled(progress));
   const deadline = deadlineOf(view, release, judged, nowMs);
+  const stopping = stoppingJobs(view, release, deadline);
   const evidence = evidenceOf(open, deadline);
   // A service that has failed does not end the rollback of the others.
   const isWaiting = evidence.some((one) => verdictOf([one], nowMs).outcome === 'wait');
@@ -371,7 +382,9 @@ function rollBack(scope: Scope, now: DecideTime, probes: RollbackProbes): Next {
   }
   if (isWaiting) return wakeAtMs(open, deadline.atMs(), nowMs);
   if (removal !== undefined) return removal;
-  const result = verdictOf(evidence, nowMs);
+  const result = verdictOf([...evidence, ...stopping], nowMs);
+  if (result.outcome === 'wait')
+    return Math.min(result.cause.deadlineMs ?? Infinity, nowMs + extensionStepMs);
   const results = result.outcome === 'fail' ? {} : probes.poll(view, now.nowMs);
   if (results === undefined) return nowMs + routePollMs;
   const ended: Release =

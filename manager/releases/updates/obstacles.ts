@@ -1,25 +1,18 @@
 // When a schedule may not start a release.
-import { clusterLockMs, clusterLockName } from '../../../common/pure/cluster-lock.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { Problem, ProblemKind } from '../../../proto/http/problems.ts';
+import { rulingOn } from '../../operations/ruling.ts';
+import { releaseWork } from '../../operations/turns.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { replicasUnder } from '../../store/replicas.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
-import { activeOperation } from '../../volumes/rules/changes.ts';
-import { volumeRow } from '../../volumes/rules/users.ts';
 import { unrepairedFailure } from '../checkpoints/retention.ts';
 import { serviceCondition } from '../current-condition.ts';
 import { volumesOfStack } from '../stack-volumes.ts';
-import {
-  activeRelease,
-  currentRelease,
-  oneOffsOfStack,
-  servicesOfStack,
-  stackOf,
-} from '../../specs/stack.ts';
+import { currentRelease, oneOffsOfStack, servicesOfStack } from '../../specs/stack.ts';
 import { isSetByHand, type TagGroup } from './tags.ts';
 
 const maintenanceKinds: ReadonlySet<ProblemKind> = new Set(['node-draining', 'node-recovering']);
@@ -32,23 +25,20 @@ const illKinds: ReadonlySet<ProblemKind> = new Set([
   'command-unfinished',
 ]);
 
-/** True while any release or maintenance is in progress. */
-export function isClusterBusy(
+/** Says why the table of operations holds the stack's schedule back. The text is empty unless only a person can end that. */
+export function whyScheduleWaits(
   view: StoreView,
-  problems: readonly Problem[],
+  stack: string,
   nowMs: number,
-): boolean {
-  const [lock] = view.named(Table.configs, clusterLockName);
-  return (
-    (lock !== undefined &&
-      stackOf(lock.spec) === '' &&
-      nowMs - lock.updatedAtMs <= clusterLockMs) ||
-    problems.some(({ Kind }) => maintenanceKinds.has(Kind)) ||
-    view.rows(Table.stacks).some((stack) => activeRelease(stack))
-  );
+): string | undefined {
+  const stops = oneOffsOfStack(view, stack).map(({ id }) => id);
+  const wanted = { ...releaseWork(view, { kind: 'update', stack, stops }), stacks: [stack] };
+  const { obstacle } = rulingOn(view, wanted, nowMs);
+  if (obstacle?.kind === 'held') return "the stack's last release has failed";
+  return obstacle && (obstacle.kind === 'one-off' ? 'a "compose run" is in progress' : '');
 }
 
-/** Says why the stack is not healthy. The text is empty while it is only changing, and undefined if it is healthy. */
+/** Says why the stack is not healthy. The text is empty while it or a node is only changing, and undefined if it is healthy. */
 export function whyUnhealthy(
   view: StoreView,
   stack: StackRow,
@@ -56,8 +46,8 @@ export function whyUnhealthy(
   nowMs: number,
 ): string | undefined {
   const { id, releases } = stack;
-  if (currentRelease(stack) === undefined || releases.hold)
-    return "the stack's last release has failed";
+  if (problems.some(({ Kind }) => maintenanceKinds.has(Kind))) return '';
+  if (currentRelease(stack) === undefined) return "the stack's last release has failed";
   const failed = unrepairedFailure(releases);
   if (failed)
     return `the failed release ${failed.number} may have damaged the data: roll that back, or deploy`;
@@ -72,12 +62,7 @@ export function whyUnhealthy(
   const stateOf = (row: ServiceRow): string => serviceCondition(view, row, nowMs).State;
   const down = services.find((row) => row.job === undefined && stateOf(row) === 'failed');
   if (down) return `${down.current.spec.name} has failed`;
-  if (oneOffsOfStack(view, id).some((row) => stateOf(row) === 'starting'))
-    return 'a "compose run" is in progress';
-  const isChanging =
-    services.some((row) => !isScheduled(row.current.spec) && stateOf(row) === 'starting') ||
-    releases.commands.some(({ steps }) => steps.length > 0) ||
-    volumes.some((name) => activeOperation(volumeRow(view, name)));
+  const isChanging = services.some((row) => row.job === undefined && stateOf(row) === 'starting');
   return isChanging ? '' : undefined;
 }
 

@@ -69,15 +69,15 @@ export function imageNotice(
 }
 
 /** The commands that undo a schedule's release. Empty if it has left nothing to undo. */
-export function undoAdvice(stack: StackRow, release: Release): string {
+export function undoAdvice(view: StoreView, stack: StackRow, release: Release): string {
   const before = keptReleases(stack.releases).findLast(({ number }) => number < release.number);
   const isInPlace = before && release.state !== ReleaseState.releaseRolledBack;
   const hasCopy = !release.failure && release.checkpoint?.state === CheckpointState.checkpointKept;
   const advice = [
     isInPlace &&
       `to return to the old images, run "shoal stack rollback ${stack.id} ${before.number}"`,
-    hasCopy && `to return to the old data too, ${dataRollbackAdvice(stack.id, release)}`,
-    failureAdvice(stack, release),
+    hasCopy && `to return to the old data too, ${dataRollbackAdvice(view, stack.id, release)}`,
+    failureAdvice(view, stack, release),
   ];
   return advice.filter(Boolean).join('; ');
 }

@@ -7,7 +7,7 @@ import { holdText } from '../../volumes/rules/holds.ts';
 import { backoffReason, isInCrashLoop } from '../../orchestrator/restart/backoff.ts';
 import { isStillStopping } from '../../orchestrator/restart/plan-restart.ts';
 import { remainingMs } from '../../orchestrator/slot/decision-time.ts';
-import { placementHold, type Hold } from '../../specs/dependencies.ts';
+import type { Hold } from '../../specs/dependencies.ts';
 import type { ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
 import {
   isPlaced,
@@ -25,6 +25,7 @@ import { lacksEngine } from '../../specs/serving.ts';
 import { engineDoubt } from '../timeline/engine-outage.ts';
 import { isDown } from '../../store/node-status.ts';
 import { describeImpairment } from '../../lifecycle/node-health.ts';
+import { startHold } from '../../operations/turns.ts';
 
 export type Wait = Pick<WaitingTasks, 'Cause' | 'Blocked' | 'Message'>;
 
@@ -40,7 +41,7 @@ export function waitScope(view: StoreView, service: ServiceRow, clusterMs: numbe
   const unplaced = view.tasksOfService(service.id).filter(isUnplaced);
   const revisions = new Set(unplaced.map(({ revision }) => revision));
   const holds = new Map(
-    revisions.values().map((one) => [one, placementHold(view, service, one, clusterMs)]),
+    revisions.values().map((one) => [one, startHold(view, service, one, clusterMs)]),
   );
   return { view, service, clusterMs, holds };
 }

@@ -72,7 +72,7 @@ export function newVerdicts(view: StoreView, state: NotifierState): NewVerdicts 
       Text:
         (release.isScheduled ? `scheduled update of the ${release.summary}: ` : '') +
         releaseSentence(stack.id, release),
-      Undo: (release.isScheduled && undoAdvice(stack, release)) || undefined,
+      Undo: (release.isScheduled && undoAdvice(view, stack, release)) || undefined,
     }))
     .toSorted((left, right) => Number(left.Succeeded) - Number(right.Succeeded));
   const failovers = promoted.map(({ Volume, Node }) => {

@@ -40,6 +40,7 @@ import { impairmentFindings } from './impairments.ts';
 import { hasEndedWithCause, linkCauses } from './causes.ts';
 import { killedUpgradeFindings, maintenanceFindings, withMaintenance } from './maintenance.ts';
 import { transitionFindings } from './transitions.ts';
+import { waitFindings } from './waits.ts';
 
 /** The checks that take one step each. */
 const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
@@ -56,6 +57,7 @@ const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
   routeFindings,
   refusalFindings,
   releaseFindings,
+  waitFindings,
   missedJobFindings,
   previewFindings,
   imageUpdateFindings,

@@ -10,7 +10,7 @@ import { releaseSentence } from '../../releases/verdict.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import { idOf, serviceSubject, type Finding, type ProblemSources } from './finding.ts';
 import { outagesOf } from '../../releases/outage.ts';
-import { commandStatus } from '../../releases/commands.ts';
+import { commandStatus, dueSteps, workBefore } from '../../releases/commands.ts';
 import {
   dataProgress,
   heldText,
@@ -24,6 +24,7 @@ import { failureAdvice } from '../../releases/checkpoints/advice.ts';
 import { fullNodeOf, largeCheckpointBytes } from '../../releases/checkpoints/retention.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { awaitedByRelease } from '../../operations/turns.ts';
 
 /** A release that runs longer than this is stuck. */
 const stuckAfterMs = 300_000;
@@ -82,6 +83,7 @@ function findingOf({ view, nowMs }: ProblemSources, stack: StackRow): Finding | 
   const release = latestRelease(stack);
   if (release === undefined || release.state === ReleaseState.releaseSucceeded) return undefined;
   const subject = { Type: 'stack', ID: id, Name: id } as const;
+  if (awaitedByRelease(view, stack, release, nowMs)) return undefined;
   const doing = dataProgress(view, stack);
   if (doing !== undefined) {
     const sinceMs = countsFromMs(release) + (stopsStack(stack) ? slowRestartMs : stuckAfterMs);
@@ -90,7 +92,7 @@ function findingOf({ view, nowMs }: ProblemSources, stack: StackRow): Finding | 
     return nowMs < sinceMs ? undefined : { kind: 'release-stuck', subject, cause, remedy, sinceMs };
   }
   if (release.state === ReleaseState.releaseRunning) {
-    const sinceMs = release.startedAtMs + stuckAfterMs;
+    const sinceMs = (release.beganAtMs || release.startedAtMs) + stuckAfterMs;
     const open =
       nowMs < sinceMs ? undefined : progressOf(view, release, nowMs).find((one) => !isSettled(one));
     if (open === undefined) return undefined;
@@ -108,7 +110,7 @@ function findingOf({ view, nowMs }: ProblemSources, stack: StackRow): Finding | 
   const isOld =
     release.state === ReleaseState.releaseRolledBack && nowMs > release.endedAtMs + rolledBackMs;
   if (isOld || release.isWithdrawn || servicesOfStack(view, id).length === 0) return undefined;
-  const advice = failureAdvice(stack, release);
+  const advice = failureAdvice(view, stack, release);
   const back = advice && `; but first, ${advice}`;
   const remedy =
     release.data && release.data.phase < DataPhase.dataSwapping
@@ -155,7 +157,12 @@ function commandFindings({ view, nowMs }: ProblemSources, { id, releases }: Stac
     const state = error
       ? `has ended early: ${error}`
       : `still waits for ${commandStatus(view, command, nowMs).Message}`;
-    const remedy = `see "shoal compose -p ${id} ps -a", then ${error ? 'repeat the command' : 'wait'} or deploy the stack`;
+    const [work] = error
+      ? []
+      : dueSteps(command).flatMap((step) => workBefore(view, command, step) ?? []);
+    const remedy = work?.ending
+      ? `wait, or end ${work.title} with "${work.ending}"`
+      : `see "shoal compose -p ${id} ps -a", then ${error ? 'repeat the command' : 'wait'} or deploy the stack`;
     const subject = { Type: 'stack', ID: id, Name: id } as const;
     return {
       kind: 'command-unfinished',

@@ -67,6 +67,7 @@ const byAction: ReadonlyMap<string, string> = new Map(
     'autoscaling is no longer limited by its maximum':
       'service {services} no longer needs more than its maximum of replicas',
     'job run': 'job {services} was started by hand',
+    'job stop': 'job {services} was stopped by hand',
     'job resumes': 'job {services} resumed its run',
     'job completed': 'job {services} completed',
     'job failed': 'job {services} failed',
@@ -141,6 +142,9 @@ const byAction: ReadonlyMap<string, string> = new Map(
     'volume pair remove': 'both copies of {volume} are being removed',
     'volume cannot move': '{volume} cannot move {where}',
     'volume stays': 'the move of {volume} is no longer needed, so the data stays {where}',
+    'volume waits': 'an operation on volume {detail}',
+    'volume goes on': 'the operation on {volume} no longer waits',
+    'volume backup cancelled': 'the backup of {volume} was cancelled',
     'tasks stop for volume': 'the tasks that use {volume} are being stopped',
     'volume import': 'an import into {volume} {where} was uploaded',
     'volume import done': 'the import into {volume} completed',

@@ -11,6 +11,8 @@ export interface Demand {
   readonly hostPorts: readonly PortConfig[];
   /** Addresses that the node must have, because host-mode ports are bound to them. */
   readonly addresses?: readonly string[];
+  /** Drained nodes that may take the task, because their drain waits for it. */
+  readonly drainedIds?: readonly string[] | undefined;
   readonly capabilities: readonly Capability[];
   readonly plugins: readonly Plugin[];
 }

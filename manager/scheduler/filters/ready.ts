@@ -6,9 +6,9 @@ import { countNodes, type Filter } from './filter.ts';
 export const readyFilter: Filter = {
   kind: 'ready',
   isDynamic: false,
-  check: (_demand, { row }) =>
+  check: ({ drainedIds = [] }, { row }) =>
     row.status.state === NodeState.nodeReady &&
-    row.spec.availability === NodeAvailability.active &&
+    (row.spec.availability === NodeAvailability.active || drainedIds.includes(row.id)) &&
     row.status.description?.engineAvailable === true,
   explain: (nodes) => `${countNodes(nodes)} not available for new tasks`,
 };

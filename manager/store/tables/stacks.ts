@@ -88,6 +88,11 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
             rest.takesCheckpoints ||
             [...rest.removed, ...history].some(({ checkpoint, data }) => checkpoint ?? data),
           reservedNames: [...rest.removed, ...history].some((one) => one.addedNames.length > 0),
+          waitingOperations:
+            Boolean(rest.lock?.purpose) ||
+            [...rest.removed, ...history].some(
+              (one) => one.beganAtMs > 0 || one.interruption !== '' || one.failure?.isRemoval,
+            ),
           rollbackProbes: history.some(({ siteFailure }) => siteFailure !== ''),
           heldReleases:
             rest.lastNumber > 0 ||

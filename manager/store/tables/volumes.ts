@@ -40,6 +40,7 @@ export const volumes: TableDescription<VolumeRow, Volume> = plainTable({
       isDeletable: true,
       levelOf: ({ replacedId, stack, errorCode, conversion, ...rest }: VolumeOperation) =>
         levelNeeded({
+          waitingOperations: rest.waitingSinceMs > 0 || rest.wasReady || rest.followsId !== '',
           restoredBackups: rest.restored !== undefined,
           checkpoints: rest.rollbackOf !== '' || rest.source !== undefined,
           missedJobs: rest.missedRuns.length > 0,

@@ -23,8 +23,9 @@ import {
   storedBackups,
   type Attempt,
   type Taken,
+  nextDueMs,
 } from '../rules/backups.ts';
-import { activeOperation } from '../rules/changes.ts';
+import { activeOperation, begunOperation } from '../rules/changes.ts';
 import { formatRetention } from '../rules/retention.ts';
 import { volumeRow } from '../rules/users.ts';
 import { runJobs, watchTables } from '../../leader/jobs.ts';
@@ -43,6 +44,8 @@ import { storedError } from '../rules/command-output.ts';
 import { standbyGroup } from '../rules/standby/pairs.ts';
 import { readsStandby, type Batch } from './standby-backups.ts';
 import { deadlines } from '../../deadlines.ts';
+import { onVolumes, rulingOn } from '../../operations/ruling.ts';
+import { backupMethod } from '../rules/backup-method.ts';
 
 /** Backups that the leader runs at once. Fewer than `maxVolumeOperations`, so that a move need not wait for them. */
 const maxVolumeBackups = 3;
@@ -159,9 +162,10 @@ export class BackupScheduler {
     for (const { target, atMs } of waiting) {
       if (atMs > this.#writer.nowMs) return atMs;
       if (this.#running.has(target.name)) continue;
-      const isBegun = activeOperation(target.volume) !== undefined;
+      const isBegun = activeOperation(target.volume)?.kind === VolumeOperationKind.operationBackup;
+      const busy = [...this.#running.keys()].filter((name) => !this.#isWaiting(name));
       // The state does not queue behind the volumes, whose snapshots need it.
-      if (!isBegun && target.volume && this.#running.size >= maxVolumeBackups) continue;
+      if (!isBegun && target.volume && busy.length >= maxVolumeBackups) continue;
       if (!isBegun && this.#meetsRunning(target)) continue;
       const due = waiting.flatMap((one) => (one.atMs > this.#writer.nowMs ? [] : one.target));
       for (const member of this.#batchOf(target, due)) {
@@ -176,10 +180,17 @@ export class BackupScheduler {
     return Infinity;
   }
 
+  #isWaiting(name: string): boolean {
+    return Boolean(activeOperation(volumeRow(this.#view, name))?.waitingSinceMs);
+  }
+
   #meetsRunning({ coverage: own }: Target): boolean {
     return this.#running
       .values()
-      .some(({ coverage }) => own && coverage && interfere(own, coverage));
+      .some(
+        ({ name, coverage }) =>
+          own && coverage && interfere(own, coverage) && !this.#isWaiting(name),
+      );
   }
 
   /** The target, and the other due volumes of its services that the standby reads at the same instant. */
@@ -196,14 +207,22 @@ export class BackupScheduler {
 
   #startMs({ name, volume }: Target): number {
     const active = activeOperation(volume);
-    if (active !== undefined)
-      return active.kind === VolumeOperationKind.operationBackup ? 0 : Infinity;
+    if (active?.kind === VolumeOperationKind.operationBackup) return 0;
+    // A backup that stops no task needs no turn beside an operation that only waits.
+    if (active && (begunOperation(volume) || backupMethod(this.#view, name).mode === 'stop')) {
+      const { awaited } = rulingOn(this.#view, onVolumes(this.#view, 'backup', [name]));
+      if (awaited.some(({ id }) => id === active.id)) return Infinity;
+    }
     const state = storedBackups(this.#view, name)?.state;
     const atMs = state === undefined ? Infinity : nextAttemptMs(state, this.#parts.calendar);
     const last = volume?.operation;
-    if (atMs === 0 || last === undefined || last.kind === VolumeOperationKind.operationBackup)
-      return atMs;
-    return Math.max(atMs, last.endedAtMs + settleMs);
+    if (atMs === 0 || last === undefined) return atMs;
+    if (last.kind !== VolumeOperationKind.operationBackup)
+      return Math.max(atMs, last.endedAtMs + settleMs);
+    // A backup that has given up waiting, or was cancelled then, is not retried before its next time.
+    const nextMs =
+      last.waitingSinceMs && nextDueMs(this.#parts.calendar, state?.schedule ?? '', last.endedAtMs);
+    return Math.max(atMs, nextMs);
   }
 
   async #sleepUntil(backupAtMs: number, checkAtMs: number, signal: AbortSignal): Promise<void> {

@@ -10,7 +10,7 @@ import {
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { backupMethod } from '../rules/backup-method.ts';
-import { activeOperation } from '../rules/changes.ts';
+import { begunOperation } from '../rules/changes.ts';
 import { activeStandby } from '../rules/standby/pairs.ts';
 import { whyUntrusted } from '../rules/standby/trust.ts';
 import { volumeRow } from '../rules/users.ts';
@@ -49,7 +49,7 @@ export async function backUpPair(
 ): Promise<BackupResult> {
   const { volume, pass } = backup;
   const isUndisturbed = (now: VolumeRow | undefined): boolean =>
-    now?.home.generation === volume.home.generation && activeOperation(now) === undefined;
+    now?.home.generation === volume.home.generation && begunOperation(now) === undefined;
   await using group = new TaskGroup(signal);
   group.spawn('backup of a pair', async (inner) => {
     while (isUndisturbed(volumeRow(proposer.view, volume.id))) await volumesChanged.next(inner);

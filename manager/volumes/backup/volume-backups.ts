@@ -11,9 +11,9 @@ import { distrustsParent } from '../rules/backup-checks.ts';
 import { backupMethod, extraDumpSeries, recordsFiles } from '../rules/backup-method.ts';
 import { retentionInForce, type BackupSource, type Taken } from '../rules/backups.ts';
 import { awaitsLoad } from '../rules/dumps.ts';
-import { activeOperation, beginOperation, readVolume } from '../rules/changes.ts';
+import { activeOperation, beginOperation, readVolume, begunOperation } from '../rules/changes.ts';
 import { reportedStorage } from '../rules/own-storage.ts';
-import { slotsUsing, tasksMounting, volumeRow } from '../rules/users.ts';
+import { tasksMounting, volumeRow } from '../rules/users.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -29,13 +29,8 @@ import { pauseOf } from './pauses.ts';
 import { activeStandby } from '../rules/standby/pairs.ts';
 import { backUpPair, type Batch } from './standby-backups.ts';
 import { seriesOf } from '../../store/tables/volumes.ts';
-import { takingRelease } from '../../releases/checkpoints/steps.ts';
-import { isSettled, progressOf } from '../../releases/progress.ts';
-import { activeRelease } from '../../specs/stack.ts';
-import { isJobSpec } from '../../store/job.ts';
-import type { StackRow } from '../../store/tables/stacks.ts';
-import { deployedStack } from '../../specs/deployed.ts';
 import { deadlines } from '../../deadlines.ts';
+import { hasStartingTasks } from '../../operations/work.ts';
 import { storedUnsaved } from '../rules/unsaved-data.ts';
 
 type ExtraDump = Pick<NewSnapshots, 'extraDump'> & Pick<Taken, 'dumpError'>;
@@ -142,7 +137,7 @@ export class VolumeBackups {
   /** A command that fails does not keep the files from being backed up. */
   async #extraDump(volume: VolumeRow, signal: AbortSignal): Promise<ExtraDump> {
     const { hasExtraDump, source } = backupMethod(this.#view, volume.id);
-    if (!hasExtraDump || source === undefined || activeOperation(volume)) return {};
+    if (!hasExtraDump || source === undefined || begunOperation(volume)) return {};
     try {
       const job = { ...commandJob(this.#view, volume, source), series: extraDumpSeries(volume) };
       return { extraDump: (await this.#pass(volume, job, signal)).snapshots[0]?.id };
@@ -159,7 +154,8 @@ export class VolumeBackups {
     signal: AbortSignal,
   ): Promise<BackupResult> {
     const begun = activeOperation(volume);
-    if (begun !== undefined) return await this.#awaitOperation(volume.id, begun.id, signal);
+    if (begun?.kind === VolumeOperationKind.operationBackup || (begun && !begun.waitingSinceMs))
+      return await this.#awaitOperation(volume.id, begun.id, signal);
     const vanished = whichVanished(this.#view, [volume]);
     if (vanished !== undefined) throw new ShoalError('failedPrecondition', vanished);
     const { mode, source } = backupMethod(this.#view, volume.id);
@@ -206,13 +202,18 @@ export class VolumeBackups {
   async #begin(name: string, signal: AbortSignal): Promise<string> {
     const { writer, newOperationId, clock } = this.#parts;
     const sinceMs = clock.nowMs();
-    while (clock.nowMs() - sinceMs < yieldMs(this.#view, name)) await clock.sleep(1000, signal);
+    // On a slow node, frequent backups would stop each task before it serves.
+    while (
+      clock.nowMs() - sinceMs < deadlines.backupYieldMs &&
+      hasStartingTasks(this.#view, name, Infinity)
+    )
+      await clock.sleep(1000, signal);
     const fields = { id: newOperationId(), kind: VolumeOperationKind.operationBackup };
     const begin = (view: StoreView): Write | undefined => {
       const row = volumeRow(view, name);
       if (row === undefined || activeOperation(row) || row.operation?.id === fields.id)
         return undefined;
-      const ops = beginOperation([row], { ...fields, startedAtMs: writer.nowMs });
+      const ops = beginOperation(view, [row], { ...fields, startedAtMs: writer.nowMs });
       return { reason: reasonWith('volume backup', name), reads: readVolume(view, name), ops };
     };
     await writer.write(begin, signal);
@@ -259,7 +260,9 @@ export class VolumeBackups {
 export function wasInterrupted(view: StoreView, before: VolumeRow): boolean {
   const now = volumeRow(view, before.id);
   const active = activeOperation(now);
-  if (active !== undefined && active.kind !== VolumeOperationKind.operationBackup) return true;
+  const isOther = active !== undefined && active.kind !== VolumeOperationKind.operationBackup;
+  if (isOther && (begunOperation(now) || backupMethod(view, before.id).mode === 'stop'))
+    return true;
   return now?.home.generation !== before.home.generation;
 }
 
@@ -284,26 +287,4 @@ function commandJob(
     'failedPrecondition',
     `service ${service.current.spec.name} has no running task in which to run the command`,
   );
-}
-
-/** How long a backup waits before it stops tasks. On a slow node, frequent ones would stop each task before it serves. */
-function yieldMs(view: StoreView, name: string): number {
-  const services = slotsUsing(view, name).map(({ service }) => service);
-  if (services.some(({ current }) => needsItsData(view, deployedStack(view, current.spec))))
-    return deadlines.backupYieldToReleaseMs;
-  const isStarting = services
-    .flatMap(({ id }) => view.tasksOfService(id))
-    .some(
-      ({ desiredState, reportedState, restart }) =>
-        desiredState <= TaskState.running && reportedState < TaskState.running && !restart,
-    );
-  return isStarting ? deadlines.backupYieldMs : 0;
-}
-
-/** True until a release has taken its checkpoint and run its jobs. */
-function needsItsData(view: StoreView, stack: StackRow | undefined): boolean {
-  const release = activeRelease(stack);
-  const all = release && !release.failure ? progressOf(view, release, view.clusterMs) : [];
-  const open = all.filter((one) => !isSettled(one)).flatMap(({ part }) => part.spec.service ?? []);
-  return takingRelease(stack) !== undefined || open.some(isJobSpec);
 }

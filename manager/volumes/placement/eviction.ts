@@ -87,7 +87,7 @@ function attempt(group: Group, failedNodeIds: readonly string[], now: DecideTime
     failedNodeIds,
   };
   if (typeof target !== 'string') {
-    const ops = beginOperation(volumes, { ...fields, toNodeId: target.id });
+    const ops = beginOperation(view, volumes, { ...fields, toNodeId: target.id });
     const route = ` from ${nodeName(node)} to ${nodeName(target)}`;
     return decision(group, { action: 'volume move started', suffix: route }, ops);
   }
@@ -98,7 +98,7 @@ function attempt(group: Group, failedNodeIds: readonly string[], now: DecideTime
   const state = VolumeOperationState.operationFailed;
   const failure = { ...fields, state, error: target, endedAtMs: now.clusterMs };
   const reason = { action: 'volume cannot move', suffix: ` (${target})` };
-  return { ...decision(group, reason, beginOperation(volumes, failure)), wakeAtMs };
+  return { ...decision(group, reason, beginOperation(view, volumes, failure)), wakeAtMs };
 }
 
 /** Names the stalled or suspect node without which the volumes cannot move. Their tasks run until it has recovered or is given up. */

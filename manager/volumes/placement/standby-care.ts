@@ -11,7 +11,7 @@ import type { Draft } from '../../store/decider.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { activeOperation, beginOperation, putHome, readVolume } from '../rules/changes.ts';
+import { beginOperation, putHome, readVolume, begunOperation } from '../rules/changes.ts';
 import { homeName, homeNode, isReporting, nodeName } from '../rules/copies.ts';
 import { usersOf } from '../rules/group-volumes.ts';
 import { keepsVolumes } from '../rules/holds.ts';
@@ -42,7 +42,7 @@ export function planCare(group: CaredGroup): Draft | undefined {
   const { view, pairs, hasLasted } = group;
   const isLost =
     pairs.some((row) => isBehind(view, row)) && hasLasted('standby', deadlines.standbyAwayMs);
-  if (pairs.some((row) => activeOperation(row) !== undefined)) return undefined;
+  if (pairs.some((row) => begunOperation(row) !== undefined)) return undefined;
   const repair = endHandOver(group) ?? followRejoin(group) ?? leaveBrokenHome(group);
   if (repair !== undefined || isRestoring(view)) return repair;
   if (whyStandbyNeeded(view, pairs) !== undefined) return undefined;
@@ -154,7 +154,7 @@ function leaveBrokenHome(group: CaredGroup): Draft | undefined {
   const lacksEngine = !isReporting(home) && hasLasted('engine', deadlines.homeEngineAwayMs);
   const target = lacksDisk || lacksEngine ? readyStandby(view, pairs) : undefined;
   if (!isReporting(target)) return undefined;
-  const ops = beginOperation(pairs, {
+  const ops = beginOperation(view, pairs, {
     id: group.newId(),
     kind: VolumeOperationKind.operationMove,
     startedAtMs: group.clusterMs,

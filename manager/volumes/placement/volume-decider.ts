@@ -5,7 +5,14 @@ import type { Op } from '../../../proto/gen/changeset.ts';
 import { Facet, Table, TaskState, VolumeOperationState } from '../../../proto/gen/objects.ts';
 import { adoptionOf, newerCopy } from '../rules/adoption.ts';
 import { beginSeries } from '../rules/backups.ts';
-import { activeOperation, putHome, putOperation, readVolume, setHome } from '../rules/changes.ts';
+import {
+  activeOperation,
+  putHome,
+  putOperation,
+  readVolume,
+  setHome,
+  begunOperation,
+} from '../rules/changes.ts';
 import { copyOn, homeNode, isReporting, nodeName } from '../rules/copies.ts';
 import { mayHaveHomes, needsHome, usesOfTask } from '../rules/mounts.ts';
 import { isHostPath } from '../rules/policy.ts';
@@ -189,7 +196,7 @@ function followNewest(view: StoreView, volume: VolumeRow, now: DecideTime): Draf
 function notePresence(view: StoreView, volume: VolumeRow): Draft | undefined {
   const { id: name, home } = volume;
   const node = homeNode(view, volume);
-  if (!isReporting(node) || isHostPath(name) || activeOperation(volume) !== undefined)
+  if (!isReporting(node) || isHostPath(name) || begunOperation(volume) !== undefined)
     return undefined;
   const established = copyOn(node, name) !== undefined;
   const isKnown = established || (lacksCopy(node, name) && !isPaired(volume));

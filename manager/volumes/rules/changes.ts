@@ -9,6 +9,7 @@ import {
   VolumeOperationState,
   type VolumeHome,
   type VolumeOperation,
+  Table,
 } from '../../../proto/gen/objects.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { holderId } from '../../store/node-machines.ts';
@@ -99,6 +100,26 @@ export function activeOperation(volume: VolumeRow | undefined): VolumeOperation 
   return isActive ? operation : undefined;
 }
 
+/** The active operation, unless it waits for other work. */
+export function begunOperation(volume: VolumeRow | undefined): VolumeOperation | undefined {
+  const operation = activeOperation(volume);
+  return operation?.waitingSinceMs ? undefined : operation;
+}
+
+/** The volumes of an active operation. */
+export function volumesOfOperation(view: StoreView, id: string): readonly VolumeRow[] {
+  return view.rows(Table.volumes).filter((row) => activeOperation(row)?.id === id);
+}
+
+export function operationKindOf({ kind }: VolumeOperation): 'move' | 'restore' | 'backup' {
+  if (kind === VolumeOperationKind.operationMove) return 'move';
+  return kind === VolumeOperationKind.operationRestore ? 'restore' : 'backup';
+}
+
+export function operationVerb(operation: VolumeOperation): string {
+  return operation.importSource === '' ? operationKindOf(operation) : 'import';
+}
+
 /** A volume that the services of a moving volume have gained since the move began. They could start on neither node after it. */
 export function leftOutOfMove(view: StoreView, row: VolumeRow): VolumeRow | undefined {
   const move = activeOperation(row);
@@ -112,12 +133,20 @@ export function stopsTasks(volume: VolumeRow | undefined): boolean {
   return volume?.operation?.state === VolumeOperationState.operationStopping;
 }
 
-/** Begins one operation on all of `volumes`, which have none that is active. The caller reads them with `readVolume`. */
+/** Begins one operation on all of `volumes`, in place of one that has ended or gives way. The caller reads them with `readVolume`. */
 export function beginOperation(
+  view: StoreView,
   volumes: readonly VolumeRow[],
   fields: Partial<VolumeOperation> & Pick<VolumeOperation, 'id' | 'kind' | 'startedAtMs'>,
 ): readonly Op[] {
-  return volumes.map(({ id }) => putOperation(id, newVolumeOperation(fields)));
+  return volumes.map((row) =>
+    putOperation(row.id, newVolumeOperation({ ...fields, followsId: succeededId(view, row) })),
+  );
+}
+
+function succeededId(view: StoreView, { operation }: VolumeRow): string {
+  if (operation === undefined || !hasFeature(view, 'waitingOperations')) return '';
+  return operation.state === VolumeOperationState.operationDone ? operation.id : '';
 }
 
 /**

@@ -56,8 +56,10 @@ export interface Gate {
  * Decides whether and where a task that waits for a node may be placed. This is the only place that
  * keeps two tasks of an exclusive slot apart: a task without a node cannot start, whatever its
  * desired state and however long its predecessor takes.
+ *
+ * @param drainedIds drained homes that still take the task
  */
-export function gateOf(view: StoreView, task: TaskRow): Gate {
+export function gateOf(view: StoreView, task: TaskRow, drainedIds: readonly string[] = []): Gate {
   const uses = usesOfTask(view, task);
   const rows = homedRows(view, uses.filter(isBound));
   const anchor = rows[0] ?? returningVolume(view, task);
@@ -70,7 +72,7 @@ export function gateOf(view: StoreView, task: TaskRow): Gate {
     firstOf(rows, (row) => lostHomeHold(view, row) ?? vanishedHold(view, row)) ??
     firstOf(uses.filter(needsHome), ({ name }) => unreportedPairHold(view, name)) ??
     splitHold(view, rows) ??
-    firstOf(rows, (row) => closedHomeHold(view, row)) ??
+    firstOf(rows, (row) => closedHomeHold(view, row, drainedIds)) ??
     firstOf(uses, (use) => firstPairHold(view, use)) ??
     replicaHold(view, task) ??
     oneOffHold(view, task) ??

@@ -14,7 +14,7 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { newerCopy, twinsOfLostHome, type Adoption } from './adoption.ts';
-import { activeOperation } from './changes.ts';
+import { activeOperation, begunOperation } from './changes.ts';
 import {
   awaitReturn,
   bringBack,
@@ -209,7 +209,11 @@ export function isMovedAway(row: VolumeRow, copy: VolumeCopy | undefined): boole
 }
 
 /** Returns why a home that responds takes no new task. */
-export function closedHomeHold(view: StoreView, row: VolumeRow): VolumeHold | undefined {
+export function closedHomeHold(
+  view: StoreView,
+  row: VolumeRow,
+  drainedIds: readonly string[],
+): VolumeHold | undefined {
   const node = homeNode(view, row);
   if (node !== undefined && isDisputed(node)) {
     const reason = `${describeVolume(row.id)} is on ${nodeName(node)}, which two machines claim`;
@@ -217,6 +221,7 @@ export function closedHomeHold(view: StoreView, row: VolumeRow): VolumeHold | un
     return { volume: row.id, kind: 'waiting', reason, remedy };
   }
   if (!isReporting(node) || node.spec.availability === NodeAvailability.active) return undefined;
+  if (drainedIds.includes(node.id)) return undefined;
   const [name, isPaused] = [nodeName(node), node.spec.availability === NodeAvailability.pause];
   if (!isPaused && !keepsVolumes(node))
     return evictionHold(view, row) ?? transientHold(row.id, `is about to leave ${name}`);
@@ -247,13 +252,13 @@ export function evictionHold(view: StoreView, row: VolumeRow): VolumeHold | unde
 
 /** Describes the volume's active operation. */
 export function operationHold(view: StoreView, row: VolumeRow): VolumeHold | undefined {
-  const operation = activeOperation(row);
+  const operation = begunOperation(row);
   return operation && transientHold(row.id, `is being ${participleOf(view, operation)}`);
 }
 
 /** Returns the container that is not a task and for which the volume's move waits. */
 export function blockedMoveHold(view: StoreView, row: VolumeRow): VolumeHold | undefined {
-  const operation = activeOperation(row);
+  const operation = begunOperation(row);
   if (operation?.kind !== VolumeOperationKind.operationMove) return undefined;
   const ends = [row.home.nodeId, operation.toNodeId];
   const busy = copiesOf(view, row.id).find(

@@ -64,8 +64,7 @@ export function oneOffHold(view: StoreView, task: TaskRow): VolumeHold | undefin
  */
 export function oneOffBeforeResume(view: StoreView, server: TaskRow): string | undefined {
   const { spec } = server.revision;
-  if (!commonMounts(withImageMounts(view, spec)).some((mount) => serverIn(view, spec, mount)))
-    return undefined;
+  if (!isDatabaseServer(view, spec)) return undefined;
   const earlier = view
     .services()
     .filter((one) => !isEndedOneOff(one) && isBeforeStart(view, one.current, server));
@@ -111,4 +110,8 @@ function pathTo(spec: ServiceSpec, mount: Mount, directory: string): string | un
   const target = cleanPath(mount.target + below);
   const mounts = spec.task?.container?.mounts ?? [];
   return mounts.some((one) => containerPathOf(one.target) === target) ? undefined : below;
+}
+
+export function isDatabaseServer(view: StoreView, spec: ServiceSpec): boolean {
+  return commonMounts(withImageMounts(view, spec)).some((mount) => serverIn(view, spec, mount));
 }

@@ -109,3 +109,14 @@ export function mayMount({ current }: ServiceRow, name: string): boolean {
     ({ source }) => source === name || source.includes('{{') || name.startsWith('/'),
   );
 }
+
+/** The volumes that a service may write to. */
+export function volumesOfService(
+  view: StoreView,
+  service: ServiceRow | undefined,
+): readonly string[] {
+  if (service === undefined) return [];
+  return slotUsesOf(view, service).flatMap(({ uses }) =>
+    uses.filter((use) => !use.isReadOnly).map(({ name }) => name),
+  );
+}

@@ -12,7 +12,7 @@ import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { endAcceptances } from './acceptances.ts';
 import { beginSeries } from './backups.ts';
-import { activeOperation, putHome, readVolume } from './changes.ts';
+import { putHome, readVolume, begunOperation } from './changes.ts';
 import { copyOn, homeName, homeNode, isReporting } from './copies.ts';
 import { describeVolume } from './policy.ts';
 import { slotsBoundTo } from './users.ts';
@@ -57,7 +57,7 @@ export function dataChange(
   row: VolumeRow,
   clusterMs: number,
 ): { readonly action: string; readonly home: VolumeHome } | undefined {
-  if (!hasFeature(view, 'vanishedData') || activeOperation(row) !== undefined) return undefined;
+  if (!hasFeature(view, 'vanishedData') || begunOperation(row) !== undefined) return undefined;
   if (isOnlyInImages(view, row)) return undefined;
   const { id, home } = row;
   const copy = copyOn(homeNode(view, row), id);

@@ -1,13 +1,13 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
-import { Conversion, VolumeOperationState } from '../../../proto/gen/objects.ts';
+import { Conversion } from '../../../proto/gen/objects.ts';
 import type { LeaderWriterParts } from '../../leader/leader-writer.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { OperationRun, OperationRunner } from '../operation.ts';
 import { putHandOver } from '../placement/standby-care.ts';
 import { pairsAmong, whyNoHandOver, whyStandbyNeeded } from '../placement/standby-swap.ts';
-import { putHome, putOperation, stopsTasks } from '../rules/changes.ts';
+import { putHome, stopsTasks } from '../rules/changes.ts';
 import { homeNode, isReporting } from '../rules/copies.ts';
 import { activeStandby } from '../rules/standby/pairs.ts';
 import { standbyState } from '../rules/standby/state.ts';
@@ -69,12 +69,7 @@ class Swap {
   /** A node without its engine cannot report that a task has ended. It kills the volume's users itself. */
   async stopTasks(): Promise<void> {
     if (this.#open().length === 0) return;
-    const state = VolumeOperationState.operationStopping;
-    await this.#run.write('tasks stop for volume', (row, stoppedAtMs) =>
-      row.operation && !stopsTasks(row)
-        ? [putOperation(row.id, { ...row.operation, state, stoppedAtMs })]
-        : [],
-    );
+    await this.#run.beginStop();
     const isInUse = (row: VolumeRow): boolean =>
       isReporting(homeNode(this.#view, row)) &&
       tasksMounting(this.#view, row.id, row.home.nodeId).length > 0;

@@ -23,7 +23,7 @@ import {
   type Transition,
 } from './transition.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
-import { activeOperation } from '../rules/changes.ts';
+import { begunOperation } from '../rules/changes.ts';
 import { splitHold, staysAtHome } from '../rules/gate.ts';
 import { isOpen } from '../rules/group-member.ts';
 import { holdText } from '../rules/holds.ts';
@@ -91,7 +91,7 @@ export function* splitHomes(transition: Transition): Iterable<Finding> {
 }
 
 function isChangingHome(row: VolumeRow): boolean {
-  const to = activeOperation(row)?.toNodeId ?? '';
+  const to = begunOperation(row)?.toNodeId ?? '';
   return to !== '' && to !== row.home.nodeId;
 }
 

@@ -48,6 +48,7 @@ export const stackRules: Readonly<Record<string, StackRule>> = {
   'GET /shoal/jobs': inView,
   'GET /shoal/jobs/:id': inView,
   'POST /shoal/jobs/:id/run': inView,
+  'POST /shoal/jobs/:id/stop': inView,
   'POST /shoal/services/:id/promote': inView,
   'GET /shoal/services/:id/explain': inView,
   'GET /shoal/services/:id/changes': inView,

@@ -28,5 +28,11 @@ export function jobRoutes({ control }: ApiParts, lists: ListReplies): readonly R
       const started = await api.runJob(call.context, ref, { replace });
       return { ID: started.id, Iteration: started.iteration };
     }),
+    shoalRoute('POST /shoal/jobs/:id/stop', async (call) => {
+      const api = control.cluster();
+      return {
+        Stopped: await api.stopJob(call.context, await authorizeRun(api, call, call.params.id)),
+      };
+    }),
   ];
 }

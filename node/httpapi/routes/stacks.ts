@@ -148,7 +148,7 @@ function removalRoutes(
       const [StopSeconds, Volumes] = [body.optionalCount('StopSeconds'), body.flag('Volumes')];
       if (Volumes) requireRole(call.caller, 'admin', "removing a stack's volumes");
       const request = { Verb, Waves: body.textLists('Waves'), StopSeconds, Volumes };
-      return { ID: await stacks().command(callerOf(call), call.params.name, request) };
+      return await stacks().command(callerOf(call), call.params.name, request);
     }),
     shoalRoute('DELETE /shoal/stacks/:name', (call) => remove(call, call.params.name), slow),
     shoalRoute(

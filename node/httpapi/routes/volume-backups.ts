@@ -41,6 +41,9 @@ export function volumeBackupRoutes({ control }: ApiParts): readonly Route[] {
     ),
     route('GET /shoal/volumes/backup', (call) => api().status(call.context, volumeNameOf(call))),
     route('POST /shoal/volumes/backup', (call) => api().request(call.context, volumeNameOf(call))),
+    route('POST /shoal/volumes/backup/cancel', (call) =>
+      control.cluster().volumes.cancelBackup(call.context, volumeNameOf(call)),
+    ),
     route('GET /shoal/volumes/snapshots', (call) =>
       api().snapshots(call.context, volumeNameOf(call)),
     ),

@@ -30,8 +30,9 @@ function describeMove({ Service, Slot, From, To }: RebalanceMove): string {
 
 /** Renders what a drain is going to do with the node's tasks. */
 export function renderDrainPlan(node: string, tasks: readonly DrainedTask[]): string {
-  const orderOf = ({ StopsFirst }: DrainedTask): string =>
-    StopsFirst === '' ? 'stops once its replacement runs' : `stops first (${StopsFirst})`;
+  const orderOf = ({ StopsFirst, Awaits }: DrainedTask): string =>
+    (Awaits ? `waits for ${Awaits}, then ` : '') +
+    (StopsFirst === '' ? 'stops once its replacement runs' : `stops first (${StopsFirst})`);
   return asLines([
     `${node}: ${counted(tasks.length, 'task')}`,
     ...tasks.map((task) => `  ${task.Name} ${orderOf(task)}`),
@@ -51,7 +52,8 @@ export function drainedVolumeLine({ Name, Services, Text }: DrainedVolume): stri
 }
 
 /** Describes the progress of one task, such as `web.2: stopping, replacement running on n4`. */
-export function drainProgress({ Name, State, Replacement, Obstacle }: DrainedTask): string {
+export function drainProgress({ Name, State, Replacement, Obstacle, Awaits }: DrainedTask): string {
+  if (Awaits) return `${Name}: waiting for ${Awaits}`;
   if (Obstacle !== undefined)
     return `${Name}: keeps running as the last serving replica: ${Obstacle}`;
   const own = `${Name}: ${State === 'unknown' ? 'node is down' : State}`;

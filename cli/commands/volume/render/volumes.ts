@@ -107,6 +107,8 @@ export function isOperating({ Operation }: ClusterVolume): boolean {
 
 /** What an active operation does at the moment, and how many bytes it has done. */
 export function operationProgress(volume: ClusterVolume): { step: string; bytes: string } {
+  const { Awaits } = volume.Operation ?? {};
+  if (Awaits) return { step: `waiting for ${Awaits}`, bytes: '' };
   const activities = volume.Copies.flatMap(({ Activity }) => Activity ?? []);
   const activity = activities.find(({ DoneBytes }) => DoneBytes > 0) ?? activities[0];
   const tasks = volume.Operation?.State === 'stopping' ? ', tasks stop' : '';

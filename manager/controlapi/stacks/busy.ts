@@ -1,0 +1,87 @@
+// Words for what the table of operations rules on a request that changes a stack.
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { Table } from '../../../proto/gen/objects.ts';
+import type { StackPlan } from '../../../proto/http/stacks.ts';
+import type { Activity, Wanted } from '../../operations/activity.ts';
+import { type Ruling, rulingOn, titlesOf } from '../../operations/ruling.ts';
+import type { OperationKind } from '../../operations/table.ts';
+import { releaseWork } from '../../operations/turns.ts';
+import { everyService, stopsService } from '../../operations/work.ts';
+import { swapText, whyUnstoppable } from '../../releases/data-rollback.ts';
+import { awaitedText } from '../../releases/waiting.ts';
+import { releaseTitle } from '../../specs/stack.ts';
+import type { StoreView } from '../../store/view.ts';
+import type { Planned } from './plan.ts';
+
+/** What keeps a request from being stored now. Besides a refusal that is any release, because a stack has one at a time. */
+export function requestObstacle({
+  outcome,
+  obstacle,
+  awaited,
+  interrupted,
+}: Ruling): Activity | undefined {
+  return outcome === 'refuse'
+    ? obstacle
+    : [...awaited, ...interrupted].find(({ release }) => release);
+}
+
+export function busyText(
+  view: StoreView,
+  { kind, stack: name = '', release }: Activity,
+  nowMs: number,
+): string {
+  const stack = view.row(Table.stacks, name);
+  if (kind === 'expiry')
+    return `the preview ${name} has expired and is being removed: try again in a moment, or see "shoal status"`;
+  if (!stack || !release)
+    return `another request is changing the stack ${name}: try again ${kind === 'removal' ? 'when its removal has ended' : 'in a moment'}`;
+  const busy = `${releaseTitle(name, release)} is in progress`;
+  const follow = `with "shoal stack wait ${name}"`;
+  if (release.failure) return `${busy}: wait for its rollback ${follow}`;
+  const committed = kind === 'swap' ? swapText(view, stack) : whyUnstoppable(view, stack, nowMs);
+  if (committed) return `${busy}, and ${committed}`;
+  const awaited = awaitedText(view, stack, release, nowMs);
+  const undoes = release.hasFallback ? ', which undoes all its changes, also the healthy ones' : '';
+  return `${busy}${awaited && ` and waits for ${awaited}`}: follow it ${follow}, or stop it with "shoal stack rollback ${name}"${undoes}`;
+}
+
+/** @throws ShoalError `conflict` if the table refuses the operation */
+export function admitted(view: StoreView, wanted: Wanted, nowMs: number): Ruling {
+  const ruling = rulingOn(view, wanted, nowMs);
+  if (ruling.outcome === 'refuse' && ruling.obstacle)
+    throw new ShoalError('conflict', busyText(view, ruling.obstacle, nowMs));
+  return ruling;
+}
+
+/** What a plan says about the operations and jobs that its release meets. */
+export function turnWarnings({ awaited, interrupted }: Ruling): StackPlan['Warnings'] {
+  const lasting = awaited.filter(({ kind }) => kind !== 'resuming');
+  return [
+    ...(lasting.length > 0
+      ? [{ Message: `the release first waits for ${titlesOf(lasting)}` }]
+      : []),
+    ...(interrupted.length > 0 ? [{ Message: `this interrupts ${titlesOf(interrupted)}` }] : []),
+  ];
+}
+
+export function withTurnWarnings(
+  view: StoreView,
+  { plan, services }: Planned,
+  kind: OperationKind,
+): StackPlan {
+  if (plan.Unchanged || services.some(({ spec }) => spec.oneOff)) return plan;
+  const stopped = services.flatMap(({ action, before, spec }) => {
+    if (!before || action === 'unchanged' || action === 'orphan') return [];
+    return stopsService(
+      before.current.spec,
+      action === 'update' || action === 'restart' ? spec : undefined,
+    )
+      ? before.id
+      : [];
+  });
+  const stops = kind === 'data-rollback' ? everyService(view, plan.Stack) : stopped;
+  const warnings = turnWarnings(
+    rulingOn(view, releaseWork(view, { kind, stack: plan.Stack, stops })),
+  );
+  return { ...plan, Warnings: [...plan.Warnings, ...warnings] };
+}

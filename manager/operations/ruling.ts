@@ -1,0 +1,112 @@
+// Applies the table to what is going on.
+import type { Read } from '../../proto/gen/changeset.ts';
+import { Table } from '../../proto/gen/objects.ts';
+import { shortList } from '../../proto/http/doctor-report.ts';
+import { readReleases, stackOf } from '../specs/stack.ts';
+import { serviceBucket, servicesBucket } from '../store/buckets.ts';
+import { readBucket } from '../store/ops.ts';
+import type { StackRow } from '../store/tables/stacks.ts';
+import type { StoreView } from '../store/view.ts';
+import { readVolume } from '../volumes/rules/changes.ts';
+import { activitiesOf } from './activities.ts';
+import type { Activity, Wanted } from './activity.ts';
+import { type OperationKind, type Outcome, outcomeOf } from './table.ts';
+import { isAtWork, usersOfVolumes } from './work.ts';
+
+export interface Ruling {
+  /** The strictest outcome among the activities that the operation meets. */
+  readonly outcome: Outcome;
+  /** The first activity that refuses the operation, or else the first that it waits for. */
+  readonly obstacle: Activity | undefined;
+  readonly awaited: readonly Activity[];
+  readonly interrupted: readonly Activity[];
+}
+
+/** The operations that meet a release only once it is at work, so that the release can wait for them before. */
+const stoppers: readonly OperationKind[] = ['move', 'restore', 'backup', 'drain'];
+
+/** @param nowMs cluster time */
+export function rulingOn(view: StoreView, wanted: Wanted, nowMs: number = view.clusterMs): Ruling {
+  const met = Map.groupBy(
+    activitiesOf(view, nowMs).filter((one) => meets(view, one, wanted) && !wanted.owns?.(one)),
+    ({ kind }) => outcomeOf(kind, wanted.kind),
+  );
+  const [awaited, interrupted] = [met.get('wait') ?? [], met.get('interrupt') ?? []];
+  const outcome =
+    (['refuse', 'wait', 'interrupt'] as const).find((one) => met.has(one)) ?? 'proceed';
+  return { outcome, obstacle: met.get('refuse')?.[0] ?? awaited[0], awaited, interrupted };
+}
+
+/** False if the two concern different data, so that neither has to give way. */
+function meets(view: StoreView, first: Activity, second: Wanted): boolean {
+  if (second.nodeId !== undefined && !first.nodeIds?.includes(second.nodeId)) return false;
+  if (first.needs) return overlap(first.needs, second.stops);
+  if (first.stops && second.needs) return overlap(first.stops, second.needs);
+  if (first.volumes) return overlap(first.volumes, second.volumes);
+  if (first.release && stoppers.includes(second.kind) && !isAtWork(view, first.release))
+    return false;
+  // One schedule at a time changes the cluster, and only while no person does.
+  if (second.kind === 'update' && (first.release || first.kind === 'maintenance'))
+    return second.stacks.length > 0;
+  return first.stack !== undefined && second.stacks.includes(first.stack);
+}
+
+function overlap(some: readonly string[], others: readonly string[] = []): boolean {
+  return some.some((one) => others.includes(one));
+}
+
+/** Preconditions: no release, job or volume operation that the wanted one could meet has begun. */
+export function readsOf(
+  view: StoreView,
+  { stacks, volumes = [], stops = [] }: Wanted,
+): readonly Read[] {
+  const jobs = view
+    .services()
+    .filter(
+      ({ id, job, current }) =>
+        job && (stops.includes(id) || stacks.includes(stackOf(current.spec))),
+    );
+  const buckets = [servicesBucket, ...jobs.map(({ id }) => serviceBucket(id))];
+  return [
+    ...stacks.flatMap((name) => view.row(Table.stacks, name) ?? []).map(readReleases),
+    ...volumes.flatMap((name) => readVolume(view, name)),
+    ...buckets.map((name) => readBucket(name, view.bucketVersion(name))),
+  ];
+}
+
+/** Such as `release 7 of shop, job shop_migrate`. */
+export function titlesOf(activities: readonly Activity[]): string {
+  return shortList([...new Set(activities.map(({ title }) => title))]);
+}
+
+/** A request on a stack as a whole, which stops the services of `stops`. */
+export function onStack(kind: OperationKind, stack: string, stops: readonly string[] = []): Wanted {
+  return { kind, stacks: [stack], stops };
+}
+
+/** An operation that stops the tasks of volumes, or replaces or deletes their data. */
+export function onVolumes(
+  view: StoreView,
+  kind: OperationKind,
+  volumes: readonly string[],
+): Wanted {
+  const users = usersOfVolumes(view, volumes);
+  const isCopied = (stack: StackRow): boolean =>
+    overlap(volumes, [...stack.memory.volumes, ...(stack.memory.copy?.unfilled.values() ?? [])]);
+  const owners = view
+    .rows(Table.stacks)
+    .filter(isCopied)
+    .map(({ id }) => id);
+  const stacks = new Set([...owners, ...users.map(({ current }) => stackOf(current.spec))]);
+  return { kind, volumes, stacks: [...stacks].filter(Boolean), stops: users.map(({ id }) => id) };
+}
+
+/** The activity for which the table refuses an operation on the volumes. */
+export function refuserOf(
+  view: StoreView,
+  kind: OperationKind,
+  volumes: readonly string[],
+): Activity | undefined {
+  const { outcome, obstacle } = rulingOn(view, onVolumes(view, kind, volumes));
+  return outcome === 'refuse' ? obstacle : undefined;
+}

@@ -1,0 +1,131 @@
+// What releases, jobs and drains ask of the table.
+import { type Release, ReleaseState, Table } from '../../proto/gen/objects.ts';
+import { isScheduled } from '../specs/cron-labels.ts';
+import { type Hold, placementHold } from '../specs/dependencies.ts';
+import { deployedStack, isDeployed } from '../specs/deployed.ts';
+import { isPatientDrain } from '../specs/reboot.ts';
+import { activeRelease, partsOf, servicesOfStack, stackOf } from '../specs/stack.ts';
+import type { ServiceRow, SpecRevisionRow } from '../store/rows.ts';
+import type { StackRow } from '../store/tables/stacks.ts';
+import type { StoreView } from '../store/view.ts';
+import { volumesOfService } from '../volumes/rules/users.ts';
+import type { Activity, Wanted } from './activity.ts';
+import { onStack, rulingOn } from './ruling.ts';
+import type { OperationKind } from './table.ts';
+import { isAtWork, needsOf, stoppedByRelease } from './work.ts';
+
+export function releaseKind({
+  data,
+  rollbackTo,
+  isScheduled,
+}: Pick<Release, 'data' | 'rollbackTo' | 'isScheduled'>): OperationKind {
+  if (data) return 'data-rollback';
+  return isScheduled ? 'update' : rollbackTo > 0 ? 'rollback' : 'deploy';
+}
+
+/** The work of a release on a stack, whose own lock and release are not in its way. */
+export function releaseWork(
+  view: StoreView,
+  {
+    kind,
+    stack,
+    stops,
+  }: { readonly kind: OperationKind; readonly stack: string; readonly stops: readonly string[] },
+  more: readonly string[] = [],
+): Wanted {
+  const row = view.row(Table.stacks, stack);
+  const own = servicesOfStack(view, stack).flatMap((one) => volumesOfService(view, one));
+  const last = row?.releases.history.findLast((one) => one.endedAtMs > 0 && !one.isCheckpointOnly);
+  // A job that a failed release has left may never end, and the next release is its repair.
+  const isAbandoned = ({ kind: first, sinceMs }: Activity): boolean =>
+    first === 'job' &&
+    last?.state === ReleaseState.releaseFailed &&
+    last.startedAtMs <= sinceMs &&
+    sinceMs <= last.endedAtMs;
+  const volumes = [...new Set([...own, ...(row?.memory.volumes ?? []), ...more])];
+  return { kind, stacks: [], stops, volumes, owns: isAbandoned };
+}
+
+/** The first step of a stored release. */
+export function firstStepOf(view: StoreView, stack: StackRow, release: Release): Wanted {
+  const [kind, stops] = [releaseKind(release), stoppedByRelease(view, stack.id, release)];
+  const copied = [
+    ...(stack.memory.copy?.unfilled.values() ?? []),
+    ...(release.checkpoint?.volumes ?? []).map(({ name }) => name),
+  ];
+  return releaseWork(view, { kind, stack: stack.id, stops }, copied);
+}
+
+/** What a release waits for before its checkpoint. */
+export function awaitedByRelease(
+  view: StoreView,
+  stack: StackRow,
+  release: Release,
+  nowMs: number,
+): Activity | undefined {
+  if (release.state !== ReleaseState.releaseRunning || isAtWork(view, release)) return undefined;
+  return rulingOn(view, firstStepOf(view, stack, release), nowMs).awaited[0];
+}
+
+/** What keeps the next run of a cron job, or the tasks of any job's run, from starting. */
+export function awaitedByJob(
+  view: StoreView,
+  job: ServiceRow,
+  kind: 'cron' | 'job',
+  nowMs: number,
+): Activity | undefined {
+  const { spec } = job.current;
+  const release = activeRelease(deployedStack(view, spec));
+  const parts = release ? partsOf(view, release) : [];
+  const part = parts.find((one) => one.spec.service?.name === spec.name);
+  const isAwaited = parts.some((one) =>
+    one.spec.dependsOn.some(({ name }) => name === part?.spec.name),
+  );
+  const isOfRelease = isAwaited || (part?.step !== undefined && !isScheduled(spec));
+  const owns = (one: Activity): boolean =>
+    isOfRelease && (one.release !== undefined || one.kind === 'resuming');
+  const wanted = {
+    kind: spec.oneOff ? 'one-off' : kind,
+    stacks: [],
+    needs: needsOf(view, job),
+    owns,
+  } as const;
+  return rulingOn(view, wanted, nowMs).awaited[0];
+}
+
+/** The work for which a drain of the node waits, or would wait, before it stops the service's tasks. */
+export function awaitedByDrain(
+  view: StoreView,
+  nodeId: string,
+  service: ServiceRow | undefined,
+): Activity | undefined {
+  if (service === undefined || !isDeployed(view, service.current.spec)) return undefined;
+  const wanted = { ...onStack('drain', stackOf(service.current.spec), [service.id]), nodeId };
+  return rulingOn(view, wanted).awaited[0];
+}
+
+/** The drained nodes on which the service's tasks may still start, because their drain waits. */
+export function nodesAwaitingWork(
+  view: StoreView,
+  service: ServiceRow | undefined,
+): readonly string[] {
+  return view
+    .nodes()
+    .filter((node) => isPatientDrain(node) && awaitedByDrain(view, node.id, service))
+    .map(({ id }) => id);
+}
+
+/** The end of an activity need not wake the scheduler. */
+const holdMs = 500;
+
+/** Why the scheduler may not assign the service's pending tasks of `revision`. */
+export function startHold(
+  view: StoreView,
+  service: ServiceRow,
+  revision: SpecRevisionRow,
+  clusterMs: number,
+): Hold | undefined {
+  const hold = placementHold(view, service, revision, clusterMs);
+  const awaited = hold || !service.job ? undefined : awaitedByJob(view, service, 'job', clusterMs);
+  return awaited ? { reason: `waiting for ${awaited.title}`, restMs: holdMs } : hold;
+}

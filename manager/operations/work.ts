@@ -1,0 +1,174 @@
+// Work on data: a release from its checkpoint to its verdict, and a job or one-off that runs.
+import { asId } from '../../common/pure/ids.ts';
+import {
+  CheckpointState,
+  PartAction,
+  type Release,
+  TaskState,
+  Table,
+} from '../../proto/gen/objects.ts';
+import type { ServiceSpec } from '../../proto/gen/specs.ts';
+import { runtimeDependencies } from '../specs/compose-dependencies.ts';
+import { isScheduled } from '../specs/cron-labels.ts';
+import { isDeployed } from '../specs/deployed.ts';
+import { isSameVersion } from '../specs/same-container.ts';
+import {
+  isChanged,
+  oneOffsOfStack,
+  partsOf,
+  serviceOfPart,
+  servicesOfStack,
+  stackOf,
+} from '../specs/stack.ts';
+import { isActiveRun, isJobSpec } from '../store/job.ts';
+import { isDown } from '../store/node-status.ts';
+import { isStopped } from '../store/replicas.ts';
+import type { ServiceRow, TaskRow } from '../store/rows.ts';
+import { isLive, isPlaced, taskError } from '../store/task-state.ts';
+import type { StoreView } from '../store/view.ts';
+import { activeOperation } from '../volumes/rules/changes.ts';
+import { isDatabaseServer } from '../volumes/rules/one-offs.ts';
+import { slotsUsing, volumeRow, volumesOfService } from '../volumes/rules/users.ts';
+import type { Activity } from './activity.ts';
+
+/** False while the release only fetches images and waits for its turn. Below level 7, only its progress tells. */
+export function isAtWork(view: StoreView, release: Release): boolean {
+  const { beganAtMs, checkpoint, data } = release;
+  if (beganAtMs > 0 || partsOf(view, release).some(({ step }) => step)) return true;
+  return (
+    Boolean(data?.phase) ||
+    (checkpoint?.state ?? CheckpointState.checkpointWanted) !== CheckpointState.checkpointWanted
+  );
+}
+
+/** The nodes that run the stack's tasks, and from which no drain has begun to move them. */
+export function nodesOfStack(view: StoreView, stack: string): readonly string[] {
+  return nodesOf(
+    view,
+    servicesOfStack(view, stack).map(({ id }) => id),
+  );
+}
+
+function nodesOf(view: StoreView, serviceIds: readonly string[]): readonly string[] {
+  const tasks = serviceIds.flatMap((id) => view.tasksOfService(asId<'service'>(id)));
+  const staying = tasks.filter((task) => isPlaced(task) && isLive(task) && task.move === undefined);
+  return [...new Set(staying.map(({ nodeId }) => nodeId))];
+}
+
+/** True if the step from one spec to the next, or to none, stops tasks. The active runs of a cron job outlast its update. */
+export function stopsService(before: ServiceSpec, next: ServiceSpec | undefined): boolean {
+  if (next === undefined) return true;
+  if (isJobSpec(next)) return !isScheduled(next);
+  const constraintsOf = ({ task }: ServiceSpec): string =>
+    task?.placement?.constraints.join() ?? '';
+  return !isSameVersion(before, next) || constraintsOf(before) !== constraintsOf(next);
+}
+
+export function stoppedByRelease(
+  view: StoreView,
+  stack: string,
+  release: Release,
+): readonly string[] {
+  if (release.data) return everyService(view, stack);
+  return partsOf(view, release)
+    .filter(isChanged)
+    .filter(({ before, spec }) => {
+      const isKept = spec.action === PartAction.partUpdate;
+      return before === undefined
+        ? spec.action === PartAction.partRemove
+        : stopsService(before, isKept ? spec.service : undefined);
+    })
+    .flatMap((part) => serviceOfPart(view, part)?.id ?? []);
+}
+
+/** The ids of the stack's services and one-offs. */
+export function everyService(view: StoreView, stack: string): readonly string[] {
+  return [...servicesOfStack(view, stack), ...oneOffsOfStack(view, stack)].map(({ id }) => id);
+}
+
+/** The jobs and one-offs that have a task at work. */
+export function runningJobs(view: StoreView): readonly Activity[] {
+  return view.services().flatMap((service): Activity | [] => {
+    const { id, current, job } = service;
+    const run = job?.runs.find(isActiveRun);
+    if (!run || !view.tasksOfService(id).some((task) => isWorking(view, task))) return [];
+    const { name, oneOff } = current.spec;
+    const needs = needsOf(view, service);
+    // A database that crashes while its move waits must start again where it was.
+    const homes = needs
+      .flatMap((one) => volumesOfService(view, view.service(asId<'service'>(one))))
+      .flatMap(
+        (one) =>
+          (activeOperation(volumeRow(view, one)) ? volumeRow(view, one)?.home.nodeId : undefined) ??
+          [],
+      );
+    return {
+      kind: oneOff ? 'one-off' : 'job',
+      id,
+      title: `${oneOff ? 'one-off' : 'job'} ${name}`,
+      ending: `shoal job stop ${name}`,
+      sinceMs: run.startedAtMs,
+      needs,
+      nodeIds: isDeployed(view, current.spec) ? [...nodesOf(view, needs), ...homes] : [],
+    };
+  });
+}
+
+/** A task that the scheduler has not judged yet counts, because it may get its node at any moment. One in its restart delay does not. */
+function isWorking(view: StoreView, task: TaskRow): boolean {
+  if (!isLive(task) || (task.desiredState !== TaskState.running && !task.revision.spec.oneOff))
+    return false;
+  if (!isPlaced(task)) return taskError(task, view) === '';
+  const node = view.node(task.nodeId);
+  return node !== undefined && !isDown(node);
+}
+
+/**
+ * The ids of a job and of the services that hold its data: its dependencies with volumes, and the stack's database servers.
+ * A job that mounts nothing and has neither may use any service with a volume.
+ */
+export function needsOf(view: StoreView, job: ServiceRow): readonly string[] {
+  const { spec } = job.current;
+  // A one-off is named after its service, unless the user has chosen a name.
+  const clients = new Map([
+    [spec.name, spec.oneOff ? { ...spec, name: spec.name.replace(/-run-\w+$/, '') } : spec],
+  ]);
+  const reached = new Set<ServiceRow>();
+  for (const client of clients.values())
+    for (const { name } of runtimeDependencies(view, client))
+      for (const row of view.named(Table.services, name)) {
+        reached.add(row);
+        clients.set(name, row.current.spec);
+      }
+  const siblings = stackOf(spec) === '' ? [] : servicesOfStack(view, stackOf(spec));
+  const stores = [...new Set([...reached, ...siblings])].filter((one) => hasData(view, one));
+  const known = stores.filter(
+    (one) => reached.has(one) || isDatabaseServer(view, one.current.spec),
+  );
+  const isUnknown = known.length === 0 && volumesOfService(view, job).length === 0;
+  return [job, ...(isUnknown ? stores : known)].map(({ id }) => id);
+}
+
+/** True for a service that is no job, and writes to a volume. */
+export function hasData(view: StoreView, service: ServiceRow | undefined): boolean {
+  return service?.job === undefined && volumesOfService(view, service).length > 0;
+}
+
+/** The services and one-offs whose tasks an operation on the volumes stops. */
+export function usersOfVolumes(view: StoreView, names: readonly string[]): readonly ServiceRow[] {
+  return names.flatMap((name) => slotsUsing(view, name).map(({ service }) => service));
+}
+
+/** True while a task that existed at `byMs` and mounts the volume is on its first way up. */
+export function hasStartingTasks(view: StoreView, name: string, byMs: number): boolean {
+  return usersOfVolumes(view, [name])
+    .filter(({ job, current }) => job === undefined && !isStopped(current.spec))
+    .flatMap(({ id }) => view.tasksOfService(id))
+    .some(
+      (task) =>
+        isLive(task) &&
+        task.reportedState < TaskState.running &&
+        !task.restart &&
+        task.createdAtMs <= byMs,
+    );
+}

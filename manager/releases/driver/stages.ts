@@ -1,0 +1,140 @@
+// The stages before a release's first step. They gather evidence, and only the verdict's table fails the release.
+import { asId } from '../../../common/pure/ids.ts';
+import { unchangedBecause } from '../../../common/pure/unchanged-cause.ts';
+import { CheckpointState, type Release } from '../../../proto/gen/objects.ts';
+import { mustStop } from '../../lifecycle/overlap.ts';
+import { readsOf } from '../../operations/ruling.ts';
+import { awaitedByRelease, firstStepOf } from '../../operations/turns.ts';
+import { isAtWork, nodesOfStack } from '../../operations/work.ts';
+import { stopMsMax } from '../../orchestrator/restart/plan-restart.ts';
+import { pollPauseMs } from '../../orchestrator/update/image-needs.ts';
+import { verdictOf } from '../../orchestrator/verdict/verdict.ts';
+import { isScheduled } from '../../specs/cron-labels.ts';
+import { partsOf, putRelease, readReleases } from '../../specs/stack.ts';
+import type { Draft } from '../../store/decider.ts';
+import { isActiveRun, isJobSpec } from '../../store/job.ts';
+import { hasFeature } from '../../store/levels.ts';
+import type { StoreView } from '../../store/view.ts';
+import { checkpointDraft, leftOutText } from '../checkpoints/steps.ts';
+import { deadlineOf, type Deadline } from '../deadline.ts';
+import { type PartProgress, type ReleaseEvidence, afterFailure, faultWith } from '../progress.ts';
+import { withFinalTally } from '../release-traffic.ts';
+import { withTried } from '../updates/checks.ts';
+import { verdictDraft } from '../verdict.ts';
+import type { Scope } from './steps.ts';
+
+/** The next change set, or the cluster time at which to look again. */
+export type Next = Draft | number | undefined;
+
+/** Returns the change set that advances the stage, or what speaks against leaving it. A stage that is over has no evidence. */
+export type Stage = (scope: Scope) => Draft | readonly ReleaseEvidence[];
+
+/** Undefined once all stages are over. */
+export function firstOpen(scope: Scope, stages: readonly Stage[]): Next {
+  for (const stage of stages) {
+    const result = stage(scope);
+    const next = 'ops' in result ? result : judge(scope, result);
+    if (next !== undefined) return next;
+  }
+  return undefined;
+}
+
+export function judge(
+  scope: Scope,
+  evidence: readonly ReleaseEvidence[],
+  all?: readonly PartProgress[],
+): Next {
+  const { release, nowMs } = scope;
+  const verdict = verdictOf(evidence, nowMs);
+  if (verdict.outcome === 'wait') return nowMs + pollPauseMs(nowMs - release.startedAtMs);
+  return verdict.outcome === 'fail' ? failing(scope, verdict.cause, all) : undefined;
+}
+
+/** Stores a verdict of failure. */
+export function failing(
+  { view, stack, release, nowMs }: Scope,
+  { fault, refuses = [] }: ReleaseEvidence,
+  all?: readonly PartProgress[],
+): Draft {
+  const failed = afterFailure(release, fault, nowMs);
+  return withTried(
+    view,
+    stack,
+    refuses,
+    verdictDraft(stack, all ? withFinalTally(failed, all) : failed),
+  );
+}
+
+export function fatal(cause: string, service = ''): [ReleaseEvidence] {
+  return [{ kind: 'fatal', fault: faultWith(service, cause) }];
+}
+
+/** Without `deadlineMs`, the release waits for as long as it takes. */
+export function unfinished(cause: string, deadlineMs: number = Infinity): [ReleaseEvidence] {
+  return [{ kind: 'unready', deadlineMs, fault: faultWith('', cause) }];
+}
+
+/** A wait that only a timeout which the user has given ends. */
+export function untilTimeout({ view, release, nowMs }: Scope, doing: string): [ReleaseEvidence] {
+  const deadlineMs = release.isExtensible ? Infinity : deadlineOf(view, release, [], nowMs).atMs();
+  return unfinished(
+    unchangedBecause(`it was still ${doing} after ${release.timeoutMs / 1000} s`),
+    deadlineMs,
+  );
+}
+
+/** Waits until the table of operations lets the release begin its work. */
+export function takeTurn(scope: Scope): ReturnType<Stage> {
+  const { view, stack, release, nowMs } = scope;
+  const awaited = awaitedByRelease(view, stack, release, nowMs);
+  if (awaited) return untilTimeout(scope, `waiting for ${awaited.title}`);
+  if (isAtWork(view, release) || !hasFeature(view, 'waitingOperations')) return [];
+
+  const nodeIds = nodesOfStack(view, stack.id);
+  const ops = [putRelease(stack, { ...release, beganAtMs: nowMs, nodeIds })];
+  const reads = [readReleases(stack), ...readsOf(view, firstStepOf(view, stack, release))];
+  return { reason: 'release staging', reads, claims: [], ops };
+}
+
+/** Holds the first step until the checkpoint is taken or given up. */
+export function awaitCheckpoint(scope: Scope): ReturnType<Stage> {
+  const { stack, release } = scope;
+  const { state, isDemanded, reason } = release.checkpoint ?? {};
+  if (state === CheckpointState.checkpointWanted)
+    return checkpointDraft(stack, release, { state: CheckpointState.checkpointTaking });
+  // Any other checkpoint is given up at its own limit, and the release goes on.
+  if (state === CheckpointState.checkpointTaking)
+    return isDemanded
+      ? untilTimeout(scope, 'taking its checkpoint')
+      : unfinished('it was taking its checkpoint');
+  const isSkipped = state === CheckpointState.checkpointSkipped;
+  const lacking = release.isScheduled ? leftOutText(release.checkpoint) : undefined;
+  if (!lacking && !(isSkipped && (isDemanded || release.isScheduled))) return [];
+  return fatal(unchangedBecause(lacking ?? `the checkpoint failed: ${reason}`));
+}
+
+/** The jobs that a failed release has started may write until their containers have exited. */
+export function stoppingJobs(
+  view: StoreView,
+  release: Release,
+  deadline: Deadline,
+): readonly ReleaseEvidence[] {
+  return partsOf(view, release).flatMap((part) => {
+    const { name, service, serviceId } = part.spec;
+    if (!part.step || !service || !isJobSpec(service) || isScheduled(service)) return [];
+    const runs = view.service(asId<'service'>(serviceId))?.job?.runs.filter(isActiveRun) ?? [];
+    return view
+      .tasksOfService(asId<'service'>(serviceId))
+      .filter(
+        (task) => mustStop(view, task) && !runs.some((run) => run.iteration === task.jobIteration),
+      )
+      .map((task): ReleaseEvidence => ({
+        kind: 'unready',
+        deadlineMs: Math.max(deadline.atMs(), release.failedAtMs + stopMsMax(task)),
+        fault: {
+          ...faultWith(name, `${name} has not exited, and may still write`),
+          timedOut: true,
+        },
+      }));
+  });
+}

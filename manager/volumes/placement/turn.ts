@@ -1,0 +1,161 @@
+// When a stored move, restore or backup waits for work on its data.
+import type { Op } from '../../../proto/gen/changeset.ts';
+import {
+  type Release,
+  type VolumeOperation,
+  VolumeOperationKind,
+  VolumeOperationState,
+} from '../../../proto/gen/objects.ts';
+import { NodeAvailability } from '../../../proto/gen/specs.ts';
+import { deadlines } from '../../deadlines.ts';
+import { isExcludedBy } from '../../lifecycle/fitness.ts';
+import type { Activity } from '../../operations/activity.ts';
+import { onVolumes, readsOf, rulingOn } from '../../operations/ruling.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
+import { partsOf, serviceOfPart } from '../../specs/stack.ts';
+import { taskCode } from '../../specs/task-code.ts';
+import { isRestoring } from '../../store/cluster-restore.ts';
+import type { Draft } from '../../store/decider.ts';
+import { hasFeature } from '../../store/levels.ts';
+import { awaitsEngine, isDown } from '../../store/node-status.ts';
+import type { TaskRow } from '../../store/rows.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import { isLive, isUnplaced } from '../../store/task-state.ts';
+import type { StoreView } from '../../store/view.ts';
+import {
+  activeOperation,
+  failOperation,
+  operationKindOf,
+  putOperation,
+  stopsTasks,
+  volumesOfOperation,
+} from '../rules/changes.ts';
+import { homeNode } from '../rules/copies.ts';
+import { homedRows } from '../rules/gate.ts';
+import { boundUses } from '../rules/mounts.ts';
+import { activeStandby, liveReports } from '../rules/standby/pairs.ts';
+import { slotsBoundTo, tasksMounting } from '../rules/users.ts';
+import { hasVanished } from '../rules/vanished.ts';
+
+/**
+ * The work for which the operation waits now.
+ * @param stops false before its live copy, which disturbs a checkpoint but no job
+ */
+export function awaitedByOperation(
+  view: StoreView,
+  operation: VolumeOperation,
+  stops: boolean,
+): Activity | undefined {
+  // A release has begun these for itself.
+  if (operation.rollbackOf !== '' || operation.source !== undefined) return undefined;
+  const rows = volumesOfOperation(view, operation.id);
+  const kind = rows.some((row) => isWayOut(view, row, operation))
+    ? 'way-out'
+    : operationKindOf(operation);
+  const wanted = onVolumes(
+    view,
+    kind,
+    rows.map(({ id }) => id),
+  );
+  const { awaited } = rulingOn(view, { ...wanted, owns: ({ id }) => id === operation.id });
+  const isNeeded = ({ release }: Activity): boolean =>
+    release !== undefined && rows.some((row) => isNeededBy(view, release, row));
+  return awaited.some(isNeeded) ? undefined : awaited.find(({ needs }) => stops || !needs);
+}
+
+/** What an operation that is stored as waiting waits for. */
+export function awaitedByVolume(view: StoreView, row: VolumeRow | undefined): Activity | undefined {
+  const operation = activeOperation(row);
+  return operation?.waitingSinceMs
+    ? awaitedByOperation(view, operation, operation.wasReady)
+    : undefined;
+}
+
+/** No work can go on with data that is lost, or whose home is broken. A suspect home is neither. */
+function isWayOut(view: StoreView, row: VolumeRow, { toNodeId }: VolumeOperation): boolean {
+  const home = homeNode(view, row);
+  if (home === undefined || isDown(home) || hasVanished(view, row) || isRestoring(view))
+    return true;
+  const isBroken = awaitsEngine(home.status) || liveReports(view, row).home?.disk === 'Diskless';
+  return isBroken && row.home.standby?.nodeId === toNodeId;
+}
+
+/** True if the release cannot succeed until the volume has another home or a standby. */
+function isNeededBy(view: StoreView, release: Release, row: VolumeRow): boolean {
+  const home = homeNode(view, row);
+  const users = slotsBoundTo(view, row.id).map(({ service }) => service);
+  const written = partsOf(view, release).flatMap(
+    (part) => (part.step && serviceOfPart(view, part)) ?? [],
+  );
+  if (home && users.some((one) => written.includes(one) && isExcludedBy(one.current, home)))
+    return true;
+  if (
+    !activeStandby(row) &&
+    users.some(({ current }) => current.spec.volumes?.standbys.has(row.id))
+  )
+    return true;
+  const isIdle = !tasksMounting(view, row.id, row.home.nodeId).some(isLive);
+  const isPaused = home?.spec.availability === NodeAvailability.pause;
+  const isSplit = (task: TaskRow): boolean =>
+    homedRows(view, boundUses(view, task)).some((one) => one.home.nodeId !== row.home.nodeId);
+  return users
+    .flatMap(({ id }) => view.tasksOfService(id).filter(isUnplaced))
+    .some((task) => isSplit(task) || (isIdle && (isPaused || taskCode(task, view) === 'no-node')));
+}
+
+/** The change set that lets the operation stop its tasks, go on with its copy, or wait. Undefined if the store says so already. */
+export function turnChange(
+  view: StoreView,
+  id: string,
+  { stops, nowMs }: { readonly stops: boolean; readonly nowMs: number },
+): Draft | undefined {
+  const rows = volumesOfOperation(view, id);
+  const operation = rows[0]?.operation;
+  if (operation === undefined || rows.every(stopsTasks)) return undefined;
+  const names = rows.map((row) => row.id);
+  const draft = (reason: string, change: (row: VolumeRow) => readonly Op[]): Draft => ({
+    reason,
+    reads: readsOf(view, onVolumes(view, operationKindOf(operation), names)),
+    claims: [],
+    ops: rows.flatMap(change),
+  });
+  const put = (reason: string, fields: Partial<VolumeOperation>): Draft =>
+    draft(reason, (row) =>
+      row.operation ? [putOperation(row.id, { ...row.operation, ...fields })] : [],
+    );
+  const [isWaiting, list] = [operation.waitingSinceMs > 0, names.join(', ')];
+  const awaited = awaitedByOperation(view, operation, stops || operation.wasReady);
+  const canWait = hasFeature(view, 'waitingOperations');
+  // Below level 7 no wait can be stored. A backup then fails for a release, and is repeated.
+  const givesUp = canWait
+    ? nowMs >= givesUpAtMs(rows[0])
+    : operationKindOf(operation) === 'backup' && awaited?.release;
+  if (awaited && givesUp) {
+    const error = `it gave up waiting for ${awaited.title}, which "${awaited.ending}" ends`;
+    return draft(reasonWith('volume backup failed', list), (row) =>
+      failOperation(view, row, { code: 'failed', error }, nowMs),
+    );
+  }
+  if (awaited && canWait)
+    return isWaiting
+      ? undefined
+      : put(reasonWith('volume waits', `${list} waits for ${awaited.title}`), {
+          waitingSinceMs: nowMs,
+          wasReady: stops || operation.wasReady,
+        });
+  if (isWaiting) return put(reasonWith('volume goes on', list), { waitingSinceMs: 0 });
+  const state = VolumeOperationState.operationStopping;
+  return stops
+    ? put(reasonWith('tasks stop for volume', list), { state, stoppedAtMs: nowMs })
+    : undefined;
+}
+
+/** Only a scheduled backup gives up. */
+export function givesUpAtMs(row: VolumeRow | undefined): number {
+  const [operation, { requested = 0, served = 0 } = {}] = [activeOperation(row), row?.backups];
+  const isScheduled =
+    operation?.kind === VolumeOperationKind.operationBackup && requested <= served;
+  return isScheduled && operation.waitingSinceMs > 0
+    ? operation.waitingSinceMs + deadlines.backupWaitMs
+    : Infinity;
+}
