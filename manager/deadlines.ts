@@ -119,11 +119,10 @@ export const deadlines = {
 
   /** A backup or a check of the repository ends. It then fails. The node ends one that stalls much sooner. */
   backupRunMs: 86_400_000,
-  /** A task starts before a backup that stops tasks. The backup then begins anyway. */
-  backupYieldMs: 120_000,
+
   /** The work ends for which such a backup waits. A scheduled backup then gives up until its next time. */
   backupWaitMs: 1_800_000,
-  /** The tasks that a move, a restore or a backup has stopped run again. Releases and jobs then go on without them. */
+  /** The tasks that a move, a restore or a backup has stopped run again. Releases, jobs and the next backup then go on without them. */
   resumeMs: 120_000,
   /** A backup with stopped tasks ends. It then fails, and the tasks start again. */
   backupStoppedMs: 3_600_000,

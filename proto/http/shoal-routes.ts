@@ -442,7 +442,7 @@ export const shoalRoutes = {
   /** Requests a backup of a volume. */
   'POST /shoal/volumes/backup': operator as Route<backups.BackupStatus, OfVolume>,
   /** Cancels a backup that is yet to stop the volume's tasks. */
-  'POST /shoal/volumes/backup/cancel': operator as Route<{ Name: string }, OfVolume>,
+  'POST /shoal/volumes/backup/cancel': operator as Route<CancelledRestore, OfVolume>,
   /** Restores a snapshot of a volume, or of `:cluster`, into scratch space. The last of the JSON lines has `Result` or `Error`. */
   'POST /shoal/volumes/verify': operator as Route<
     Uint8Array,

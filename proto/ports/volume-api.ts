@@ -31,9 +31,11 @@ export interface VolumeRequest {
 export interface VolumeApi {
   /** Begins the operation that brings back replaced content, and returns at once. */
   undoRestore(context: RequestContext, request: UndoRequest): Promise<UndoResponse>;
-  cancelRestore(context: RequestContext, name: string): Promise<CancelledRestore>;
-  /** Cancels a backup with stopped tasks, until it stops them. */
-  cancelBackup(context: RequestContext, name: string): Promise<{ Name: string }>;
+  cancel(
+    context: RequestContext,
+    name: string,
+    kind: 'restore' | 'backup',
+  ): Promise<CancelledRestore>;
   /**
    * Lists all volumes, or those that `service` mounts. A node that does not respond in time
    * contributes its last report, and is no error.

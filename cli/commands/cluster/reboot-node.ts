@@ -104,6 +104,10 @@ export class NodeReboot {
   /** The tasks that wait for the node stop last, so that they are down for little more than the reboot. */
   async #drain(state: RebootState): Promise<void> {
     const [roll, node] = [this.#roll, this.#node];
+    await roll.until(async () => {
+      const tasks = await callRoute(roll.context, 'GET /shoal/nodes/:id/drain', node, roll.signal);
+      return tasks.flatMap(({ Awaits }) => (Awaits ? `${Awaits} has not ended` : []))[0];
+    });
     await this.#untilIdle();
     const wasDrained = state.availability === 'drain';
     if (this.#phase === 'untouched' && !wasDrained) this.#phase = 'draining';
@@ -131,8 +135,8 @@ export class NodeReboot {
       const waitedMs = context.clock.nowMs() - startMs;
       // A replacement that never gets healthy must not prevent the reboot.
       const isPatient = delayMs !== undefined && waitedMs < roll.timeoutMs / 2;
-      const left = tasks.find(
-        (one) => !one.StopsLast && (one.State !== 'stopped' || (isPatient && isBeingReplaced(one))),
+      const left = tasks.find((one) =>
+        one.StopsLast ? one.Awaits : one.State !== 'stopped' || (isPatient && isBeingReplaced(one)),
       );
       if (left !== undefined) return drainProgress(left);
       return waitedMs < (delayMs ?? 0)
@@ -148,7 +152,7 @@ export class NodeReboot {
   /** Waits until a reboot would interrupt no work, and the managers and the volumes with a standby can spare the node. */
   async #untilIdle(): Promise<void> {
     const roll = this.#roll;
-    await roll.until(async () => (await this.#volumeWork()) ?? (await this.#workOnData()));
+    await roll.until(async () => (await this.#volumeWork()) ?? (await this.#runningJob()));
     await roll.untilInSync(await roll.pairsOn(this.#node));
     await roll.untilSpare(this.#node);
   }
@@ -171,11 +175,8 @@ export class NodeReboot {
     return undefined;
   }
 
-  async #workOnData(): Promise<string | undefined> {
+  async #runningJob(): Promise<string | undefined> {
     const { context, signal } = this.#roll;
-    const held = await callRoute(context, 'GET /shoal/nodes/:id/drain', this.#node, signal);
-    const work = held.find(({ Awaits }) => Awaits)?.Awaits;
-    if (work) return `${work} has not ended`;
     const tasks = await listTasks(context, { node: [this.#node.id] }, signal);
     const started = tasks.filter(({ state }) => ['starting', 'running'].includes(state));
     const job = (await listServices(context, {}, signal))

@@ -38,7 +38,7 @@ function addVerbs(job: Command, run: RunBody): void {
   job
     .command('stop')
     .description('stop the active runs of a job or one-off; its schedule stays')
-    .argument('<service>', 'name or id of the job')
+    .argument('<job>', 'name or id of the job or one-off')
     .action(async (ref: string) => {
       const { runJobStop } = await import('./jobs.ts');
       await run((context, signal) => runJobStop(context, ref, signal));

@@ -33,7 +33,7 @@ export function followVolumeOperation(
     if (!isOwn)
       throw new CliError(
         printable(
-          `the operation on ${name} was withdrawn, or gave way to another: see "shoal volume inspect ${shellQuote(name)}"`,
+          `the operation on ${name} was withdrawn or replaced: see "shoal volume inspect ${shellQuote(name)}"`,
         ),
       );
     const kind = operationName(operation);

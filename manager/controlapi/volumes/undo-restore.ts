@@ -1,25 +1,14 @@
-// The two ways back from a restore: cancelling it while it runs, and undoing it afterwards.
+// Brings back the content that a restore has replaced.
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
-import { VolumeOperationKind } from '../../../proto/gen/objects.ts';
-import type {
-  CancelledRestore,
-  UndoRequest,
-  UndoResponse,
-} from '../../../proto/http/volume-restores.ts';
+import type { UndoRequest, UndoResponse } from '../../../proto/http/volume-restores.ts';
 import type { ClusterVolume } from '../../../proto/http/volumes.ts';
 import { rollbackNotes } from '../../releases/data-rollback.ts';
-import {
-  activeOperation,
-  failOperation,
-  readVolume,
-  stopsTasks,
-} from '../../volumes/rules/changes.ts';
-import { homeNode, nodeName, nodeRefOf } from '../../volumes/rules/copies.ts';
-import { volumeRow } from '../../volumes/rules/users.ts';
+import { readVolume } from '../../volumes/rules/changes.ts';
+import { nodeName, nodeRefOf } from '../../volumes/rules/copies.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
-import { submitAnyway, submitChange } from '../../proposer/submit.ts';
+import { submitChange } from '../../proposer/submit.ts';
 import { checkAnswered, checkUnchanged, refused } from './checks.ts';
 import { canUndo, checkVolumeName, planRestore, restoreOps } from './restore-plan.ts';
 import { surveyVolume, type VolumeParts } from './survey.ts';
@@ -102,36 +91,6 @@ function notAtHome(
   return refused(
     `the replaced content ${id} of volume ${Name} has stayed on ${holder.Node}: first run "shoal volume move ${shellQuote(Name)} ${nodeRefOf(view, holder.NodeID)}"`,
   );
-}
-
-/** Implements `VolumeApi.cancelRestore`. Once the tasks stop, the node may have swapped the content at any moment. */
-export function cancelRestore(
-  parts: VolumeParts,
-  context: RequestContext,
-  name: string,
-): Promise<CancelledRestore> {
-  return submitAnyway(parts, context, (view) => {
-    const row = volumeRow(view, name);
-    if (row === undefined || activeOperation(row)?.kind !== VolumeOperationKind.operationRestore)
-      throw refused(`volume ${name} is not being restored`);
-    if (stopsTasks(row)) {
-      const home = homeNode(view, row);
-      const undo =
-        home && canUndo(view, home)
-          ? `: when it has ended, run "shoal volume restore ${shellQuote(name)} --undo"`
-          : '';
-      throw refused(
-        `the restore of volume ${name} is already swapping the content, and cannot be cancelled${undo}`,
-      );
-    }
-    return {
-      reason: reasonWith('volume restore cancelled', name),
-      reads: readVolume(view, name),
-      claims: [],
-      ops: failOperation(view, row, { code: 'cancelled', error: 'it was cancelled' }, nowMs(parts)),
-      result: { HasHome: row.home.nodeId !== '' },
-    };
-  });
 }
 
 function nowMs({ proposer, wallMs }: VolumeParts): number {

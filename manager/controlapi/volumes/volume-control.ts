@@ -13,12 +13,7 @@ import type {
   UndoRequest,
   UndoResponse,
 } from '../../../proto/http/volume-restores.ts';
-import {
-  activeOperation,
-  failOperation,
-  readVolume,
-  stopsTasks,
-} from '../../volumes/rules/changes.ts';
+import { activeOperation } from '../../volumes/rules/changes.ts';
 import { cleanPath } from '../../volumes/rules/policy.ts';
 import { slotUsesOf, volumeRow } from '../../volumes/rules/users.ts';
 import { volumeProblems } from '../../reports/problems/volume-problems.ts';
@@ -30,17 +25,15 @@ import { drainedVolumes } from './drained-volumes.ts';
 import { pruneVolumes } from './prune-volumes.ts';
 import { removeVolume } from './remove-volume.ts';
 import { surveyVolume, surveyVolumes, type VolumeParts } from './survey.ts';
-import { cancelRestore, undoRestore } from './undo-restore.ts';
+import { undoRestore } from './undo-restore.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { VolumeOperationKind } from '../../../proto/gen/objects.ts';
 import { submitAnyway } from '../../proposer/submit.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
 import { ownsVolume } from '../../releases/owners.ts';
-import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { foreignNameMask } from '../limits/masks.ts';
 import { volumeProblemsFor, withOwnServices } from '../scope/scoped-reports.ts';
 import { viewFor } from '../scope/scoped-view.ts';
-import { refused } from './checks.ts';
+import { cancelChange } from './cancel.ts';
 
 /** The use cases of `shoal volume` that neither move nor back up data. */
 export class VolumeControl implements VolumeApi {
@@ -148,31 +141,16 @@ export class VolumeControl implements VolumeApi {
     return await undoRestore(this.#parts, context, request);
   }
 
-  async cancelRestore(context: RequestContext, name: string): Promise<CancelledRestore> {
+  async cancel(
+    context: RequestContext,
+    name: string,
+    kind: 'restore' | 'backup',
+  ): Promise<CancelledRestore> {
     await this.#freshView(context);
-    return await cancelRestore(this.#parts, context, name);
-  }
-
-  async cancelBackup(context: RequestContext, name: string): Promise<{ Name: string }> {
-    await this.#freshView(context);
-    return await submitAnyway(this.#parts, context, (view) => {
-      const row = volumeRow(view, name);
-      if (
-        !row ||
-        activeOperation(row)?.kind !== VolumeOperationKind.operationBackup ||
-        stopsTasks(row)
-      )
-        throw refused(`no backup of volume ${name} is yet to stop its tasks`);
-      const nowMs = Math.max(view.clusterMs, Math.floor(this.#parts.wallMs()));
-      const ops = failOperation(view, row, { code: 'cancelled', error: 'it was cancelled' }, nowMs);
-      return {
-        reason: reasonWith('volume backup cancelled', name),
-        reads: readVolume(view, name),
-        claims: [],
-        ops,
-        result: { Name: name },
-      };
-    });
+    const [row] = await submitAnyway(this.#parts, context, (view) =>
+      cancelChange(view, name, kind, this.#parts.wallMs()),
+    );
+    return { HasHome: row?.home.nodeId !== '' };
   }
 
   async #freshView({ signal }: RequestContext): Promise<StoreView> {

@@ -2,13 +2,12 @@ import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { MoveOrder, VolumeMoveApi } from '../../../proto/ports/volume-move-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
-import { VolumeOperationKind } from '../../../proto/gen/objects.ts';
+import { VolumeOperationKind, newVolumeOperation } from '../../../proto/gen/objects.ts';
 import type { VolumeMove } from '../../../proto/http/volume-moves.ts';
 import { refuserOf } from '../../operations/ruling.ts';
 import {
   activeOperation,
   beginOperation,
-  failOperation,
   readVolume,
   volumesOfOperation,
 } from '../../volumes/rules/changes.ts';
@@ -35,10 +34,10 @@ import {
   type SubmitParts,
 } from '../../proposer/submit.ts';
 import { tiedVolumes } from '../../volumes/rules/group-volumes.ts';
-import { isPastCancel } from '../../volumes/rules/standby/conversions.ts';
 import { whyUntrusted } from '../../volumes/rules/standby/trust.ts';
 import { standbyName } from '../../volumes/rules/standby/pairs.ts';
 import { checkVolumes } from '../../volumes/transition/check.ts';
+import { cancelChange } from './cancel.ts';
 
 /** The use cases of `shoal volume move`. */
 export class VolumeMoveControl implements VolumeMoveApi {
@@ -65,29 +64,11 @@ export class VolumeMoveControl implements VolumeMoveApi {
 
   cancel(context: RequestContext, name: string): Promise<VolumeMove> {
     return submitAnyway(this.#parts, context, (view) => {
-      const volume = findVolume(view, name);
-      const operation = activeOperation(volume);
-      if (operation?.kind !== VolumeOperationKind.operationMove)
-        throw new ShoalError('failedPrecondition', `${describeVolume(volume.id)} is not moving`);
-      const volumes = volumesOfOperation(view, operation.id);
-      if (volumes.some(isPastCancel))
-        throw new ShoalError(
-          'failedPrecondition',
-          `it is too late to cancel: the plain copy of volume ${volume.id} already counts`,
-        );
+      const { id, operation } = findVolume(view, name);
+      const change = cancelChange(view, id, 'move', this.#wallMs());
       return {
-        reason: reasonWith('volume move cancelled', namesOf(volumes).join(', ')),
-        reads: volumes.flatMap(({ id }) => readVolume(view, id)),
-        claims: [],
-        ops: volumes.flatMap((row) =>
-          failOperation(
-            view,
-            row,
-            { code: 'cancelled', error: 'it was cancelled' },
-            this.#nowMs(view),
-          ),
-        ),
-        result: describeMove(view, volumes, operation),
+        ...change,
+        result: describeMove(view, change.result, operation ?? newVolumeOperation()),
       };
     });
   }

@@ -138,10 +138,7 @@ function commit({ view, stack, release, nowMs }: Scope, data: DataRollback): Dra
   const oneOff = oneOffsOfStack(view, stack.id).find(({ id }) =>
     view.tasksOfService(id).some(isLive),
   );
-  if (oneOff !== undefined) {
-    const { reason, reads, claims, ops } = removeServiceChange(view, oneOff.id);
-    return { reason, reads, claims, ops };
-  }
+  if (oneOff !== undefined) return removeServiceChange(view, oneOff.id);
   // A job's run must not start again on the earlier data.
   const cut = servicesOfStack(view, stack.id).find(({ job }) => job?.runs.some(isActiveRun));
   if (cut !== undefined) return { ...stopJobChange(cut), reason: 'release staging' };

@@ -1,6 +1,7 @@
 // When a schedule may not start a release.
 import { Table } from '../../../proto/gen/objects.ts';
 import type { Problem, ProblemKind } from '../../../proto/http/problems.ts';
+import type { Activity } from '../../operations/activity.ts';
 import { rulingOn } from '../../operations/ruling.ts';
 import { releaseWork } from '../../operations/turns.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
@@ -32,7 +33,9 @@ export function whyScheduleWaits(
   nowMs: number,
 ): string | undefined {
   const stops = oneOffsOfStack(view, stack).map(({ id }) => id);
-  const wanted = { ...releaseWork(view, { kind: 'update', stack, stops }), stacks: [stack] };
+  // It asks again while it holds the lock.
+  const owns = ({ kind, release }: Activity): boolean => kind === 'update-start' && !release;
+  const wanted = { ...releaseWork(view, { kind: 'update', stack, stops }), stacks: [stack], owns };
   const { obstacle } = rulingOn(view, wanted, nowMs);
   if (obstacle?.kind === 'held') return "the stack's last release has failed";
   return obstacle && (obstacle.kind === 'one-off' ? 'a "compose run" is in progress' : '');

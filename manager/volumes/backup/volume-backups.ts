@@ -203,10 +203,8 @@ export class VolumeBackups {
     const { writer, newOperationId, clock } = this.#parts;
     const sinceMs = clock.nowMs();
     // On a slow node, frequent backups would stop each task before it serves.
-    while (
-      clock.nowMs() - sinceMs < deadlines.backupYieldMs &&
-      hasStartingTasks(this.#view, name, Infinity)
-    )
+    const isStarting = (): boolean => hasStartingTasks(this.#view, name, Infinity);
+    while (clock.nowMs() - sinceMs < deadlines.resumeMs && isStarting())
       await clock.sleep(1000, signal);
     const fields = { id: newOperationId(), kind: VolumeOperationKind.operationBackup };
     const begin = (view: StoreView): Write | undefined => {

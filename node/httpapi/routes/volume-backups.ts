@@ -42,7 +42,7 @@ export function volumeBackupRoutes({ control }: ApiParts): readonly Route[] {
     route('GET /shoal/volumes/backup', (call) => api().status(call.context, volumeNameOf(call))),
     route('POST /shoal/volumes/backup', (call) => api().request(call.context, volumeNameOf(call))),
     route('POST /shoal/volumes/backup/cancel', (call) =>
-      control.cluster().volumes.cancelBackup(call.context, volumeNameOf(call)),
+      control.cluster().volumes.cancel(call.context, volumeNameOf(call), 'backup'),
     ),
     route('GET /shoal/volumes/snapshots', (call) =>
       api().snapshots(call.context, volumeNameOf(call)),
@@ -54,7 +54,7 @@ export function volumeBackupRoutes({ control }: ApiParts): readonly Route[] {
       control.cluster().volumes.undoRestore(context, readUndo(await body())),
     ),
     route('POST /shoal/volumes/restore/cancel', (call) =>
-      control.cluster().volumes.cancelRestore(call.context, volumeNameOf(call)),
+      control.cluster().volumes.cancel(call.context, volumeNameOf(call), 'restore'),
     ),
     rawShoalRoute('POST /shoal/volumes/dump', dump, slow),
   ];

@@ -46,7 +46,7 @@ function plantedCluster(level) {
   for (const [at, error] of commandErrors.entries()) {
     rig.create(`db${at}`, { mounts: [`data${at}`] });
     const operation = { id: `o${at}`, kind: VolumeOperationKind.operationRestore };
-    rig.fixture.change({ ops: beginOperation([rig.volume(`data${at}`)], operation) });
+    rig.fixture.change({ ops: beginOperation(rig.view, [rig.volume(`data${at}`)], operation) });
     rig.failOperation(`node n1: ${error}`, `data${at}`);
   }
   rig.create('web', { mounts: [] });

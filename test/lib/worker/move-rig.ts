@@ -111,7 +111,9 @@ export class MoveRig<Host extends VolumeHost> implements AsyncDisposable {
     this.#moves += 1;
     const kind = VolumeOperationKind.operationMove;
     const fields = { id: `move${this.#moves}`, kind, startedAtMs: 1, toNodeId, overwrite };
-    this.proposer.fixture.change({ ops: [...beginOperation(this.volumes, fields)] });
+    this.proposer.fixture.change({
+      ops: [...beginOperation(this.proposer.view, this.volumes, fields)],
+    });
   }
 
   /** Calls `action` when the leader is about to stop the tasks: after the live passes, and before the last one. */

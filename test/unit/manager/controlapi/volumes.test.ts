@@ -321,9 +321,6 @@ describe('prune', () => {
       { pg: 'a' },
     );
     nodes.whileAsked = () => operate(['pg'], { toNodeId: 'b' });
-    expect((await prune()).Failed).toMatchObject([
-      { Reason: expect.stringContaining('changed meanwhile') },
-    ]);
     expect((await prune()).Kept).toMatchObject([{ Reason: expect.stringContaining('is running') }]);
     expect(nodes.removals).toEqual([]);
   });

@@ -346,7 +346,10 @@ test.each(['Backup', 'Move'])('%s after the plan delays the checkpoint', async (
   operate(VolumeOperationState.operationPreparing);
   rig.run();
   await sleep(20);
-  expect([(await rig.status(started.Release)).Checkpoint.State, rig.jobs]).toEqual(['taking', []]);
+  expect([(await rig.status(started.Release)).Awaits, rig.jobs]).toEqual([
+    `the ${kind.toLowerCase()} of volume shop_data`,
+    [],
+  ]);
   operate(VolumeOperationState.operationDone);
   expect(await rig.verdict(started)).toMatchObject({
     State: 'succeeded',

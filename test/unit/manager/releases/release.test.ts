@@ -309,10 +309,12 @@ describe('the verdict', () => {
   it('is not stored if a step that was still in flight is lost', async () => {
     const rig = new ReleasesRig();
     await rig.start({ web: { scale: 0 } });
-    const view = new PendingView(rig.fixture.store);
     const decider = new ReleaseDecider({ calendar: systemCalendar }, {});
-    const now = { nowMs: 0, clusterMs: view.clusterMs };
-    const next = () => decider.decide(view, 'stack/shop', now, { spend: () => true }).sets[0];
+    const now = { nowMs: 0, clusterMs: rig.view.clusterMs };
+    const next = (of = view) =>
+      decider.decide(of, 'stack/shop', now, { spend: () => true }).sets[0];
+    expect(rig.try(next(rig.view))).toBe(true);
+    const view = new PendingView(rig.fixture.store);
     view.add({ ...next(), id: 'lost', minLevel: 0 });
     const verdict = next();
     expect([verdict.reason, rig.try(verdict)]).toEqual([
@@ -614,6 +616,7 @@ describe('history and removal', () => {
       KeptVolumes: ['shop_data'],
       RemovedVolumes: [],
       Warnings: [],
+      Interrupted: 'release 2 of stack shop',
     });
     rig.run(1000);
     expect([

@@ -63,7 +63,7 @@ async function deploy(services) {
 }
 
 async function call({ method, path, body, query }) {
-  if (method === 'POST') return { ID: await rig.api.stacks.command(rig.caller, 'shop', body) };
+  if (method === 'POST') return await rig.api.stacks.command(rig.caller, 'shop', body);
   if (path.includes('/stacks/')) return await rig.api.stacks.get(context, 'shop');
   if (path.endsWith('/conditions')) return await rig.api.problems.conditions(context);
   const services = rig.view.services().map(({ id, current: { spec } }) => ({

@@ -206,7 +206,7 @@ it.for([
 it.for(['down', 'stop'])('the client of a %s fails once a deploy has taken over', async (verb) => {
   const rig = await deployedPair();
   const call = async ({ method, path, body }) => {
-    if (method === 'POST') return { ID: await rig.api.stacks.command(rig.caller, 'shop', body) };
+    if (method === 'POST') return await rig.api.stacks.command(rig.caller, 'shop', body);
     if (path.includes('/stacks/')) return await rig.api.stacks.get(context, 'shop');
     const Labels = Object.fromEntries(rig.named('web').current.spec.labels);
     return path === '/services' ? [{ Spec: { Labels } }] : [];

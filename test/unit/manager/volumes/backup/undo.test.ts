@@ -42,7 +42,7 @@ async function setUp({ kept = { n2: [first, second] }, sizes = [100, 100], level
   };
   rig.takeSteps();
   const undo = (ID = '') => rig.api.volumes.undoRestore(admin, { Name: 'data', ID, DryRun: false });
-  return { rig, undo, removals, cancel: () => rig.api.volumes.cancelRestore(admin, 'data') };
+  return { rig, undo, removals, cancel: () => rig.api.volumes.cancel(admin, 'data', 'restore') };
 }
 
 describe('an undo', () => {

@@ -1,0 +1,62 @@
+import type { Change } from '../../proposer/submit.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import type { StoreView } from '../../store/view.ts';
+import {
+  activeOperation,
+  failOperation,
+  operationKindOf,
+  readVolume,
+  stopsTasks,
+  volumesOfOperation,
+} from '../../volumes/rules/changes.ts';
+import { homeNode } from '../../volumes/rules/copies.ts';
+import { describeVolume } from '../../volumes/rules/policy.ts';
+import { isPastCancel } from '../../volumes/rules/standby/conversions.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
+import { refused } from './checks.ts';
+import { canUndo } from './restore-plan.ts';
+
+/** Ends the volume's move, restore or backup. A move can end at any time, and the others until they stop the tasks. */
+export function cancelChange(
+  view: StoreView,
+  name: string,
+  kind: 'move' | 'restore' | 'backup',
+  wallMs: number,
+): Change<readonly VolumeRow[]> {
+  const [row, operation] = [volumeRow(view, name), activeOperation(volumeRow(view, name))];
+  const doing = {
+    move: 'moving',
+    restore: 'being restored',
+    backup: 'being backed up with stopped tasks',
+  };
+  if (!row || !operation || operationKindOf(operation) !== kind)
+    throw refused(`${describeVolume(name)} is not ${doing[kind]}`);
+  const volumes = volumesOfOperation(view, operation.id);
+  if (volumes.some(isPastCancel))
+    throw refused(`it is too late to cancel: the plain copy of volume ${name} already counts`);
+  if (kind === 'backup' && stopsTasks(row))
+    throw refused(`the backup of volume ${name} is in its last pass, and cannot be cancelled`);
+  if (kind === 'restore' && stopsTasks(row)) {
+    const home = homeNode(view, row);
+    const undo =
+      home && canUndo(view, home)
+        ? `: when it has ended, run "shoal volume restore ${shellQuote(name)} --undo"`
+        : '';
+    throw refused(
+      `the restore of volume ${name} is already swapping the content, and cannot be cancelled${undo}`,
+    );
+  }
+  const [failure, nowMs] = [
+    { code: 'cancelled', error: 'it was cancelled' } as const,
+    Math.max(view.clusterMs, Math.floor(wallMs)),
+  ];
+  return {
+    reason: reasonWith(`volume ${kind} cancelled`, volumes.map(({ id }) => id).join(', ')),
+    reads: volumes.flatMap(({ id }) => readVolume(view, id)),
+    claims: [],
+    ops: volumes.flatMap((one) => failOperation(view, one, failure, nowMs)),
+    result: volumes,
+  };
+}
