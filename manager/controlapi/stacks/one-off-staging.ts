@@ -43,7 +43,12 @@ export async function storeOneOff(
         'unavailable',
         'the cluster is still being restored: see "shoal status"',
       );
-    admitted(view, onStack('one-off', name), parts.nowMs());
+    // Only the plan is refused during a release, because programs create one-offs without one.
+    admitted(
+      view,
+      { ...onStack('one-off', name), owns: ({ release }) => release !== undefined },
+      parts.nowMs(),
+    );
   };
   const known = parts.proposer.view.row(Table.stacks, name);
   try {

@@ -237,8 +237,8 @@ export class Planner {
       { ...planned, plan: withTimeoutWarnings(planned, timeoutSeconds) },
       kind,
     );
-    const Message = this.busyText(plan.Stack, kind);
     const isOneOff = planned.services.some(({ spec }) => spec.oneOff);
+    const Message = this.busyText(plan.Stack, isOneOff ? 'one-off' : kind);
     if (Message === undefined || (!isOneOff && yieldingRelease(view, plan.Stack))) return plan;
     const active = activeRelease(view.row(Table.stacks, plan.Stack));
     return {
