@@ -45,7 +45,7 @@ export function tasksFreedBy(view: StoreView, event: StoreEvent): readonly TaskR
   return nodes.flatMap(({ id }) => view.tasksOfNode(id).filter(isLive));
 }
 
-export function mayEndWork(event: StoreEvent): boolean {
+function mayEndWork(event: StoreEvent): boolean {
   if (event.table === Table.services)
     return event.before?.job !== undefined && event.before.job !== event.after?.job;
   return (

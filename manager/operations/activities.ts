@@ -10,7 +10,6 @@ import {
   Table,
 } from '../../proto/gen/objects.ts';
 import { deadlines } from '../deadlines.ts';
-import { nodeNameOf } from '../reports/timeline/names.ts';
 import { isHeldByData } from '../specs/data-hold.ts';
 import { asksForReboot, isPatientDrain } from '../specs/reboot.ts';
 import { activeRelease, partsOf, releaseTitle, servicesOfStack, stackOf } from '../specs/stack.ts';
@@ -128,11 +127,12 @@ function volumeActivity(
 
 /** A drain is no row in the store. It waits while a drained node has work, and then stops what that work needs. */
 function waitingDrain(view: StoreView, work: Activity): Activity | undefined {
-  const id = work.nodeIds?.find((one) => isPatientDrain(view.node(asId<'node'>(one))));
-  if (id === undefined) return undefined;
-  const title = `the drain of node ${nodeNameOf(view, id)}`;
+  const node = work.nodeIds?.map((one) => view.node(asId<'node'>(one))).find(isPatientDrain);
+  if (node === undefined) return undefined;
+  const { id } = node;
+  const title = `the drain of node ${nodeName(node)}`;
   const stops = view
-    .tasksOfNode(asId<'node'>(id))
+    .tasksOfNode(id)
     .filter(isLive)
     .map(({ serviceId }) => serviceId);
   const isOfData = (one: string): boolean => hasData(view, view.service(asId<'service'>(one)));

@@ -21,7 +21,7 @@ import type {
 import { hasExited } from '../../../proto/http/stop-start.ts';
 import type { ReleaseCaller } from '../../../proto/ports/stack-api.ts';
 import { onStack, rulingOn, titlesOf } from '../../operations/ruling.ts';
-import { submitChange } from '../../proposer/submit.ts';
+import { submitChange, type Change } from '../../proposer/submit.ts';
 import { endedByRemoval } from '../../releases/checkpoints/held.ts';
 import { isAction, isKept, withoutServices } from '../../releases/commands.ts';
 import { serviceCondition } from '../../releases/current-condition.ts';
@@ -97,31 +97,39 @@ export async function storeCommand(
     stopTimeout: StopSeconds?.toString() ?? '',
     changedAtMs: parts.nowMs(),
   });
-  return await submitChange(parts, caller.context, (now) => {
-    const row = now.row(Table.stacks, stack);
-    const ids = Waves.flat();
-    const wanted =
-      verb === 'start' || verb === 'restart'
-        ? { ...onStack(verb, stack), needs: ids }
-        : onStack('stop', stack, ids);
-    const { outcome, interrupted } = rulingOn(now, wanted);
-    // Only a release starts what a failed data rollback keeps stopped.
-    if (outcome === 'refuse')
-      throw new ShoalError('conflict', `${heldText(now, row)}: see "shoal status"`);
-    const history = row?.releases.history.map((one) =>
-      interrupted.some(({ id }) => id === one.id) ? afterCommand(now, one, command) : one,
-    );
-    const earlier = withoutServices(row?.releases.commands ?? [], Waves.flat(), 'command');
-    const commands = [...earlier, command].filter(isKept);
-    const memory = newStackMemory({ nameKey: parts.key });
-    const releases = newStackReleases({ commands, isForCommands: true });
-    const op = row
-      ? putReleases(row, { commands, history: history ?? [] })
-      : createOp({ kind: 'stack', value: newStack({ id: stack, memory, releases }) });
-    const reads = [readOf({ ...homeOf.stackReleases, key: stack }, row?.lifecycleVersion ?? 0)];
-    const result = { ID: command.id, Interrupted: titlesOf(interrupted) || undefined };
-    return { ...stagingChange([op]), reads, reason: reasonAs('stackCommand', stack, verb), result };
-  });
+  return await submitChange(parts, caller.context, (now) =>
+    commandChange(now, { stack, nameKey: parts.key }, command, Waves.flat()),
+  );
+}
+
+function commandChange(
+  now: StoreView,
+  { stack, nameKey }: { readonly stack: string; readonly nameKey: StagingParts['key'] },
+  command: StackCommand,
+  ids: readonly string[],
+): Change<CommandStart> {
+  const [{ verb }, row] = [command, now.row(Table.stacks, stack)];
+  const wanted =
+    verb === 'start' || verb === 'restart'
+      ? { ...onStack(verb, stack), needs: ids }
+      : onStack('stop', stack, ids);
+  const { outcome, interrupted } = rulingOn(now, wanted);
+  // Only a release starts what a failed data rollback keeps stopped.
+  if (outcome === 'refuse')
+    throw new ShoalError('conflict', `${heldText(now, row)}: see "shoal status"`);
+  const history = row?.releases.history.map((one) =>
+    interrupted.some(({ id }) => id === one.id) ? afterCommand(now, one, command) : one,
+  );
+  const earlier = withoutServices(row?.releases.commands ?? [], ids, 'command');
+  const commands = [...earlier, command].filter(isKept);
+  const memory = newStackMemory({ nameKey });
+  const releases = newStackReleases({ commands, isForCommands: true });
+  const op = row
+    ? putReleases(row, { commands, history: history ?? [] })
+    : createOp({ kind: 'stack', value: newStack({ id: stack, memory, releases }) });
+  const reads = [readOf({ ...homeOf.stackReleases, key: stack }, row?.lifecycleVersion ?? 0)];
+  const result = { ID: command.id, Interrupted: titlesOf(interrupted) || undefined };
+  return { ...stagingChange([op]), reads, reason: reasonAs('stackCommand', stack, verb), result };
 }
 
 /** A `down` ends the release, whose rollback would only bring services back. After another command, a failure names it. */

@@ -17,7 +17,7 @@ import { taskCode } from '../../specs/task-code.ts';
 import { isRestoring } from '../../store/cluster-restore.ts';
 import type { Draft } from '../../store/decider.ts';
 import { hasFeature } from '../../store/levels.ts';
-import { awaitsEngine, isDown } from '../../store/node-status.ts';
+import { awaitsEngine, nodeIs } from '../../store/node-status.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { isLive, isUnplaced } from '../../store/task-state.ts';
@@ -41,7 +41,7 @@ import { hasVanished } from '../rules/vanished.ts';
  * The work for which the operation waits now.
  * @param stops false before its live copy, which disturbs a checkpoint but no job
  */
-export function awaitedByOperation(
+function awaitedByOperation(
   view: StoreView,
   operation: VolumeOperation,
   stops: boolean,
@@ -74,7 +74,7 @@ export function awaitedByVolume(view: StoreView, row: VolumeRow | undefined): Ac
 /** No work can go on with data that is lost, or whose home is broken. A suspect home is neither. */
 function isWayOut(view: StoreView, row: VolumeRow, { toNodeId }: VolumeOperation): boolean {
   const home = homeNode(view, row);
-  if (home === undefined || isDown(home) || hasVanished(view, row) || isRestoring(view))
+  if (home === undefined || nodeIs(home, 'down') || hasVanished(view, row) || isRestoring(view))
     return true;
   const isBroken = awaitsEngine(home.status) || liveReports(view, row).home?.disk === 'Diskless';
   return isBroken && row.home.standby?.nodeId === toNodeId;
