@@ -12,7 +12,14 @@ import {
 import { deadlines } from '../deadlines.ts';
 import { isHeldByData } from '../specs/data-hold.ts';
 import { asksForReboot, isPatientDrain } from '../specs/reboot.ts';
-import { activeRelease, partsOf, releaseTitle, servicesOfStack, stackOf } from '../specs/stack.ts';
+import {
+  activeRelease,
+  partsOf,
+  releaseTitle,
+  servicesOfStack,
+  stackOf,
+  oneOffsOfStack,
+} from '../specs/stack.ts';
 import type { StackRow } from '../store/tables/stacks.ts';
 import { type VolumeRow, homeKey } from '../store/tables/volumes.ts';
 import { isLive } from '../store/task-state.ts';
@@ -68,7 +75,9 @@ function ofStack(view: StoreView, row: StackRow): readonly Activity[] {
   if (lock) add((lock.purpose || 'staging') as LockPurpose, 'a change', { id: lock.id });
   if (commands.some(({ steps }) => steps.length > 0)) add('command', 'a Compose command');
   if (hold && !release) {
-    const held = servicesOfStack(view, stack).filter((one) => isHeldByData(view, one, one.current));
+    const held = [...servicesOfStack(view, stack), ...oneOffsOfStack(view, stack)].filter((one) =>
+      isHeldByData(view, one, one.current),
+    );
     add('held', 'the unfinished data rollback', { stops: held.map(({ id }) => id) });
   }
   return all;
@@ -122,7 +131,7 @@ function volumeActivity(
   if (activeOperation(row) && waitingSinceMs > 0)
     return kind === VolumeOperationKind.operationBackup ? 'waiting-backup' : 'waiting';
   const isRecent = stoppedAtMs > 0 && nowMs < endedAtMs + deadlines.resumeMs;
-  return isRecent && hasStartingTasks(view, row.id, endedAtMs) ? 'resuming' : undefined;
+  return isRecent && hasStartingTasks(view, row) ? 'resuming' : undefined;
 }
 
 /** A drain is no row in the store. It waits while a drained node has work, and then stops what that work needs. */

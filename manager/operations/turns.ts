@@ -83,7 +83,9 @@ export function awaitedByJob(
   );
   const isOfRelease = isAwaited || (part?.step !== undefined && !isScheduled(spec));
   const owns = (one: Activity): boolean =>
-    isOfRelease && (one.release !== undefined || one.kind === 'resuming');
+    one.kind === 'held'
+      ? !one.stops?.includes(job.id)
+      : isOfRelease && (one.release !== undefined || one.kind === 'resuming');
   const wanted = {
     kind: spec.oneOff ? 'one-off' : kind,
     stacks: [],

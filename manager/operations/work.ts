@@ -10,6 +10,7 @@ import {
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { runtimeDependencies } from '../specs/compose-dependencies.ts';
 import { isScheduled } from '../specs/cron-labels.ts';
+import { isHeldByData } from '../specs/data-hold.ts';
 import { isDeployed } from '../specs/deployed.ts';
 import { isSameVersion } from '../specs/same-container.ts';
 import {
@@ -24,9 +25,12 @@ import { isActiveRun, isJobSpec } from '../store/job.ts';
 import { isDown } from '../store/node-status.ts';
 import { isStopped } from '../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
+import type { VolumeRow } from '../store/tables/volumes.ts';
 import { isLive, isPlaced, taskError } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { activeOperation } from '../volumes/rules/changes.ts';
+import { homeNode } from '../volumes/rules/copies.ts';
+import { isOpen } from '../volumes/rules/group-member.ts';
 import { isDatabaseServer } from '../volumes/rules/one-offs.ts';
 import { slotsUsing, volumeRow, volumesOfService } from '../volumes/rules/users.ts';
 import type { Activity } from './activity.ts';
@@ -159,16 +163,17 @@ export function usersOfVolumes(view: StoreView, names: readonly string[]): reado
   return names.flatMap((name) => slotsUsing(view, name).map(({ service }) => service));
 }
 
-/** True while a task that existed at `byMs` and mounts the volume is on its first way up. */
-export function hasStartingTasks(view: StoreView, name: string, byMs: number): boolean {
-  return usersOfVolumes(view, [name])
-    .filter(({ job, current }) => job === undefined && !isStopped(current.spec))
-    .flatMap(({ id }) => view.tasksOfService(id))
-    .some(
-      (task) =>
-        isLive(task) &&
-        task.reportedState < TaskState.running &&
-        !task.restart &&
-        task.createdAtMs <= byMs,
-    );
+/** True while a task that the volume's operation has replaced is on its first way up, and nothing else holds it. */
+export function hasStartingTasks(view: StoreView, row: VolumeRow): boolean {
+  if (!isOpen(homeNode(view, row))) return false;
+  const isStarting = (task: TaskRow): boolean =>
+    isLive(task) &&
+    task.reportedState < TaskState.running &&
+    !task.restart &&
+    task.createdAtMs <= (row.operation?.endedAtMs ?? 0);
+  return usersOfVolumes(view, [row.id])
+    .filter(
+      (one) => !one.job && !isStopped(one.current.spec) && !isHeldByData(view, one, one.current),
+    )
+    .some(({ id }) => view.tasksOfService(id).some(isStarting));
 }

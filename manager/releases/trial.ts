@@ -33,6 +33,7 @@ import { optOutText } from '../volumes/rules/group-splits.ts';
 import { sizesIn } from '../volumes/rules/standby/wanted.ts';
 import { whyNoCopy } from '../volumes/rules/standby/room.ts';
 import { describeImpairment, isStalled } from '../lifecycle/node-health.ts';
+import { nodesAwaitingWork } from '../operations/turns.ts';
 
 /** Replicas of one service that the trial places. */
 const replicasMax = 1000;
@@ -379,7 +380,8 @@ function place(
   home: NodeRow | undefined,
 ): string | undefined {
   const { id, spec } = service;
-  const demand = demandOf(view, id, spec);
+  const drainedIds = nodesAwaitingWork(view, view.service(asId<'service'>(id)));
+  const demand = { ...demandOf(view, id, spec), drainedIds };
   const score = { occupants: 0, serviceTasks: 0, totalTasks: 0, failures: 0, failedAtMs: 0 };
   const all = [...loads].map(([row, load]) => new Candidate({ ...score, row }, load, demand));
   const mode = spec.mode?.mode;

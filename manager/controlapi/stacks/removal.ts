@@ -88,8 +88,9 @@ export async function removeStack(
   const lock = new StackLock(parts, caller.context, stack, 'removal');
   let Interrupted: string | undefined;
   const prepare = (now: StoreView): [] => {
-    // A resumed removal takes the lock of its first attempt over, instead of waiting for it to expire.
-    const owns = ({ kind }: Activity): boolean => resumed !== undefined && kind === 'removal';
+    // A resumed removal takes the lock of its first attempt over, instead of waiting for it to expire. A `down` has a command.
+    const owns = ({ kind }: Activity): boolean =>
+      kind === 'command' || (resumed !== undefined && kind === 'removal');
     const wanted = { ...onStack('remove', stack, everyService(now, stack)), owns };
     Interrupted = titlesOf(admitted(now, wanted, parts.nowMs()).interrupted) || undefined;
     if (resumed) checkNothingNew(now, stack, resumed);

@@ -243,7 +243,9 @@ export function startRelease(
     new Set(objectsOfStack(view, plan.Stack).map(({ id }) => id));
   const used = new Set(services.flatMap(({ spec }) => objectIdsOf(spec)));
   const reused = objectIds(parts.proposer.view).intersection(used);
+  let earlierIds: readonly string[] = [];
   const prepare = (view: StoreView, stack: StackRow | undefined): readonly Release[] => {
+    earlierIds = stack?.releases.commands.map(({ id }) => id) ?? [];
     if (isRestoring(view))
       throw new ShoalError('conflict', 'the cluster is still being restored: see "shoal status"');
     const ruling = rulingOn(view, onStack(kind, plan.Stack), parts.nowMs());
@@ -271,7 +273,7 @@ export function startRelease(
         role: context.role ?? '',
         startedAtMs: parts.nowMs(),
       });
-      const begun = startChange(view, stack, { ...staged, key: parts.key }, release);
+      const begun = startChange(view, stack, { ...staged, key: parts.key, earlierIds }, release);
       const start = withSetByHand(view, stack, begun);
       if (staged.rollbackTo !== 0) return start;
       const unpins = services.flatMap(({ spec, before }) =>
@@ -347,7 +349,7 @@ function fallbackOf(
 function startChange(
   view: StoreView,
   stack: StackRow,
-  staged: Staged & Pick<Naming, 'key'>,
+  staged: Staged & Pick<Naming, 'key'> & { readonly earlierIds: readonly string[] },
   begun: Release,
 ): Change<number> {
   const { services, timeoutMs, rollbackTo, pathClasses, pathStates, key, origin } = staged;
@@ -400,7 +402,7 @@ function startChange(
         answers,
         preview,
         hold: hold && !staged.data ? newDataHold({ serviceIds }) : hold,
-        commands: commandsAfter(stack, services),
+        commands: commandsAfter(stack, services, staged.earlierIds),
         lock: undefined,
       }),
     ],
@@ -408,13 +410,16 @@ function startChange(
   };
 }
 
-/** A deploy takes its services over from the commands in progress. */
+/** A deploy takes its services over from the commands that are older than its request. */
 export function commandsAfter(
   { releases }: StackRow,
   services: readonly ServicePlan[],
+  earlierIds?: readonly string[],
 ): readonly StackCommand[] {
   const ids = services.filter(({ action }) => action !== 'orphan').map(({ id }) => id);
-  return withoutServices(releases.commands, ids, 'release');
+  return releases.commands.flatMap((one) =>
+    earlierIds?.includes(one.id) === false ? one : withoutServices([one], ids, 'release'),
+  );
 }
 
 /** Changes what a stack remembers. Path classes and states are added to the known ones, and an unknown origin erases none. */

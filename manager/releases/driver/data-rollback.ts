@@ -9,7 +9,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import { removeServiceChange } from '../../controlapi/services/service.ts';
 import type { Draft } from '../../store/decider.ts';
-import { isLive } from '../../store/task-state.ts';
+import { isLive, isPlaced } from '../../store/task-state.ts';
 import {
   activeOperation,
   beginOperation,
@@ -140,7 +140,15 @@ function commit({ view, stack, release, nowMs }: Scope, data: DataRollback): Dra
   );
   if (oneOff !== undefined) return removeServiceChange(view, oneOff.id);
   // A job's run must not start again on the earlier data.
-  const cut = servicesOfStack(view, stack.id).find(({ job }) => job?.runs.some(isActiveRun));
+  const cut = servicesOfStack(view, stack.id).find(({ id, job }) =>
+    job?.runs
+      .filter(isActiveRun)
+      .some((run) =>
+        view
+          .tasksOfService(id)
+          .some((task) => isPlaced(task) && task.jobIteration === run.iteration),
+      ),
+  );
   if (cut !== undefined) return { ...stopJobChange(cut), reason: 'release staging' };
   const changed = partsOf(view, release).filter(isChanged);
   const hold = newDataHold({

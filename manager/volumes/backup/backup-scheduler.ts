@@ -52,6 +52,7 @@ const maxVolumeBackups = 3;
 
 /** The longest sleep, so that a step of the wall clock delays no backup for long. */
 const sleepMaxMs = 60_000;
+const turnPollMs = 1000;
 const checkSleepMaxMs = 3_600_000;
 /** A scheduled backup waits this long after a move or a restore, so that the tasks have started and the client has seen its end. */
 const settleMs = 30_000;
@@ -208,14 +209,11 @@ export class BackupScheduler {
   #startMs({ name, volume }: Target): number {
     const active = activeOperation(volume);
     if (active?.kind === VolumeOperationKind.operationBackup) return 0;
-    // A backup that stops no task needs no turn beside an operation that only waits.
-    if (active && (begunOperation(volume) || backupMethod(this.#view, name).mode === 'stop')) {
-      const { awaited } = rulingOn(this.#view, onVolumes(this.#view, 'backup', [name]));
-      if (awaited.some(({ id }) => id === active.id)) return Infinity;
-    }
     const state = storedBackups(this.#view, name)?.state;
     const atMs = state === undefined ? Infinity : nextAttemptMs(state, this.#parts.calendar);
     const last = volume?.operation;
+    if (last !== undefined && atMs <= this.#writer.nowMs && this.#hasToWait(name))
+      return this.#writer.nowMs + turnPollMs;
     if (atMs === 0 || last === undefined) return atMs;
     if (last.kind !== VolumeOperationKind.operationBackup)
       return Math.max(atMs, last.endedAtMs + settleMs);
@@ -223,6 +221,16 @@ export class BackupScheduler {
     const nextMs =
       last.waitingSinceMs && nextDueMs(this.#parts.calendar, state?.schedule ?? '', last.endedAtMs);
     return Math.max(atMs, nextMs);
+  }
+
+  /** True while the volume has another operation. The backup waits for releases and jobs later, as an operation of its own. */
+  #hasToWait(name: string): boolean {
+    const view = this.#view;
+    if (!begunOperation(volumeRow(view, name)) && backupMethod(view, name).mode !== 'stop')
+      return false;
+    return rulingOn(view, onVolumes(view, 'backup', [name]), this.#writer.nowMs).awaited.some(
+      ({ volumes }) => volumes,
+    );
   }
 
   async #sleepUntil(backupAtMs: number, checkAtMs: number, signal: AbortSignal): Promise<void> {

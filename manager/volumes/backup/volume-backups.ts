@@ -30,7 +30,6 @@ import { activeStandby } from '../rules/standby/pairs.ts';
 import { backUpPair, type Batch } from './standby-backups.ts';
 import { seriesOf } from '../../store/tables/volumes.ts';
 import { deadlines } from '../../deadlines.ts';
-import { hasStartingTasks } from '../../operations/work.ts';
 import { storedUnsaved } from '../rules/unsaved-data.ts';
 
 type ExtraDump = Pick<NewSnapshots, 'extraDump'> & Pick<Taken, 'dumpError'>;
@@ -200,12 +199,7 @@ export class VolumeBackups {
 
   /** Returns the id of the new operation, which is not stored if another one came first. */
   async #begin(name: string, signal: AbortSignal): Promise<string> {
-    const { writer, newOperationId, clock } = this.#parts;
-    const sinceMs = clock.nowMs();
-    // On a slow node, frequent backups would stop each task before it serves.
-    const isStarting = (): boolean => hasStartingTasks(this.#view, name, Infinity);
-    while (clock.nowMs() - sinceMs < deadlines.resumeMs && isStarting())
-      await clock.sleep(1000, signal);
+    const { writer, newOperationId } = this.#parts;
     const fields = { id: newOperationId(), kind: VolumeOperationKind.operationBackup };
     const begin = (view: StoreView): Write | undefined => {
       const row = volumeRow(view, name);

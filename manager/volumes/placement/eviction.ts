@@ -29,6 +29,7 @@ import { asksForReboot } from '../../specs/reboot.ts';
 import { pickTarget, readyStandby } from './standby-swap.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { describeImpairment, healthOf, isStalled } from '../../lifecycle/node-health.ts';
+import { onVolumes, rulingOn } from '../../operations/ruling.ts';
 import { wouldFit } from '../../scheduler/has-room.ts';
 import { checkVolumes } from '../transition/check.ts';
 
@@ -63,7 +64,16 @@ export function planEviction(view: StoreView, volume: VolumeRow, now: DecideTime
   );
   const hasGrown = own.volumes.some((row) => leftOutOfMove(view, row));
   if (!mustLeave(group) || hasStalledTarget || hasGrown) return withdraw(group);
-  if (group.volumes.some((row) => activeOperation(row) !== undefined)) return noDecision;
+  // The move waits for releases and jobs later, as an operation of its own.
+  const { awaited } = rulingOn(
+    view,
+    onVolumes(
+      view,
+      'drain',
+      group.volumes.map(({ id }) => id),
+    ),
+  );
+  if (awaited.some(({ volumes }) => volumes)) return noDecision;
   const failed = group.volumes.find(isStranded)?.operation;
   const hasTried = failed !== undefined && failed.toNodeId !== '';
   const failedNodeIds = [...(failed?.failedNodeIds ?? []), ...(hasTried ? [failed.toNodeId] : [])];

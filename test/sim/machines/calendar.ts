@@ -1,6 +1,6 @@
 import type { Calendar } from '../../../common/pure/calendar.ts';
 
-const periodsMs = { '* * * * *': 60_000, '0 0 * * *': 86_400_000 };
+const periodsMs = { '* * * * *': 60_000, '0 * * * *': 3_600_000, '0 0 * * *': 86_400_000 };
 
 /**
  * A cron calendar that supports only those patterns. The real calendar's library reads the process's

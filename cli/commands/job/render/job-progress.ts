@@ -32,8 +32,10 @@ export function runProgress(seen: RunObservation): {
   if (state === 'active') return { lines, verdict: { kind: 'waiting' } };
   if (state === 'complete')
     return { lines: [...lines, 'job complete'], verdict: { kind: 'converged' } };
+  const isLast = job.Runs.at(-1)?.Iteration === iteration;
   const cause = errors[0] === undefined ? '' : `: ${errors[0].error}`;
-  const outcome = state === 'failed' ? `failed${cause}` : 'was replaced by a newer run';
+  const outcome =
+    state === 'failed' ? `failed${cause}` : isLast ? 'was stopped' : 'was replaced by a newer run';
   const message = `run ${String(iteration)} of job ${job.Name} ${outcome}`;
   return { lines, verdict: { kind: 'failed', message } };
 }
