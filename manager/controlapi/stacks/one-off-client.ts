@@ -110,7 +110,8 @@ function stateOf(view: StoreView, task: TaskRow): OneOffStatus {
     return { State: 'ended', Message: '', ExitCode: exitCode };
   const Message = taskError(task, view);
   if (isOver(task)) {
-    const causes = 'it was removed, its node was drained, or its volume was moved or backed up';
+    const causes =
+      'it was removed, "shoal job stop" has ended it, or its node or its data was taken away';
     return { State: 'ended', Message: Message || `it was stopped: ${causes}` };
   }
   if (isPlaced(task) && isDown(view.node(task.nodeId)))
