@@ -9,8 +9,9 @@ import { blockBytes, padded, readerOf, tarHeader } from '../run/image-archive/ta
 import type { TarEntry, TarReader } from '../run/image-archive/tar.ts';
 import { replaceFile } from '../run/replace-file.ts';
 import type { LayerBlob } from '../ports/layer-files.ts';
+import { unlessCode } from '../run/failures.ts';
 import { layerArchive } from '../run/image-archive/layer-archive.ts';
-import { blobOf, filesIn, LayerDirectory, nameOf, unlessMissing } from './layer-directory.ts';
+import { blobOf, filesIn, LayerDirectory, nameOf } from './layer-directory.ts';
 
 const indexName = /^[0-9a-f]{64}$/;
 const indexText = /^(?:(?:[0-9a-f]{64}-){1,2}\d+\n)+$/;
@@ -160,7 +161,7 @@ export class ImageArchiveFiles implements ImageArchives {
 
   /** Empty if the index is missing or damaged. */
   async #entriesOf(hex: string): Promise<readonly string[]> {
-    const bytes = await unlessMissing(this.#disk.readFile(`${this.#index}/${hex}`));
+    const bytes = await unlessCode('notFound', this.#disk.readFile(`${this.#index}/${hex}`));
     const text = new TextDecoder().decode(bytes);
     return indexText.test(text) ? text.trim().split('\n') : [];
   }

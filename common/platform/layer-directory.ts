@@ -3,6 +3,7 @@ import type { Disk, DiskEntry, DiskFile } from '../ports/disk.ts';
 import type { LayerBlob, LayerFiles, SentBlob } from '../ports/layer-files.ts';
 import { isShoalError, ShoalError } from '../pure/errors.ts';
 import { encodeUtf8 } from '../pure/utf8.ts';
+import { unlessCode } from '../run/failures.ts';
 import { maxDocumentBytes } from '../run/image-archive/image-identity.ts';
 import { damaged, inBlocks } from '../run/image-archive/tar.ts';
 import { digestLayer, gunzipFor, sha256 } from './engine/layer-digest.ts';
@@ -182,14 +183,5 @@ export function blobOf(name: string): LayerBlob | undefined {
 }
 
 export async function filesIn(disk: LayerDisk, directory: string): Promise<readonly DiskEntry[]> {
-  return (await unlessMissing(disk.list(directory))) ?? [];
-}
-
-export async function unlessMissing<Result>(call: Promise<Result>): Promise<Result | undefined> {
-  try {
-    return await call;
-  } catch (error) {
-    if (isShoalError(error, 'notFound')) return undefined;
-    throw error;
-  }
+  return (await unlessCode('notFound', disk.list(directory))) ?? [];
 }

@@ -1,3 +1,4 @@
+import { errorOf } from '../../common/run/failures.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
 import {
   RestoreStage,
@@ -36,7 +37,6 @@ import type { TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { nodeNameOf } from '../reports/timeline/names.ts';
 import { reasonWith } from '../reports/timeline/reasons.ts';
-import { errorOf } from '../volumes/backup/content-backup.ts';
 import { NodeJobs, type NodeJobParts } from '../volumes/backup/node-jobs.ts';
 import type { LeaderWriter, Write } from '../leader/leader-writer.ts';
 import { changeRestore, destinationOf } from './restore-steps.ts';

@@ -1,6 +1,7 @@
 import type { Commands } from '../../common/ports/commands.ts';
-import { isShoalError, lastingRefusal } from '../../common/pure/errors.ts';
+import { lastingRefusal } from '../../common/pure/errors.ts';
 import { parseIpv6 } from '../../common/pure/ipv6.ts';
+import { errorOf } from '../../common/run/failures.ts';
 import { WireGuardDevices } from '../../worker/network/encryption/wireguard-devices.ts';
 import { probeOverlay } from '../../worker/network/probe.ts';
 
@@ -12,12 +13,8 @@ export async function probeEncryption(
 ): Promise<string> {
   if (parseIpv6(address) !== undefined)
     return 'the tunnels need an IPv4 address: give one with --data-path-addr';
-  try {
-    await new WireGuardDevices(commands, '').probe(signal);
-  } catch (error) {
-    if (!isShoalError(error) || signal.aborted) throw error;
-    return error.message;
-  }
+  const error = await errorOf(new WireGuardDevices(commands, '').probe(signal), signal);
+  if (error) return error.message;
   return await probeOverlay(commands, signal);
 }
 

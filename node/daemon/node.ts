@@ -45,6 +45,7 @@ import { prepareStop } from './prepare-stop.ts';
 import { readMarks, recognizeMachine } from '../identity/machine.ts';
 import { saveMachine } from '../roles/machine-claim.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
+import { unlessCode } from '../../common/run/failures.ts';
 import { deadlines } from '../deadlines.ts';
 import { joinKeyFor, type JoinKey } from './join-key.ts';
 
@@ -340,9 +341,7 @@ export class Node implements NodeControl, AsyncDisposable {
     this.#identity = new PersistedIdentity(this.#identityFile, identity, true);
     this.#step({ kind: 'started', hasIdentity: true });
     this.#resuming = this.#resume();
-    await this.#awaitRoles(unlockWaitMs, context).catch((error: unknown) => {
-      if (!isShoalError(error, 'timeout')) throw error;
-    });
+    await unlessCode('timeout', this.#awaitRoles(unlockWaitMs, context));
   }
 
   async leave(context: RequestContext, force: boolean): Promise<readonly string[]> {

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import type { Clock } from '../../common/ports/clock.ts';
-import { isShoalError } from '../../common/pure/errors.ts';
+import { orUndefined } from '../../common/run/failures.ts';
 import { pollDelayMs } from '../../common/run/poll-delay.ts';
 import type { NodeDescription } from '../../proto/gen/objects.ts';
 import type { PublishedPorts } from '../../worker/proxy/port.ts';
@@ -29,9 +29,7 @@ export class RebootWatch {
   /** @throws the signal's reason once `signal` aborts */
   async run(clock: Clock, changed: () => void, signal: AbortSignal): Promise<void> {
     // The proxy's process id is known once it has responded.
-    await this.#proxy.stats(signal).catch((error: unknown) => {
-      if (!isShoalError(error)) throw error;
-    });
+    await orUndefined(this.#proxy.stats(signal));
     for (;;) {
       const before = JSON.stringify(this.report);
       await this.refresh();

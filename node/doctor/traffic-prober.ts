@@ -3,6 +3,7 @@ import type { EngineApi } from '../../common/ports/engine-api.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
 import { maxStretch, withStallLimit } from '../../common/run/deadline.ts';
+import { unlessCode } from '../../common/run/failures.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import type {
   CollectTrafficResponse,
@@ -186,13 +187,9 @@ export class TrafficProber implements AsyncDisposable {
   ): Promise<Origin | undefined> {
     if (networkId === trialNetworkId)
       return { bridge: network.bridge, address, gateway: network.gateway };
-    try {
-      const { Pid: pid } = (await this.#parts.engine.inspectContainer(member.name, signal)).State;
-      return pid > 0 ? { pid } : undefined;
-    } catch (error) {
-      if (isShoalError(error, 'notFound')) return undefined;
-      throw error;
-    }
+    const inspection = this.#parts.engine.inspectContainer(member.name, signal);
+    const pid = (await unlessCode('notFound', inspection))?.State.Pid ?? 0;
+    return pid > 0 ? { pid } : undefined;
   }
 
   #trial(): Pick<TrialNetwork, 'applied' | 'hold'> {

@@ -1,6 +1,6 @@
-import { isShoalError } from '../../common/pure/errors.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
+import { unlessCode } from '../../common/run/failures.ts';
 import type { Call, Route } from './call.ts';
 import { splitExecId } from './containers/exec-id.ts';
 import { containerOperations } from './containers/operations.ts';
@@ -60,8 +60,6 @@ export class StartupHold {
     const wait = withDeadline({ clock, durationMs, signal }, (inner) =>
       awaitSignal(resumed, inner),
     );
-    return wait.catch((error: unknown) => {
-      if (!isShoalError(error, 'timeout')) throw error;
-    });
+    return unlessCode('timeout', wait);
   }
 }

@@ -1,9 +1,10 @@
 import { dirname } from 'node:path';
 
-import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { ShoalError } from '../../common/pure/errors.ts';
 import { asId } from '../../common/pure/ids.ts';
 import type { NodeId } from '../../common/pure/ids.ts';
 import type { Disk } from '../../common/ports/disk.ts';
+import { unlessCode } from '../../common/run/failures.ts';
 import { replaceFile } from '../../common/run/replace-file.ts';
 import type { Identity, KnownManager } from '../roles/identity.ts';
 import { seal, unseal } from './seal.ts';
@@ -68,13 +69,8 @@ export class IdentityFile {
 
   async #read(): Promise<ReadonlyMap<string, unknown> | undefined> {
     const path = this.#path;
-    let bytes: Uint8Array;
-    try {
-      bytes = await this.#disk.readFile(path);
-    } catch (error) {
-      if (isShoalError(error, 'notFound')) return undefined;
-      throw error;
-    }
+    const bytes = await unlessCode('notFound', this.#disk.readFile(path));
+    if (bytes === undefined) return undefined;
     const fields = parseFields(bytes, path);
     const version = wholeNumber(fields.get('version'));
     if (version === undefined) throw damaged(path, undefined);

@@ -5,6 +5,7 @@ import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { Random } from '../../common/pure/random.ts';
 import { awaitWithin } from '../../common/run/deadline.ts';
+import { orUndefined } from '../../common/run/failures.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { newReadyRequest } from '../../proto/gen/dispatcher.ts';
 import { dispatcherClient } from '../../proto/rpc/dispatcher.ts';
@@ -87,7 +88,7 @@ export class ManagerSelector implements AsyncDisposable {
     if (silent === undefined) return;
     try {
       for (let retries = 0; this.#dialed === silent; retries += 1) {
-        const found = await this.#probeUnlessRefused(this.#addresses(), signal);
+        const found = await orUndefined(this.#probeAll(this.#addresses(), signal));
         if (found !== undefined) await clock.sleep(lastChanceMs, signal);
         signal.throwIfAborted();
         if (this.#dialed !== silent) return;
@@ -146,7 +147,7 @@ export class ManagerSelector implements AsyncDisposable {
   ): Promise<RpcChannel> {
     if (addresses.length > 0 && !(await hasCaughtUp(own, signal)) && !this.#isClosed) {
       signal.throwIfAborted();
-      this.#take(await this.#probeUnlessRefused(addresses, signal));
+      this.#take(await orUndefined(this.#probeAll(addresses, signal)));
     }
     this.#dials.dropAll();
     return this.#dialed ?? own;
@@ -171,18 +172,6 @@ export class ManagerSelector implements AsyncDisposable {
     const before = this.#known.filter((address) => !places.has(address));
     this.#known = [...now, ...before.slice(0, formerAddressesMax)];
     return this.#known;
-  }
-
-  async #probeUnlessRefused(
-    addresses: readonly string[],
-    signal: AbortSignal,
-  ): Promise<string | undefined> {
-    try {
-      return await this.#probeAll(addresses, signal);
-    } catch (error) {
-      if (!isShoalError(error)) throw error;
-      return undefined;
-    }
   }
 
   /**

@@ -1,4 +1,4 @@
-import { isShoalError } from '../../common/pure/errors.ts';
+import { orUndefined } from '../../common/run/failures.ts';
 import type { ContainerView, Executor } from '../executor/contract.ts';
 
 /** The pause grows by this much with each failed check. All checks together take about a minute. */
@@ -20,9 +20,7 @@ export class EarlyChecks {
   async run(executor: Executor, taskId: string, signal: AbortSignal): Promise<number | undefined> {
     if (this.#checksLeft === 0) return undefined;
     this.#checksLeft -= 1;
-    const result = await executor.checkHealth(taskId, signal).catch((error: unknown) => {
-      if (!isShoalError(error)) throw error;
-    });
+    const result = await orUndefined(executor.checkHealth(taskId, signal));
     if (result === false) return (checksMax - this.#checksLeft) * pauseStepMs;
     // A check that hangs is not repeated, because its processes would pile up.
     this.#checksLeft = 0;

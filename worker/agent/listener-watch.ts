@@ -1,8 +1,8 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { HostSocket, HostSockets } from '../../common/ports/host-sockets.ts';
-import { isShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { predefinedNetworkIds } from '../../common/pure/network-kinds.ts';
+import { orUndefined } from '../../common/run/failures.ts';
 import { pollDelayMs } from '../../common/run/poll-delay.ts';
 import type { Assignment } from '../../proto/gen/dispatcher.ts';
 import type { PortFailure } from '../../proto/gen/node.ts';
@@ -68,9 +68,7 @@ export class ListenerWatch implements ListenerReportsServer {
       if (now !== causes) [causes, changedAtMs] = [now, nowMs];
       if (nowMs - changedAtMs > calmMs && nowMs - readAtMs < calmMs) continue;
       readAtMs = nowMs;
-      await this.#refresh(signal).catch((error: unknown) => {
-        if (!isShoalError(error)) throw error;
-      });
+      await orUndefined(this.#refresh(signal));
     }
   }
 

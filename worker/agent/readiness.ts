@@ -1,7 +1,6 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { TaskSockets } from '../../common/ports/task-sockets.ts';
 import { backoffMs } from '../../common/pure/backoff.ts';
-import { isShoalError } from '../../common/pure/errors.ts';
 import type { Listener } from '../../common/pure/listeners.ts';
 import type { Assignment, ReadinessChecks } from '../../proto/gen/dispatcher.ts';
 import {
@@ -15,6 +14,7 @@ import type { ContainerView, Executor } from '../executor/contract.ts';
 import { closedPortText, listensElsewhere } from '../task/closed-port.ts';
 import type { RouteProbe } from '../../proto/gen/routes.ts';
 import { routeTitle } from '../../common/pure/service-routes.ts';
+import { orUndefined } from '../../common/run/failures.ts';
 
 /** How long a program may listen only on other ports, or take to install that of its health check. */
 const patienceMs = 60_000;
@@ -270,9 +270,7 @@ export class Readiness {
     signal: AbortSignal,
   ): Promise<Obstacle> {
     const { executor, clock } = this.#parts;
-    const program = await executor.missingCheckProgram(taskId, signal).catch((error: unknown) => {
-      if (!isShoalError(error)) throw error;
-    });
+    const program = await orUndefined(executor.missingCheckProgram(taskId, signal));
     this.#searchAtMs = program === '' ? Infinity : clock.nowMs() + searchPauseMs;
     if (!program) return program === '' ? noObstacle : this.#obstacle;
     const { command = [], args = [], healthcheck } = spec?.container ?? {};

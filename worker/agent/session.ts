@@ -3,6 +3,7 @@ import { limits } from '../../common/pure/limits.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { RpcChannel } from '../../common/ports/rpc.ts';
+import { unlessCode } from '../../common/run/failures.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import {
@@ -236,9 +237,7 @@ export class Session {
     for (;;) {
       await this.#parts.clock.sleep(pingMs, signal);
       if (this.#sessionId !== '') return;
-      await this.#send(newHeartbeatRequest({ ping: true }), signal).catch((error: unknown) => {
-        if (!isShoalError(error) || error.code !== 'notFound') throw error;
-      });
+      await unlessCode('notFound', this.#send(newHeartbeatRequest({ ping: true }), signal));
     }
   }
 

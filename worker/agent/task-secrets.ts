@@ -5,6 +5,7 @@ import { fileReferences } from '../../common/pure/file-references.ts';
 import type { RemappedRoot } from '../../common/pure/id-mapping.ts';
 import { expandFiles, type SourceFile } from '../../common/pure/template/file-templates.ts';
 import type { TemplateNode } from '../../common/pure/template/task-context.ts';
+import { errorOf } from '../../common/run/failures.ts';
 import type { Assignment, AssignmentsMessage, FileData } from '../../proto/gen/dispatcher.ts';
 
 const permissionBits = 0o777;
@@ -119,12 +120,9 @@ export class TaskSecrets {
   }
 
   async #logFailure(removal: Promise<void>): Promise<void> {
-    try {
-      await removal;
-    } catch (error) {
-      if (!isShoalError(error)) throw error;
+    const error = await errorOf(removal);
+    if (error)
       this.#log.at('warn', 'the secrets and configs of a task could not be removed', { error });
-    }
   }
 }
 

@@ -3,6 +3,7 @@ import { limits } from '../../common/pure/limits.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { TaskSockets } from '../../common/ports/task-sockets.ts';
+import { unlessCode } from '../../common/run/failures.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
 import { Semaphore } from '../../common/run/semaphore.ts';
 import { type Assignment, type FoundIdentity } from '../../proto/gen/dispatcher.ts';
@@ -181,9 +182,7 @@ export class TaskSet {
     const { executor, databases } = this.#parts;
     try {
       if (databases !== undefined) {
-        await executor.stop(taskId, 0, signal).catch((error: unknown) => {
-          if (!isShoalError(error, 'engineRefused')) throw error;
-        });
+        await unlessCode('engineRefused', executor.stop(taskId, 0, signal));
         const container = await executor.inspect(taskId, signal);
         if (container?.state === 'exited') await databases.checkpoint(container, signal);
       }

@@ -1,8 +1,8 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { ContainerSummary, EngineApi, EngineEvent } from '../../common/ports/engine-api.ts';
-import { isShoalError } from '../../common/pure/errors.ts';
 import { taskLabels } from '../../common/pure/task-labels.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
+import { orUndefined } from '../../common/run/failures.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { EndpointSet } from '../../proto/gen/dispatcher.ts';
@@ -108,13 +108,8 @@ export class StoppedAttachments {
   }
 
   async #list(signal: AbortSignal): Promise<readonly ContainerSummary[] | undefined> {
-    try {
-      return await this.#parts.engine.listContainers({}, signal);
-    } catch (error) {
-      // The executor already logs that the engine is unavailable.
-      if (!isShoalError(error)) throw error;
-      return undefined;
-    }
+    // The executor already logs that the engine is unavailable.
+    return await orUndefined(this.#parts.engine.listContainers({}, signal));
   }
 
   /** Recomputes `stopped` from the engine's container list. @returns true when it has changed */

@@ -2,7 +2,8 @@
 import type { DiskReading, GarbageKind, WalkDirectory } from '../../common/ports/disk-room.ts';
 import type { ImageStore } from '../../common/ports/image-store.ts';
 import { excessOf, nothing, sumOf, type Amount } from '../../common/pure/amount.ts';
-import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { ShoalError } from '../../common/pure/errors.ts';
+import { orUndefined } from '../../common/run/failures.ts';
 import { CopyState, type PairReport, type VolumeCopy } from '../../proto/gen/objects.ts';
 import { newDiskReport, newDiskUserReport, type DiskReport } from '../../proto/gen/usage.ts';
 import type { DiskOwner } from './disk-owner.ts';
@@ -58,9 +59,7 @@ export async function measureDisks(
       shares.push({ ...amount, device, user: userOf(...path.split('/')) });
   }
   // Only the engine can tell its layers apart. If it fails, as it may on a full disk, they all count as images.
-  const layers = await imageStore.otherLayers(signal).catch((error: unknown) => {
-    if (!isShoalError(error)) throw error;
-  });
+  const layers = await orUndefined(imageStore.otherLayers(signal));
   const { device = -1 } = (await owner.read(images)) ?? {};
   for (const kind of ['containers', 'build-cache'] as const) {
     const part = { device, bytes: layers?.[kind] ?? 0, inodes: 0 };

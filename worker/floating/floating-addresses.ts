@@ -1,8 +1,9 @@
-import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { ShoalError } from '../../common/pure/errors.ts';
 import { parseIpv4 } from '../../common/pure/ipv4.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { ServerCall } from '../../common/ports/rpc.ts';
+import { errorOf } from '../../common/run/failures.ts';
 import type { FloatingGroup } from '../../proto/gen/dispatcher.ts';
 import {
   newAddressCheck,
@@ -121,11 +122,7 @@ export class FloatingAddresses implements AddressChecksServer {
   }
 
   async #attempt(removal: Promise<void>): Promise<void> {
-    try {
-      await removal;
-    } catch (error) {
-      if (!isShoalError(error)) throw error;
-      this.#parts.log.at('warn', 'cannot remove a floating address', { error });
-    }
+    const error = await errorOf(removal);
+    if (error) this.#parts.log.at('warn', 'cannot remove a floating address', { error });
   }
 }

@@ -3,6 +3,7 @@ import { crc32 } from '../../common/pure/crc.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import type { Disk, DiskFile } from '../../common/ports/disk.ts';
 import type { Log } from '../../common/ports/log.ts';
+import { unlessCode } from '../../common/run/failures.ts';
 import { replaceFile } from '../../common/run/replace-file.ts';
 import type { Assignment, EndpointSet, TaskReport, Topology } from '../../proto/gen/dispatcher.ts';
 import {
@@ -120,20 +121,12 @@ export class Journal implements AsyncDisposable {
    */
   async #load(): Promise<void> {
     try {
-      for (const record of readFrames(await this.#readAll()))
+      const stored = await unlessCode('notFound', this.#disk.readFile(this.#path));
+      for (const record of readFrames(stored ?? new Uint8Array(0)))
         this.#take(withoutCredentials(decodeJournalRecord(record)));
     } catch (error) {
       if (!isShoalError(error, 'corrupt')) throw error;
       this.#log.at('warn', 'journal has a corrupt record; ignoring the rest', { error });
-    }
-  }
-
-  async #readAll(): Promise<Uint8Array> {
-    try {
-      return await this.#disk.readFile(this.#path);
-    } catch (error) {
-      if (isShoalError(error, 'notFound')) return new Uint8Array(0);
-      throw error;
     }
   }
 

@@ -4,6 +4,7 @@ import { networkIdLabel } from '../../common/pure/network-kinds.ts';
 import { parseCidr, subnetsOverlap } from '../../common/pure/ipv4.ts';
 import type { NodeNetwork } from '../../proto/gen/dispatcher.ts';
 import { taskLabels } from '../../common/pure/task-labels.ts';
+import { unlessCode } from '../../common/run/failures.ts';
 import {
   engineName,
   networkBody,
@@ -123,12 +124,9 @@ export class Bridges {
     const pids = new Map<string, number>();
     const containers = (await this.#find(engineId, signal))?.Containers ?? {};
     for (const [id, { IPv4Address }] of Object.entries(containers)) {
-      try {
-        const { Pid } = (await this.#engine.inspectContainer(id, signal)).State;
-        if (Pid > 0) pids.set(IPv4Address.split('/')[0] ?? '', Pid);
-      } catch (error) {
-        if (!isShoalError(error, 'notFound')) throw error;
-      }
+      const details = await unlessCode('notFound', this.#engine.inspectContainer(id, signal));
+      const pid = details?.State.Pid ?? 0;
+      if (pid > 0) pids.set(IPv4Address.split('/')[0] ?? '', pid);
     }
     return pids;
   }
@@ -181,12 +179,7 @@ export class Bridges {
   }
 
   async #find(name: string, signal: AbortSignal): Promise<NetworkDetails | undefined> {
-    try {
-      return await this.#engine.inspectNetwork(name, signal);
-    } catch (error) {
-      if (isShoalError(error, 'notFound')) return undefined;
-      throw error;
-    }
+    return await unlessCode('notFound', this.#engine.inspectNetwork(name, signal));
   }
 
   /**

@@ -10,6 +10,7 @@ import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { isEncrypted } from '../../common/pure/network-kinds.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
+import { errorOf } from '../../common/run/failures.ts';
 import { SingleFlight } from '../../common/run/single-flight.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
@@ -583,13 +584,7 @@ export class NodeNetworks implements NetworkSink {
   }
 
   async #syncFailure(signal: AbortSignal): Promise<ShoalError | undefined> {
-    try {
-      await this.#kernel.sync(signal);
-      return undefined;
-    } catch (error) {
-      if (!isShoalError(error) || signal.aborted) throw error;
-      return error;
-    }
+    return await errorOf(this.#kernel.sync(signal), signal);
   }
 
   #repairLater(error: unknown, signal: AbortSignal): void {

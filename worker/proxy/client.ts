@@ -8,6 +8,7 @@ import type { Random } from '../../common/pure/random.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
 import { withStallLimit } from '../../common/run/deadline.ts';
+import { orUndefined } from '../../common/run/failures.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { EndpointSet, NetworkUpdate } from '../../proto/gen/dispatcher.ts';
 import {
@@ -321,12 +322,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
   /** Connects to the proxy's control socket. Returns undefined when no proxy is listening. */
   async #dial(signal: AbortSignal): Promise<ByteStream | undefined> {
     const { net, socketPath } = this.#dependencies;
-    try {
-      return await net.dial({ kind: 'unix', path: socketPath }, signal);
-    } catch (error) {
-      if (!isShoalError(error)) throw error;
-      return undefined;
-    }
+    return await orUndefined(net.dial({ kind: 'unix', path: socketPath }, signal));
   }
 
   /** Waits until a proxy is needed, then starts one and connects. */

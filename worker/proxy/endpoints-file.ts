@@ -3,6 +3,7 @@ import type { Log } from '../../common/ports/log.ts';
 import { concatBytes } from '../../common/pure/bytes.ts';
 import { crc32 } from '../../common/pure/crc.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
+import { errorOf } from '../../common/run/failures.ts';
 import { replaceFile } from '../../common/run/replace-file.ts';
 import {
   decodeProxyEndpoints,
@@ -73,12 +74,8 @@ export class EndpointsFile {
   }
 
   async remove(): Promise<void> {
-    try {
-      await this.#disk.remove(this.#path);
-    } catch (error) {
-      if (!isShoalError(error)) throw error;
-      this.#log.at('warn', 'endpoint snapshot cannot be removed', { error });
-    }
+    const error = await errorOf(this.#disk.remove(this.#path));
+    if (error) this.#log.at('warn', 'endpoint snapshot cannot be removed', { error });
   }
 }
 

@@ -1,10 +1,11 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { ContainerStats, ContainerSummary, EngineApi } from '../../common/ports/engine-api.ts';
 import type { ServerCall } from '../../common/ports/rpc.ts';
-import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { taskLabels } from '../../common/pure/task-labels.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
+import { orUndefined } from '../../common/run/failures.ts';
 import { RecentResults } from '../../common/run/recent-results.ts';
 import {
   newNodeUsageReport,
@@ -97,11 +98,9 @@ export class UsageSampler implements UsageReportsServer {
   async #sample(id: string, signal: AbortSignal): Promise<Sample> {
     const { engine, clock } = this.#parts;
     const before = this.#recent(id)?.stats;
-    const stats = await this.#ask(signal, (inner) => engine.containerStats(id, inner)).catch(
-      (error: unknown) => {
-        if (!isShoalError(error) || signal.aborted) throw error;
-        return undefined;
-      },
+    const stats = await orUndefined(
+      this.#ask(signal, (inner) => engine.containerStats(id, inner)),
+      signal,
     );
     const sample = { atMs: clock.nowMs(), ...figuresOf(before, stats) };
     this.#samples.set(id, sample);

@@ -41,6 +41,7 @@ import { isLiveAt, liveRecord, usedBy, type LocalCopies } from './local-copies.t
 import { SlowWalks, walkKey } from './slow-walks.ts';
 import { isHostPath, isTaskOf, mounts } from './users.ts';
 import { previewLabel } from '../../common/pure/previews.ts';
+import { unlessCode } from '../../common/run/failures.ts';
 import type { NodePairs } from './node-pairs.ts';
 
 /** How long a node walks its volumes for one request. Sizes that take longer are left out. */
@@ -220,13 +221,12 @@ export class VolumeServer implements NodeVolumesServer {
   async #find(names: readonly string[], signal: AbortSignal): Promise<readonly HostVolume[]> {
     const found: HostVolume[] = [];
     for (const name of new Set(names)) {
-      try {
-        const volume = await this.#parts.copies.host.find(name, signal);
-        if (volume !== undefined) found.push(volume);
-      } catch (error) {
-        // A volume of another kind is no copy.
-        if (!isShoalError(error, 'failedPrecondition')) throw error;
-      }
+      // A volume of another kind is no copy.
+      const volume = await unlessCode(
+        'failedPrecondition',
+        this.#parts.copies.host.find(name, signal),
+      );
+      if (volume !== undefined) found.push(volume);
     }
     return found;
   }
@@ -313,15 +313,8 @@ export class VolumeServer implements NodeVolumesServer {
   }
 
   async #removeContainer({ containerId, labels }: VolumeUser, signal: AbortSignal): Promise<void> {
-    try {
-      await this.#parts.engine.removeContainer(
-        containerId,
-        { force: false, volumes: !mayLeaveVolumes(labels) },
-        signal,
-      );
-    } catch (error) {
-      if (!isShoalError(error, 'notFound')) throw error;
-    }
+    const options = { force: false, volumes: !mayLeaveVolumes(labels) };
+    await unlessCode('notFound', this.#parts.engine.removeContainer(containerId, options, signal));
   }
 }
 

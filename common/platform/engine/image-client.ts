@@ -1,5 +1,4 @@
 import { majorVersionIn } from '../../pure/database-versions.ts';
-import { isShoalError } from '../../pure/errors.ts';
 import type {
   EngineImages,
   ExportedImage,
@@ -22,6 +21,7 @@ import { listOf, member, numberOf, parseEngineJson, textOf, textsOf } from './pa
 import { engineError, type EngineCall, type EngineTransport } from './transport.ts';
 import { enginePullSilenceMs } from './limits.ts';
 import { isRegistryRefusal } from '../../pure/registry-auth.ts';
+import { unlessCode } from '../../run/failures.ts';
 
 /** Time for the engine to save or load one image. */
 const imageTransferMs = 3_600_000;
@@ -235,7 +235,5 @@ function imageCall(method: EngineCall['method'], reference: string, rest: string
 
 /** An engine fails to inspect an image that is damaged, or that it is removing. */
 function unlessRefused<Result>(call: Promise<Result>): Promise<Result | undefined> {
-  return call.catch((error: unknown): undefined => {
-    if (!isShoalError(error, 'engineRefused')) throw error;
-  });
+  return unlessCode('engineRefused', call);
 }

@@ -2,8 +2,9 @@ import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import { actorName } from '../../../common/ports/identity.ts';
 import type { RiskApi } from '../../../proto/ports/risk-api.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
+import { unlessCode } from '../../../common/run/failures.ts';
 import { Slicer } from '../../../common/run/slicer.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { newAcceptedRisk, newRiskAcceptance, Table } from '../../../proto/gen/objects.ts';
@@ -37,11 +38,7 @@ export class RiskControl implements RiskApi {
   }
 
   async list({ signal }: RequestContext): Promise<readonly Risk[]> {
-    try {
-      await this.#parts.proposer.barrier(signal);
-    } catch (error) {
-      if (!isShoalError(error, 'lostQuorum')) throw error;
-    }
+    await unlessCode('lostQuorum', this.#parts.proposer.barrier(signal));
     return Array.from(await this.#find(signal), ([id, one]) => riskView(this.#view, id, one));
   }
 

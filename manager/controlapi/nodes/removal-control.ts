@@ -1,7 +1,8 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { errorOf } from '../../../common/run/failures.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { NodeRemoval } from '../../../proto/http/node-removal.ts';
@@ -74,13 +75,10 @@ export class RemovalControl implements RemovalApi {
       findNode(proposer.view, nodeRef),
     )) {
       if (target === undefined) continue;
-      try {
-        const parts = { proposer, clock: this.#parts.ca.clock, streams: this.#streams };
-        await fetchOn(parts, { nodeId: target.id, image: `${tag}@${imageId}` }, signal);
-      } catch (error) {
-        if (signal.aborted || !isShoalError(error)) throw error;
-        failures.push(`${tag} to ${nodeName(target)} (${error.message})`);
-      }
+      const parts = { proposer, clock: this.#parts.ca.clock, streams: this.#streams };
+      const fetching = fetchOn(parts, { nodeId: target.id, image: `${tag}@${imageId}` }, signal);
+      const error = await errorOf(fetching, signal);
+      if (error) failures.push(`${tag} to ${nodeName(target)} (${error.message})`);
     }
     if (failures.length > 0)
       throw new ShoalError('failedPrecondition', `cannot copy image ${shortList(failures)}`);

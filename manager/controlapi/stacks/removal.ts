@@ -36,6 +36,7 @@ import { withStallLimit } from '../../../common/run/deadline.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { stopMsMax } from '../../orchestrator/restart/plan-restart.ts';
 import type { RequestContext } from '../../../common/ports/api-call.ts';
+import { orUndefined } from '../../../common/run/failures.ts';
 import { currentData } from '../../releases/data-record.ts';
 import { isStalled } from '../../lifecycle/node-health.ts';
 import type { Activity } from '../../operations/activity.ts';
@@ -268,9 +269,7 @@ async function keepRenewing(clock: Clock, lock: StackLock, signal: AbortSignal):
   for (;;) {
     await clock.sleep(renewalMs, signal);
     // The next write reports a lost lock.
-    await lock.renew().catch((error: unknown) => {
-      if (!isShoalError(error)) throw error;
-    });
+    await orUndefined(lock.renew());
   }
 }
 

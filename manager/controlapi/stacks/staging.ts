@@ -1,8 +1,9 @@
 // Stores a planned release. Under the stack's lock it creates the networks, files and parts, and then one change set starts it.
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { actorName } from '../../../common/ports/identity.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
+import { orUndefined } from '../../../common/run/failures.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import {
   newPartDependency,
@@ -210,14 +211,9 @@ export class StackLock {
     const { view } = this.#parts.proposer;
     if (view.row(Table.stacks, this.#stack)?.releases.lock?.id !== this.id) return;
     const context = { ...this.#context, signal: new AbortController().signal };
-    try {
-      await this.#submit(
-        (_, stack) => stagingChange([putReleases(stack, { lock: undefined })]),
-        context,
-      );
-    } catch (error) {
-      if (!isShoalError(error)) throw error;
-    }
+    const unlock: LockedChange<void> = (_, stack) =>
+      stagingChange([putReleases(stack, { lock: undefined })]);
+    await orUndefined(this.#submit(unlock, context));
   }
 }
 

@@ -5,6 +5,7 @@ import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import type { NodeId } from '../../../common/pure/ids.ts';
 import { invariant } from '../../../common/pure/invariant.ts';
 import { dayMs, isWindowOpen } from '../../../common/pure/update-schedule.ts';
+import { errorOf } from '../../../common/run/failures.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { newRegistryImage } from '../../../proto/gen/images.ts';
 import {
@@ -115,12 +116,8 @@ export class UpdateScheduler {
 
   /** One stack's failure must not stop the others, nor the manager. The next pass tries again. */
   async #guarded(work: Promise<void>, signal: AbortSignal): Promise<void> {
-    try {
-      await work;
-    } catch (error) {
-      if (signal.aborted || !isShoalError(error)) throw error;
-      this.#parts.log.at('warn', 'cannot run an update schedule; retrying', { error });
-    }
+    const error = await errorOf(work, signal);
+    if (error) this.#parts.log.at('warn', 'cannot run an update schedule; retrying', { error });
   }
 
   /** A check that throws must not stop one leader after the other. */

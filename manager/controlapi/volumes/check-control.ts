@@ -4,6 +4,7 @@ import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { hasIdPrefix } from '../../../common/pure/snapshot-id.ts';
 import { awaitWithin } from '../../../common/run/deadline.ts';
+import { orUndefined } from '../../../common/run/failures.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
 import type { BackupChecks } from '../../../proto/gen/objects.ts';
 import type {
@@ -224,13 +225,9 @@ async function damagedTimes(
   const times: Record<string, string> = {};
   for (const { kind, damage } of result?.repositories ?? []) {
     if (damage === undefined || damage.snapshots.length === 0) continue;
-    const all = await checks
-      .jobs(kind as RepositoryKind)
-      .run((client) => client.snapshots(signal), signal)
-      .catch((error: unknown) => {
-        if (signal.aborted || !isShoalError(error)) throw error;
-        return [];
-      });
+    const jobs = checks.jobs(kind as RepositoryKind);
+    const listing = jobs.run((client) => client.snapshots(signal), signal);
+    const all = (await orUndefined(listing, signal)) ?? [];
     for (const id of damage.snapshots) {
       const found = all.find((one) => hasIdPrefix(one, id));
       if (found !== undefined) times[id] = snapshotView(found).Time;

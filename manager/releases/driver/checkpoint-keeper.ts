@@ -26,6 +26,7 @@ import { repeatable, runStep } from '../../leader/node-step.ts';
 import { isStalled } from '../../lifecycle/node-health.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { ProgressMarks } from '../../../common/pure/progress-text.ts';
+import { errorOf } from '../../../common/run/failures.ts';
 import { releaseActivities, type NodeChannels } from '../../controlapi/stacks/activities.ts';
 import { begunOperation } from '../../volumes/rules/changes.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
@@ -176,13 +177,10 @@ export class CheckpointKeeper {
 
   /** The node's next report ends the wait. */
   async #remove(node: NodeRow, copy: CheckpointCopy, signal: AbortSignal): Promise<void> {
-    try {
-      const jobs = new NodeJobs(this.#parts, jobNodeOf(node));
-      await jobs.run((client) => client.removeCheckpoint(copy, signal), signal);
-    } catch (error) {
-      if (signal.aborted || !isShoalError(error)) throw error;
-      this.#parts.log.at('warn', 'cannot delete a checkpoint; retrying', { error });
-    }
+    const jobs = new NodeJobs(this.#parts, jobNodeOf(node));
+    const removal = jobs.run((client) => client.removeCheckpoint(copy, signal), signal);
+    const error = await errorOf(removal, signal);
+    if (error) this.#parts.log.at('warn', 'cannot delete a checkpoint; retrying', { error });
     await this.#parts.clock.sleep(removalRetryMs, signal);
   }
 }

@@ -1,8 +1,9 @@
 // Each file tree and pushed image is one snapshot of one file, which is named after its hash.
 import { imageFileName } from '../../../common/ports/backup-stream.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
 import type { Sha256 } from '../../../common/pure/hmac.ts';
 import type { NodeId } from '../../../common/pure/ids.ts';
+import { errorOf } from '../../../common/run/failures.ts';
 import { newStoreFileJob, type ResticRepository } from '../../../proto/gen/backups.ts';
 import { describeContent, holdersOfContent, type Content } from '../../releases/contents.ts';
 import {
@@ -130,17 +131,4 @@ async function storeImage(
 /** Resolves to the message of an expected failure, or to no text. */
 export async function failureOf(work: Promise<unknown>, signal: AbortSignal): Promise<string> {
   return (await errorOf(work, signal))?.message ?? '';
-}
-
-export async function errorOf(
-  work: Promise<unknown>,
-  signal: AbortSignal,
-): Promise<ShoalError | undefined> {
-  try {
-    await work;
-    return undefined;
-  } catch (error) {
-    if (signal.aborted || !isShoalError(error)) throw error;
-    return error;
-  }
 }

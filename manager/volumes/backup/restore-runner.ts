@@ -17,6 +17,7 @@ import { restoredPair } from './pair-restore.ts';
 import { nodeRefOf } from '../rules/copies.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { previewLabel } from '../../../common/pure/previews.ts';
+import { errorOf, orUndefined } from '../../../common/run/failures.ts';
 import { repeatable } from '../../leader/node-step.ts';
 
 const discardMs = 30_000;
@@ -103,12 +104,8 @@ async function adviceAfterDamage(
   to: string,
   signal: AbortSignal,
 ): Promise<string> {
-  const all = await jobs
-    .run((client) => client.snapshots(signal), signal)
-    .catch((error: unknown) => {
-      if (signal.aborted || !isShoalError(error)) throw error;
-      return [];
-    });
+  const listing = jobs.run((client) => client.snapshots(signal), signal);
+  const all = (await orUndefined(listing, signal)) ?? [];
   const damaged = all.find(({ id }) => id === job.snapshot);
   if (damaged === undefined)
     return `Choose another from "shoal volume snapshots ${shellQuote(job.name)}"`;
@@ -125,14 +122,12 @@ export async function discard(
   { jobs, job }: { readonly jobs: NodeJobs; readonly job: RestoreVolumeJob },
   signal: AbortSignal,
 ): Promise<void> {
-  try {
-    await withDeadline({ clock, durationMs: discardMs, signal }, (inner) =>
-      jobs.run((client) => client.restore('discard', job, inner), inner),
-    );
-  } catch (error) {
-    if (!isShoalError(error)) throw error;
+  const discarding = withDeadline({ clock, durationMs: discardMs, signal }, (inner) =>
+    jobs.run((client) => client.restore('discard', job, inner), inner),
+  );
+  const error = await errorOf(discarding);
+  if (error)
     log.at('warn', 'cannot remove the files of a failed restore', { name: job.name, error });
-  }
 }
 
 /** The labels with which a task would have created the volume, such as its stack's name. */

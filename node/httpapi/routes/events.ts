@@ -1,7 +1,8 @@
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
 import { isInScope } from '../../../common/pure/stack-scope.ts';
 import type { ClusterEvent, Filters } from '../../../proto/ports/cluster-api.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
+import { unlessCode } from '../../../common/run/failures.ts';
 import type { NodeControl } from '../../../proto/ports/node-control.ts';
 import type { Call, Route } from '../call.ts';
 import type { EngineCalls } from '../engine-calls.ts';
@@ -139,12 +140,7 @@ async function tryEngine(
   call: Call,
   span: EventSpan,
 ): Promise<EngineEvents | undefined> {
-  try {
-    return await askEngineEvents(engine, call, span);
-  } catch (error) {
-    if (isShoalError(error, 'engineUnavailable')) return undefined;
-    throw error;
-  }
+  return await unlessCode('engineUnavailable', askEngineEvents(engine, call, span));
 }
 
 /**

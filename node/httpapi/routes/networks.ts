@@ -2,6 +2,7 @@ import { ShoalError, isShoalError } from '../../../common/pure/errors.ts';
 import { isOverlay, isPredefinedNetwork } from '../../../common/pure/network-kinds.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { JsonFields } from '../../../common/pure/json-fields.ts';
+import { unlessCode } from '../../../common/run/failures.ts';
 import { requireRole } from '../../../manager/controlapi/access/require-role.ts';
 import { readJsonBody } from '../body.ts';
 import type { Call, Route } from '../call.ts';
@@ -243,12 +244,7 @@ async function findInSwarm(scope: Scope): Promise<ShownNetwork | undefined> {
     const named = networks.find(({ spec }) => spec.name === ref);
     return named ?? (prefixed.length === 1 ? prefixed[0] : undefined);
   }
-  try {
-    return await control.cluster().getNetwork(scope.call.context, ref);
-  } catch (error) {
-    if (isShoalError(error, 'notFound')) return undefined;
-    throw error;
-  }
+  return await unlessCode('notFound', control.cluster().getNetwork(scope.call.context, ref));
 }
 
 function refOf({ params }: Call): string {

@@ -3,9 +3,10 @@ import { randomUUID } from 'node:crypto';
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { NodeControl } from '../../../proto/ports/node-control.ts';
 import type { TaskContainer } from '../../../proto/ports/task-container-api.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
 import { awaitWithin, withDeadline } from '../../../common/run/deadline.ts';
 import type { JsonObject } from '../../../common/pure/json.ts';
+import { unlessCode } from '../../../common/run/failures.ts';
 import type { TerminalEnd, TerminalSize } from '../../../proto/http/terminal.ts';
 import { requireRole } from '../../../manager/controlapi/access/require-role.ts';
 import { joinExecId, splitExecId } from '../../httpapi/containers/exec-id.ts';
@@ -95,9 +96,7 @@ export class TaskShell implements Disposable {
   /** Says why the output has ended. */
   async outcome({ id }: Attached): Promise<TerminalEnd> {
     const stopped = { Ended: `task ${this.#task.name} has stopped` };
-    const exec = await this.#json('execInspect', id).catch((error: unknown) => {
-      if (!isShoalError(error, 'notFound')) throw error;
-    });
+    const exec = await unlessCode('notFound', this.#json('execInspect', id));
     if (exec === undefined) return stopped;
     const { ExitCode, Pid } = exec;
     if (typeof ExitCode !== 'number') return { Ended: 'the connection to the task was lost' };

@@ -1,6 +1,7 @@
 import type { ImageDetails, PullProgress } from '../../../common/ports/engine-api.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { isFromRegistry } from '../../../common/pure/image-reference.ts';
+import { unlessCode } from '../../../common/run/failures.ts';
 import { SingleFlight } from '../../../common/run/single-flight.ts';
 import { isDiskFull, withRoom, type Expect, type ImageRoomParts } from '../image-room.ts';
 import type { PulledImages } from '../pulled/pulled-images.ts';
@@ -130,12 +131,7 @@ export class Images {
   }
 
   async #local(image: string, signal: AbortSignal): Promise<ImageDetails | undefined> {
-    try {
-      return await this.#parts.engine.inspectImage(image, signal);
-    } catch (error) {
-      if (isShoalError(error, 'notFound')) return undefined;
-      throw error;
-    }
+    return await unlessCode('notFound', this.#parts.engine.inspectImage(image, signal));
   }
 
   /**

@@ -2,6 +2,7 @@ import type { ContainerCreateBody, EngineApi } from '../../../common/ports/engin
 import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { logProbePrefix } from '../../../common/pure/task-labels.ts';
+import { unlessCode } from '../../../common/run/failures.ts';
 import { SingleFlight } from '../../../common/run/single-flight.ts';
 
 const rotated = { Type: 'json-file', Config: { 'max-size': '10m', 'max-file': '3' } };
@@ -60,10 +61,7 @@ export class LogRotation {
   }
 
   async #remove(name: string, signal: AbortSignal): Promise<void> {
-    try {
-      await this.#parts.engine.removeContainer(name, { force: false, volumes: true }, signal);
-    } catch (error) {
-      if (!isShoalError(error, 'notFound')) throw error;
-    }
+    const options = { force: false, volumes: true };
+    await unlessCode('notFound', this.#parts.engine.removeContainer(name, options, signal));
   }
 }

@@ -3,8 +3,8 @@ import type {
   ContainerDetails,
   EngineApi,
 } from '../../../common/ports/engine-api.ts';
-import { isShoalError } from '../../../common/pure/errors.ts';
 import { containerPathOf } from '../../../common/pure/image-volumes.ts';
+import { unlessCode } from '../../../common/run/failures.ts';
 
 /** `body` with the image, the host name and the anonymous volumes of the container that it replaces. */
 export async function replacementBody(
@@ -20,9 +20,7 @@ export async function replacementBody(
     mounts.set(path, { ...volume, ...mounts.get(path) });
   }
   // The tag may have moved to another version.
-  const tagged = await engine.inspectImage(old.Image, signal).catch((error: unknown) => {
-    if (!isShoalError(error, 'notFound')) throw error;
-  });
+  const tagged = await unlessCode('notFound', engine.inspectImage(old.Image, signal));
   return {
     ...body,
     Image: tagged?.Id === old.ImageId ? old.Image : (old.ImageId ?? old.Image),

@@ -8,6 +8,7 @@ import { nothing, sumOf, type Amount } from '../../../common/pure/amount.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { keeperRepository, keeperTag, repositoryOf } from '../../../common/pure/image-reference.ts';
 import { imageUseTest } from '../../../common/pure/image-use.ts';
+import { orUndefined } from '../../../common/run/failures.ts';
 import { pollDelayMs } from '../../../common/run/poll-delay.ts';
 import { newImageList } from '../../../proto/gen/images.ts';
 import { imageDirectoryClient } from '../../../proto/rpc/images.ts';
@@ -46,9 +47,7 @@ export class ImageCollector implements Reclaimer {
     const { pulled, clock } = this.#parts;
     for (let waitMs = firstCheckMs; ; waitMs = recordCheckMs) {
       await clock.sleep(pollDelayMs(clock, waitMs), signal);
-      await pulled.owned(signal).catch((error: unknown) => {
-        if (signal.aborted || !isShoalError(error)) throw error;
-      });
+      await orUndefined(pulled.owned(signal), signal);
     }
   }
 

@@ -1,6 +1,7 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { orUndefined } from '../../../common/run/failures.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { hasMesh, type NodePlan } from '../../dataplane/kernel/node-plan.ts';
 import { planWireGuard } from '../../dataplane/kernel/wireguard-plan.ts';
@@ -151,9 +152,7 @@ export class Encryption {
         });
       }
       signal.throwIfAborted();
-      await this.sync(signal).catch((error: unknown) => {
-        if (!isShoalError(error) || signal.aborted) throw error;
-      });
+      await orUndefined(this.sync(signal), signal);
     }
   }
 

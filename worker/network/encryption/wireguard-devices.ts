@@ -1,6 +1,7 @@
 import type { Commands } from '../../../common/ports/commands.ts';
 import { encryptedTunnelDevice, wireGuardPrefix } from '../../../common/pure/data-plane.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { unlessCode } from '../../../common/run/failures.ts';
 import { readDeviceEntries, type Link } from '../../dataplane/kernel/ip-listing.ts';
 import { standbyRouteLines } from '../../dataplane/kernel/standby-path.ts';
 import {
@@ -100,12 +101,8 @@ export class WireGuardDevices {
     const links = await this.#tools.links(signal);
     if (links.some(({ name }) => name === this.#device))
       return await this.#delete(this.#device, signal);
-    try {
-      // `wg` removes the socket that a killed `wireguard-go` has left.
-      await this.#show('listen-port', signal);
-    } catch (error) {
-      if (!isShoalError(error, 'notFound')) throw error;
-    }
+    // `wg` removes the socket that a killed `wireguard-go` has left.
+    await unlessCode('notFound', this.#show('listen-port', signal));
   }
 
   /** Replaces a device that does not respond, or one of an earlier node on this host, which would hold the port. */

@@ -1,4 +1,5 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
+import { unlessCode } from '../../../common/run/failures.ts';
 import {
   newBackupResult,
   newInspection,
@@ -69,9 +70,7 @@ async function inspect(
   const repositoryId = await checker.identify(signal);
   if (repositoryId === '') {
     // This throws for a disk that is not mounted, which is no damage.
-    await repository.snapshots(signal).catch((error: unknown) => {
-      if (!isShoalError(error, 'corrupt')) throw error;
-    });
+    await unlessCode('corrupt', repository.snapshots(signal));
     return newInspection({ missing: expected });
   }
   const repaired = await scanAndRepair(checker, known, signal);

@@ -6,9 +6,10 @@ import type {
 } from '../../../../common/platform/engine/volume-client.ts';
 import { runProgram } from '../../../../common/platform/programs.ts';
 import type { EngineApi, VolumeUser } from '../../../../common/ports/engine-api.ts';
-import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
+import { ShoalError } from '../../../../common/pure/errors.ts';
 import { shellQuote } from '../../../../common/pure/shell-quote.ts';
 import { isKeptName, taskLabels } from '../../../../common/pure/task-labels.ts';
+import { unlessCode } from '../../../../common/run/failures.ts';
 import { mayLeaveVolumes } from '../../../task/image-volumes.ts';
 import { isTaskOf, mounts } from '../../users.ts';
 import { recordBeside } from '../record-file.ts';
@@ -104,9 +105,7 @@ async function removeWithUsers(
 ): Promise<void> {
   for (const { containerId, labels } of users) {
     const options = { force: false, volumes: !mayLeaveVolumes(labels) };
-    await engine.removeContainer(containerId, options, signal).catch((error: unknown) => {
-      if (!isShoalError(error, 'notFound')) throw error;
-    });
+    await unlessCode('notFound', engine.removeContainer(containerId, options, signal));
   }
   await makeRemovable(volume, signal);
   await volumes.remove(volume.name, signal);
