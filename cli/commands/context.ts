@@ -219,6 +219,13 @@ export function isRefusal(error: unknown, code: RefusalCode): boolean {
   return error instanceof DaemonError && error.code === code;
 }
 
+/** Returns a rejection handler that explains with `message` why an older daemon lacks the route. */
+export function ifRouteUnknown(message: string): (error: unknown) => never {
+  return (error) => {
+    throw isRefusal(error, 'unknownRoute') ? new CliError(message) : error;
+  };
+}
+
 /**
  * Creates the error for an invalid flag or argument. The message should name it and say what to
  * give instead.

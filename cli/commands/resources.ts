@@ -178,13 +178,8 @@ export async function findSwarmNetwork(
   signal: AbortSignal,
 ): Promise<Sparse<Network>> {
   const path = apiPath('networks', network);
-  try {
-    const query = { scope: 'swarm' };
-    return (await context.api.call({ method: 'GET', path, query }, signal)) as Sparse<Network>;
-  } catch (error) {
-    if (isNotFound(error)) return undefined;
-    throw error;
-  }
+  const answer = context.api.call({ method: 'GET', path, query: { scope: 'swarm' } }, signal);
+  return (await unlessNotFound(answer)) as Sparse<Network> | undefined;
 }
 
 /** Prints the warnings in a daemon response, one per line. */
@@ -202,6 +197,16 @@ export function idOf(answer: unknown): string {
 /** True for a 404 response from the daemon. */
 export function isNotFound(error: unknown): boolean {
   return error instanceof DaemonError && error.status === 404;
+}
+
+/** Undefined if the daemon lacks the object, or is of an older release and lacks the route. */
+export async function unlessNotFound<Answer>(answer: Promise<Answer>): Promise<Answer | undefined> {
+  try {
+    return await answer;
+  } catch (error) {
+    if (isNotFound(error)) return undefined;
+    throw error;
+  }
 }
 
 /** Maximum number of attempts at an update while other clients keep changing the object. */

@@ -4,14 +4,7 @@ import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type * as http from '../../../proto/http/tokens.ts';
 import { renderList } from '../../render/format.ts';
 import { printable } from '../../render/text.ts';
-import {
-  CliError,
-  type CommandContext,
-  exitCodes,
-  isRefusal,
-  type OutputFlags,
-  usageError,
-} from '../context.ts';
+import { type CommandContext, ifRouteUnknown, type OutputFlags, usageError } from '../context.ts';
 import { printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { parseDurationNanoseconds } from '../service/spec/quantities.ts';
@@ -73,16 +66,12 @@ async function createToken(
       throw usageError('--grant needs --stack: only a stack token has grants');
     return await callRoute(context, 'POST /shoal/tokens', { body: request }, signal);
   }
-  try {
-    const body = { ...request, Stacks: stack, Grants: grant };
-    return await callRoute(context, 'POST /shoal/stack-tokens', { body }, signal);
-  } catch (error) {
-    if (!isRefusal(error, 'unknownRoute')) throw error;
-    throw new CliError(
+  const body = { ...request, Stacks: stack, Grants: grant };
+  return await callRoute(context, 'POST /shoal/stack-tokens', { body }, signal).catch(
+    ifRouteUnknown(
       'this daemon is too old for --stack, so no token was created: upgrade all managers',
-      exitCodes.failed,
-    );
-  }
+    ),
+  );
 }
 
 function bundleHelp(directory: string): string {

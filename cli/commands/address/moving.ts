@@ -1,6 +1,6 @@
 import type { FloatingAddressInfo } from '../../../proto/http/addresses.ts';
 import type { CommandContext } from '../context.ts';
-import { isNotFound } from '../resources.ts';
+import { unlessNotFound } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 
 /** Empty for a daemon of a release without floating addresses. */
@@ -8,12 +8,7 @@ export async function askAddresses(
   context: CommandContext,
   signal: AbortSignal,
 ): Promise<readonly FloatingAddressInfo[]> {
-  try {
-    return await callRoute(context, 'GET /shoal/addresses', {}, signal);
-  } catch (error) {
-    if (isNotFound(error)) return [];
-    throw error;
-  }
+  return (await unlessNotFound(callRoute(context, 'GET /shoal/addresses', {}, signal))) ?? [];
 }
 
 /** Says why the node must not go down yet: an address is on its way to another node, or its only successor is still starting. */

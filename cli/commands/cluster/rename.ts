@@ -1,7 +1,7 @@
 import { checkClusterName } from '../../../common/pure/cluster-name.ts';
 import { printable } from '../../render/text.ts';
 import { askIdentity, clusterText } from '../cluster-name.ts';
-import { CliError, type CommandContext, decoded, isRefusal } from '../context.ts';
+import { type CommandContext, decoded, ifRouteUnknown } from '../context.ts';
 import { callRoute } from '../shoal-api.ts';
 
 /** `cluster rename`. Asking all contexts afterwards also saves the new name in those that lead here. */
@@ -14,10 +14,7 @@ export async function runClusterRename(
   const before = await askIdentity(context, signal);
   if (before.Name !== name)
     await callRoute(context, 'POST /shoal/cluster/rename', { body: { Name: name } }, signal).catch(
-      (error: unknown) => {
-        if (!isRefusal(error, 'unknownRoute')) throw error;
-        throw new CliError('a name for the cluster needs Shoal 0.7.0 or later on every manager');
-      },
+      ifRouteUnknown('a name for the cluster needs Shoal 0.7.0 or later on every manager'),
     );
   const { target } = context.api;
   const old = target ? ` ${clusterText(target, before.Name)}` : '';

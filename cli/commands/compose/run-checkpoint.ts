@@ -1,6 +1,6 @@
 import type { DeployRequest } from '../../../proto/http/stacks.ts';
 import { printable } from '../../render/text.ts';
-import { CliError, type CommandContext, isRefusal } from '../context.ts';
+import { CliError, type CommandContext, ifRouteUnknown } from '../context.ts';
 import { callRoute } from '../shoal-api.ts';
 import { awaitEnd } from '../stack/follow.ts';
 import { checkpointText } from '../stack/render/checkpoints.ts';
@@ -12,10 +12,9 @@ export async function checkpointFirst(
   signal: AbortSignal,
 ): Promise<void> {
   const started = callRoute(context, 'POST /shoal/stacks/:name/checkpoints', input, signal);
-  const { Release } = await started.catch((error: unknown) => {
-    if (!isRefusal(error, 'unknownRoute')) throw error;
-    throw new CliError('cannot take a checkpoint: upgrade all managers to 0.6.0 or later');
-  });
+  const { Release } = await started.catch(
+    ifRouteUnknown('cannot take a checkpoint: upgrade all managers to 0.6.0 or later'),
+  );
   if (Release === undefined) return context.err('no checkpoint: the stack has no data yet\n');
   context.err('taking a checkpoint\n');
   const { Checkpoint, Failure, DataAdvice } = await awaitEnd(context, input.name, Release, signal);

@@ -15,7 +15,7 @@ import {
   CliError,
   type CommandContext,
   decoded,
-  isRefusal,
+  ifRouteUnknown,
   type OutputFlags,
   usageError,
 } from '../context.ts';
@@ -87,10 +87,9 @@ export async function runEnvGenerate(
   const input = { name, body: { Names, Length, Encoding: flags.encoding } };
   // The route is separate, because an older manager would ignore a condition in the body of `set`.
   const route = 'POST /shoal/stacks/:name/variables/generate';
-  const { Changed } = await callRoute(context, route, input, signal).catch((error: unknown) => {
-    if (!isRefusal(error, 'unknownRoute')) throw error;
-    throw new CliError('this manager cannot generate variables: upgrade it to 0.6.0 or later');
-  });
+  const { Changed } = await callRoute(context, route, input, signal).catch(
+    ifRouteUnknown('this manager cannot generate variables: upgrade it to 0.6.0 or later'),
+  );
   context.out(`Generated ${Changed.join(', ')} for ${name}. The next deploy applies the change.\n`);
 }
 
@@ -214,7 +213,6 @@ async function nameOf(
   return args.options.projectName ?? (await findOwnStack(context, args, signal)).name;
 }
 
-function explainOlder(error: unknown): never {
-  if (!isRefusal(error, 'unknownRoute')) throw error;
-  throw new CliError('this manager cannot store variables: upgrade it to 0.5.0 or later');
-}
+const explainOlder = ifRouteUnknown(
+  'this manager cannot store variables: upgrade it to 0.5.0 or later',
+);

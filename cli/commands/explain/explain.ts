@@ -1,7 +1,7 @@
 import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { renderExplanation } from './render/explanation.ts';
 import { renderTimeline } from './render/timeline.ts';
-import { type CommandContext, CliError, isRefusal } from '../context.ts';
+import { CliError, type CommandContext, ifRouteUnknown } from '../context.ts';
 import { printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { sinceText } from '../since.ts';
@@ -52,7 +52,6 @@ export async function runTimeline(
     context.err(`The timeline is complete since ${complete}. Older routine has been dropped.\n`);
 }
 
-function explainMissing(error: unknown): never {
-  if (!isRefusal(error, 'unknownRoute')) throw error;
-  throw new CliError('the daemon lacks this command: it is of an older release, or not Shoal');
-}
+const explainMissing = ifRouteUnknown(
+  'the daemon lacks this command: it is of an older release, or not Shoal',
+);

@@ -3,7 +3,7 @@ import type { Service, Task } from '../../../proto/http/docker-objects.ts';
 import type { ServiceSpec } from '../../../proto/http/docker-specs.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type DaemonApi } from '../context.ts';
-import { apiPath, editsMax, isNotFound, isOutOfSequence } from '../resources.ts';
+import { apiPath, editsMax, isOutOfSequence, unlessNotFound } from '../resources.ts';
 import { waitUntil } from '../waiter.ts';
 import { hostnameOf, isRunning, list, mayRun, type Import } from './cluster.ts';
 import { joined } from './findings.ts';
@@ -68,11 +68,7 @@ export async function update(
 }
 
 export async function remove(api: DaemonApi, path: string, signal: AbortSignal): Promise<void> {
-  try {
-    await api.call({ method: 'DELETE', path, query: { force: 'true' } }, signal);
-  } catch (error) {
-    if (!isNotFound(error)) throw error;
-  }
+  await unlessNotFound(api.call({ method: 'DELETE', path, query: { force: 'true' } }, signal));
 }
 
 export async function tasksOf(

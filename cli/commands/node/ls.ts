@@ -1,7 +1,7 @@
 import { renderNodeList, sortNodes } from './render/node-list.ts';
 import { readNode } from '../../render/views.ts';
 import type { CommandContext } from '../context.ts';
-import { askList, getInfo, isNotFound, printJson } from '../resources.ts';
+import { askList, getInfo, printJson, unlessNotFound } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 
 export interface NodeLsFlags {
@@ -41,11 +41,6 @@ export async function nodeVersions(
   context: CommandContext,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, string>> {
-  try {
-    const answer = await callRoute(context, 'GET /shoal/node-versions', {}, signal);
-    return new Map(answer.map(({ ID, Version }) => [ID, Version]));
-  } catch (error) {
-    if (isNotFound(error)) return new Map();
-    throw error;
-  }
+  const answer = await unlessNotFound(callRoute(context, 'GET /shoal/node-versions', {}, signal));
+  return new Map(answer?.map(({ ID, Version }) => [ID, Version]));
 }

@@ -2,7 +2,7 @@
 import type { ClusterVolume } from '../../../proto/http/volumes.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext } from '../context.ts';
-import { isNotFound } from '../resources.ts';
+import { unlessNotFound } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { checkWith, type Observation, waitFor } from '../waiter.ts';
 
@@ -11,18 +11,9 @@ export async function listPairs(
   context: CommandContext,
   signal: AbortSignal,
 ): Promise<readonly ClusterVolume[]> {
-  try {
-    const volumes = await callRoute(
-      context,
-      'GET /shoal/volumes',
-      { query: { size: false } },
-      signal,
-    );
-    return volumes.filter(({ Standby }) => Standby !== undefined);
-  } catch (error) {
-    if (isNotFound(error)) return [];
-    throw error;
-  }
+  const answer = callRoute(context, 'GET /shoal/volumes', { query: { size: false } }, signal);
+  const volumes = (await unlessNotFound(answer)) ?? [];
+  return volumes.filter(({ Standby }) => Standby !== undefined);
 }
 
 export function hasCopyOn({ Home, Standby }: ClusterVolume, nodeId: string): boolean {

@@ -1,6 +1,6 @@
 import { formatRisks, renderAllRisks } from './render/risks.ts';
 import { printable } from '../../render/text.ts';
-import { CliError, type CommandContext, isRefusal, type OutputFlags } from '../context.ts';
+import { type CommandContext, ifRouteUnknown, type OutputFlags } from '../context.ts';
 import { printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 
@@ -32,7 +32,6 @@ export async function runRiskChange(
 }
 
 /** Explains the error of a daemon that lacks the routes of risks. */
-export function needsUpgrade(error: unknown): never {
-  if (!isRefusal(error, 'unknownRoute')) throw error;
-  throw new CliError('the manager runs an older release of Shoal: upgrade it for this command');
-}
+export const needsUpgrade: (error: unknown) => never = ifRouteUnknown(
+  'the manager runs an older release of Shoal: upgrade it for this command',
+);

@@ -3,7 +3,7 @@ import type { Sparse } from '../../../proto/http/sparse.ts';
 import { shortId } from '../../render/text.ts';
 import { readService, type ServiceView } from '../../render/views.ts';
 import type { CommandContext } from '../context.ts';
-import { apiPath, isNotFound } from '../resources.ts';
+import { apiPath, unlessNotFound } from '../resources.ts';
 
 export interface LogNameOptions {
   /** Whether ids are resolved to names. */
@@ -86,12 +86,7 @@ export class LogNames {
   }
 
   async #ask(path: string, signal: AbortSignal): Promise<unknown> {
-    try {
-      return await this.#context.api.call({ method: 'GET', path }, signal);
-    } catch (error) {
-      if (isNotFound(error)) return undefined;
-      throw error;
-    }
+    return await unlessNotFound(this.#context.api.call({ method: 'GET', path }, signal));
   }
 }
 

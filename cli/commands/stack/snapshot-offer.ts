@@ -9,7 +9,7 @@ import type { ProjectPath } from '../../compose/paths/project-paths.ts';
 import { printable } from '../../render/text.ts';
 import { shortSnapshot, timeWithAge } from '../volume/render/volume-backups.ts';
 import { CliError, type CommandContext } from '../context.ts';
-import { isNotFound } from '../resources.ts';
+import { unlessNotFound } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { followRestore } from '../volume/restore.ts';
 import { getVolume } from '../volume/volumes.ts';
@@ -94,10 +94,8 @@ export class SnapshotOffer {
     const restored: string[] = [];
     for (const { path, pathClass, volume: name } of plan.EmptyVolumes === undefined ? [] : paths) {
       if (pathClass !== 'data' || !name || this.#empty.some(({ Name }) => Name === name)) continue;
-      const volume = await getVolume(this.#context, { name, measure: false }, signal).catch(
-        (error: unknown) => {
-          if (!isNotFound(error)) throw error;
-        },
+      const volume = await unlessNotFound(
+        getVolume(this.#context, { name, measure: false }, signal),
       );
       if (volume?.Operation?.State !== 'done' || operationName(volume.Operation) !== 'restore')
         continue;

@@ -1,7 +1,7 @@
 import type { StackPaths } from '../../../proto/http/stack-paths.ts';
 import { projectUses, type ProjectSource } from '../../compose/paths/uses.ts';
 import { Place } from '../../compose/translate/findings.ts';
-import { isNotFound } from '../resources.ts';
+import { unlessNotFound } from '../resources.ts';
 import type { CommandContext } from '../context.ts';
 import { callRoute } from '../shoal-api.ts';
 
@@ -12,15 +12,7 @@ export async function getStackPaths(
   signal: AbortSignal,
 ): Promise<StackPaths | undefined> {
   if (projectUses(project, new Place([])).length === 0) return undefined;
-  try {
-    return await callRoute(
-      context,
-      'GET /shoal/stacks/:name/paths',
-      { name: project.model.name },
-      signal,
-    );
-  } catch (error) {
-    if (isNotFound(error)) return undefined;
-    throw error;
-  }
+  return await unlessNotFound(
+    callRoute(context, 'GET /shoal/stacks/:name/paths', { name: project.model.name }, signal),
+  );
 }

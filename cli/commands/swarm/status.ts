@@ -21,7 +21,7 @@ import {
 } from '../../render/views.ts';
 import { askConditions } from '../conditions.ts';
 import { CliError, type CommandContext, DaemonError } from '../context.ts';
-import { askList, isNotFound, printJson, getDocker } from '../resources.ts';
+import { askList, getDocker, printJson, unlessNotFound } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { countCauses } from '../../../proto/http/problem-groups.ts';
 import { askName } from '../cluster-name.ts';
@@ -72,7 +72,7 @@ export async function runStatus(
   const [lists, listed, risks, isRehearsal, encryption, addresses, name] = isAsked
     ? await Promise.all([
         orRefusal(askSwarm(context, flags, signal)),
-        orRefusal(unlessOld(callRoute(context, 'GET /shoal/problems', {}, signal))),
+        orRefusal(unlessNotFound(callRoute(context, 'GET /shoal/problems', {}, signal))),
         stacks === undefined ? askRisks(context, signal) : undefined,
         askRehearsal(context, signal),
         askEncryption(context, signal),
@@ -182,7 +182,7 @@ async function askSwarm(
   const [nodes, services, volumeProblems = []] = await Promise.all([
     askList(context, '/nodes', {}, signal),
     askList(context, '/services', {}, signal),
-    unlessOld(callRoute(context, 'GET /shoal/volumes/problems', {}, signal)),
+    unlessNotFound(callRoute(context, 'GET /shoal/volumes/problems', {}, signal)),
   ]);
   // The screen needs tasks only to show which images run during an update.
   const service = services
@@ -219,7 +219,9 @@ async function askRisks(
   context: CommandContext,
   signal: AbortSignal,
 ): Promise<readonly Risk[] | undefined> {
-  const answer = await orRefusal(unlessOld(callRoute(context, 'GET /shoal/risks', {}, signal)));
+  const answer = await orRefusal(
+    unlessNotFound(callRoute(context, 'GET /shoal/risks', {}, signal)),
+  );
   if (!(answer instanceof DaemonError)) return answer;
   context.err(`cannot list the risks: ${printable(answer.message)}\n`);
   return undefined;
@@ -248,16 +250,6 @@ async function askEncryption(
 ): Promise<EncryptionStatus | undefined> {
   const answer = await orRefusal(callRoute(context, 'GET /shoal/encryption', {}, signal));
   return answer instanceof DaemonError ? undefined : answer;
-}
-
-/** Returns undefined if the daemon is of an older release and lacks the route. */
-async function unlessOld<Answer>(answer: Promise<Answer>): Promise<Answer | undefined> {
-  try {
-    return await answer;
-  } catch (error) {
-    if (isNotFound(error)) return undefined;
-    throw error;
-  }
 }
 
 async function orRefusal<Answer>(answer: Promise<Answer>): Promise<Answer | DaemonError> {

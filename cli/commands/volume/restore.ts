@@ -6,7 +6,13 @@ import { printable } from '../../render/text.ts';
 import { shortSnapshot, timeWithAge } from './render/volume-backups.ts';
 import { agoText, replacedSize, undoHint } from './render/volumes.ts';
 import { confirm } from '../confirm.ts';
-import { CliError, type CommandContext, isRefusal, exitCodes, usageError } from '../context.ts';
+import {
+  CliError,
+  type CommandContext,
+  exitCodes,
+  ifRouteUnknown,
+  usageError,
+} from '../context.ts';
 import { followVolumeOperation } from './follow-volume.ts';
 import { callRoute } from '../shoal-api.ts';
 
@@ -135,10 +141,6 @@ async function cancel(
   context.out(`${printable(`Cancelled the restore of ${name}. ${state}`)}\n`);
 }
 
-function explainOldDaemon(error: unknown): never {
-  if (isRefusal(error, 'unknownRoute'))
-    throw new CliError(
-      'this manager cannot undo or cancel a restore: upgrade it to 0.4.0 or later',
-    );
-  throw error;
-}
+const explainOldDaemon = ifRouteUnknown(
+  'this manager cannot undo or cancel a restore: upgrade it to 0.4.0 or later',
+);

@@ -8,7 +8,7 @@ import type { Image, Version } from '../../../../proto/http/docker-responses.ts'
 import type { Sparse } from '../../../../proto/http/sparse.ts';
 import { printable } from '../../../render/text.ts';
 import { CliError, type DaemonApi, DaemonError } from '../../context.ts';
-import { isNotFound } from '../../resources.ts';
+import { isNotFound, unlessNotFound } from '../../resources.ts';
 import { routeRequest } from '../../shoal-api.ts';
 
 interface InspectedImage extends Image {
@@ -37,12 +37,9 @@ export async function getJson<Body = object>(
   path: string,
   signal: AbortSignal,
 ): Promise<Sparse<Body>> {
-  try {
-    return (await api.call({ method: 'GET', path }, signal)) as Sparse<Body>;
-  } catch (error) {
-    if (isNotFound(error)) return undefined;
-    throw error;
-  }
+  return (await unlessNotFound(api.call({ method: 'GET', path }, signal))) as
+    | Sparse<Body>
+    | undefined;
 }
 
 function imagePath(reference: string): string {

@@ -4,7 +4,7 @@ import { TaskGroup } from '../../../../common/run/task-group.ts';
 import type { ImportQuery, VolumeImport } from '../../../../proto/http/volume-archives.ts';
 import { printable } from '../../../render/text.ts';
 import { undoHint } from '../render/volumes.ts';
-import { CliError, type CommandContext, isRefusal, usageError } from '../../context.ts';
+import { type CommandContext, ifRouteUnknown, usageError } from '../../context.ts';
 import { followVolumeOperation } from '../follow-volume.ts';
 import { adviseOnOutage } from '../../outage.ts';
 import { routeRequest } from '../../shoal-api.ts';
@@ -89,13 +89,9 @@ export async function importVolume(
 }
 
 /** Rethrows an error, and explains that of a daemon which lacks the route. */
-export function explainOldDaemon(error: unknown): never {
-  if (isRefusal(error, 'unknownRoute'))
-    throw new CliError(
-      'this manager cannot import or export volumes: upgrade it to 0.4.0 or later',
-    );
-  throw error;
-}
+export const explainOldDaemon: (error: unknown) => never = ifRouteUnknown(
+  'this manager cannot import or export volumes: upgrade it to 0.4.0 or later',
+);
 
 async function send(
   { api }: CommandContext,
