@@ -90,6 +90,21 @@ export function isShoalError(error: unknown, code?: ErrorCodeName): error is Sho
   return error instanceof ShoalError && (code === undefined || error.code === code);
 }
 
+/** Creates the error for a request that the current state does not allow. */
+export function refused(message: string): ShoalError {
+  return new ShoalError('failedPrecondition', message);
+}
+
+/** Creates the error for input that is wrong in any state. */
+export function invalid(message: string): ShoalError {
+  return new ShoalError('invalidArgument', message);
+}
+
+/** Throws `invalid(message)`, also from within an expression. */
+export function refuseInput(message: string): never {
+  throw invalid(message);
+}
+
 /** A refusal that another attempt of the same volume operation would meet again. */
 export function lastingRefusal(message: string): ShoalError {
   return new ShoalError('failedPrecondition', message, { fields: { isLasting: true } });

@@ -1,5 +1,5 @@
 // The rules of stored variables. No error quotes a value, or a name that may be one.
-import { ShoalError } from './errors.ts';
+import { refuseInput } from './errors.ts';
 import { encodeUtf8 } from './utf8.ts';
 
 export const variableBytesMax = 65_536;
@@ -16,7 +16,9 @@ export function isSetName(name: string): boolean {
 /** @throws ShoalError `invalidArgument` */
 export function checkVariableName(name: string): void {
   if (!/^[\p{L}\p{N}_.[\]-]{1,255}$/u.test(name))
-    refuse("a variable's name must have 1 to 255 letters, digits and the characters _ . - [ ]");
+    refuseInput(
+      "a variable's name must have 1 to 255 letters, digits and the characters _ . - [ ]",
+    );
 }
 
 /** @throws ShoalError `invalidArgument` */
@@ -25,18 +27,14 @@ export function checkVariables(values: ReadonlyMap<string, string>): void {
   for (const [name, value] of values) {
     checkVariableName(name);
     if (value.includes('\0') || /\p{Cs}/u.test(value))
-      refuse(`the value of ${name} is not text: keep binary data in a secret`);
+      refuseInput(`the value of ${name} is not text: keep binary data in a secret`);
     const bytes = encodeUtf8(value).length;
     if (bytes > variableBytesMax)
-      refuse(`the value of ${name} is larger than 64 KiB: keep it in a secret`);
+      refuseInput(`the value of ${name} is larger than 64 KiB: keep it in a secret`);
     total += encodeUtf8(name).length + bytes;
   }
   if (total > setBytesMax || values.size > setSizeMax)
-    refuse(`a stack may store at most ${setSizeMax} variables, and 128 KiB in all`);
-}
-
-function refuse(message: string): never {
-  throw new ShoalError('invalidArgument', message);
+    refuseInput(`a stack may store at most ${setSizeMax} variables, and 128 KiB in all`);
 }
 
 /** False for the digest of an unset variable, and for that of the empty text. */

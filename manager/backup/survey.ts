@@ -1,6 +1,6 @@
 // Reads a backup location without a cluster, and chooses the snapshots of a restore.
 import type { Clock } from '../../common/ports/clock.ts';
-import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { isShoalError, refuseInput, ShoalError } from '../../common/pure/errors.ts';
 import { hasIdPrefix } from '../../common/pure/snapshot-id.ts';
 import type { BackupSnapshot, ResticRepository } from '../../proto/gen/backups.ts';
 import {
@@ -97,25 +97,27 @@ async function listStates(reader: LocationReader): Promise<readonly BackupSnapsh
     .list(clusterRepository(reader.storage, reader.sha256))
     .catch((error: unknown) => {
       if (!isShoalError(error, 'permissionDenied')) throw error;
-      refuse(
+      refuseInput(
         'the password does not open the backups: give the master password of "shoal volume repository set"',
       );
     });
   if (all === undefined)
-    refuse(
+    refuseInput(
       'the location has no backups of Shoal: give it as it was given to "shoal volume repository set"',
     );
   if (all.length > 0) return all;
-  return refuse(
+  return refuseInput(
     'the location has no backup of the cluster\'s state, which needs a schedule of its own. Backups of volumes can still be used: run "shoal init" and "shoal volume repository set LOCATION --password-file FILE", then "shoal volume recover NAME --to NODE --from backup" for each folder volume-NAME at the location, and deploy your projects',
   );
 }
 
 function namedState(all: readonly BackupSnapshot[], ref: string): BackupSnapshot {
   const [found, other] = all.filter((each) => hasIdPrefix(each, ref));
-  if (other !== undefined) refuse(`several snapshots start with ${ref}: give more digits`);
+  if (other !== undefined) refuseInput(`several snapshots start with ${ref}: give more digits`);
   const newest = all.slice(-10).toReversed().map(snapshotText).join(', ');
-  return found ?? refuse(`the cluster's state has no snapshot ${ref}; the newest are ${newest}`);
+  return (
+    found ?? refuseInput(`the cluster's state has no snapshot ${ref}; the newest are ${newest}`)
+  );
 }
 
 async function readState(
@@ -134,7 +136,7 @@ async function readState(
     const offer = before
       ? `The one before is ${snapshotText(before)}: restore it with --snapshot ${before.id.slice(0, 8)}`
       : 'There is no earlier one';
-    return refuse(
+    return refuseInput(
       `snapshot ${snapshotText(snapshot)} of the cluster's state cannot be read: ${error.message}. ${offer}`,
     );
   }
@@ -148,7 +150,7 @@ function onlyCluster(candidates: readonly StoredState[]): StoredState {
   const choices = candidates.map(
     (one) => `--snapshot ${snapshotText(one.snapshot)} with ${counted(servicesOf(one), 'service')}`,
   );
-  return refuse(
+  return refuseInput(
     `the location has the backups of several clusters: choose ${choices.join(', or ')}`,
   );
 }
@@ -235,8 +237,4 @@ function chooseSnapshot(
     hasOthers: chosen === undefined && snapshots.length > 0,
   });
   return { row, entry, snapshots, chosen, error: '' };
-}
-
-function refuse(message: string): never {
-  throw new ShoalError('invalidArgument', message);
 }

@@ -1,5 +1,5 @@
 import type { AcmeChange } from '../../proto/ports/route-api.ts';
-import { ShoalError } from '../../common/pure/errors.ts';
+import { refuseInput } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { newAcmeSettings, type AcmeSettings } from '../../proto/gen/specs.ts';
 import type { StoreView } from '../store/view.ts';
@@ -36,9 +36,9 @@ export function changeAcmeSettings(
   const directory = change.directory?.trim() ?? before.directory;
   const contact = change.contact?.trim().replace(/^mailto:/i, '') ?? before.contact;
   if (directory !== '' && !directoryUrl.test(directory))
-    refuse(`invalid ACME directory ${quote(directory)}: must be an https:// URL`);
+    refuseInput(`invalid ACME directory ${quote(directory)}: must be an https:// URL`);
   if (contact !== '' && !mailAddress.test(contact))
-    refuse(`invalid ACME contact ${quote(contact)}: must be one e-mail address`);
+    refuseInput(`invalid ACME contact ${quote(contact)}: must be one e-mail address`);
   const after = {
     ...before,
     directory,
@@ -55,17 +55,13 @@ export function changeAcmeSettings(
 function trustedRoots(text: string, reader: CertificateReader): string {
   if (text === '') return '';
   if (text.length > limits.certificatePemBytes)
-    refuse(`the trusted ACME CA must have at most ${limits.certificatePemBytes} bytes`);
+    refuseInput(`the trusted ACME CA must have at most ${limits.certificatePemBytes} bytes`);
   const pems = certificatePems(text) ?? [];
   if (pems.length === 0 || !pems.every((pem) => reader.isCertificate(pem)))
-    refuse('the trusted ACME CA must be one or more certificates in PEM');
+    refuseInput('the trusted ACME CA must be one or more certificates in PEM');
   return pems.join('');
 }
 
 function quote(text: string): string {
   return JSON.stringify(text.slice(0, 100));
-}
-
-function refuse(message: string): never {
-  throw new ShoalError('invalidArgument', message);
 }

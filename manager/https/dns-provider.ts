@@ -1,6 +1,6 @@
 // Validates the DNS provider of a zone. No error repeats a value, because a credential may be in the wrong field.
 import { isIpAddress } from '../../common/pure/address-ranges.ts';
-import { ShoalError } from '../../common/pure/errors.ts';
+import { refuseInput } from '../../common/pure/errors.ts';
 import { newDnsProvider, type DnsProvider } from '../../proto/gen/objects.ts';
 
 const variablesCharsMax = 32_768;
@@ -19,7 +19,7 @@ const lookupVariables = new Set(['LEGO_DISABLE_CNAME_SUPPORT', 'LEGO_EXPERIMENTA
 export function canonicalZone(given: string): string {
   const zone = given.trim().replaceAll(/^\*?\.|\.$/g, '');
   if (zone.length > 253 || !zonePattern.test(zone))
-    refuse(
+    refuseInput(
       'the zone must be a domain name such as example.com, or xn--... for an international one',
     );
   return zone.toLowerCase();
@@ -30,15 +30,18 @@ export function canonicalProvider(given: DnsProvider): DnsProvider {
   const { variables, resolvers, waitSeconds } = given;
   const name = given.name.trim().toLowerCase();
   if (!/^[a-z][a-z\d-]{0,19}$/.test(name))
-    refuse('the provider must be one of the codes that "lego dnshelp" lists, such as rfc2136');
-  if (name === 'manual') refuse('the provider manual needs a person for each renewal');
+    refuseInput('the provider must be one of the codes that "lego dnshelp" lists, such as rfc2136');
+  if (name === 'manual') refuseInput('the provider manual needs a person for each renewal');
   if (name === 'exec')
-    refuse('the provider exec would run a program as root on the managers: use httpreq instead');
+    refuseInput(
+      'the provider exec would run a program as root on the managers: use httpreq instead',
+    );
   if ([...variables].flat().join('=').length > variablesCharsMax)
-    refuse(`the variables are longer than ${variablesCharsMax} characters`);
+    refuseInput(`the variables are longer than ${variablesCharsMax} characters`);
   for (const [variable, value] of variables) checkVariable(variable, value);
-  if (resolvers.length > resolversMax) refuse(`a zone can have at most ${resolversMax} resolvers`);
-  if (waitSeconds > waitSecondsMax) refuse(`the wait must be at most ${waitSecondsMax / 60}m`);
+  if (resolvers.length > resolversMax)
+    refuseInput(`a zone can have at most ${resolversMax} resolvers`);
+  if (waitSeconds > waitSecondsMax) refuseInput(`the wait must be at most ${waitSecondsMax / 60}m`);
   return newDnsProvider({ name, variables, resolvers: resolvers.map(withPort), waitSeconds });
 }
 
@@ -47,24 +50,22 @@ function checkVariable(name: string, value: string): void {
   if (!isPrefixed || (processVariable.test(name) && !lookupVariables.has(name))) {
     // A bare token that ends in = reads as a name.
     const shown = isPrefixed || /^[A-Z]{1,12}$/.test(name) ? name : 'one of the names';
-    refuse(
+    refuseInput(
       `${shown} is not a variable of a DNS provider: keep only those that "lego dnshelp -c PROVIDER" lists, in upper case`,
     );
   }
   if (name.endsWith('_FILE'))
-    refuse(`${name} names a file, which the managers do not share: give the credential itself`);
+    refuseInput(
+      `${name} names a file, which the managers do not share: give the credential itself`,
+    );
   if (value.includes('\0') || value.includes('\uFFFD') || !value.isWellFormed())
-    refuse(`the value of ${name} is not UTF-8 text`);
+    refuseInput(`the value of ${name} is not UTF-8 text`);
 }
 
 function withPort(given: string): string {
   const match = /^\[(.+)\](?::(\d+))?$/.exec(given) ?? /^([^:]+):(\d+)$/.exec(given);
   const [address, port] = [match?.[1] ?? given, Number(match?.[2] ?? 53)];
   if (!isIpAddress(address) || port < 1 || port > 65_535)
-    refuse('a resolver must be an IP address with an optional port, such as 192.0.2.1:53');
+    refuseInput('a resolver must be an IP address with an optional port, such as 192.0.2.1:53');
   return `${address.includes(':') ? `[${address}]` : address}:${port}`;
-}
-
-function refuse(message: string): never {
-  throw new ShoalError('invalidArgument', message);
 }

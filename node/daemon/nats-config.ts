@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 
-import { ShoalError } from '../../common/pure/errors.ts';
+import { invalid } from '../../common/pure/errors.ts';
 import { decodeValue } from '../../common/pure/text.ts';
 import type {
   NatsLogin,
@@ -83,7 +83,7 @@ export function parseNatsSettings(give: Give, env: Environment): NatsSettings | 
   if (text.trim() === '') {
     const flags = (Object.keys(natsOptions) as NatsFlag[]).filter((flag) => flag !== '--nats-url');
     const stray = flags.map(give).find(({ isDefault }) => !isDefault);
-    if (stray !== undefined) throw refusal(`${stray.name} needs --nats-url`);
+    if (stray !== undefined) throw invalid(`${stray.name} needs --nats-url`);
     return undefined;
   }
   const urls = text
@@ -91,7 +91,7 @@ export function parseNatsSettings(give: Give, env: Environment): NatsSettings | 
     .map((url, index) => parseUrl(url.trim(), `${name}: URL ${index + 1}`));
   const [ca, cert, key] = [fileOf(give, 'ca'), fileOf(give, 'cert'), fileOf(give, 'key')];
   if ((cert === undefined) !== (key === undefined))
-    throw refusal('give both --nats-cert and --nats-key, or neither');
+    throw invalid('give both --nats-cert and --nats-key, or neither');
   return Object.freeze({
     servers: urls.map(({ server }) => server),
     login: parseLogin(give, env, urls),
@@ -112,10 +112,10 @@ interface NatsUrl {
 function parseUrl(text: string, what: string): NatsUrl {
   const url = URL.parse(text.includes('://') ? text : `nats://${text}`);
   if (url !== null && url.protocol !== 'nats:' && url.protocol !== 'tls:')
-    throw refusal(`${what} has an unsupported scheme; give nats:// or tls://`);
+    throw invalid(`${what} has an unsupported scheme; give nats:// or tls://`);
   const isHost = url !== null && /^([\w.-]+|\[[\da-f:.]+\])$/i.test(url.hostname);
   if (!isHost || url.port === '0' || !['', '/'].includes(url.pathname + url.search + url.hash))
-    throw refusal(
+    throw invalid(
       `${what} is not valid; give nats://HOST:PORT, and percent-encode a password in it`,
     );
   const server = { host: url.hostname.replaceAll(/[[\]]/g, ''), port: Number(url.port || 4222) };
@@ -130,7 +130,7 @@ function loginOfUrl({ username, password }: URL, what: string): NatsLogin | unde
     if (password === '') return { kind: 'token', secret: user };
     return { kind: 'password', user, secret: decodeURIComponent(password) };
   } catch {
-    throw refusal(`${what} has a "%" in its login that is not percent-encoded; write %25`);
+    throw invalid(`${what} has a "%" in its login that is not percent-encoded; write %25`);
   }
 }
 
@@ -138,7 +138,7 @@ function parseLogin(give: Give, env: Environment, urls: readonly NatsUrl[]): Nat
   const user = give('--nats-user').text;
   const password = secretOf(fileOf(give, 'password-file'), 'SHOAL_NATS_PASSWORD', env);
   if ((user === '') !== (password === undefined))
-    throw refusal('give --nats-user together with --nats-password-file or SHOAL_NATS_PASSWORD');
+    throw invalid('give --nats-user together with --nats-password-file or SHOAL_NATS_PASSWORD');
   const token = secretOf(fileOf(give, 'token-file'), 'SHOAL_NATS_TOKEN', env);
   const [creds, nkey] = [fileOf(give, 'creds'), fileOf(give, 'nkey')];
   const logins = urls.flatMap(({ login }) => login ?? []);
@@ -148,7 +148,7 @@ function parseLogin(give: Give, env: Environment, urls: readonly NatsUrl[]): Nat
   if (nkey !== undefined) logins.push({ kind: 'nkey', secret: nkey });
   if (new Set(logins.map((login) => JSON.stringify(login))).size > 1) {
     const kinds = logins.map(({ kind }) => kind).join(', ');
-    throw refusal(`NATS has several logins (${kinds}); give one, for all servers`);
+    throw invalid(`NATS has several logins (${kinds}); give one, for all servers`);
   }
   return logins[0];
 }
@@ -160,7 +160,7 @@ function secretOf(
 ): NatsSecret | undefined {
   const text = decodeValue(variable, env[variable] ?? '');
   if (text === '') return file;
-  if (file !== undefined) throw refusal(`give ${file.option} or ${variable}, not both`);
+  if (file !== undefined) throw invalid(`give ${file.option} or ${variable}, not both`);
   return text;
 }
 
@@ -172,7 +172,7 @@ function fileOf(give: Give, suffix: Suffix): OptionFile | undefined {
 function parsePrefix(give: Give): string {
   const { text, name } = give('--nats-prefix');
   if (/^[\w-]{1,64}$/.test(text)) return text;
-  throw refusal(
+  throw invalid(
     `${name} "${text}" is not a subject token; give up to 64 letters, digits, "-" and "_"`,
   );
 }
@@ -180,9 +180,5 @@ function parsePrefix(give: Give): string {
 function parseJetStream(give: Give): NatsSettings['jetStream'] {
   const { text, name } = give('--nats-jetstream');
   if (text === 'auto' || text === 'on' || text === 'off') return text;
-  throw refusal(`${name} "${text}" is not a mode; give auto, on or off`);
-}
-
-function refusal(message: string): ShoalError {
-  return new ShoalError('invalidArgument', message);
+  throw invalid(`${name} "${text}" is not a mode; give auto, on or off`);
 }

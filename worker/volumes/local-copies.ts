@@ -6,7 +6,7 @@ import type {
   VolumeHost,
   VolumeStorage,
 } from '../../proto/ports/volume-host.ts';
-import { ShoalError } from '../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../common/pure/errors.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { CopyState, type CopyRecord } from '../../proto/gen/objects.ts';
@@ -200,7 +200,7 @@ export class LocalCopies {
 
   async #excludeContainers(name: string, holder: Holder): Promise<void> {
     if ([...this.#launches].some((launch) => launch.name === name))
-      throw new ShoalError('failedPrecondition', `a task is starting on volume ${name}`);
+      throw refused(`a task is starting on volume ${name}`);
     holder.excludesContainers = true;
     const users = await this.host.users(holder.group.signal);
     const user = users.find((each) => each.isRunning && mounts(each, name));
@@ -210,7 +210,7 @@ export class LocalCopies {
 }
 
 export function usedBy(name: string, containerName: string): ShoalError {
-  return new ShoalError('failedPrecondition', `container ${containerName} uses volume ${name}`);
+  return refused(`container ${containerName} uses volume ${name}`);
 }
 
 /** True when the home had data, and this is not the copy that held it. */
@@ -221,10 +221,7 @@ export function isVanished(volume: HostVolume | undefined, home: Generation): bo
 /** @throws ShoalError `failedPrecondition` if `isVanished` */
 export function requireData(volume: HostVolume, home: Generation): void {
   if (isVanished(volume, home))
-    throw new ShoalError(
-      'failedPrecondition',
-      `the data of ${volume.name} has vanished from the node`,
-    );
+    throw refused(`the data of ${volume.name} has vanished from the node`);
 }
 
 /**
@@ -242,10 +239,7 @@ export function isLiveAt(volume: HostVolume, home: Generation): boolean {
     [CopyState.copyIncoming]: 'is incomplete, because a move or a restore has not finished',
   }[record.state];
   const generations = `the copy has generation ${record.generation}, the request ${home.generation}`;
-  throw new ShoalError(
-    'failedPrecondition',
-    `the copy of volume ${name} on this node ${reason} (${generations})`,
-  );
+  throw refused(`the copy of volume ${name} on this node ${reason} (${generations})`);
 }
 
 export function liveRecord({ lineage, generation }: Generation): StoredRecord {

@@ -2,7 +2,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { VolumeUser, EngineApi } from '../../common/ports/engine-api.ts';
 import type { ServerCall } from '../../common/ports/rpc.ts';
 import type { HostVolume, TreeUsage } from '../../proto/ports/volume-host.ts';
-import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { isShoalError, refused, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { RecentResults } from '../../common/run/recent-results.ts';
@@ -212,10 +212,7 @@ export class VolumeServer implements NodeVolumesServer {
   #requireIdle(name: string): void {
     const activity = this.#parts.copies.activityOf(name);
     if (activity !== undefined)
-      throw new ShoalError(
-        'failedPrecondition',
-        `volume ${name} is busy: ${activity.text}; try again when that has ended`,
-      );
+      throw refused(`volume ${name} is busy: ${activity.text}; try again when that has ended`);
   }
 
   async #find(names: readonly string[], signal: AbortSignal): Promise<readonly HostVolume[]> {
@@ -349,10 +346,10 @@ function requireRecord({ name, record }: HostVolume, expected: CopyRecord): void
   )
     return;
   const text = `the copy of volume ${name} on this node has changed its role since it was listed`;
-  throw new ShoalError('failedPrecondition', text);
+  throw refused(text);
 }
 
 function notStale({ name }: HostVolume, reason: string): ShoalError {
   const text = `the copy of volume ${name} on this node is not stale: ${reason}`;
-  return new ShoalError('failedPrecondition', text);
+  return refused(text);
 }

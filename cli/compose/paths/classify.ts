@@ -1,4 +1,4 @@
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { invalid } from '../../../common/pure/errors.ts';
 import { isFinderFile } from '../../../common/pure/finder-files.ts';
 import type { ProjectDisk } from './disk.ts';
 
@@ -48,7 +48,7 @@ export function classifyPath(disk: ProjectDisk, facts: PathFacts): Classified {
   const { real, shown, remembered } = facts;
   const declared = facts.declared ?? (remembered === lostData ? 'data' : undefined);
   const kind = real === undefined ? undefined : disk.status(real)?.kind;
-  if (kind === 'special') throw refusal('it is a socket, a pipe or a device');
+  if (kind === 'special') throw invalid('it is a socket, a pipe or a device');
   if (facts.isUnwritten && declared === undefined && isShippedDirectory(disk, facts))
     return {
       pathClass: 'config',
@@ -57,20 +57,20 @@ export function classifyPath(disk: ProjectDisk, facts: PathFacts): Classified {
   if (remembered === 'data' && declared !== 'config')
     return { pathClass: 'empty', reason: 'an earlier release made it data' };
   if (declared === 'config' || (declared === undefined && remembered === 'config')) {
-    if (real === undefined) throw refusal('it is configuration, and it does not exist');
+    if (real === undefined) throw invalid('it is configuration, and it does not exist');
     const reason = declared ? 'x-shoal.mounts says so' : 'an earlier release made it configuration';
     // An operator can change the remembered class, so a directory that git ignores still needs confirmation.
     const isGuess = declared === undefined && facts.isWritten && isIgnoredDirectory(disk, real);
     return { pathClass: 'config', reason, isGuess };
   }
   if (kind === 'file') {
-    if (declared !== undefined) throw refusal('only a directory can be data');
+    if (declared !== undefined) throw invalid('only a directory can be data');
     return { pathClass: 'config', reason: 'it is a single file' };
   }
   if (declared === 'empty') return { pathClass: 'empty', reason: 'x-shoal.mounts says so' };
   if (real === undefined) {
     if (declared === undefined && fileLike.test(shown))
-      throw refusal('it does not exist, and it is named like a file: create it');
+      throw invalid('it does not exist, and it is named like a file: create it');
     return { pathClass: 'empty', reason: 'it does not exist here' };
   }
   const names = contentOf(disk, real);
@@ -119,8 +119,4 @@ function isIgnoredDirectory(disk: ProjectDisk, real: string): boolean {
   const names = contentOf(disk, real);
   const { pathClass, isGuess = false } = classifyContent(disk, real, names);
   return names.length > 0 && pathClass === 'data' && !isGuess;
-}
-
-function refusal(message: string): ShoalError {
-  return new ShoalError('invalidArgument', message);
 }

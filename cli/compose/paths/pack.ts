@@ -1,5 +1,5 @@
 import { humanBytes } from '../../../common/pure/byte-size.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, ShoalError } from '../../../common/pure/errors.ts';
 import {
   encodeTree,
   maxTreeBytes,
@@ -46,7 +46,7 @@ export function packTree(disk: ProjectDisk, root: string, options: PackOptions):
     const why = path.includes('\uFFFD')
       ? 'has a name that is not UTF-8: rename it'
       : 'was removed while it was read';
-    if (status === undefined) throw refusal(`${root}${path} ${why}`);
+    if (status === undefined) throw invalid(`${root}${path} ${why}`);
     if (status.kind === 'special') {
       skipped.push(path.slice(1));
       return;
@@ -81,8 +81,4 @@ export function packTree(disk: ProjectDisk, root: string, options: PackOptions):
     isFile: entries[0]?.kind === 'file',
     skipped,
   };
-}
-
-function refusal(message: string): ShoalError {
-  return new ShoalError('invalidArgument', message);
 }

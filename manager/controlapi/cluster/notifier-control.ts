@@ -2,7 +2,7 @@ import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { NotifierApi } from '../../../proto/ports/notifier-api.ts';
 import { encodeBase64 } from '../../../common/pure/base64.ts';
 import { parseDuration } from '../../../common/pure/duration.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, ShoalError } from '../../../common/pure/errors.ts';
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import {
   Facet,
@@ -197,8 +197,4 @@ function holdMsOf({ Type, Hold = '' }: NotifierRequest): number {
   if (holdMs > holdMsMax)
     throw invalid('the hold time must be a duration of up to 24h, such as 30s or 5m');
   return holdMs;
-}
-
-function invalid(message: string): ShoalError {
-  return new ShoalError('invalidArgument', message);
 }

@@ -1,5 +1,5 @@
 // What a drain and the removal of a node mean for the volumes whose standby it holds.
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused } from '../../../common/pure/errors.ts';
 import type { LeavingVolume } from '../../../proto/http/node-removal.ts';
 import type { DrainedVolume } from '../../../proto/http/volumes.ts';
 import type { NodeRow } from '../../store/rows.ts';
@@ -69,8 +69,7 @@ export function refuseIfCopyNeeded(view: StoreView, node: NodeRow): void {
     (one) => activeStandby(one) && whyStandbyNeeded(view, [one]),
   );
   if (row === undefined) return;
-  throw new ShoalError(
-    'failedPrecondition',
+  throw refused(
     `the node may have the only current copy of volume ${row.id}: bring it back, choose the other copy with "shoal volume standby promote", or give --force`,
   );
 }

@@ -1,5 +1,5 @@
 import { checkDiskThreshold } from '../../../common/pure/disk-threshold.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import type { Filters } from '../../../proto/ports/cluster-api.ts';
 import { diskThresholdLabel, keepVolumesLabel } from '../../../common/pure/labels.ts';
@@ -94,10 +94,7 @@ export function updateNodeChange(
   // Cancelling the demotion would leave the node in the Raft group with the log that the demotion
   // should discard.
   if (spec.role === NodeRole.manager && isLeavingManagers(view, row.id) && !isReachable(row)) {
-    throw new ShoalError(
-      'failedPrecondition',
-      'the node is still being demoted: promote it once it is shown as a worker',
-    );
+    throw refused('the node is still being demoted: promote it once it is shown as a worker');
   }
   // If the node has not reported its version yet, the membership controller checks it later.
   const { description } = row.status;
@@ -194,16 +191,10 @@ function managersWithout(
 ): readonly NodeRow[] {
   const managers = view.nodes().filter(({ spec }) => spec.role === NodeRole.manager);
   if (managers.length <= 1) {
-    throw new ShoalError(
-      'failedPrecondition',
-      'attempting to demote the last manager of the swarm',
-    );
+    throw refused('attempting to demote the last manager of the swarm');
   }
   if (!canGo(row)) {
-    throw new ShoalError(
-      'failedPrecondition',
-      "can't remove member from the raft: this would result in a loss of quorum",
-    );
+    throw refused("can't remove member from the raft: this would result in a loss of quorum");
   }
   return managers.filter(({ id }) => id !== row.id);
 }

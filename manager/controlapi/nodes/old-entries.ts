@@ -1,6 +1,6 @@
 // A node that joins again gets a new id, and its old entry stays until an admin removes it. A node chooses its own
 // hostname, so a shared name never passes labels to the newcomer and never removes an entry.
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused } from '../../../common/pure/errors.ts';
 import { keepVolumesLabel, rebootLabel } from '../../../common/pure/labels.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
@@ -27,8 +27,7 @@ export function rejoinedOf(named: readonly NodeRow[]): Rejoined | undefined {
 /** @throws ShoalError `failedPrecondition` if `old` has a label or a volume that `current` lacks */
 export function checkSuperseded(view: StoreView, old: NodeRow, current: NodeRow): void {
   const refuse = (what: string, remedy: string): never => {
-    throw new ShoalError(
-      'failedPrecondition',
+    throw refused(
       `the node's old entry ${old.id} has ${what}, unlike its new entry ${current.id}: ${remedy}, or remove the old entry by its id`,
     );
   };

@@ -1,7 +1,7 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused } from '../../../common/pure/errors.ts';
 import { errorOf } from '../../../common/run/failures.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
@@ -80,8 +80,7 @@ export class RemovalControl implements RemovalApi {
       const error = await errorOf(fetching, signal);
       if (error) failures.push(`${tag} to ${nodeName(target)} (${error.message})`);
     }
-    if (failures.length > 0)
-      throw new ShoalError('failedPrecondition', `cannot copy image ${shortList(failures)}`);
+    if (failures.length > 0) throw refused(`cannot copy image ${shortList(failures)}`);
   }
 }
 

@@ -1,4 +1,4 @@
-import { isShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, refused } from '../../../common/pure/errors.ts';
 import { newRemoveVolumeRequest } from '../../../proto/gen/volumes.ts';
 import { nodeVolumesClient } from '../../../proto/rpc/volumes.ts';
 import type { LeaderWriter } from '../../leader/leader-writer.ts';
@@ -12,7 +12,6 @@ import { pendingSeed } from '../../volumes/rules/file-trees.ts';
 import { whyOutlasts } from '../../volumes/rules/previews.ts';
 import { slotsUsing, tasksMounting, volumeRow } from '../../volumes/rules/users.ts';
 import { isStored } from '../stacks/contents.ts';
-import { refused } from '../volumes/checks.ts';
 import { removalStep, removeLeftovers } from '../volumes/remove-copies.ts';
 import { forgetChange } from '../volumes/remove-volume.ts';
 import { askNodes, type VolumeParts } from '../volumes/survey.ts';

@@ -1,7 +1,7 @@
 // Admits a spec that asks for a standby, or that mounts a volume which has one.
 import type { ApiRole } from '../../../common/pure/api-roles.ts';
 import { humanBytes } from '../../../common/pure/byte-size.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { ComposeLabel, standbyLabel } from '../../../common/pure/labels.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
@@ -23,7 +23,6 @@ import {
   type Sizes,
 } from '../../volumes/rules/standby/wanted.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
-import { refused } from '../volumes/checks.ts';
 
 interface Caller {
   readonly role?: ApiRole | undefined;

@@ -1,5 +1,5 @@
 // The release of `compose run --checkpoint`, which writes and judges no service.
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { Project } from '../../../proto/ports/stack-api.ts';
 import { heldText } from '../../releases/data-rollback.ts';
@@ -36,5 +36,5 @@ export function checkpointRelease(
 }
 
 function refuse(reason: string): never {
-  throw new ShoalError('failedPrecondition', `cannot take a checkpoint: ${reason}`);
+  throw refused(`cannot take a checkpoint: ${reason}`);
 }

@@ -1,7 +1,7 @@
 import type { ReleaseCaller } from '../../../proto/ports/stack-api.ts';
 import type { VolumeApi } from '../../../proto/ports/volume-api.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, refused } from '../../../common/pure/errors.ts';
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { newStackMemory, newStackReleases, Table } from '../../../proto/gen/objects.ts';
@@ -207,7 +207,7 @@ function whyKept(
 function withoutUsers({ context }: ReleaseCaller, error: unknown): unknown {
   const isInUse = isShoalError(error, 'failedPrecondition') || isShoalError(error, 'invalidSpec');
   if (context.scope === undefined || !isInUse) return error;
-  return new ShoalError('failedPrecondition', 'it is in use outside the stack');
+  return refused('it is in use outside the stack');
 }
 
 /** An object that is in use stays, and does not stop the removal. */
@@ -294,10 +294,6 @@ async function removeVolume(
       needsLeftovers: true,
     });
     const [left] = [...Kept, ...Failed];
-    if (left !== undefined)
-      throw new ShoalError(
-        'failedPrecondition',
-        `its copy on ${left.Node} was kept: ${left.Reason}`,
-      );
+    if (left !== undefined) throw refused(`its copy on ${left.Node} was kept: ${left.Reason}`);
   }
 }

@@ -1,5 +1,5 @@
 import type { ApiRole } from '../../../common/pure/api-roles.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { invalid } from '../../../common/pure/errors.ts';
 import { parseCidr } from '../../../common/pure/ipv4.ts';
 import { grantKinds, type StackScope } from '../../../common/pure/stack-scope.ts';
 
@@ -41,8 +41,4 @@ function checkGrant(grant: string): void {
 
 function quoted(text: string): string {
   return JSON.stringify(text.slice(0, 80));
-}
-
-function invalid(message: string): ShoalError {
-  return new ShoalError('invalidArgument', message);
 }

@@ -1,5 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { formatRfc3339, parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { newSeenImage, Table } from '../../../proto/gen/objects.ts';
 import type { ReleaseStart } from '../../../proto/http/stacks.ts';
@@ -242,8 +242,7 @@ function updatableStack(view: StoreView, name: string): StackRow {
   if (!hasFeature(view, 'imageUpdates'))
     throw new ShoalError('levelTooLow', 'image updates need Shoal 0.6.0 or later on every manager');
   if (stack === undefined || currentRelease(stack) === undefined)
-    throw new ShoalError(
-      'failedPrecondition',
+    throw refused(
       `stack ${name} does not run a release that has succeeded: use "shoal deploy --pull"`,
     );
   if (stack.releases.commands.some(({ steps }) => steps.length > 0))

@@ -1,8 +1,8 @@
 import { certificateValidityMs } from '../../../common/pure/certificate-policy.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
 import { renewExpiredLabel, rotateLogsLabel, apiLabel } from '../../../common/pure/labels.ts';
 import { encodeClusterSpec } from '../../../proto/gen/specs.ts';
 import type { ClusterSpec } from '../../../proto/gen/specs.ts';
+import { refuse } from './refuse.ts';
 import { checkSpecSize } from './spec-size.ts';
 
 const nodeCertExpiryMinMs = 3_600_000;
@@ -40,8 +40,4 @@ export function checkClusterSpec(spec: ClusterSpec): void {
     bytes: encodeClusterSpec(spec).length,
     fields: 'Labels or TaskDefaults',
   });
-}
-
-function refuse(field: string, message: string): never {
-  throw new ShoalError('invalidSpec', message, { fields: { field } });
 }

@@ -11,6 +11,7 @@ import {
 } from '../../../common/pure/ipv4.ts';
 import { encryptedOption, isEncrypted, isOverlay } from '../../../common/pure/network-kinds.ts';
 import { encodeNetworkSpec, type NetworkSpec } from '../../../proto/gen/specs.ts';
+import { refuse } from './refuse.ts';
 import { checkName } from './service-spec.ts';
 import { checkSpecSize } from './spec-size.ts';
 
@@ -107,10 +108,6 @@ function refuseIpam(message: string): never {
   throw new ShoalError('invalidArgument', `invalid network config:\n${message}`, {
     fields: { field: 'IPAM.Config' },
   });
-}
-
-function refuse(field: string, message: string): never {
-  throw new ShoalError('invalidSpec', message, { fields: { field } });
 }
 
 function notYet(field: string, what: string): never {

@@ -1,5 +1,5 @@
 import { isAddressRange } from '../../../common/pure/address-ranges.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refuseInput } from '../../../common/pure/errors.ts';
 import type { RouteSettings } from '../../../proto/gen/specs.ts';
 import { dynamicPorts } from '../../allocator/ports.ts';
 
@@ -17,32 +17,28 @@ export function checkRouteSettings(settings: RouteSettings): void {
   const { httpPort, httpsPort, clientConnections } = settings;
   checkPort('HTTP', httpPort);
   checkPort('HTTPS', httpsPort);
-  if (httpPort === httpsPort) refuse(`HTTP and HTTPS cannot both use port ${httpPort}`);
+  if (httpPort === httpsPort) refuseInput(`HTTP and HTTPS cannot both use port ${httpPort}`);
   checkRanges(settings.trustedProxies, 'trusted proxy', 'trusted proxies');
   checkRanges(settings.proxyProtocolFrom, 'PROXY protocol sender', 'PROXY protocol senders');
   if (clientConnections > maxClientConnections)
-    refuse(
+    refuseInput(
       `invalid client connections ${clientConnections}: must be at most ${maxClientConnections}`,
     );
 }
 
 function checkRanges(ranges: readonly string[], one: string, many: string): void {
   if (ranges.length > maxTrustedProxies)
-    refuse(`at most ${maxTrustedProxies} ${many} are allowed: use CIDR ranges`);
+    refuseInput(`at most ${maxTrustedProxies} ${many} are allowed: use CIDR ranges`);
   const bad = ranges.find((range) => !isAddressRange(range));
   if (bad !== undefined)
-    refuse(
+    refuseInput(
       `invalid ${one} ${JSON.stringify(bad.slice(0, 100))}: must be an IP address or a CIDR range`,
     );
 }
 
 function checkPort(protocol: string, port: number): void {
   const { first, last } = dynamicPorts;
-  if (port > 65_535) refuse(`invalid ${protocol} port ${port}: must be from 1 to 65535`);
+  if (port > 65_535) refuseInput(`invalid ${protocol} port ${port}: must be from 1 to 65535`);
   if (port >= first && port <= last)
-    refuse(`invalid ${protocol} port ${port}: ${first} to ${last} are assigned to services`);
-}
-
-function refuse(message: string): never {
-  throw new ShoalError('invalidArgument', message);
+    refuseInput(`invalid ${protocol} port ${port}: ${first} to ${last} are assigned to services`);
 }

@@ -1,8 +1,9 @@
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError } from '../../../common/pure/errors.ts';
 import type { FileKind } from '../../../common/pure/file-references.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { checkFileSyntax, templateDriver } from '../../../common/pure/template/file-templates.ts';
 import { encodeSecretSpec, type SecretSpec } from '../../../proto/gen/specs.ts';
+import { refuse } from './refuse.ts';
 
 const dataBytes = { secret: limits.secretBytes, config: limits.configBytes } as const;
 
@@ -51,8 +52,4 @@ export function checkSecretSize(kind: FileKind, spec: SecretSpec): void {
     'Labels',
     `${kind} spec is too large: ${bytes} bytes, at most ${limits.secretSpecBytes}: shorten Labels`,
   );
-}
-
-function refuse(field: string, message: string): never {
-  throw new ShoalError('invalidSpec', message, { fields: { field } });
 }

@@ -23,6 +23,7 @@ import { parseConstraint } from '../../specs/constraint.ts';
 import { checkContainerOptions } from './container-options.ts';
 import { checkFileReferences } from './file-references.ts';
 import { isImageReference } from './image-reference.ts';
+import { refuse } from './refuse.ts';
 import { checkSpecSize } from './spec-size.ts';
 
 /**
@@ -63,10 +64,6 @@ export function checkServiceSpec(spec: ServiceSpec, current?: ServiceSpec): void
     bytes: encodeServiceSpec(spec).length,
     fields: 'Labels or TaskTemplate',
   });
-}
-
-function refuse(field: string, message: string): never {
-  throw new ShoalError('invalidSpec', message, { fields: { field } });
 }
 
 /** Validates the name of a service or a network. @throws ShoalError `invalidSpec {field}` */

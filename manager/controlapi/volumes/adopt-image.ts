@@ -1,5 +1,6 @@
 // `shoal volume adopt` for data that a node keeps in the image of a former pair.
 import type { RequestContext } from '../../../common/ports/api-call.ts';
+import { refused } from '../../../common/pure/errors.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import {
   newVolume,
@@ -26,7 +27,7 @@ import { refuseIfPairSurvives } from '../../volumes/rules/standby/lost.ts';
 import { allGivenUp } from '../../volumes/rules/standby/stray.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { findNode } from '../nodes/node.ts';
-import { checkToken, checkUnchanged, refused } from './checks.ts';
+import { checkToken, checkUnchanged } from './checks.ts';
 import type { VolumeParts } from './survey.ts';
 import { volumeViews } from './volume-views.ts';
 

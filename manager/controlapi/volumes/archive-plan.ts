@@ -1,5 +1,5 @@
 // The node that an import writes to, and the node that an export reads from.
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { containerPathOf } from '../../../common/pure/image-volumes.ts';
 import { VolumeOperationState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
@@ -28,7 +28,7 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { findNode } from '../nodes/node.ts';
-import { refused, checkRestorable } from './checks.ts';
+import { checkRestorable } from './checks.ts';
 import { checkVolumeName, planRestore } from './restore-plan.ts';
 import { databaseAtPath } from '../../../common/pure/databases.ts';
 import { refuseIfPairSurvives } from '../../volumes/rules/standby/lost.ts';

@@ -1,6 +1,6 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { humanBytes } from '../../../common/pure/byte-size.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
 import { newBackupSuccess } from '../../../proto/gen/objects.ts';
 import { newInspectVolumesRequest } from '../../../proto/gen/volumes.ts';
@@ -17,7 +17,6 @@ import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { newestWarning, shrinkWarning } from '../../volumes/backup/shrunk-snapshot.ts';
 import { submitChange } from '../../proposer/submit.ts';
 import { snapshotView } from './backup-views.ts';
-import { refused } from './checks.ts';
 import { findSnapshot, keepsReplaced, planRestore, restoreOps } from './restore-plan.ts';
 import type { VolumeParts } from './survey.ts';
 import { refuseDamagedNewest } from './damaged-snapshot.ts';

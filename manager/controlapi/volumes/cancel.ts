@@ -1,3 +1,4 @@
+import { refused } from '../../../common/pure/errors.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
@@ -15,7 +16,6 @@ import { homeNode } from '../../volumes/rules/copies.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
 import { isPastCancel } from '../../volumes/rules/standby/conversions.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
-import { refused } from './checks.ts';
 import { canUndo } from './restore-plan.ts';
 
 /** Ends the volume's move, restore or backup. A move can end at any time, and the others until they stop the tasks. */

@@ -1,5 +1,6 @@
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { RequestContext } from '../../../common/ports/api-call.ts';
+import { refused } from '../../../common/pure/errors.ts';
 import type { VolumeRequest } from '../../../proto/ports/volume-api.ts';
 import { CopyState, Table } from '../../../proto/gen/objects.ts';
 import type { HomeChange, VolumeCopyInfo } from '../../../proto/http/volumes.ts';
@@ -20,7 +21,7 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { findNode } from '../nodes/node.ts';
 import { submitChange, type Change } from '../../proposer/submit.ts';
-import { changedMeanwhile, checkAnswered, checkToken, checkUnchanged, refused } from './checks.ts';
+import { changedMeanwhile, checkAnswered, checkToken, checkUnchanged } from './checks.ts';
 import { answeredCopy, surveyVolume, type Survey, type VolumeParts } from './survey.ts';
 import {
   isPairLost,

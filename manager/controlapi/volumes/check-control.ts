@@ -1,7 +1,7 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { BackupCheckApi } from '../../../proto/ports/backup-check-api.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
 import { hasIdPrefix } from '../../../common/pure/snapshot-id.ts';
 import { awaitWithin } from '../../../common/run/deadline.ts';
 import { orUndefined } from '../../../common/run/failures.ts';
@@ -92,8 +92,7 @@ export class CheckControl implements BackupCheckApi {
         'checks of backups need a newer version of Shoal on every manager: upgrade all managers, then try again',
       );
     if (isRestoring(this.#view) || isRehearsal(this.#view))
-      throw new ShoalError(
-        'failedPrecondition',
+      throw refused(
         'a check may change the repository, so it runs neither during a restore of the cluster nor in a rehearsal',
       );
     const target = cleanPath(name);
@@ -190,10 +189,7 @@ export class CheckControl implements BackupCheckApi {
       if (state === undefined) throw noHome(target);
       if (state.served < requested) continue;
       if (state.failures === 0 && state.success !== undefined) return state.success.snapshot;
-      throw new ShoalError(
-        'failedPrecondition',
-        `the new backup failed: ${errorWithOutput(state)}`,
-      );
+      throw refused(`the new backup failed: ${errorWithOutput(state)}`);
     }
   }
 

@@ -9,11 +9,6 @@ import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Survey } from './survey.ts';
 
-/** Creates the error for a request that the volume's state does not allow. */
-export function refused(message: string): ShoalError {
-  return new ShoalError('failedPrecondition', message);
-}
-
 /** @throws ShoalError `unavailable` unless the node has answered the survey */
 export function checkAnswered(
   { volume, answers }: Survey,

@@ -1,4 +1,4 @@
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused } from '../../../common/pure/errors.ts';
 import { invariant } from '../../../common/pure/invariant.ts';
 import type { BackupStatus } from '../../../proto/http/volume-backups.ts';
 import { hasFeature } from '../../store/levels.ts';
@@ -24,13 +24,9 @@ export function clusterBackupStatus(view: StoreView): BackupStatus {
 /** @throws ShoalError `failedPrecondition` if no backup would follow */
 export function clusterBackupRequest(view: StoreView, isQuick: boolean): Change<BackupStatus> {
   requireStorage(view);
-  if (isRehearsal(view))
-    throw new ShoalError('failedPrecondition', 'a rehearsal writes nothing to the backup location');
+  if (isRehearsal(view)) throw refused('a rehearsal writes nothing to the backup location');
   if (isRestoring(view))
-    throw new ShoalError(
-      'failedPrecondition',
-      'no backup runs until the restore of the cluster has ended: see "shoal status"',
-    );
+    throw refused('no backup runs until the restore of the cluster has ended: see "shoal status"');
   const stored = storedBackups(view, clusterTarget);
   invariant(stored !== undefined, 'a repository has a backup state');
   const requested = stored.state.requested + 1;

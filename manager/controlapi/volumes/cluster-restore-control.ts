@@ -1,6 +1,6 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { ClusterRestoreApi } from '../../../proto/ports/cluster-restore-api.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { RestoreStage, Table, type ClusterRestore } from '../../../proto/gen/objects.ts';
 import type {
   ClusterRestoreProgress,
@@ -110,8 +110,7 @@ function requireSame(view: StoreView, request: ResumeRestoreRequest): ClusterRes
 }
 
 function inSwarm(clause: string): ShoalError {
-  return new ShoalError(
-    'failedPrecondition',
+  return refused(
     `this node is already part of a swarm, ${clause}: restore on a blank machine, or bring back one volume with "shoal volume restore"`,
   );
 }

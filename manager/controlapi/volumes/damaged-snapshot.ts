@@ -1,4 +1,4 @@
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused } from '../../../common/pure/errors.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
 import { isSnapshotDamaged } from '../../volumes/rules/backup-checks.ts';
@@ -21,8 +21,7 @@ export function refuseDamagedNewest(
     intact === undefined
       ? 'no other is intact'
       : `name the newest intact one instead, ${intact.id.slice(0, 8)}`;
-  throw new ShoalError(
-    'failedPrecondition',
+  throw refused(
     `snapshot ${newest.id.slice(0, 8)} is damaged: ${advice} (see "shoal volume snapshots ${shellQuote(name)}")`,
   );
 }

@@ -1,5 +1,5 @@
 // What `volume repository set` does about a location that another cluster uses.
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused } from '../../../common/pure/errors.ts';
 import type { BackupRepositorySpec } from '../../../proto/gen/objects.ts';
 import type { SetRepositoryRequest } from '../../../proto/http/volume-backups.ts';
 import { backupRepository } from '../../volumes/rules/backups.ts';
@@ -54,8 +54,7 @@ export async function withOwner(
     stored?.masterPassword === spec.masterPassword ? stored.otherOwner : 'another cluster';
   const owner = held === undefined ? unnamed : otherOwner(ownClaim(view, takenOverAtMs), held);
   if (owner !== '' && (request.ClusterSchedule || request.Schedule))
-    throw new ShoalError(
-      'failedPrecondition',
+    throw refused(
       `the location belongs to ${owner}, and two clusters would mix up their backups: choose another location, add --take-over if that cluster is gone, or leave out the schedule to only read its backups`,
     );
   return { ...spec, takenOverAtMs, otherOwner: owner };

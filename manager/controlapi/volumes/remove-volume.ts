@@ -1,6 +1,6 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { VolumeRequest } from '../../../proto/ports/volume-api.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { CopyRemoval, ListedCopy, VolumeRemoval } from '../../../proto/http/volumes.ts';
 import { readVolume } from '../../volumes/rules/changes.ts';
@@ -16,7 +16,7 @@ import type { StoreView } from '../../store/view.ts';
 import { findNode } from '../nodes/node.ts';
 import { submitAnyway, type Change } from '../../proposer/submit.ts';
 import { endSeedChange } from '../../trees/tree-changes.ts';
-import { checkAnswered, checkToken, checkUnchanged, refused } from './checks.ts';
+import { checkAnswered, checkToken, checkUnchanged } from './checks.ts';
 import { isLeftover, listedCopies, removeLeftovers, removeNamed } from './remove-copies.ts';
 import { surveyVolume, type Survey, type VolumeParts } from './survey.ts';
 import { discardChange, listedKept, withPair } from './remove-pair.ts';

@@ -1,6 +1,6 @@
 import type { LocationRequest } from '../../../proto/ports/node-control.ts';
 import type { Calendar } from '../../../common/pure/calendar.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused, refuseInput } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { withoutRcloneValues } from '../../../common/pure/rclone-parameters.ts';
 import {
@@ -52,7 +52,7 @@ export function repositorySpec(
       isMoved && hasFeature(context, 'risks') ? context.nowMs : (stored?.locationSinceMs ?? 0),
   });
   if (encodeBackupRepositorySpec(spec).length > limits.backupRepositoryBytes) {
-    refuse(
+    refuseInput(
       `the location, the password and the environment are longer than ${limits.backupRepositoryBytes} bytes`,
     );
   }
@@ -92,13 +92,15 @@ function checkedSchedules(
   const checked = (what: string, given: string): string => {
     const pattern = cleanPattern(given);
     const problem = pattern === '' ? undefined : patternProblem(pattern, context);
-    return problem === undefined ? pattern : refuse(`${what} ${problem}`);
+    return problem === undefined ? pattern : refuseInput(`${what} ${problem}`);
   };
   const follows = ['', stored.defaultSchedule].includes(stored.clusterSchedule);
   const ofCluster = ClusterSchedule ?? (follows ? Schedule : undefined) ?? stored.clusterSchedule;
   const keep =
     parseRetention(Keep ?? stored.defaultKeep) ??
-    refuse('--keep must be a number of snapshots such as 10, periods such as 7d,4w,6m, or all');
+    refuseInput(
+      '--keep must be a number of snapshots such as 10, periods such as 7d,4w,6m, or all',
+    );
   return {
     defaultSchedule: checked('the schedule', Schedule ?? stored.defaultSchedule),
     defaultKeep: keep === 'all' ? '' : formatRetention(keep),
@@ -110,7 +112,7 @@ function checkedSchedules(
 export function checkedStorage(
   given: Pick<LocationRequest, 'location' | 'password' | 'environment'>,
 ): BackupStorage {
-  if (given.password === '') refuse('the master password is empty');
+  if (given.password === '') refuseInput('the master password is empty');
   return {
     location: checkedLocation(given.location),
     masterPassword: given.password,
@@ -120,14 +122,16 @@ export function checkedStorage(
 
 export function checkedLocation(given: string | undefined): string {
   if (given === undefined)
-    refuse('the cluster has no backup repository yet: give a location, such as s3:HOST/BUCKET');
+    refuseInput(
+      'the cluster has no backup repository yet: give a location, such as s3:HOST/BUCKET',
+    );
   const location = given
     .trim()
     .replace(/^local:/, '')
     .replace(/(?<=[^:/])\/+$/, '');
-  if (/\p{Cc}/u.test(location)) refuse('the location has a control character');
+  if (/\p{Cc}/u.test(location)) refuseInput('the location has a control character');
   if (location.startsWith('/') || remoteLocation.test(location)) return location;
-  return refuse(
+  return refuseInput(
     'the location must be an absolute path or a restic repository, such as s3:s3.amazonaws.com/BUCKET, sftp:USER@HOST:/PATH or rest:https://HOST/',
   );
 }
@@ -136,10 +140,12 @@ function checkedEnvironment(given: Readonly<Record<string, string>>): Map<string
   const environment = new Map(Object.entries(given));
   for (const [name, value] of environment) {
     if (!/^[A-Za-z_]\w*$/.test(name))
-      refuse('the name of a variable may have only letters, digits and underscores');
+      refuseInput('the name of a variable may have only letters, digits and underscores');
     if (/^RESTIC_(?:PASSWORD|REPOSITORY)/.test(name))
-      refuse(`Shoal sets ${name} itself: give the location as the argument, and --password-file`);
-    if (value.includes('\0')) refuse(`the value of ${name} has a NUL character`);
+      refuseInput(
+        `Shoal sets ${name} itself: give the location as the argument, and --password-file`,
+      );
+    if (value.includes('\0')) refuseInput(`the value of ${name} has a NUL character`);
   }
   return environment;
 }
@@ -149,16 +155,11 @@ function checkedPassword(
   { stored, generated }: RepositoryContext,
 ): string {
   if (Password === undefined) return stored?.masterPassword ?? generated;
-  if (Password === '') refuse('the master password is empty');
-  if (/\p{Cc}/u.test(Password)) refuse('the master password must be one line of text');
+  if (Password === '') refuseInput('the master password is empty');
+  if (/\p{Cc}/u.test(Password)) refuseInput('the master password must be one line of text');
   if (stored === undefined || stored.masterPassword === Password || ReplacePassword === true)
     return Password;
-  throw new ShoalError(
-    'failedPrecondition',
+  throw refused(
     'the password is not the stored master password, and only that one opens the existing backups: leave out --password-file to keep it, or add --replace-password for a location with other backups or none',
   );
-}
-
-function refuse(message: string): never {
-  throw new ShoalError('invalidArgument', message);
 }

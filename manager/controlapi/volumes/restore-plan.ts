@@ -1,4 +1,4 @@
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { hasIdPrefix } from '../../../common/pure/snapshot-id.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
@@ -70,7 +70,8 @@ export function planRestore(view: StoreView, target: RestoreTarget): RestorePlan
   const row = volumeRow(view, name);
   checkRestorable(view, name);
   const node = destination(view, target);
-  if (!isReporting(node)) refuse(`node ${nodeName(node)} or its Docker Engine is not available`);
+  if (!isReporting(node))
+    throw refused(`node ${nodeName(node)} or its Docker Engine is not available`);
   const slots = slotsUsing(view, name);
   const services = [...new Set(slots.map(({ service }) => service.current.spec.name))].join(', ');
   const holders = row ? [row.home.nodeId] : copiesOf(view, name).map((copy) => copy.node.id);
@@ -103,7 +104,7 @@ function planPath(view: StoreView, plan: Omit<RestorePlan, 'consequences'>): Res
   if (name !== cleanPath(name))
     throw new ShoalError('invalidArgument', `give the host path as ${cleanPath(name)}`);
   if (copyOn(node, name)?.empty === false)
-    refuse(
+    throw refused(
       `Shoal never overwrites a host path, and ${name} has files on ${to}: stop its services, and move the directory away first`,
     );
   const consequences = [
@@ -145,10 +146,13 @@ function destination(view: StoreView, { name, to, ownNodeId }: RestoreTarget): N
     const home = homeNode(view, row);
     if (isReporting(home)) return home;
     refuseIfPairSurvives(view, row);
-    refuse(`the home of volume ${name}, ${homeName(view, row)}, is not available: ${recover}`);
+    throw refused(
+      `the home of volume ${name}, ${homeName(view, row)}, is not available: ${recover}`,
+    );
   }
   const [first, ...others] = copiesOf(view, name);
-  if (others.length > 0) refuse(`volume ${name} has no home, and several copies: ${recover}`);
+  if (others.length > 0)
+    throw refused(`volume ${name} has no home, and several copies: ${recover}`);
   return first?.node ?? findNode(view, ownNodeId);
 }
 
@@ -162,19 +166,19 @@ function recoveryConsequences(
   const copy = copyOn(node, name);
   if (row === undefined) {
     if (copy?.empty !== false) return lines;
-    refuse(
+    throw refused(
       `node ${to} has one of several copies of volume ${name}: choose another node, or run "shoal volume adopt ${shellQuote(name)} ${nodeRef(view, node)}" and then "shoal volume restore ${shellQuote(name)}"`,
     );
   }
   const from = homeName(view, row);
   const isGone = hasVanished(view, row);
   if (isReporting(homeNode(view, row)) && !isGone && !isPairLost(view, row)) {
-    refuse(
+    throw refused(
       `the home of volume ${name}, ${from}, is available: use "shoal volume restore ${shellQuote(name)}" or "shoal volume move ${shellQuote(name)} ${nodeRef(view, node)}"`,
     );
   }
   if (copy?.empty === false && standingOf(row, copy) === 'diverged') {
-    refuse(
+    throw refused(
       `node ${to} has a diverged copy of volume ${name}, which may hold newer data than the backup: choose another node, or remove it with "shoal volume rm ${shellQuote(name)} --node ${nodeRef(view, node)}"`,
     );
   }
@@ -260,7 +264,7 @@ export function findSnapshot(
   // A snapshot from before the change of the mode may be months old, so only the user can choose it.
   const older = named.findLast(fits);
   const offer = older ? `; or name an older snapshot, such as ${snapshotText(older)}` : '';
-  return refuse(
+  throw refused(
     content === 'files'
       ? `the snapshot holds the output of a command, not the volume's files: the data stays as it is until you load that dump${offer}. ${loadSteps?.(found.id) ?? ''}`
       : `the snapshot holds the volume's files, not the output of a command: use "shoal volume restore ${shellQuote(name)}"${offer}`,
@@ -275,8 +279,4 @@ function newestFor(
   const [before, newest] = [snapshots.at(-2), snapshots.at(-1)];
   if (content !== 'command') return snapshots.findLast((one) => !isExtraDump(one)) ?? newest;
   return newest?.fileName === '' && before !== undefined && isExtraDump(before) ? before : newest;
-}
-
-function refuse(message: string): never {
-  throw new ShoalError('failedPrecondition', message);
 }

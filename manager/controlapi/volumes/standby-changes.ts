@@ -1,5 +1,6 @@
 // The change sets of `shoal volume standby add`, `grow` and `rm`.
 import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { refused } from '../../../common/pure/errors.ts';
 import { standbyLabel } from '../../../common/pure/labels.ts';
 import { Conversion, VolumeOperationKind } from '../../../proto/gen/objects.ts';
 import type { StandbyChange } from '../../../proto/http/standbys.ts';
@@ -20,7 +21,6 @@ import { reservedBytes, tiedNames } from '../../volumes/rules/standby/wanted.ts'
 import { possibleUsers } from '../../volumes/rules/users.ts';
 import { findNode } from '../nodes/node.ts';
 import { isPreview } from '../services/standbys.ts';
-import { refused } from './checks.ts';
 import { checkpointWarnings, describeOffer, describePair, groupWarnings } from './standby-plans.ts';
 import { whyNoCopy } from '../../volumes/rules/standby/room.ts';
 

@@ -1,5 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { standbyLabel } from '../../../common/pure/labels.ts';
 import type { StandbyChange } from '../../../proto/http/standbys.ts';
 import type { StandbyApi, StandbyOrder } from '../../../proto/ports/standby-api.ts';
@@ -10,7 +10,6 @@ import { copiesOf } from '../../volumes/rules/copies.ts';
 import { isHostPath } from '../../volumes/rules/policy.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { checkFeatureLevel } from '../validate/labels.ts';
-import { refused } from './checks.ts';
 import { addChange, growChange, removeChange } from './standby-changes.ts';
 import { checkDataFits } from './standby-fit.ts';
 import { overrideChange } from './standby-override.ts';

@@ -1,10 +1,10 @@
+import { refused } from '../../../common/pure/errors.ts';
 import { whyTooSmall } from '../../../common/pure/standby-size.ts';
 import type { StoreView } from '../../store/view.ts';
 import { adoptionOf } from '../../volumes/rules/adoption.ts';
 import { homeNode } from '../../volumes/rules/copies.ts';
 import { reservedBytes, type Sizes } from '../../volumes/rules/standby/wanted.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
-import { refused } from './checks.ts';
 import { askNodes, type VolumeParts } from './survey.ts';
 
 interface Nodes extends Pick<VolumeParts, 'channelTo'> {

@@ -1,5 +1,5 @@
 // `shoal volume standby promote`: an admin chooses a copy that is not known to be current.
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { StandbyChange } from '../../../proto/http/standbys.ts';
 import type { Change } from '../../proposer/submit.ts';
@@ -21,7 +21,6 @@ import { forcePromotion } from '../../volumes/rules/standby/transitions.ts';
 import { isDifferent, whyUntrusted } from '../../volumes/rules/standby/trust.ts';
 import { whyNoTakeover } from '../../volumes/placement/takeover.ts';
 import { findNode } from '../nodes/node.ts';
-import { refused } from './checks.ts';
 import type { FoundOrder } from './standby-changes.ts';
 import { describePair } from './standby-plans.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';

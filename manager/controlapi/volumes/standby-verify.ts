@@ -1,4 +1,5 @@
 // The change set of `shoal volume standby verify`.
+import { refused } from '../../../common/pure/errors.ts';
 import type { StandbyChange } from '../../../proto/http/standbys.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
@@ -7,7 +8,6 @@ import type { StoreView } from '../../store/view.ts';
 import { putHome, readVolume } from '../../volumes/rules/changes.ts';
 import { standbyState } from '../../volumes/rules/standby/state.ts';
 import { nodesOf, olderPart, withComparison } from '../../volumes/rules/standby/trust.ts';
-import { refused } from './checks.ts';
 import type { FoundOrder } from './standby-changes.ts';
 import { describePair } from './standby-plans.ts';
 

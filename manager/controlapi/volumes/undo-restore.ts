@@ -1,6 +1,6 @@
 // Brings back the content that a restore has replaced.
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { UndoRequest, UndoResponse } from '../../../proto/http/volume-restores.ts';
 import type { ClusterVolume } from '../../../proto/http/volumes.ts';
@@ -9,7 +9,7 @@ import { readVolume } from '../../volumes/rules/changes.ts';
 import { nodeName, nodeRefOf } from '../../volumes/rules/copies.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { submitChange } from '../../proposer/submit.ts';
-import { checkAnswered, checkUnchanged, refused } from './checks.ts';
+import { checkAnswered, checkUnchanged } from './checks.ts';
 import { canUndo, checkVolumeName, planRestore, restoreOps } from './restore-plan.ts';
 import { surveyVolume, type VolumeParts } from './survey.ts';
 import type { StoreView } from '../../store/view.ts';

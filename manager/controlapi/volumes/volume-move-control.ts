@@ -1,6 +1,6 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { MoveOrder, VolumeMoveApi } from '../../../proto/ports/volume-move-api.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { VolumeOperationKind, newVolumeOperation } from '../../../proto/gen/objects.ts';
 import type { VolumeMove } from '../../../proto/http/volume-moves.ts';
@@ -103,7 +103,7 @@ function beginChange(
   const obstacle = whyNotMovable(view, volume, volumes, node);
   if (obstacle !== undefined) {
     const what = `${describeVolume(volume.id)} to node ${nodeName(node)}`;
-    throw new ShoalError('failedPrecondition', `cannot move ${what}: ${obstacle}`);
+    throw refused(`cannot move ${what}: ${obstacle}`);
   }
   const apart = volumes.find(({ home }) => (home.standby?.nodeId ?? node.id) !== node.id);
   if (apart !== undefined && role !== 'admin')
@@ -151,7 +151,7 @@ function findVolume(view: StoreView, given: string): VolumeRow {
     throw new ShoalError('notFound', `${describeVolume(name)} not found`);
   const advice =
     'give it one with the service label shoal.volumes=exclusive or with shoal volume adopt';
-  throw new ShoalError('failedPrecondition', `${describeVolume(name)} has no home: ${advice}`);
+  throw refused(`${describeVolume(name)} has no home: ${advice}`);
 }
 
 function namesOf(volumes: readonly VolumeRow[]): readonly string[] {

@@ -1,5 +1,5 @@
 import type { Log } from '../../../common/ports/log.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import type { Wakeup } from '../../../common/run/wakeup.ts';
@@ -86,10 +86,7 @@ export class CheckScheduler {
         (each) => each.affectsLatest && each.damage?.obstacle,
       );
       if (repeats === 0 || isStuck === true)
-        throw new ShoalError(
-          'failedPrecondition',
-          `${describeDamage(result)}. To fix it, ${damageRemedy(result, target)}`,
-        );
+        throw refused(`${describeDamage(result)}. To fix it, ${damageRemedy(result, target)}`);
     }
   }
 
@@ -201,7 +198,7 @@ export class CheckScheduler {
       const isDamaged = needsProof(checks.stored);
       if (!isDamaged && !isAwaited) return undefined;
       const message = `${isDamaged ? 'the repository is damaged, and ' : ''}the new snapshot could not be checked: ${error.message}`;
-      throw new ShoalError('failedPrecondition', message);
+      throw refused(message);
     }
   }
 

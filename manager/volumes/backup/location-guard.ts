@@ -2,7 +2,7 @@ import { backupStream } from '../../../common/ports/backup-stream.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import type { ByteStream, StreamOpener, StreamTarget } from '../../../common/ports/streams.ts';
 import { backoffMs } from '../../../common/pure/backoff.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
 import type { Sha256 } from '../../../common/pure/hmac.ts';
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { Semaphore } from '../../../common/run/semaphore.ts';
@@ -129,7 +129,7 @@ export class LocationGuard implements StreamOpener {
   /** Stores a claim above all others, and returns its `takenOverAtMs`. */
   async takeOver(storage: BackupRepositorySpec, signal: AbortSignal): Promise<number> {
     const { nodeId, clock } = this.#parts;
-    if (isRehearsal(this.#view)) throw refusal(rehearsalReadsOnly);
+    if (isRehearsal(this.#view)) throw refused(rehearsalReadsOnly);
     const held = await this.holder(storage, nodeId, signal);
     const takenOverAtMs = Math.max(Math.floor(clock.wallMs()), held ? rankOf(held) + 1 : 0);
     await this.#claim({ ...storage, takenOverAtMs }, nodeId, signal);
@@ -149,7 +149,7 @@ export class LocationGuard implements StreamOpener {
     const isSecondPass = job?.kind === 'backUp' && job.value.pass === BackupPass.passStopped;
     if (!isSecondPass && whyReadOnly(this.#view) === undefined) await this.#confirm(nodeId, signal);
     const reason = whyReadOnly(this.#view);
-    if (reason !== undefined) throw refusal(reason);
+    if (reason !== undefined) throw refused(reason);
   }
 
   /** Claims the location if the cluster may, and otherwise stores who has it. The job's own node reads, because a directory may differ between nodes. */
@@ -210,10 +210,6 @@ export class LocationGuard implements StreamOpener {
   }
 }
 
-function refusal(message: string): ShoalError {
-  return new ShoalError('failedPrecondition', message);
-}
-
 /** Keeps damage to the claims from being taken for damage to the job's own repository. */
 async function explained<Result>(work: Promise<Result>): Promise<Result> {
   try {
@@ -222,7 +218,7 @@ async function explained<Result>(work: Promise<Result>): Promise<Result> {
     if (!isShoalError(error)) throw error;
     const isDamage = ['corrupt', 'storageFailed', 'permissionDenied'].includes(error.code);
     if (!isDamage && !error.message.includes('already contains')) throw error;
-    throw refusal(
+    throw refused(
       `cannot use the folder "owner" of the backup location: ${error.message}. It holds no backups, so delete it if it is damaged`,
     );
   }

@@ -1,7 +1,7 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
 import type { Sha256 } from '../../../common/pure/hmac.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { newResticRepository, type ResticRepository } from '../../../proto/gen/backups.ts';
@@ -33,10 +33,7 @@ export interface JobNode {
 export function requireStorage(view: StoreView): BackupRepositorySpec {
   const row = backupRepository(view);
   if (row !== undefined) return row.spec;
-  throw new ShoalError(
-    'failedPrecondition',
-    'the cluster has no backup repository: run "shoal volume repository set LOCATION"',
-  );
+  throw refused('the cluster has no backup repository: run "shoal volume repository set LOCATION"');
 }
 
 export function jobNodeOf(node: NodeRow): JobNode {

@@ -1,4 +1,4 @@
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import type { Wakeup } from '../../../common/run/wakeup.ts';
 import { BackupPass, type BackupResult, type BackUpVolumeJob } from '../../../proto/gen/backups.ts';
@@ -55,10 +55,7 @@ export class VolumeBackups {
   /** Takes a backup, or waits for the one with stopped tasks that an earlier leader began. Then runs the housekeeping. */
   async take(volume: VolumeRow, batch: Batch | undefined, signal: AbortSignal): Promise<Taken> {
     if (awaitsLoad(this.#view, volume))
-      throw new ShoalError(
-        'failedPrecondition',
-        'its dump is not loaded yet, so the backup would lack the data',
-      );
+      throw refused('its dump is not loaded yet, so the backup would lack the data');
     const isManual = this.#isManual(volume);
     const result = await this.#backUpChecked(volume, batch, signal).catch(
       async (error: unknown) => {
@@ -156,7 +153,7 @@ export class VolumeBackups {
     if (begun?.kind === VolumeOperationKind.operationBackup || (begun && !begun.waitingSinceMs))
       return await this.#awaitOperation(volume.id, begun.id, signal);
     const vanished = whichVanished(this.#view, [volume]);
-    if (vanished !== undefined) throw new ShoalError('failedPrecondition', vanished);
+    if (vanished !== undefined) throw refused(vanished);
     const { mode, source } = backupMethod(this.#view, volume.id);
     if (mode === 'stop')
       return await this.#awaitOperation(volume.id, await this.#begin(volume.id, signal), signal);
@@ -185,8 +182,7 @@ export class VolumeBackups {
     const jobs = NodeJobs.ofVolume(this.#parts, node, name);
     const withoutParent = distrustsParent(volume.backups);
     const attempt = (client: NodeBackupClient, inner: AbortSignal): Promise<BackupResult> => {
-      if (wasInterrupted(this.#view, volume))
-        throw new ShoalError('failedPrecondition', 'other work on the volume took over');
+      if (wasInterrupted(this.#view, volume)) throw refused('other work on the volume took over');
       return client.backUp({ ...job, withoutParent }, inner);
     };
     return jobs.run(attempt, signal, {
@@ -275,8 +271,7 @@ function commandJob(
       each.serviceId === service.id && isUp(each) && each.desiredState === TaskState.running,
   );
   if (task !== undefined) return { pass: BackupPass.passCommand, taskId: task.id, command };
-  throw new ShoalError(
-    'failedPrecondition',
+  throw refused(
     `service ${service.current.spec.name} has no running task in which to run the command`,
   );
 }

@@ -1,4 +1,4 @@
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
 import { replacedCopyId } from '../../../common/pure/kept-copies.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
@@ -88,7 +88,7 @@ function done({ id, operation }: VolumeRow, endedAtMs: number): readonly Op[] {
 
 function pairOf({ id, home }: VolumeRow): VolumeStandby {
   if (home.standby !== undefined) return home.standby;
-  throw new ShoalError('failedPrecondition', `volume ${id} has no standby`);
+  throw refused(`volume ${id} has no standby`);
 }
 
 /** Returns `row`. @throws ShoalError if the volume has failed over since the conversion began */
@@ -96,7 +96,7 @@ function unmoved({ operation, volumes }: OperationRun, row: VolumeRow): VolumeRo
   const before = volumes.find(({ id }) => id === row.id)?.home.standby;
   if (row.home.nodeId === operation.toNodeId && pairOf(row).homeCopyId === before?.homeCopyId)
     return row;
-  throw new ShoalError('failedPrecondition', `volume ${row.id} has got another home meanwhile`);
+  throw refused(`volume ${row.id} has got another home meanwhile`);
 }
 
 /** One attempt at filling the new copies. Its streams last as long as `group`. */

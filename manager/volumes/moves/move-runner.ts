@@ -3,7 +3,7 @@ import type { Log } from '../../../common/ports/log.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { MoveHandler } from '../../../proto/streams/move-channel.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
@@ -71,7 +71,7 @@ export async function copyLive(
 export function currentVolume(parts: MoveRunnerParts, run: OperationRun, name: string): VolumeRow {
   const volume = volumeRow(parts.proposer.view, name);
   if (volume !== undefined && activeOperation(volume)?.id === run.operation.id) return volume;
-  throw new ShoalError('failedPrecondition', 'the move was cancelled');
+  throw refused('the move was cancelled');
 }
 
 function roomFor(source: MoveStream): number {
@@ -119,8 +119,7 @@ class MoveAttempt {
   }
 
   async #openPair(name: string, earlierBytes: number): Promise<MovePair> {
-    if (isHostPath(name))
-      throw new ShoalError('failedPrecondition', `Shoal does not move ${describeVolume(name)}`);
+    if (isHostPath(name)) throw refused(`Shoal does not move ${describeVolume(name)}`);
     const source = await this.#open(name, 'source');
     const { home } = this.#volume(name);
     const missing = `volume ${name} is missing on its home, node ${this.#nodeName(home.nodeId)}`;
@@ -136,7 +135,7 @@ class MoveAttempt {
     const volume = this.#volume(name);
     const { toNodeId, overwrite } = this.#run.operation;
     if (toNodeId === volume.home.nodeId)
-      throw new ShoalError('failedPrecondition', `volume ${name} is on the destination already`);
+      throw refused(`volume ${name} is on the destination already`);
     const nodeId = end === 'source' ? volume.home.nodeId : toNodeId;
     const request = newMoveEndRequest({
       ...volume.home,
@@ -154,10 +153,7 @@ class MoveAttempt {
     const node = `node ${this.#nodeName(this.#run.operation.toNodeId)}`;
     if (pairs.some((pair) => pair.source.ready.idMapping !== pair.destination.ready.idMapping)) {
       const reason = "maps user ids differently (the engine's userns-remap)";
-      throw new ShoalError(
-        'failedPrecondition',
-        `${node} ${reason}, so the files' owners would be wrong`,
-      );
+      throw refused(`${node} ${reason}, so the files' owners would be wrong`);
     }
     const [needed, free] = [neededBytes(pairs), pairs.at(-1)?.destination.ready.freeBytes ?? 0];
     if (needed <= free) return;

@@ -1,4 +1,4 @@
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused } from '../../../common/pure/errors.ts';
 import { StandbyPhase } from '../../../proto/gen/objects.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
@@ -30,7 +30,7 @@ export async function untilMounted(
     )
       continue;
     const cause = trouble ?? delayOf(view, row);
-    throw new ShoalError('failedPrecondition', `cannot convert volume ${row.id}: ${cause}`);
+    throw refused(`cannot convert volume ${row.id}: ${cause}`);
   }
 }
 

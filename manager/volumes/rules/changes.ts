@@ -1,4 +1,4 @@
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused, type ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { Op, Read } from '../../../proto/gen/changeset.ts';
 import {
@@ -51,7 +51,7 @@ export function setHome(view: StoreView, name: string, node: NodeRow, clusterMs:
     return createOp({ kind: 'volume', value: newVolume({ id: name, home }) });
   if (before.standby !== undefined && before.nodeId !== node.id) {
     const where = `its home is ${before.nodeName}, not ${nodeName(node)}`;
-    throw new ShoalError('failedPrecondition', `volume ${name} has a standby, and ${where}`);
+    throw refused(`volume ${name} has a standby, and ${where}`);
   }
   return putHome(name, { ...home, standby: before.standby });
 }

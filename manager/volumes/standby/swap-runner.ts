@@ -1,4 +1,4 @@
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { Conversion } from '../../../proto/gen/objects.ts';
 import type { LeaderWriterParts } from '../../leader/leader-writer.ts';
@@ -56,7 +56,7 @@ class Swap {
       if (!isReporting(node))
         throw new ShoalError('unavailable', 'the destination does not respond');
       const why = whyStandbyNeeded(this.#view, [row]);
-      if (why !== undefined) throw new ShoalError('failedPrecondition', why);
+      if (why !== undefined) throw refused(why);
       const copy = { node, copyId: this.#parts.newSetId() };
       return [putHome(row.id, replaceStandby(this.#view, row, copy, nowMs))];
     });

@@ -1,4 +1,4 @@
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { invalid } from '../../../common/pure/errors.ts';
 import type { JsonFields } from '../../../common/pure/json-fields.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { standbyBytes, standbySizeRange } from '../../../common/pure/standby-size.ts';
@@ -36,8 +36,4 @@ function orderOf(verb: StandbyOrder['verb'], body: JsonFields<keyof StandbyReque
     throw invalid('Node goes only with add and promote');
   const [token, isDryRun] = [body.text('Token'), body.flag('DryRun')];
   return { verb, names, sizeBytes, nodeRef, token, isDryRun };
-}
-
-function invalid(message: string): ShoalError {
-  return new ShoalError('invalidArgument', message);
 }

@@ -1,7 +1,7 @@
 import { backupStream } from '../../../common/ports/backup-stream.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import type { ByteStream, StreamHandler } from '../../../common/ports/streams.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
 import {
   BackupPass,
   decodeBackupJob,
@@ -229,8 +229,7 @@ async function list(repository: Repository, signal: AbortSignal): Promise<Backup
 async function dump(repository: Repository, wanted: string, stream: ByteStream): Promise<void> {
   const { id, fileName } = describeSnapshot(await findSnapshot(repository, wanted, stream.signal));
   if (fileName === '')
-    throw new ShoalError(
-      'failedPrecondition',
+    throw refused(
       `snapshot ${id.slice(0, 8)} holds a volume's files, not the output of a command: restore it instead`,
     );
   for await (const bytes of repository.dump(id, fileName, stream.signal)) await stream.write(bytes);

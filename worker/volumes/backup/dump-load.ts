@@ -1,6 +1,6 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import { concatBytes } from '../../../common/pure/bytes.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused } from '../../../common/pure/errors.ts';
 import { taskLabels } from '../../../common/pure/task-labels.ts';
 import { decodeUtf8 } from '../../../common/pure/utf8.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
@@ -46,8 +46,7 @@ export async function loadDump(
   const task = users.find(
     (user) => user.isRunning && user.labels[taskLabels.taskId] === job.taskId,
   );
-  if (task === undefined)
-    throw new ShoalError('failedPrecondition', 'the task for the load command does not run');
+  if (task === undefined) throw refused('the task for the load command does not run');
   const { containerId } = task;
   const untilMs = parts.clock.nowMs() + deadlines.dumpListenMs;
   while (parts.clock.nowMs() < untilMs && !(await isListening(parts, containerId, signal)))

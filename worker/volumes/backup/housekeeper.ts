@@ -1,5 +1,5 @@
 import type { Clock } from '../../../common/ports/clock.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
 import { hasIdPrefix } from '../../../common/pure/snapshot-id.ts';
 import {
   newBackupResult,
@@ -80,10 +80,7 @@ export class Housekeeper {
     for (const each of own) if (expiredIds.includes(each.id)) expired.add(each);
     if (expired.size > 0) {
       if (Math.abs(this.#parts.clock.wallMs() - nowMs) > clockSlackMs)
-        throw new ShoalError(
-          'failedPrecondition',
-          "the node's clock differs from the leader's by more than an hour",
-        );
+        throw refused("the node's clock differs from the leader's by more than an hour");
       this.#nextPruneMs.delete(location);
       await repository.remove(
         [...expired].map(({ id }) => id),

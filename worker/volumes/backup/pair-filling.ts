@@ -1,6 +1,6 @@
 // A restore or an import stages its files inside the pair's file system, where the service is writing too.
 import type { Clock } from '../../../common/ports/clock.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused } from '../../../common/pure/errors.ts';
 import { requirePairSpace } from '../../../common/pure/pair-space.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
@@ -20,8 +20,7 @@ export function requirePair(
   { name, pairId }: { readonly name: string; readonly pairId: string },
 ): void {
   if (pairId === '' || volume?.pairId === pairId) return;
-  throw new ShoalError(
-    'failedPrecondition',
+  throw refused(
     `volume ${name} is not mounted there, so its standby may be taking over: see "shoal status"`,
   );
 }

@@ -1,5 +1,5 @@
 import type { Clock } from '../../../common/ports/clock.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import {
   newBackupResult,
   type BackupResult,
@@ -48,7 +48,7 @@ export class StandbyBackup {
       async (hold) => {
         await using device = await batches.take(source, hold.signal);
         if ((await checker(access).identify(hold.signal)) !== source.repositoryId)
-          throw new ShoalError('failedPrecondition', "it does not reach the home's repository");
+          throw refused("it does not reach the home's repository");
         const repository = this.#parts.repository(access);
         const tags = [...(await treeTags(copies, job, hold.signal)), standbyTag];
         const save = (): Promise<SavedSnapshot> => upload(repository, device, hold);

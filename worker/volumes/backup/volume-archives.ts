@@ -1,6 +1,6 @@
 import type { ByteStream } from '../../../common/ports/streams.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
-import { lastingRefusal, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, lastingRefusal, refused, ShoalError } from '../../../common/pure/errors.ts';
 import { rootOfMapping } from '../../../common/pure/id-mapping.ts';
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
@@ -161,8 +161,7 @@ export class VolumeArchives {
     if (volume === undefined)
       throw new ShoalError('notFound', `volume ${name} does not exist on the node`);
     if (volume.record?.state === CopyState.copyIncoming)
-      throw new ShoalError(
-        'failedPrecondition',
+      throw refused(
         `the copy of volume ${name} is incomplete, because a move or a restore has not finished`,
       );
     await files.settle(volume);

@@ -1,4 +1,4 @@
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { taskLabels } from '../../../common/pure/task-labels.ts';
 import {
   BackupPass,
@@ -77,8 +77,7 @@ export class VolumeBackup {
     await openOrCreate(repository, signal);
     const users = await copies.host.users(signal);
     const task = users.find((user) => user.isRunning && user.labels[taskLabels.taskId] === taskId);
-    if (task === undefined)
-      throw new ShoalError('failedPrecondition', 'the task for the backup command does not run');
+    if (task === undefined) throw refused('the task for the backup command does not run');
     const content = (inner: AbortSignal): AsyncIterable<Uint8Array> => {
       hold.report({ text: 'backing up' });
       return refuseEmpty(containers.output(task.containerId, command, inner), hold);
@@ -115,6 +114,5 @@ async function* refuseEmpty(dump: AsyncIterable<Uint8Array>, to: Hold): AsyncGen
     to.report({ doneBytes: (length += bytes.length) });
     yield bytes;
   }
-  if (length === 0)
-    throw new ShoalError('failedPrecondition', 'the backup command wrote nothing to its output');
+  if (length === 0) throw refused('the backup command wrote nothing to its output');
 }

@@ -1,6 +1,6 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
-import { lastingRefusal, ShoalError } from '../../../common/pure/errors.ts';
+import { lastingRefusal, refused, ShoalError } from '../../../common/pure/errors.ts';
 import type { BackupSnapshot, RestoreVolumeJob } from '../../../proto/gen/backups.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';
 import { isLiveAt, usedBy, type CopyRepair, type LocalCopies } from '../local-copies.ts';
@@ -93,12 +93,12 @@ export class VolumeRestore {
       if (isUndone(volume, job)) return;
       const ids = volume?.replaced?.map(({ id }) => id) ?? [];
       if (keepAs !== '' && (replacedAtMs(keepAs) === undefined || ids.includes(keepAs)))
-        throw refusal(`volume ${name} cannot keep its content as ${keepAs}: try again`);
+        throw refused(`volume ${name} cannot keep its content as ${keepAs}: try again`);
       const foreign = await copies.foreignUser(name, signal);
       if (foreign !== undefined) throw usedBy(name, foreign);
       if (replacedId === '') return await this.#stageCheckpoint(volume, job, signal);
       if (volume === undefined || !ids.includes(replacedId))
-        throw refusal(
+        throw refused(
           `the replaced content ${replacedId} of volume ${name} is no longer on the node: it was pruned or already brought back, and "shoal volume inspect" lists what is kept`,
         );
       await files.discard(volume);
@@ -232,9 +232,9 @@ export class VolumeRestore {
     if (volume?.record === undefined) return volume;
     const isRelated = volume.record.lineage === lineage;
     if (isRelated && volume.record.generation > generation)
-      throw refusal(`the copy of volume ${name} on the node is newer than this restore`);
+      throw refused(`the copy of volume ${name} on the node is newer than this restore`);
     if (job.recover) return volume;
-    if (!isRelated) throw refusal(`the copy of volume ${name} on the node is not the home`);
+    if (!isRelated) throw refused(`the copy of volume ${name} on the node is not the home`);
     isLiveAt(volume, job);
     return volume;
   }
@@ -247,7 +247,7 @@ export class VolumeRestore {
     if (volume && isUndone(volume, job)) return { volume, isSwapped: true };
     const staged = volume && (await this.#parts.files.staged(volume));
     if (volume === undefined || staged?.operationId !== job.operationId)
-      throw refusal(`the restored files of volume ${job.name} are no longer on the node`);
+      throw refused(`the restored files of volume ${job.name} are no longer on the node`);
     return { volume, isSwapped: staged.isSwapped };
   }
 
@@ -283,7 +283,7 @@ export class VolumeRestore {
     const { id, fileName } = describeSnapshot(snapshot);
     const short = id.slice(0, 8);
     if (fileName !== '')
-      throw refusal(
+      throw refused(
         `snapshot ${short} holds the output of a backup command, not the volume's files: get it with restic dump ${short} ${fileName}, and load it into the service`,
       );
     const { idMapping } = await this.#parts.copies.host.storage(signal);
@@ -339,8 +339,4 @@ function isUndone(
 ): boolean {
   const ids = volume?.replaced?.map(({ id }) => id) ?? [];
   return replacedId !== '' && ids.includes(keepAs) && !ids.includes(replacedId);
-}
-
-function refusal(message: string): ShoalError {
-  return new ShoalError('failedPrecondition', message);
 }

@@ -1,6 +1,6 @@
 import type { StreamHandler } from '../../../common/ports/streams.ts';
 import type { HostVolume, TreeUsage } from '../../../proto/ports/volume-host.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
 import { MoveHandler } from '../../../proto/streams/move-channel.ts';
 import type { MovePass } from '../../../proto/gen/moves.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';
@@ -60,7 +60,7 @@ async function replaceableCopy(
     ? `its copy of volume ${name} has diverged and may hold writes that the home lacks`
     : `it has another volume named ${name}`;
   const advice = 'remove that copy with shoal volume rm --node, or move with --overwrite';
-  throw new ShoalError('failedPrecondition', `${what}: ${advice}`);
+  throw refused(`${what}: ${advice}`);
 }
 
 /** Creates the volume if necessary, and records durably that its content is incomplete from now on. */
@@ -82,7 +82,7 @@ async function claimedCopy(end: MoveEnd): Promise<HostVolume> {
   const volume = await end.find();
   if (volume?.record?.state === CopyState.copyIncoming) return volume;
   const message = `volume ${end.request.name} was removed or put to use during the move`;
-  throw new ShoalError('failedPrecondition', message);
+  throw refused(message);
 }
 
 /** The engine refuses to remove a volume that a container names, even a stopped one. What a restore has replaced must stay until a prune. */

@@ -2,7 +2,7 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import type { ByteStream, StreamHandler } from '../../../common/ports/streams.ts';
 import type { CopyLink, VolumeCopier } from '../../../proto/ports/volume-copier.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { MoveChannel } from '../../../proto/streams/move-channel.ts';
 import {
   decodeMoveEndRequest,
@@ -162,5 +162,5 @@ function refuseIfLate(volume: HostVolume | undefined, request: MoveEndRequest): 
   if (record?.lineage !== request.lineage || record.generation <= request.generation) return;
   const generations = `generation ${record.generation}, the move ${request.generation}`;
   const message = `its copy of volume ${request.name} is newer than the move (it has ${generations})`;
-  throw new ShoalError('failedPrecondition', message);
+  throw refused(message);
 }

@@ -1,7 +1,7 @@
 import type { StreamHandler } from '../../../common/ports/streams.ts';
 import type { VolumeSender } from '../../../proto/ports/volume-copier.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { MoveHandler } from '../../../proto/streams/move-channel.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';
 import { isLiveAt, requireData } from '../local-copies.ts';
@@ -67,6 +67,6 @@ export async function homeCopy(end: MoveEnd): Promise<HostVolume> {
   const { record } = volume;
   const isCurrent = record?.lineage === lineage && record.generation === generation;
   if (isCurrent && record.state === CopyState.copyIncoming)
-    throw new ShoalError('failedPrecondition', `its copy of volume ${name} is incomplete`);
+    throw refused(`its copy of volume ${name} is incomplete`);
   return volume;
 }

@@ -1,6 +1,6 @@
 import { Socket } from 'node:net';
 import { startProgram, type RunningProgram } from '../../../common/platform/programs.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused } from '../../../common/pure/errors.ts';
 import { invariant } from '../../../common/pure/invariant.ts';
 
 const errorTextLength = 16_384;
@@ -104,8 +104,7 @@ export class ConfinedProcess implements AsyncDisposable {
   async ended(): Promise<ProcessEnd> {
     const end = await this.#ended;
     this.#signal.throwIfAborted();
-    if (end instanceof Error)
-      throw new ShoalError('failedPrecondition', `cannot start a process: ${end.message}`);
+    if (end instanceof Error) throw refused(`cannot start a process: ${end.message}`);
     return { exitCode: end, errors: this.#errorText.split('\n').filter((line) => line !== '') };
   }
 

@@ -20,7 +20,7 @@ import type {
   VolumeStorage,
 } from '../../../proto/ports/volume-host.ts';
 import { backoffMs } from '../../../common/pure/backoff.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
 import { isAnonymousName } from '../../../common/pure/image-volumes.ts';
 import { showsHost } from '../../../common/pure/volume-options.ts';
 import type { CopyDigest } from '../../../proto/gen/volumes.ts';
@@ -167,7 +167,7 @@ export class EngineVolumeHost implements VolumeHost {
     const volume = await this.find(name, signal);
     if (volume?.pairId !== undefined) {
       const remedy = `remove it with "shoal volume rm ${shellQuote(name)}"`;
-      throw new ShoalError('failedPrecondition', `volume ${name} has a standby: ${remedy}`);
+      throw refused(`volume ${name} has a standby: ${remedy}`);
     }
     if (volume !== undefined) await this.#parts.volumes.remove(name, signal);
   }
@@ -411,5 +411,5 @@ export function requireVisible(volume: HostVolume): HostVolume {
   if (volume.isHidden !== true) return volume;
   const advice = "run the daemon as root on the engine's host";
   const text = `the daemon has no access to the engine's files for volume ${volume.name}: ${advice}`;
-  throw new ShoalError('failedPrecondition', text);
+  throw refused(text);
 }

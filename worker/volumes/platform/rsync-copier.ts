@@ -9,7 +9,7 @@ import type {
   VolumeSender,
 } from '../../../proto/ports/volume-copier.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { readBatches, writeBatched } from './batched-pipes.ts';
 import { ChangedFiles, findArguments } from './changed-files.ts';
 import { ConfinedProcess, type ProcessEnd } from './confined-process.ts';
@@ -59,10 +59,7 @@ export class RsyncCopier implements VolumeCopier {
     const version = await this.#versionOf('rsync', 'rsync', signal);
     const [, major = 0, minor = 0] = /(\d+)\.(\d+)/.exec(version)?.map(Number) ?? [];
     if (major * 100 + minor < 302)
-      throw new ShoalError(
-        'failedPrecondition',
-        'rsync is older than 3.2: upgrade the package rsync',
-      );
+      throw refused('rsync is older than 3.2: upgrade the package rsync');
     await this.#versionOf('setpriv', 'util-linux', signal);
   }
 

@@ -1,5 +1,5 @@
 // Giving up a pair, for a recovery or an adoption.
-import { ShoalError } from '../../../../common/pure/errors.ts';
+import { refused } from '../../../../common/pure/errors.ts';
 import { shellQuote } from '../../../../common/pure/shell-quote.ts';
 import type { Op } from '../../../../proto/gen/changeset.ts';
 import { newVolume } from '../../../../proto/gen/objects.ts';
@@ -42,7 +42,7 @@ export function refuseIfPairSurvives(view: StoreView, row: VolumeRow | undefined
       ? `${where} serves it: use "shoal volume restore ${shellQuote(row.id)}" or "shoal volume move", or first run "shoal volume standby rm ${name}"`
       : `its copy on ${where} has survived: if "shoal status" says that it waits, run "shoal volume standby promote ${name} ${nodeRef(view, node)}"`;
   const advice = nodeIs(node, 'suspect') ? `: ${awaitReturn(where)}` : `, and ${text}`;
-  throw new ShoalError('failedPrecondition', `volume ${row.id} has a standby${advice}`);
+  throw refused(`volume ${row.id} has a standby${advice}`);
 }
 
 /** Like `setHome`, but the volume continues as a plain one. All its images that are not stale are then diverged. */

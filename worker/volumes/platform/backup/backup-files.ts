@@ -14,7 +14,7 @@ import { syncDirectory } from '../../../../common/platform/host-files.ts';
 import { runProgram } from '../../../../common/platform/programs.ts';
 import type { HostVolume } from '../../../../proto/ports/volume-host.ts';
 import type { RemappedRoot } from '../../../../common/pure/id-mapping.ts';
-import { ShoalError } from '../../../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../../../common/pure/errors.ts';
 import { nextReplacedId } from '../../../../common/pure/replaced-content.ts';
 import { Lanes } from '../../../../common/run/lanes.ts';
 import { noSnapshot, type BackupFiles, type StagedRestore } from '../../backup/port.ts';
@@ -285,10 +285,7 @@ async function makeWorkDirectory(volume: HostVolume): Promise<void> {
   await mkdir(work, { recursive: true, mode: 0o700 });
   const [data, beside] = [await lstat(volume.directory), await lstat(work)];
   if (!data.isDirectory() || data.dev !== beside.dev)
-    throw new ShoalError(
-      'failedPrecondition',
-      `${volume.directory} is a link or a mount point, which a restore cannot replace`,
-    );
+    throw refused(`${volume.directory} is a link or a mount point, which a restore cannot replace`);
 }
 
 async function beginFilling(volume: HostVolume, replacesPartial: boolean): Promise<void> {

@@ -15,7 +15,12 @@ import {
 import { basename, dirname, join } from 'node:path';
 import { syncDirectory } from '../../../../common/platform/host-files.ts';
 import { runProgram } from '../../../../common/platform/programs.ts';
-import { isShoalError, lastingRefusal, ShoalError } from '../../../../common/pure/errors.ts';
+import {
+  isShoalError,
+  lastingRefusal,
+  refused,
+  ShoalError,
+} from '../../../../common/pure/errors.ts';
 import type { PathFiles, PathTarget } from '../../backup/port.ts';
 import { ConfinedProcess, systemEnv as env } from '../confined-process.ts';
 import { explained, failedProgram, unless } from '../file-errors.ts';
@@ -94,10 +99,7 @@ export class HostPathFiles implements PathFiles {
       const fresh = work && (await unless(['ENOENT'], lstat(pathIn(work, 'new'))));
       const [isStaged, isThere] = [layout.step === 'staged', fresh?.isSymbolicLink() === false];
       if (layout.operationId !== operationId || (isStaged && !isThere))
-        throw new ShoalError(
-          'failedPrecondition',
-          `the restored files of ${name} are no longer on the node`,
-        );
+        throw refused(`the restored files of ${name} are no longer on the node`);
       if (isStaged) {
         await requireNoFiles(layout);
         await writeNote(layout, `moving ${operationId}`);

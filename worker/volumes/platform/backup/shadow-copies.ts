@@ -13,7 +13,7 @@ import { basename, dirname, join } from 'node:path';
 import type { DiskRoom } from '../../../../common/ports/disk-room.ts';
 import { syncDirectory } from '../../../../common/platform/host-files.ts';
 import type { HostVolume } from '../../../../proto/ports/volume-host.ts';
-import { ShoalError } from '../../../../common/pure/errors.ts';
+import { refused } from '../../../../common/pure/errors.ts';
 import type {
   CopyEstimate,
   EstimateOptions,
@@ -179,14 +179,12 @@ async function pathsIn(directory: string): Promise<readonly string[]> {
 /** restic reads the mounts within a tree, but a confined process sees what they cover. */
 async function checkSource(source: string, work: string): Promise<void> {
   const prefix = join(source, '/');
-  if (work.startsWith(prefix))
-    throw new ShoalError('failedPrecondition', `a local copy would lie within ${source}`);
+  if (work.startsWith(prefix)) throw refused(`a local copy would lie within ${source}`);
   const isDirectory = (await stat(source)).isDirectory();
   const inner = (await mountPoints()).find((path) =>
     isDirectory ? path.startsWith(prefix) : path === source,
   );
-  if (inner !== undefined)
-    throw new ShoalError('failedPrecondition', `a local copy would lack the mount at ${inner}`);
+  if (inner !== undefined) throw refused(`a local copy would lack the mount at ${inner}`);
 }
 
 async function mountPoints(): Promise<readonly string[]> {

@@ -6,7 +6,7 @@ import type {
 } from '../../../../common/platform/engine/volume-client.ts';
 import { runProgram } from '../../../../common/platform/programs.ts';
 import type { EngineApi, VolumeUser } from '../../../../common/ports/engine-api.ts';
-import { ShoalError } from '../../../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../../../common/pure/errors.ts';
 import { shellQuote } from '../../../../common/pure/shell-quote.ts';
 import { isKeptName, taskLabels } from '../../../../common/pure/task-labels.ts';
 import { unlessCode } from '../../../../common/run/failures.ts';
@@ -95,7 +95,7 @@ export async function makeDirectory(path: string, mode: number): Promise<void> {
 export function requirePlain({ name, driver, options }: EngineVolume): void {
   if (driver === 'local' && options['device'] === undefined) return;
   const kind = driver === 'local' ? 'mounts a device' : `belongs to the driver ${driver}`;
-  throw new ShoalError('failedPrecondition', `volume ${name} on this node ${kind}`);
+  throw refused(`volume ${name} on this node ${kind}`);
 }
 
 async function removeWithUsers(

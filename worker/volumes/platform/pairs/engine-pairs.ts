@@ -2,7 +2,7 @@ import { chown, mkdir, readdir, rm, stat, statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { EngineStorage } from '../../../../common/platform/engine/volume-client.ts';
 import type { StringMap } from '../../../../common/ports/engine-api.ts';
-import { ShoalError } from '../../../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../../../common/pure/errors.ts';
 import { remappedRoot } from '../../../../common/pure/id-mapping.ts';
 import { replacedCopyId } from '../../../../common/pure/kept-copies.ts';
 import { copiesDirectory } from '../../../../common/pure/standby-paths.ts';
@@ -73,7 +73,7 @@ export class EnginePairs implements PairHost {
       const record = await plainRecord(scope, name, lineage);
       if (record !== undefined && record.generation > generation) {
         const text = `the plain volume ${name} on this node is newer than the copy with a standby`;
-        throw new ShoalError('failedPrecondition', text);
+        throw refused(text);
       }
       const read = async (): Promise<VolumeNote> =>
         (await readNote(directory)) ?? (await this.#prepare(pair, undefined, signal));

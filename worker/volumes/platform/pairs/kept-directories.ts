@@ -4,7 +4,7 @@ import { lstat, mkdir, readdir, rename, rm, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { EngineVolume } from '../../../../common/platform/engine/volume-client.ts';
 import { syncDirectory } from '../../../../common/platform/host-files.ts';
-import { ShoalError } from '../../../../common/pure/errors.ts';
+import { refused } from '../../../../common/pure/errors.ts';
 import { CopyState, newKeptCopy, type KeptCopy } from '../../../../proto/gen/objects.ts';
 import { unless } from '../file-errors.ts';
 import { measureTree } from '../measure-tree.ts';
@@ -68,7 +68,7 @@ export async function removeDirectory(
     if ((await measureTree(path, signal)).fingerprint !== record.sealedFingerprint) {
       await renameDurably(dirname(path), besideWithNewId(dirname(path)));
       const text = `the kept copy of volume ${name} is not stale: it has changed since it was replaced`;
-      throw new ShoalError('failedPrecondition', text);
+      throw refused(text);
     }
   }
   // After a crash, the rest is still listed, and is not taken for changed.

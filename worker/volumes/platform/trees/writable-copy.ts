@@ -25,7 +25,7 @@ import {
 } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { ShoalError } from '../../../../common/pure/errors.ts';
+import { refused } from '../../../../common/pure/errors.ts';
 import { maxTreeBytes, type TreeEntry } from '../../../../common/pure/file-tree.ts';
 import type { CopyUpdate, FileWork, TreeSource } from '../../trees/port.ts';
 import { unless } from '../file-errors.ts';
@@ -373,7 +373,7 @@ async function exposeFile(root: string): Promise<string> {
   try {
     await link(`${root}/${singleName}`, next);
     if (!(await lstat(next)).isFile())
-      throw new ShoalError('failedPrecondition', `a container has replaced the file in ${root}`);
+      throw refused(`a container has replaced the file in ${root}`);
     await rename(next, exposed);
   } finally {
     await rm(next, { force: true });
