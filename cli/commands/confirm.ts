@@ -1,4 +1,4 @@
-import { printable } from '../render/text.ts';
+import { printable, printableLines } from '../render/text.ts';
 import { CliError, type CommandContext } from './context.ts';
 import { questionPrefix } from './cluster-name.ts';
 
@@ -24,7 +24,7 @@ export async function confirm(
   { consequences, question, yes, declined = 'nothing was changed', isElsewhere }: Confirmation,
   signal: AbortSignal,
 ): Promise<void> {
-  context.err(consequences.map((line) => `${printable(line)}\n`).join(''));
+  context.err(printableLines(consequences));
   if (yes === true) return;
   if (!context.terminal.isInteractive())
     throw new CliError(`${declined}: without a terminal, confirm with --yes`);

@@ -89,3 +89,8 @@ export function sortedPairs(map: unknown): readonly (readonly [key: string, valu
   const pairs = Object.entries(map).map(([key, value]) => [key, String(value)] as const);
   return pairs.toSorted(([left], [right]) => (left < right ? -1 : 1));
 }
+
+/** Makes each line printable, and ends it with a newline. */
+export function printableLines(lines: readonly string[]): string {
+  return lines.map((line) => `${printable(line)}\n`).join('');
+}

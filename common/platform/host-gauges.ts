@@ -76,7 +76,7 @@ export function cgroupOf(
   return `/sys/fs/cgroup/${controller}${names.slice(0, depth).join('/')}`;
 }
 
-/** Empty if the file cannot be read. */
+/** Reads a small file, usually one of the kernel. Empty if it cannot be read. */
 export function readKernelFile(path: string): string {
   try {
     return readFileSync(path, 'utf8');

@@ -28,7 +28,7 @@ import { Resync } from './resync.ts';
 import { Retries } from './retries.ts';
 import { AdaptiveBudget } from './row-budget.ts';
 import { stampIds } from './stamp.ts';
-import { WorkQueue, type WorkItem } from './work-queue.ts';
+import { nameOf, type WorkItem, WorkQueue } from './work-queue.ts';
 import { loopRetryMs, loopRetryMsMax, loopSliceMs } from './limits.ts';
 
 /** Uncommitted change sets of the control loop. At this limit the loop stops deciding. */
@@ -422,10 +422,6 @@ interface Flight {
    * The rows that the change set touches, as they were in the pending view with the set applied.
    */
   readonly pending: readonly (AnyRow | undefined)[];
-}
-
-function nameOf({ decider, key }: WorkItem): string {
-  return `${decider} ${key}`;
 }
 
 function raisesLevel({ table, before, after }: StoreEvent): boolean {

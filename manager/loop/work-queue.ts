@@ -131,6 +131,6 @@ export class WorkQueue {
   }
 }
 
-function nameOf({ decider, key }: WorkItem): string {
+export function nameOf({ decider, key }: WorkItem): string {
   return `${decider} ${key}`;
 }

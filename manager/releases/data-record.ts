@@ -64,13 +64,13 @@ export function dataRecord(view: StoreView, name: string): readonly DataMount[] 
   const specs = servicesOfStack(view, name).map(({ current }) => current.spec);
   const stored = stack?.memory.data?.mounts ?? (stack ? reconstruct(view, stack) : []);
   const left = stored.filter(
-    ({ service, volume }) => !specs.some((spec) => spec.name === service) && exists(view, volume),
+    ({ service, volume }) => !specs.some((spec) => spec.name === service) && isStored(view, volume),
   );
   const live = specs.flatMap((spec) => dataOfSpec(view, spec));
   return [...live.filter(({ volume }) => volume !== ''), ...left];
 }
 
-export function exists(view: StoreView, volume: string): boolean {
+export function isStored(view: StoreView, volume: string): boolean {
   return volumeRow(view, volume) !== undefined || copiesOf(view, volume).length > 0;
 }
 

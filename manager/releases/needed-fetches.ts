@@ -24,14 +24,11 @@ import { boundUses } from '../volumes/rules/mounts.ts';
 import { droppedVolumesOf } from '../volumes/rules/slots.ts';
 import { activeRelease, isMember, partsOf, serviceOfPart, stackOf } from '../specs/stack.ts';
 import { healthOf, isStalled } from '../lifecycle/node-health.ts';
+import { imageOf } from '../specs/image-fetch.ts';
 import { volumeRow } from '../volumes/rules/users.ts';
 import { archiveNeeds } from './archive-needs.ts';
 import { entriesFor } from './data-record.ts';
 import { hashesOf } from '../volumes/rules/file-trees.ts';
-
-export function imageOf(spec: ServiceSpec): string {
-  return spec.task?.container?.image ?? '';
-}
 
 /** The needs of each service of a release that has not taken its first step. One that only adds services stops nothing, and needs only the images that may change which data a service gets. */
 export function needsOfRelease(

@@ -13,3 +13,7 @@ export function fetchRequestOf(view: StoreView, spec: ServiceSpec): FetchImageRe
   const [login] = hasNoUse ? [] : view.named(Table.registryLogins, loginRegistryOf(image));
   return newFetchImageRequest({ image, pushedImage, registryAuth: login?.spec.auth ?? own });
 }
+
+export function imageOf(spec: ServiceSpec): string {
+  return spec.task?.container?.image ?? '';
+}

@@ -3,13 +3,14 @@ import { Capability } from '../../common/pure/capabilities.ts';
 import { asId } from '../../common/pure/ids.ts';
 import { isOverlay } from '../../common/pure/network-kinds.ts';
 import { addressRealm } from '../../common/pure/path-diagnosis.ts';
-import { MeshStage, NodeState, type PathFault } from '../../proto/gen/objects.ts';
+import { NodeState, type PathFault } from '../../proto/gen/objects.ts';
 import { NodeRole, PublishMode, type ServiceSpec } from '../../proto/gen/specs.ts';
 import { hasFeature } from '../store/levels.ts';
 import { compareText } from '../store/order.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { deviceWith } from '../../common/pure/host-formats.ts';
+import { sendsEncrypted } from './mesh.ts';
 
 type Described = Pick<NodeRow, 'status'>;
 
@@ -26,10 +27,6 @@ export function provesPaths({ status }: NodeRow): boolean {
   // Nodes on loopback share one network namespace, in which only one can have a tunnel.
   if (dataPathAddress === '' || dataPathAddress.startsWith('127.')) return false;
   return capabilities.includes(Capability.paths) && capabilities.includes(Capability.overlay);
-}
-
-export function sendsEncrypted(view: StoreView): boolean {
-  return (view.cluster()?.lifecycle.mesh?.stage ?? MeshStage.meshClear) >= MeshStage.meshSending;
 }
 
 /** True when every node sends traffic to the tasks. */

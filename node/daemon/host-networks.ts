@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readKernelFile } from '../../common/platform/host-gauges.ts';
 
 import { isShoalDevice } from '../../common/pure/data-plane.ts';
 import { readRouteTable, routeTablePath } from '../../common/pure/host-networks.ts';
@@ -24,8 +24,8 @@ export interface HostSources {
 
 /** Reads the host's current routes, addresses and DNS resolvers. */
 export function readHostNetworks(interfaces: Interfaces): readonly HostNetwork[] {
-  const resolvers = resolverFiles.map(readIfPresent).join('\n');
-  return hostNetworksOf({ interfaces, routes: readIfPresent(routeTablePath), resolvers });
+  const resolvers = resolverFiles.map(readKernelFile).join('\n');
+  return hostNetworksOf({ interfaces, routes: readKernelFile(routeTablePath), resolvers });
 }
 
 /**
@@ -72,12 +72,4 @@ function resolversOf(text: string): HostNetwork[] {
 function single(address: string, description: string): HostNetwork[] {
   if (parseIpv4(address) === undefined) return [];
   return [newHostNetwork({ subnet: `${address}/32`, description })];
-}
-
-function readIfPresent(path: string): string {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return '';
-  }
 }

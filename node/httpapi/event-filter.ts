@@ -1,4 +1,5 @@
 import { hasLabel } from '../../common/pure/label-filter.ts';
+import { anyOf } from '../../manager/controlapi/filters.ts';
 import type { ClusterEvent, Filters } from '../../proto/ports/cluster-api.ts';
 
 /** Filters that name one object by id or name; each must match, whatever the type of the event (moby's `events.Filter`). */
@@ -19,18 +20,14 @@ const objectFilters = [
 
 /** True if a cluster event matches the client's filters. */
 export function eventPasses(event: ClusterEvent, filters: Filters): boolean {
-  const anyOf = (name: string, test: (value: string) => boolean): boolean => {
-    const values = filters.get(name);
-    return values === undefined || values.length === 0 || values.some(test);
-  };
   const name = event.attributes.get('name') ?? '';
   return (
     isOffered(event, filters) &&
-    anyOf('type', (value) => value === event.type) &&
-    anyOf('event', (value) => value === event.action) &&
-    anyOf('scope', (value) => value === 'swarm') &&
+    anyOf(filters, 'type', (value) => value === event.type) &&
+    anyOf(filters, 'event', (value) => value === event.action) &&
+    anyOf(filters, 'scope', (value) => value === 'swarm') &&
     objectFilters.every((key) =>
-      anyOf(key, (value) => event.id.startsWith(value) || name.startsWith(value)),
+      anyOf(filters, key, (value) => event.id.startsWith(value) || name.startsWith(value)),
     ) &&
     (filters.get('label') ?? []).every((wanted) => hasLabel(event.attributes, wanted))
   );

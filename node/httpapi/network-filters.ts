@@ -2,24 +2,21 @@ import { parseDuration } from '../../common/pure/duration.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { hasLabel } from '../../common/pure/label-filter.ts';
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
+import { anyOf } from '../../manager/controlapi/filters.ts';
 import type { Filters } from '../../proto/ports/cluster-api.ts';
 import type { ShownNetwork } from './shapes/network.ts';
 
 /** True when a cluster network passes the filters of a list. Values of one filter are alternatives, except that all labels must match. */
 export function isListed({ meta, spec }: ShownNetwork, filters: Filters): boolean {
-  const anyOf = (name: string, test: (value: string) => boolean): boolean => {
-    const values = filters.get(name);
-    return values === undefined || values.length === 0 || values.some(test);
-  };
   return (
-    anyOf('id', (value) => meta.id.startsWith(value)) &&
-    anyOf('name', (value) => spec.name.includes(value)) &&
-    anyOf('driver', (value) => value === (spec.driver || 'overlay')) &&
-    anyOf('scope', (value) => value === 'swarm') &&
-    anyOf('type', (value) => value === 'custom') &&
+    anyOf(filters, 'id', (value) => meta.id.startsWith(value)) &&
+    anyOf(filters, 'name', (value) => spec.name.includes(value)) &&
+    anyOf(filters, 'driver', (value) => value === (spec.driver || 'overlay')) &&
+    anyOf(filters, 'scope', (value) => value === 'swarm') &&
+    anyOf(filters, 'type', (value) => value === 'custom') &&
     // As in swarm mode, the list does not track a cluster network's users, so every one counts as
     // dangling.
-    anyOf('dangling', (value) => value === 'true' || value === '1') &&
+    anyOf(filters, 'dangling', (value) => value === 'true' || value === '1') &&
     hasLabels(spec.labels, filters.get('label') ?? [])
   );
 }

@@ -4,7 +4,7 @@ import type { Sparse } from '../../../proto/http/sparse.ts';
 import { hasStopMark } from '../../../proto/http/stop-start.ts';
 import { humanAgo } from '../../render/age.ts';
 import { renderList } from '../../render/format.ts';
-import { printable } from '../../render/text.ts';
+import { printableLines } from '../../render/text.ts';
 import { type NodeView, readService, type TaskView } from '../../render/views.ts';
 import type { CommandContext } from '../context.ts';
 import { askList, listNodes, listTasks } from '../resources.ts';
@@ -192,5 +192,5 @@ export async function runComposeLogs(
 }
 
 function printLines(context: CommandContext, lines: readonly string[]): void {
-  context.out([...new Set(lines)].map((line) => `${printable(line)}\n`).join(''));
+  context.out(printableLines([...new Set(lines)]));
 }

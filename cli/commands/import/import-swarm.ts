@@ -1,6 +1,6 @@
 import type { Node, Swarm } from '../../../proto/http/docker-objects.ts';
 import type { Info } from '../../../proto/http/docker-responses.ts';
-import { printable } from '../../render/text.ts';
+import { printable, printableLines } from '../../render/text.ts';
 import { getJson } from '../image/build/engine.ts';
 import type { DockerHost } from '../image/build/host.ts';
 import { confirm } from '../confirm.ts';
@@ -135,7 +135,7 @@ function recordLine({ names, state }: MoveRecord): string {
 
 function printPlan({ out }: Import, { move, findings }: Plan): void {
   const lines = [`${joined(move.names) || 'Used by no service'}:`, ...findings.lines];
-  out(lines.map((line) => `${printable(line)}\n`).join(''));
+  out(printableLines(lines));
 }
 
 async function importGroup(run: Import, group: Group, signal: AbortSignal): Promise<void> {

@@ -7,7 +7,7 @@ import {
   stepProgress,
 } from './render/progress.ts';
 import { progressScreen } from './render/progress-screen.ts';
-import { printable } from '../../render/text.ts';
+import { printable, printableLines } from '../../render/text.ts';
 import { isJob, readService, readTask, type TaskView } from '../../render/views.ts';
 import {
   CliError,
@@ -191,7 +191,7 @@ function show(
   step: ProgressStep,
 ): void {
   if (screen === undefined) {
-    context.err(step.lines.map((line) => `${printable(line)}\n`).join(''));
+    context.err(printableLines(step.lines));
   } else {
     screen.draw(progressScreen(step, screen.columns()));
   }

@@ -1,5 +1,5 @@
 import type { Stack, StackRemoval } from '../../../proto/http/stacks.ts';
-import { printable } from '../../render/text.ts';
+import { printable, printableLines } from '../../render/text.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, type CommandContext } from '../context.ts';
 import { adviseOnOutage, isOutage } from '../outage.ts';
@@ -55,7 +55,7 @@ export async function runStackRm(
     lines.push(
       `the volumes that this preview created are deleted ${expiryText(stack.Preview, context.clock.wallMs())}, unless you run "shoal stack keep ${name}"`,
     );
-  context.out(lines.map((line) => `${printable(line)}\n`).join(''));
+  context.out(printableLines(lines));
   if (removal.Warnings.length > 0)
     throw new CliError(removal.Warnings.map((line) => printable(line)).join('\n'));
 }

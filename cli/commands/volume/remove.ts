@@ -1,6 +1,6 @@
 import type { CopyRemoval, PruneRequest } from '../../../proto/http/volumes.ts';
 import { counted } from '../node/render/moves.ts';
-import { printable } from '../../render/text.ts';
+import { printable, printableLines } from '../../render/text.ts';
 import { copyLine, keptLines, removalConsequences } from './render/volume-changes.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, type CommandContext, usageError } from '../context.ts';
@@ -42,7 +42,7 @@ export async function runVolumePrune(
   const nowMs = context.clock.wallMs();
   const kept = keptLines(plan.Kept, nowMs);
   if (plan.Removed.length === 0) {
-    context.err([...kept, 'Nothing to prune.'].map((line) => `${printable(line)}\n`).join(''));
+    context.err(printableLines([...kept, 'Nothing to prune.']));
     return;
   }
   const listed = plan.Removed.flatMap((copy) => [

@@ -6,7 +6,7 @@ import type {
   StandbyRequest,
 } from '../../../proto/http/standbys.ts';
 import type { VolumeStandbyInfo } from '../../../proto/http/volumes.ts';
-import { printable } from '../../render/text.ts';
+import { printable, printableLines } from '../../render/text.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, usageError, type CommandContext } from '../context.ts';
 import { callRoute } from '../shoal-api.ts';
@@ -48,7 +48,7 @@ export async function runVolumeStandby(
       signal,
     );
   const say = (lines: readonly string[]): void => {
-    context.out(lines.map((line) => `${printable(line)}\n`).join(''));
+    context.out(printableLines(lines));
   };
   const asks = verb === 'remove' || verb === 'promote';
   const first = await post({ DryRun: asks || flags.plan === true });

@@ -6,6 +6,7 @@ import { MountType, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { PlannedPreview } from '../../../proto/http/previews.ts';
 import type { StackPlan } from '../../../proto/http/stacks.ts';
 import type { Change } from '../../proposer/submit.ts';
+import { isStored } from '../../releases/data-record.ts';
 import { isExpired, isVisiblePreview, previewView } from '../../releases/previews.ts';
 import { volumesOfStack } from '../../releases/stack-volumes.ts';
 import { putReleases, readReleases, servicesOfStack } from '../../specs/stack.ts';
@@ -13,7 +14,6 @@ import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { localMountsOf } from '../../volumes/rules/mounts.ts';
 import { rememberedVolumes, whyOutlasts } from '../../volumes/rules/previews.ts';
-import { isStored } from '../stacks/contents.ts';
 import { attempt } from '../stacks/draft.ts';
 
 /** A deploy or a rollback. */

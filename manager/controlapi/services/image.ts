@@ -5,8 +5,8 @@ import { tagKey } from '../../store/tables/pushed-images.ts';
 import type { StoreView } from '../../store/view.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { isGranted, type StackScope } from '../../../common/pure/stack-scope.ts';
-import { imageOf } from '../../releases/needed-fetches.ts';
 import { storedSpecs } from '../../releases/owners.ts';
+import { imageOf } from '../../specs/image-fetch.ts';
 import { servicesOfStack, stackOf } from '../../specs/stack.ts';
 import { isOpenToOperators } from '../../specs/privileged.ts';
 

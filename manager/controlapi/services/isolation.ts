@@ -11,6 +11,7 @@ import type { StoreView } from '../../store/view.ts';
 import { isHostPath } from '../../volumes/rules/policy.ts';
 import { findNetwork } from '../networks/network.ts';
 import { hostsOf } from '../../../common/pure/service-routes.ts';
+import { mountsOf } from '../../releases/data-record.ts';
 
 /** Sets `TaskSpec.isIsolated`. @throws ShoalError `invalidSpec` if the service could get around its stack's limits */
 export function withIsolation(view: StoreView, spec: ServiceSpec): ServiceSpec {
@@ -82,10 +83,6 @@ function* waysOut(view: StoreView, spec: ServiceSpec, stack: string): Generator<
   for (const place of mountsOf(spec).flatMap(placesOf))
     if (place === '/' || /^(?:\/var)?\/run(?:\/|$)|^\/.*\.sock$/.test(place))
       yield `${place} leads to the host's sockets: remove it, or deploy with --allow outbound`;
-}
-
-function mountsOf({ task }: ServiceSpec): readonly Mount[] {
-  return task?.container?.mounts ?? [];
 }
 
 /** Volumes with different names can have one device, such as an NFS export. */

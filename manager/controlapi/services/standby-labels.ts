@@ -2,7 +2,7 @@
 import { editDistance } from '../../../common/pure/edit-distance.ts';
 import { labelError, standbyLabel } from '../../../common/pure/labels.ts';
 import { parseStandbySize, standbySizeRule } from '../../../common/pure/standby-size.ts';
-import type { Mount, ServiceSpec } from '../../../proto/gen/specs.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isBound } from '../../volumes/rules/mounts.ts';
 import { gapText, mainUses, perNodeGap } from '../../volumes/rules/standby/wanted.ts';
@@ -10,6 +10,7 @@ import { standbyLabels } from '../../specs/label-sets.ts';
 import { labelsInEffect } from '../validate/dormant-labels.ts';
 import { checkFeatureLevel } from '../validate/labels.ts';
 import type { ShoalError } from '../../../common/pure/errors.ts';
+import { mountsOf } from '../../releases/data-record.ts';
 
 /**
  * Adds the sizes of the labels that are in effect to the spec's volume settings.
@@ -38,10 +39,6 @@ export function withStandbys(
   }
   if (standbys.size === 0 || spec.volumes === undefined) return spec;
   return { ...spec, volumes: { ...spec.volumes, standbys } };
-}
-
-function mountsOf({ task }: ServiceSpec): readonly Mount[] {
-  return task?.container?.mounts ?? [];
 }
 
 /** A misplaced or misspelt label would leave the user trusting a standby that does not exist. */

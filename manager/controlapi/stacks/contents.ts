@@ -2,10 +2,10 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { StackContents } from '../../../proto/http/stacks.ts';
+import { isStored } from '../../releases/data-record.ts';
 import { seededByStack, volumesOfStack } from '../../releases/stack-volumes.ts';
 import { latestRelease, servicesOfStack } from '../../specs/stack.ts';
 import type { StoreView } from '../../store/view.ts';
-import { copiesOf } from '../../volumes/rules/copies.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { objectsOfStack } from './cleanup.ts';
 
@@ -34,8 +34,4 @@ export function checkNothingNew(view: StoreView, stack: string, before: StackCon
     'conflict',
     `the stack ${stack} was deployed or changed after its removal began, so the removal has stopped`,
   );
-}
-
-export function isStored(view: StoreView, name: string): boolean {
-  return volumeRow(view, name) !== undefined || copiesOf(view, name).length > 0;
 }

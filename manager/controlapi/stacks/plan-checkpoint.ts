@@ -6,7 +6,6 @@ import { checkpointLimits } from '../../../common/pure/checkpoint-limits.ts';
 import { unrepairedFailure } from '../../releases/checkpoints/retention.ts';
 import { checkpointScope } from '../../releases/checkpoints/scope.ts';
 import { checkpointView } from '../../releases/checkpoints/views.ts';
-import { imageOf } from '../../releases/needed-fetches.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { hasFeature } from '../../store/levels.ts';
@@ -20,6 +19,7 @@ import { hasHealthCheck } from '../../specs/serving.ts';
 import { localMountsOf } from '../../volumes/rules/mounts.ts';
 import { proxiesAskedFor } from '../../../common/pure/proxy-marks.ts';
 import { dataRollbackAdvice } from '../../releases/checkpoints/advice.ts';
+import { imageOf } from '../../specs/image-fetch.ts';
 
 const needsUpgrade = 'checkpoints need a newer version of Shoal on every manager';
 const olderStack = 'the stack is from before Shoal 0.5.0: set x-shoal.checkpoint to auto';

@@ -5,6 +5,7 @@ import { newStack, newStackMemory, Table, type StackCopy } from '../../../proto/
 import { allowances } from '../../../proto/http/stacks.ts';
 import type { Project, ProjectService } from '../../../proto/ports/stack-api.ts';
 import { checkpointScope } from '../../releases/checkpoints/scope.ts';
+import { isStored } from '../../releases/data-record.ts';
 import { servicesOfStack, shortName, stackOf } from '../../specs/stack.ts';
 import { copyOf } from '../../specs/stack-copy.ts';
 import { hasFeature } from '../../store/levels.ts';
@@ -15,7 +16,6 @@ import { pendingSeed } from '../../volumes/rules/file-trees.ts';
 import { imageVolumesOfSlot } from '../../volumes/rules/slots.ts';
 import { slotsUsing, volumeRow } from '../../volumes/rules/users.ts';
 import { findNode } from '../nodes/node.ts';
-import { isStored } from './contents.ts';
 import type { PlanDraft } from './draft.ts';
 import type { StoreView } from '../../store/view.ts';
 import { saveCommand } from '../../volumes/rules/unsaved-data.ts';

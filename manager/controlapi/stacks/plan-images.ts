@@ -8,7 +8,7 @@ import type {
 import { canonicalTag, digestOf, registryOf } from '../../../common/pure/image-reference.ts';
 import type { ImageVersion } from '../../../proto/gen/objects.ts';
 import { newPlacement, type Platform, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { imageOf } from '../../releases/needed-fetches.ts';
+import { imageOf } from '../../specs/image-fetch.ts';
 import { stackOf } from '../../specs/stack.ts';
 import type { StoreView } from '../../store/view.ts';
 import { platformText } from '../images/image-copies.ts';

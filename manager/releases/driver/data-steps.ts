@@ -18,13 +18,14 @@ import { checkTransition } from '../../volumes/transition/check.ts';
 import { backwardTransition, forwardTransition } from '../../volumes/transition/of-release.ts';
 import type { Finding } from '../../volumes/transition/transition.ts';
 import { currentData, knownImages } from '../data-record.ts';
-import { imageOf, needsOfRelease } from '../needed-fetches.ts';
+import { needsOfRelease } from '../needed-fetches.ts';
 import { faultWith } from '../progress.ts';
 import { partsOf, putRelease, readReleases } from '../../specs/stack.ts';
 import type { Scope } from './steps.ts';
 import { isEnforced } from '../../../proto/http/stacks.ts';
 import { unchangedBecause } from '../../../common/pure/unchanged-cause.ts';
 import { planQuestion } from '../../../proto/http/plan-questions.ts';
+import { imageOf } from '../../specs/image-fetch.ts';
 import type { Stage } from './stages.ts';
 
 /** Bounds what a rollback of many services adds to its verdict. */

@@ -17,9 +17,9 @@ import {
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
-import { imageOf, needsOfRelease, needsOfUpdate } from '../needed-fetches.ts';
+import { needsOfRelease, needsOfUpdate } from '../needed-fetches.ts';
 import { activeRelease } from '../../specs/stack.ts';
-import { fetchRequestOf } from '../../specs/image-fetch.ts';
+import { fetchRequestOf, imageOf } from '../../specs/image-fetch.ts';
 import { UpdatingServices } from './updating-services.ts';
 import { deadlines } from '../../deadlines.ts';
 import { describeImpairment } from '../../lifecycle/node-health.ts';

@@ -14,6 +14,7 @@ import {
   type TagCheck,
 } from '../../../proto/gen/objects.ts';
 import { architectureName, architectureOf } from '../../specs/architecture.ts';
+import { imageOf } from '../../specs/image-fetch.ts';
 import { pinnedImage } from '../../specs/image-pin.ts';
 import type { Draft } from '../../store/decider.ts';
 import { hasFeature } from '../../store/levels.ts';
@@ -23,7 +24,6 @@ import type { PartRow, StackRow } from '../../store/tables/stacks.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
-import { imageOf } from '../needed-fetches.ts';
 import { currentRelease, servicesOfStack } from '../../specs/stack.ts';
 import { isSetByHand, tagGroups, type TagGroup, type TagMember } from './tags.ts';
 

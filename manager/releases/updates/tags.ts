@@ -12,8 +12,8 @@ import { tagKey } from '../../store/tables/pushed-images.ts';
 import type { PartRow, StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { appliedReleases, recordedDependencies } from '../../specs/compose-dependencies.ts';
+import { imageOf } from '../../specs/image-fetch.ts';
 import { conditionOf } from '../condition.ts';
-import { imageOf } from '../needed-fetches.ts';
 import {
   currentRelease,
   isMember,

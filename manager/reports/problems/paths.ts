@@ -1,7 +1,7 @@
 import { wireGuardPort } from '../../../common/pure/data-plane.ts';
 import { natRemedy, networkMtuRemedy, portRemedy } from '../../../common/pure/path-diagnosis.ts';
 import { faultOf } from '../../mesh/obstacles.ts';
-import { dataPathPortOf } from '../../specs/mesh.ts';
+import { dataPathPortOf, sendsEncrypted } from '../../specs/mesh.ts';
 import { nodeList, strandingPaths } from '../../specs/path-warning.ts';
 import {
   addressOf,
@@ -10,7 +10,6 @@ import {
   deviceOf,
   isClosed,
   seemsBehindNat,
-  sendsEncrypted,
   sparePaths,
   type BrokenPath,
 } from '../../specs/paths.ts';

@@ -10,6 +10,7 @@ import {
   type ServiceSpec,
 } from '../../../proto/gen/specs.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
+import { imageOf } from '../../specs/image-fetch.ts';
 import { compareText } from '../../store/order.ts';
 import { replicasUnder } from '../../store/replicas.ts';
 
@@ -65,10 +66,6 @@ export function serviceOutline(spec: ServiceSpec): readonly string[] {
       ? `replicas ${replicasUnder(spec, undefined)}`
       : `mode ${(mode?.kind ?? '').replace('Job', '-job')}`;
   return [`image ${imageOf(spec).replace(/@.*/, '')}`, size];
-}
-
-function imageOf({ task }: ServiceSpec): string {
-  return task?.container?.image ?? '';
 }
 
 /** Shows digests only if the names are the same. */

@@ -3,7 +3,7 @@ import { runsOnlyTools, serverOfImage } from '../../../common/pure/databases.ts'
 import { splitImageReference } from '../../../common/pure/image-reference.ts';
 import { containerPathOf } from '../../../common/pure/image-volumes.ts';
 import type { Mount, ServiceSpec } from '../../../proto/gen/specs.ts';
-import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
+import { stackOf } from '../../specs/stack.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { StoreView } from '../../store/view.ts';
 import { cleanPath } from './policy.ts';
@@ -137,8 +137,4 @@ export function withServer(database: string | undefined): string | undefined {
 
 function wordsOf({ task }: ServiceSpec): readonly string[] {
   return [...(task?.container?.command ?? []), ...(task?.container?.args ?? [])];
-}
-
-function stackOf({ labels }: ServiceSpec): string {
-  return labels.get(stackNamespaceLabel) ?? '';
 }

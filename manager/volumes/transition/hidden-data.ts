@@ -6,8 +6,8 @@ import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import {
   dataOfSpec,
   entriesFor,
-  exists,
   isData,
+  isStored,
   mountsOf,
   placeOf,
   writtenBy,
@@ -211,7 +211,7 @@ function undone(
   { old, cause }: Loss,
 ): Finding | undefined {
   const { view } = transition;
-  if (!exists(view, old.volume) || (cause === 'unmounted' && isStillMounted(transition, old)))
+  if (!isStored(view, old.volume) || (cause === 'unmounted' && isStillMounted(transition, old)))
     return undefined;
   const remedy = isHostPath(old.volume)
     ? ''

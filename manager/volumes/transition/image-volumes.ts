@@ -1,7 +1,7 @@
 // What a plan says about the volumes that only an image declares.
+import { imageOf } from '../../specs/image-fetch.ts';
 import { imageVolumesOf, unkeptPathsOf } from '../rules/slots.ts';
 import { declaredPaths, type Finding, type Transition } from './transition.ts';
-import { imageOf } from '../../releases/needed-fetches.ts';
 
 /** Names the data that new tasks keep, and asks before they start without it. */
 export function* imageVolumes(transition: Transition): Iterable<Finding> {

@@ -11,11 +11,11 @@ import { replicasUnder } from '../../store/replicas.ts';
 import type { StoreView } from '../../store/view.ts';
 import { membersOf, type Finding, type ServiceChange, type Transition } from './transition.ts';
 import { newDataMount, Table, type DataMount } from '../../../proto/gen/objects.ts';
-import { exists } from '../../releases/data-record.ts';
 import { shortName } from '../../specs/stack.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { askToLeave, formerData, isMountedBy, isObserved, whereIs } from './left-data.ts';
 import { leaveConsents } from '../../../proto/http/plan-questions.ts';
+import { isStored } from '../../releases/data-record.ts';
 
 /** Asks before a new name or host name makes a service start empty. */
 export function* formerNames(transition: Transition): Iterable<Finding> {
@@ -80,7 +80,7 @@ function* askAboutUnrecorded({ view, stack, kind, services }: Transition): Itera
   const recorded = data?.mounts ?? [];
   if (recorded.some(({ image }) => image !== '')) return;
   const fresh = services.find(({ spec }) =>
-    localMountsOf(spec).some(({ name }) => !exists(view, name)),
+    localMountsOf(spec).some(({ name }) => !isStored(view, name)),
   );
   for (const volume of volumes.filter((name) => !imageVolumesOfStack(view, stack).includes(name))) {
     const old = newDataMount({ volume, place: volume });

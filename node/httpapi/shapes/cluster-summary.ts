@@ -19,6 +19,7 @@ import {
 import { bracketed } from '../../../common/pure/port-addresses.ts';
 import { isShownAsleep } from './service.ts';
 import type { ServiceCondition } from '../../../proto/http/conditions.ts';
+import { runStateNames } from './job.ts';
 
 export interface SummarySources {
   readonly warnings: readonly string[];
@@ -41,13 +42,6 @@ const modeNames = {
   global: 'global',
   replicatedJob: 'replicated job',
   globalJob: 'global job',
-} as const;
-
-const runNames = {
-  [JobRunState.runActive]: 'active',
-  [JobRunState.runComplete]: 'complete',
-  [JobRunState.runFailed]: 'failed',
-  [JobRunState.runReplaced]: 'replaced',
 } as const;
 
 /** Builds the summary in one pass over the tasks. */
@@ -175,7 +169,7 @@ function writeService(
     HasCanary: openCanary(lifecycle) && true,
     IsAsleep: isShownAsleep(spec) || undefined,
     IsStopped: isStopped(spec) || undefined,
-    LastRun: run && runNames[run.state],
+    LastRun: run && runStateNames[run.state],
     Error: error,
   };
 }

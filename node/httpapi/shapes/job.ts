@@ -9,7 +9,7 @@ const triggerNames: Readonly<Record<JobTrigger, JobRunInfo['Trigger']>> = {
   [JobTrigger.byUser]: 'manual',
 };
 
-const stateNames: Readonly<Record<JobRunState, JobRunInfo['State']>> = {
+export const runStateNames: Readonly<Record<JobRunState, JobRunInfo['State']>> = {
   [JobRunState.runActive]: 'active',
   [JobRunState.runComplete]: 'complete',
   [JobRunState.runFailed]: 'failed',
@@ -37,7 +37,7 @@ function writeRun(run: JobRun): JobRunInfo {
   return {
     Iteration: run.iteration,
     Trigger: triggerNames[run.trigger],
-    State: stateNames[run.state],
+    State: runStateNames[run.state],
     ScheduledAt: writeTime(run.scheduledAtMs),
     StartedAt: writeTime(run.startedAtMs),
     EndedAt: writeTime(run.endedAtMs),

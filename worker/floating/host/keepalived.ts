@@ -1,6 +1,7 @@
 // The files are small and in /run, so they are read and written synchronously, and a reboot leaves no stale pid.
-import { mkdirSync, readFileSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { readKernelFile } from '../../../common/platform/host-gauges.ts';
 import { runProgram, type ProgramFailure } from '../../../common/platform/programs.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import {
@@ -56,7 +57,7 @@ export class Keepalived implements VrrpInstance {
   renew(priority: number | undefined): void {
     this.#write(
       'lease',
-      `${Number.parseInt(readText('/proc/uptime'), 10) + deadlines.addressLeaseSeconds}\n`,
+      `${Number.parseInt(readKernelFile('/proc/uptime'), 10) + deadlines.addressLeaseSeconds}\n`,
     );
     if (priority !== undefined) this.#write('priority', `${priority}\n`);
   }
@@ -94,7 +95,9 @@ export class Keepalived implements VrrpInstance {
   /** A pid may be stale, so the process must name this instance's configuration. */
   #pidIn(file: string): number | undefined {
     const pid = Number(this.#read(file));
-    return readText(`/proc/${pid}/cmdline`).includes(`\0-f\0${this.#config}\0`) ? pid : undefined;
+    return readKernelFile(`/proc/${pid}/cmdline`).includes(`\0-f\0${this.#config}\0`)
+      ? pid
+      : undefined;
   }
 
   #signal(file: string, name: NodeJS.Signals): void {
@@ -107,7 +110,7 @@ export class Keepalived implements VrrpInstance {
   }
 
   #read(name: string): string {
-    return readText(`${this.#directory}/${name}`);
+    return readKernelFile(`${this.#directory}/${name}`);
   }
 
   #write(name: string, text: string): void {
@@ -132,14 +135,5 @@ function changeFiles(change: () => void): void {
   } catch (cause) {
     const message = `cannot change the files of keepalived: ${(cause as Error).message}`;
     throw new ShoalError('unavailable', message, { cause });
-  }
-}
-
-/** Empty when the file cannot be read. */
-export function readText(path: string): string {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return '';
   }
 }

@@ -2,11 +2,12 @@ import { once } from 'node:events';
 import { existsSync, readdirSync } from 'node:fs';
 import { connect } from 'node:net';
 import { networkInterfaces } from 'node:os';
+import { readKernelFile } from '../../../common/platform/host-gauges.ts';
 import { parseIpv4 } from '../../../common/pure/ipv4.ts';
 import { isFloatingLabel, type HostAddress } from '../../dataplane/floating/placement.ts';
 import type { FloatingHost, VrrpInstance } from '../port.ts';
 import { runAddressProgram } from './address-program.ts';
-import { Keepalived, readText } from './keepalived.ts';
+import { Keepalived } from './keepalived.ts';
 import { deadlines } from '../../deadlines.ts';
 import { missingPackage } from '../../../common/pure/host-formats.ts';
 
@@ -65,7 +66,7 @@ export class NodeFloatingHost implements FloatingHost {
 
   foreignRouterIds(): readonly number[] {
     const text = pathsIn(foreignConfig)
-      .map((path) => readText(`${foreignConfig}/${path}`))
+      .map((path) => readKernelFile(`${foreignConfig}/${path}`))
       .join('\n');
     return Array.from(text.matchAll(/virtual_router_id\s+(\d+)/g), ([, id]) => Number(id));
   }

@@ -8,7 +8,7 @@ import type {
 } from '../../../../proto/http/explanation.ts';
 import { humanAgo } from '../../../render/age.ts';
 import { renderTable } from '../../../render/table.ts';
-import { compareNatural, printable } from '../../../render/text.ts';
+import { compareNatural, printable, printableLines } from '../../../render/text.ts';
 
 /** Above this many nodes, the table lists only the first few with each verdict. */
 const nodesShownMax = 20;
@@ -18,7 +18,7 @@ const tasksShownMax = 6;
 /** The output of `shoal explain`. */
 export function renderExplanation(explanation: ServiceExplanation, nowMs: number): string {
   const { Name, Summary, Notes, Waiting } = explanation;
-  const head = [Summary, ...Notes].map((line) => `${printable(line)}\n`).join('');
+  const head = printableLines([Summary, ...Notes]);
   return [head, ...Waiting.map((group) => renderGroup(Name, group, nowMs))].join('\n');
 }
 

@@ -1,6 +1,6 @@
 import type { DrainedTask, RebalanceMove, RebalanceReport } from '../../../../proto/http/moves.ts';
 import type { DrainedVolume } from '../../../../proto/http/volumes.ts';
-import { printable } from '../../../render/text.ts';
+import { printableLines } from '../../../render/text.ts';
 
 /** Renders a rebalance plan: the tasks per node, each move, and what stays and why. */
 export function renderPlan({ Moves, NotMoved, Nodes }: RebalanceReport): string {
@@ -11,7 +11,7 @@ export function renderPlan({ Moves, NotMoved, Nodes }: RebalanceReport): string 
     Moves.length === 0
       ? `${spread}: nothing to move`
       : `${spread} -> ${column('After')} with ${counted(Moves.length, 'move')}, start-first`;
-  return asLines([
+  return printableLines([
     summary,
     ...Moves.map((move) => `  ${describeMove(move)}`),
     ...NotMoved.map(({ Service, Reason }) => `not moved: ${Service} (${Reason})`),
@@ -33,7 +33,7 @@ export function renderDrainPlan(node: string, tasks: readonly DrainedTask[]): st
   const orderOf = ({ StopsFirst, Awaits }: DrainedTask): string =>
     (Awaits ? `waits for ${Awaits}, then ` : '') +
     (StopsFirst === '' ? 'stops once its replacement runs' : `stops first (${StopsFirst})`);
-  return asLines([
+  return printableLines([
     `${node}: ${counted(tasks.length, 'task')}`,
     ...tasks.map((task) => `  ${task.Name} ${orderOf(task)}`),
   ]);
@@ -43,7 +43,7 @@ export function renderDrainPlan(node: string, tasks: readonly DrainedTask[]): st
 export function renderDrainedVolumes(node: string, volumes: readonly DrainedVolume[]): string {
   if (volumes.length === 0) return '';
   const lines = volumes.map((volume) => `  ${drainedVolumeLine(volume)}`);
-  return asLines([`${node}: ${counted(volumes.length, 'volume')}`, ...lines]);
+  return printableLines([`${node}: ${counted(volumes.length, 'volume')}`, ...lines]);
 }
 
 /** Such as `pgdata (db) moves to another node`. */
@@ -66,8 +66,4 @@ export function drainProgress({ Name, State, Replacement, Obstacle, Awaits }: Dr
 /** `1 move`, `2 moves`. */
 export function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
-}
-
-function asLines(lines: readonly string[]): string {
-  return lines.map((line) => `${printable(line)}\n`).join('');
 }

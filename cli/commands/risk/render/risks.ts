@@ -1,7 +1,7 @@
 import { shellQuote } from '../../../../common/pure/shell-quote.ts';
 import type { Risk } from '../../../../proto/http/risks.ts';
 import { renderList } from '../../../render/format.ts';
-import { printable } from '../../../render/text.ts';
+import { printableLines } from '../../../render/text.ts';
 
 /** How many risks of one kind `status` lists; the rest are only counted. */
 const perKindMax = 3;
@@ -11,7 +11,7 @@ export function renderRisks(risks: readonly Risk[]): string {
   const open = risks.filter(({ Accepted }) => Accepted === undefined);
   const hidden = risks.length - open.length;
   const subject = `${hidden} accepted ${hidden === 1 ? 'risk is' : 'risks are'}`;
-  return textOf([
+  return printableLines([
     ...openLines(open, perKindMax),
     ...(hidden === 0 ? [] : [`${subject} hidden: see "shoal risk ls".`]),
   ]);
@@ -31,7 +31,7 @@ export function renderAllRisks(risks: readonly Risk[]): string {
     openLines(open, Infinity),
     accepted.length > 0 ? ['Accepted:', ...accepted, undo] : [],
   ];
-  return sections.map(textOf).filter(Boolean).join('\n');
+  return sections.map(printableLines).filter(Boolean).join('\n');
 }
 
 /** The text of `risk ls --format`. */
@@ -69,8 +69,4 @@ function openLines(open: readonly Risk[], max: number): readonly string[] {
 
 function causeLine({ ID, Cause }: Risk): string {
   return `  ${Cause} [${shellQuote(ID)}]`;
-}
-
-function textOf(lines: readonly string[]): string {
-  return lines.map((line) => `${printable(line)}\n`).join('');
 }

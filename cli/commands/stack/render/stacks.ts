@@ -11,7 +11,7 @@ import type {
 } from '../../../../proto/http/stacks.ts';
 import { humanAgo } from '../../../render/age.ts';
 import { renderList } from '../../../render/format.ts';
-import { compareNatural, printable } from '../../../render/text.ts';
+import { compareNatural, printableLines } from '../../../render/text.ts';
 import { expiryText, previewLines } from './previews.ts';
 import { standbyLine } from '../../volume/render/standby-plans.ts';
 import { checkpointCell, checkpointText } from './checkpoints.ts';
@@ -70,7 +70,7 @@ export function renderPlan(
     ...(Checkpoint ? [`  ${checkpointText(Checkpoint)}`] : []),
     ...previewLines(Stack, Preview),
   ];
-  return lines.map((line) => `${printable(line)}\n`).join('');
+  return printableLines(lines);
 }
 
 /** Joins the services that have the same warning. */

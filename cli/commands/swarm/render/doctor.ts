@@ -4,7 +4,7 @@ import {
   type DoctorFinding,
   type DoctorReport,
 } from '../../../../proto/http/doctor-report.ts';
-import { printable } from '../../../render/text.ts';
+import { printableLines } from '../../../render/text.ts';
 
 /** Maximum number of findings shown for one check; the rest are only counted. */
 const findingsMax = 6;
@@ -21,7 +21,7 @@ export function renderDoctor(report: DoctorReport): string {
     '',
     totalsLine(report),
   ];
-  return lines.map((line) => `${printable(line)}\n`).join('');
+  return printableLines(lines);
 }
 
 function checkLines({ Name, Description, Status, Findings }: DoctorCheck): string[] {

@@ -2,7 +2,7 @@ import { humanBytes } from '../../../../common/pure/byte-size.ts';
 import { shellQuote } from '../../../../common/pure/shell-quote.ts';
 import type { VerifyResult } from '../../../../proto/http/backup-checks.ts';
 import type { BackupStatus } from '../../../../proto/http/volume-backups.ts';
-import { printable } from '../../../render/text.ts';
+import { printableLines } from '../../../render/text.ts';
 import { shortSnapshot, timeWithAge } from './volume-backups.ts';
 
 /** The text of `volume verify`. */
@@ -14,7 +14,7 @@ export function renderVerified(
     `Snapshot ${shortSnapshot(Snapshot.ID)} from ${timeWithAge(Snapshot.Time, nowMs)} is intact: ${Node} restored ${humanBytes(Snapshot.Size)}, and all of it matches the snapshot's hashes.`,
     ...(Snapshot.Content === 'files' ? [differenceText(Difference)] : []),
   ];
-  return lines.map((line) => `${printable(line)}\n`).join('');
+  return printableLines(lines);
 }
 
 function differenceText(difference: VerifyResult['Difference']): string {
@@ -43,5 +43,5 @@ export function renderBackupCheck(
         ]
       : []),
   ];
-  return lines.map((line) => `${printable(line)}\n`).join('');
+  return printableLines(lines);
 }

@@ -1,7 +1,7 @@
 import { BackupLabel } from '../../../../common/pure/labels.ts';
 import { shortList } from '../../../../proto/http/doctor-report.ts';
 import type { DefaultSchedule, ScheduledVolume } from '../../../../proto/http/volume-backups.ts';
-import { printable } from '../../../render/text.ts';
+import { printableLines } from '../../../render/text.ts';
 
 const volumesMax = 15;
 const effects = { pause: 'pauses', stop: 'stops' };
@@ -28,7 +28,7 @@ export function renderDefaultSchedule(given: DefaultSchedule): string {
       : `It keeps the snapshots of ${Keep}.`,
     `Data without a backup gets its first one after a minute. To leave a service out, label it ${BackupLabel.schedule}=none.`,
   ];
-  return lines.map((line) => `${printable(line)}\n`).join('');
+  return printableLines(lines);
 }
 
 function effectOf({ Mode, Services }: ScheduledVolume): string {

@@ -1,9 +1,9 @@
 // Changes the owners in a tar stream. A `chown` after unpacking would clear setuid bits and capabilities, and miss ACLs.
 import { ShoalError } from '../../../../common/pure/errors.ts';
+import { blockBytes, padded } from '../../../../common/run/image-archive/tar.ts';
 
 export type IdMap = (id: number, kind: 'uid' | 'gid') => number;
 
-const blockBytes = 512;
 const paxBytesMax = 16_777_216;
 /** Offsets in a header. The last two say that a block with more of a GNU sparse file's map follows. */
 const at = { uid: 108, gid: 116, size: 124, checksum: 148, type: 156, map: 482, nextMap: 504 };
@@ -112,10 +112,6 @@ function checksumOf(header: Buffer): number {
   return Buffer.from(header)
     .fill(' ', at.checksum, at.type)
     .reduce((sum, byte) => sum + byte, 0);
-}
-
-function padded(length: number): number {
-  return Math.ceil(length / blockBytes) * blockBytes;
 }
 
 function damaged(): ShoalError {
