@@ -90,6 +90,16 @@ export function isShoalError(error: unknown, code?: ErrorCodeName): error is Sho
   return error instanceof ShoalError && (code === undefined || error.code === code);
 }
 
+/** Returns the expected error of `work` instead of throwing it. */
+export function attempt<Result>(work: () => Result): Result | ShoalError {
+  try {
+    return work();
+  } catch (error) {
+    if (!isShoalError(error)) throw error;
+    return error;
+  }
+}
+
 /** Creates the error for a request that the current state does not allow. */
 export function refused(message: string): ShoalError {
   return new ShoalError('failedPrecondition', message);

@@ -1,6 +1,6 @@
 import type { ByteStream, StreamOpener, StreamTarget } from '../../common/ports/streams.ts';
 import type { Calendar } from '../../common/pure/calendar.ts';
-import { ShoalError } from '../../common/pure/errors.ts';
+import { attempt, ShoalError } from '../../common/pure/errors.ts';
 import { asId } from '../../common/pure/ids.ts';
 import type { ServiceId, SetId } from '../../common/pure/ids.ts';
 import type {
@@ -100,7 +100,6 @@ import { ImageControl } from './images/image-control.ts';
 import { LoginControl } from './images/login-control.ts';
 import { TreeControl } from './trees/tree-control.ts';
 import type { TreeKeeper } from '../trees/tree-keeper.ts';
-import { attempt } from './stacks/draft.ts';
 import { unreportedLosses, withEmptyStarts } from './volumes/empty-start.ts';
 import { ClusterRestoreControl } from './volumes/cluster-restore-control.ts';
 import { viewFor } from './scope/scoped-view.ts';

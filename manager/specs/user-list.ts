@@ -1,4 +1,4 @@
-import { isShoalError } from '../../common/pure/errors.ts';
+import { attempt, isShoalError } from '../../common/pure/errors.ts';
 import { maxBcryptCost, passwordFormat } from '../../common/pure/password-format.ts';
 import { decodeText } from '../../common/pure/text.ts';
 import { encodeUtf8 } from '../../common/pure/utf8.ts';
@@ -14,13 +14,8 @@ const maxLineBytes = 512;
  */
 export function parseUserList(data: Uint8Array): RouteUser[] | string {
   if (data.length > maxUserListBytes) return `it is larger than ${maxUserListBytes} bytes`;
-  let text: string;
-  try {
-    text = decodeText(data);
-  } catch (error) {
-    if (!isShoalError(error)) throw error;
-    return error.message;
-  }
+  const text = attempt(() => decodeText(data));
+  if (isShoalError(text)) return text.message;
   const users = new Map<string, RouteUser>();
   for (const [index, line] of text.split('\n').entries()) {
     if (/^\s*(?:#|$)/.test(line)) continue;

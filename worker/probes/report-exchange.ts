@@ -1,6 +1,6 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
-import { isShoalError } from '../../common/pure/errors.ts';
+import { attempt, isShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { decodePeerReport, encodePeerReport, newPeerReport } from '../../proto/gen/node.ts';
@@ -208,10 +208,6 @@ export class ReportExchange {
 }
 
 function decoded(bytes: Uint8Array): PeerReport | undefined {
-  try {
-    return decodePeerReport(bytes);
-  } catch (error) {
-    if (!isShoalError(error)) throw error;
-    return undefined;
-  }
+  const report = attempt(() => decodePeerReport(bytes));
+  return isShoalError(report) ? undefined : report;
 }

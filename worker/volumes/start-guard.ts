@@ -1,7 +1,7 @@
 import type { VolumeUser } from '../../common/ports/engine-api.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { HostVolume } from '../../proto/ports/volume-host.ts';
-import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { attempt, isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { taskLabels } from '../../common/pure/task-labels.ts';
 import { SpecTemplates } from '../../common/pure/template/spec-templates.ts';
 import type { TemplateNode } from '../../common/pure/template/task-context.ts';
@@ -252,13 +252,9 @@ function perNodeVolumes(assignment: Assignment, node: () => TemplateNode): reado
     .filter(({ type, source }) => type === MountType.volume && source !== '')
     .filter(({ volumeDriver }) => volumeDriver === '' || volumeDriver === 'local')
     .flatMap(({ source }) => {
-      try {
-        return new SpecTemplates(assignment, node()).expand(source, 'mounts');
-      } catch (error) {
-        // The executor reports an invalid template.
-        if (isShoalError(error)) return [];
-        throw error;
-      }
+      const name = attempt(() => new SpecTemplates(assignment, node()).expand(source, 'mounts'));
+      // The executor reports an invalid template.
+      return isShoalError(name) ? [] : name;
     });
   return names.filter(
     (name) => name !== '' && assignment.volumes.every((one) => one.name !== name),

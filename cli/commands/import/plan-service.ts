@@ -1,5 +1,5 @@
 // Whether one service can move, and to which nodes.
-import { isShoalError } from '../../../common/pure/errors.ts';
+import { attempt, isShoalError } from '../../../common/pure/errors.ts';
 import { VolumeLabel } from '../../../common/pure/labels.ts';
 import type { Service, Task } from '../../../proto/http/docker-objects.ts';
 import type { Port } from '../../../proto/http/docker-specs.ts';
@@ -57,12 +57,8 @@ function portName({ PublishedPort, Protocol }: Port): readonly string[] {
 }
 
 function checkSpec({ seen: { shoal }, moved: { spec }, refuse }: Subject): void {
-  try {
-    refuseUnsupportedService(parseUntrustedJson(JSON.stringify(spec)));
-  } catch (error) {
-    if (!isShoalError(error)) throw error;
-    refuse(`cannot be carried over: ${error.message}`);
-  }
+  const error = attempt(() => refuseUnsupportedService(parseUntrustedJson(JSON.stringify(spec))));
+  if (isShoalError(error)) refuse(`cannot be carried over: ${error.message}`);
   const own = spec.EndpointSpec?.Ports ?? [];
   for (const { Spec, Endpoint } of shoal.services) {
     if (Spec.Name.toLowerCase() === spec.Name.toLowerCase()) refuse('exists in Shoal already');

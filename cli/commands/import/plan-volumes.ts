@@ -1,5 +1,5 @@
 // Which copies of which volumes the swarm's tasks use, and which of them become homes.
-import { isShoalError } from '../../../common/pure/errors.ts';
+import { attempt, isShoalError } from '../../../common/pure/errors.ts';
 import { VolumeLabel } from '../../../common/pure/labels.ts';
 import { SpecTemplates } from '../../../common/pure/template/spec-templates.ts';
 import { showsHost } from '../../../common/pure/volume-options.ts';
@@ -73,12 +73,8 @@ function expander(
       },
       { nodeId: `${task.NodeID}${idSuffix}`, hostname: Hostname, platform },
     );
-    try {
-      return templates.expand(text, 'mounts');
-    } catch (error) {
-      if (!isShoalError(error)) throw error;
-      return text + idSuffix;
-    }
+    const expanded = attempt(() => templates.expand(text, 'mounts'));
+    return isShoalError(expanded) ? text + idSuffix : expanded;
   };
 }
 

@@ -1,4 +1,4 @@
-import { isShoalError } from '../../../common/pure/errors.ts';
+import { attempt, isShoalError } from '../../../common/pure/errors.ts';
 import { asId, type ServiceId } from '../../../common/pure/ids.ts';
 import { ComposeLabel } from '../../../common/pure/labels.ts';
 import { SpecTemplates } from '../../../common/pure/template/spec-templates.ts';
@@ -174,13 +174,8 @@ function hostnameOf(view: StoreView, task: TaskRow): string {
     { nodeId, hostname, platform },
     hostnameSteps,
   );
-  try {
-    const name = templates.expand(text, 'hostname');
-    return name.length > hostnameLengthMax ? '' : name;
-  } catch (error) {
-    if (!isShoalError(error)) throw error;
-    return '';
-  }
+  const name = attempt(() => templates.expand(text, 'hostname'));
+  return isShoalError(name) || name.length > hostnameLengthMax ? '' : name;
 }
 
 /** The service's names and VIPs. A network whose VIP is not allocated yet has no names, so they never resolve to tasks by mistake. */

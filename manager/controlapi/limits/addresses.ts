@@ -1,5 +1,5 @@
 // The addresses that a stack token's containers may have. Bridges and VIPs are in the host's network namespace, which all stacks share.
-import { isShoalError } from '../../../common/pure/errors.ts';
+import { attempt, isShoalError } from '../../../common/pure/errors.ts';
 import { parseCidr, parseIpv4 } from '../../../common/pure/ipv4.ts';
 import { ComposeLabel } from '../../../common/pure/labels.ts';
 import { isInScope } from '../../../common/pure/stack-scope.ts';
@@ -9,7 +9,6 @@ import { isOnDefaultBridge, networksOf } from '../../specs/host-sharing.ts';
 import { parseRoutes } from '../../specs/route-labels.ts';
 import { parseShares } from '../../specs/share-labels.ts';
 import { networkBucket } from '../../store/buckets.ts';
-import { attempt } from '../stacks/draft.ts';
 import { networkOf, networkRefusals, type RequestLimit } from './references.ts';
 import { unlessGranted, type Limit, type Refusal } from './refusal.ts';
 

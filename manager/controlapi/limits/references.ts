@@ -1,5 +1,5 @@
 // The networks, secrets, configs and volumes that a stack token's container may reach.
-import { isShoalError } from '../../../common/pure/errors.ts';
+import { attempt, isShoalError } from '../../../common/pure/errors.ts';
 import { fileReferences, type FileKind } from '../../../common/pure/file-references.ts';
 import { isTargetOf } from '../../../common/pure/share-targets.ts';
 import { isGranted, isInScope, type StackScope } from '../../../common/pure/stack-scope.ts';
@@ -13,7 +13,6 @@ import { sharesOf } from '../../specs/shares.ts';
 import type { NetworkRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { findNetwork } from '../networks/network.ts';
-import { attempt } from '../stacks/draft.ts';
 import { fileTables } from '../stacks/plan-objects.ts';
 import { serviceNameRefusals } from './names.ts';
 import { unlessGranted, type Limit, type Refusal } from './refusal.ts';

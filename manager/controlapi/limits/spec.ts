@@ -1,5 +1,5 @@
 // Everything that limits one spec of a stack token.
-import { isShoalError } from '../../../common/pure/errors.ts';
+import { attempt, isShoalError } from '../../../common/pure/errors.ts';
 import { filesLabel } from '../../../common/pure/labels.ts';
 import { routeSecretsIn } from '../../../common/pure/route-secret-name.ts';
 import { isGranted } from '../../../common/pure/stack-scope.ts';
@@ -7,7 +7,6 @@ import { parseTreeReferences } from '../../../common/pure/tree-mounts.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { mayUseTree, ownsVolume } from '../../releases/owners.ts';
 import { isReporting } from '../../volumes/rules/copies.ts';
-import { attempt } from '../stacks/draft.ts';
 import { nodesAsked, nodesWithImage, type Nodes } from '../stacks/local-images.ts';
 import { askNodes } from '../volumes/survey.ts';
 import { addressRefusals } from './addresses.ts';

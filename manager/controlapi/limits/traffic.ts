@@ -1,5 +1,5 @@
 // The host names and DNS names by which a stack token's service could get the traffic of others. A stack keeps those that it has.
-import { isShoalError } from '../../../common/pure/errors.ts';
+import { attempt, isShoalError } from '../../../common/pure/errors.ts';
 import { GuardLabel, RouteLabel } from '../../../common/pure/labels.ts';
 import { isOverlay } from '../../../common/pure/network-kinds.ts';
 import { isGranted, isInScope } from '../../../common/pure/stack-scope.ts';
@@ -7,7 +7,6 @@ import type { ServiceSpec, HttpRoute } from '../../../proto/gen/specs.ts';
 import { servicesOfStack, stackOf } from '../../specs/stack.ts';
 import { parseRoutes } from '../../specs/route-labels.ts';
 import { namesOn, networksOf } from '../../specs/host-sharing.ts';
-import { attempt } from '../stacks/draft.ts';
 import { networkOf, networkRefusals } from './references.ts';
 import { foreignSpecs, unlessGranted, type Limit, type Refusal } from './refusal.ts';
 import { routesOf, hostsOf } from '../../../common/pure/service-routes.ts';

@@ -1,5 +1,5 @@
 // What a deploy and `stack keep` do to a stack's expiry.
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { attempt, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import { newPreview, Table, type Preview } from '../../../proto/gen/objects.ts';
 import { MountType, type ServiceSpec } from '../../../proto/gen/specs.ts';
@@ -14,7 +14,6 @@ import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { localMountsOf } from '../../volumes/rules/mounts.ts';
 import { rememberedVolumes, whyOutlasts } from '../../volumes/rules/previews.ts';
-import { attempt } from '../stacks/draft.ts';
 
 /** A deploy or a rollback. */
 interface Deploy {

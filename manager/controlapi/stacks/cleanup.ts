@@ -1,5 +1,5 @@
 // What a stack no longer needs, once no release is staged or in progress.
-import { isShoalError } from '../../../common/pure/errors.ts';
+import { attempt, isShoalError } from '../../../common/pure/errors.ts';
 import { fileKinds } from '../../../common/pure/file-references.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
@@ -22,7 +22,6 @@ import type { StoreView } from '../../store/view.ts';
 import { removeNetworkChange } from '../networks/network.ts';
 import { removeSecretChange } from '../secrets/secret.ts';
 import type { Change } from '../../proposer/submit.ts';
-import { attempt } from './draft.ts';
 import { fileTables } from './plan-objects.ts';
 import { heldParts, withoutHistory } from '../../releases/checkpoints/held.ts';
 import { keptObjectOps, objectIdsOf } from './kept-objects.ts';

@@ -1,4 +1,4 @@
-import { isShoalError, type ShoalError } from '../../../common/pure/errors.ts';
+import { attempt, isShoalError, type ShoalError } from '../../../common/pure/errors.ts';
 import { invariant } from '../../../common/pure/invariant.ts';
 import { withoutEnvDetails } from '../../../common/pure/private-text.ts';
 import type { PlanNote, StackPlan } from '../../../proto/http/stacks.ts';
@@ -65,16 +65,6 @@ export class PlanDraft {
     this.creates.push(what);
     this.creations.push(compute);
     return true;
-  }
-}
-
-/** Returns the expected error of `work` instead of throwing it. */
-export function attempt<Result>(work: () => Result): Result | ShoalError {
-  try {
-    return work();
-  } catch (error) {
-    if (!isShoalError(error)) throw error;
-    return error;
   }
 }
 

@@ -1,11 +1,11 @@
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { attempt, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { UpdateOrder, type Mount, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isLive } from '../../store/task-state.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { withImageMounts } from '../../volumes/rules/slots.ts';
 import type { StoreView } from '../../store/view.ts';
 import { removeServiceChange, serviceNamed } from '../services/service.ts';
-import { attempt, type PlanDraft } from './draft.ts';
+import type { PlanDraft } from './draft.ts';
 import { VolumeLabel } from '../../../common/pure/labels.ts';
 import { isData, placeOf, writtenBy } from '../../releases/data-record.ts';
 import { overlaps } from '../../releases/host-paths.ts';

@@ -1,4 +1,4 @@
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { attempt, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { fileReferences } from '../../../common/pure/file-references.ts';
 import { parseIpv4 } from '../../../common/pure/ipv4.ts';
 import { parseIpv6 } from '../../../common/pure/ipv6.ts';
@@ -97,12 +97,8 @@ function* expandedProblems(spec: ServiceSpec, container: ContainerSpec): Generat
   const known = (text: string): string | undefined => {
     if (text.includes('{{') && (templates.isSpent || /\.(?:Node|Task|ID)\b/.test(text)))
       return undefined;
-    try {
-      return templates.expand(text, 'mounts');
-    } catch (error) {
-      if (!isShoalError(error)) throw error;
-      return undefined;
-    }
+    const expanded = attempt(() => templates.expand(text, 'mounts'));
+    return isShoalError(expanded) ? undefined : expanded;
   };
   for (const message of mountProblems(container.mounts, known)) yield ['Mounts', message];
   // The short sample gives a lower bound on the length of a basic template's result.

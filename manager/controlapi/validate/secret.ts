@@ -1,4 +1,4 @@
-import { isShoalError } from '../../../common/pure/errors.ts';
+import { attempt, isShoalError } from '../../../common/pure/errors.ts';
 import type { FileKind } from '../../../common/pure/file-references.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { checkFileSyntax, templateDriver } from '../../../common/pure/template/file-templates.ts';
@@ -32,12 +32,8 @@ function checkTemplate(kind: FileKind, driver: string, data: Uint8Array): void {
     const shown = JSON.stringify(driver.slice(0, 64));
     refuse('Templating', `unknown template driver ${shown}: the only one is ${templateDriver}`);
   }
-  try {
-    checkFileSyntax(kind, data);
-  } catch (error) {
-    if (!isShoalError(error)) throw error;
-    refuse('Data', `invalid templated ${kind}: ${error.message}`);
-  }
+  const error = attempt(() => checkFileSyntax(kind, data));
+  if (isShoalError(error)) refuse('Data', `invalid templated ${kind}: ${error.message}`);
 }
 
 /**

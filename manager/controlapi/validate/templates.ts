@@ -1,4 +1,4 @@
-import { isShoalError } from '../../../common/pure/errors.ts';
+import { attempt, isShoalError } from '../../../common/pure/errors.ts';
 import { expandFiles, type SourceFile } from '../../../common/pure/template/file-templates.ts';
 import { SpecTemplates, templatesOf } from '../../../common/pure/template/spec-templates.ts';
 import type { TemplateNode, TemplateTask } from '../../../common/pure/template/task-context.ts';
@@ -65,11 +65,6 @@ export function fileTemplateProblems(
 }
 
 function failureOf(expand: () => unknown): string | undefined {
-  try {
-    expand();
-    return undefined;
-  } catch (error) {
-    if (!isShoalError(error)) throw error;
-    return error.message;
-  }
+  const outcome = attempt(expand);
+  return isShoalError(outcome) ? outcome.message : undefined;
 }

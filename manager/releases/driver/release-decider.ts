@@ -1,4 +1,4 @@
-import { isShoalError, type ShoalError } from '../../../common/pure/errors.ts';
+import { attempt, isShoalError, type ShoalError } from '../../../common/pure/errors.ts';
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import {
   Facet,
@@ -55,7 +55,7 @@ import { stackKey, type PartRow, type StackRow } from '../../store/tables/stacks
 import type { StoreView } from '../../store/view.ts';
 import { removeServiceChange } from '../../controlapi/services/service.ts';
 import { nextCleanup } from '../../controlapi/stacks/cleanup.ts';
-import { attempt, errorText } from '../../controlapi/stacks/draft.ts';
+import { errorText } from '../../controlapi/stacks/draft.ts';
 import { awaitedByRelease } from '../../operations/turns.ts';
 import type { TrafficSource } from '../../orchestrator/update/update-watch.ts';
 import { failedProbes } from '../route-probes.ts';

@@ -1,5 +1,5 @@
 import type { TaskContainer, TaskContainerApi } from '../../../proto/ports/task-container-api.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { attempt, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { StackScope } from '../../../common/pure/stack-scope.ts';
 import { withStallLimit } from '../../../common/run/deadline.ts';
@@ -69,12 +69,8 @@ export function requireReachable(
 }
 
 function containersOf({ control }: ApiParts): TaskContainerApi | undefined {
-  try {
-    return control.cluster().containers;
-  } catch (error) {
-    if (isShoalError(error)) return undefined;
-    throw error;
-  }
+  const cluster = attempt(() => control.cluster());
+  return isShoalError(cluster) ? undefined : cluster.containers;
 }
 
 /** A stack token never reaches the local engine, so that engine's containers have no say. */
