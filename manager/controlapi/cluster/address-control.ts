@@ -36,6 +36,7 @@ import { checkFeatureLevel } from '../validate/labels.ts';
 import { requireCluster } from './cluster.ts';
 import { deadlines } from '../../deadlines.ts';
 import { hasAddress } from '../../specs/paths.ts';
+import { freshView } from '../fresh-view.ts';
 
 /** Each address costs every node one keepalived. */
 const addressesMax = 8;
@@ -63,8 +64,7 @@ export class AddressControl implements AddressApi {
   }
 
   async add(context: RequestContext, address: string, provider: boolean): Promise<void> {
-    await this.#parts.proposer.barrier(context.signal);
-    const { view } = this.#parts.proposer;
+    const view = await freshView(this.#parts, context);
     const request = newCheckAddressRequest({ address, provider });
     const known = admit(view, request);
     if (known?.onlyNodeIds.length === 0) return;

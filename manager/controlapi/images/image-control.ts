@@ -65,6 +65,7 @@ import { deadlines } from '../../deadlines.ts';
 import { repeatable, runStep } from '../../leader/node-step.ts';
 import { nodeIs } from '../../store/node-status.ts';
 import { asId } from '../../../common/pure/ids.ts';
+import { freshView } from '../fresh-view.ts';
 
 /** How long the result of a search for a tag is reused, and how many searches may start in that time. */
 const tagSearchMs = 10_000;
@@ -116,7 +117,7 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
         'invalidArgument',
         "the parameter id must be the digest of the image's config",
       );
-    const view = await this.#freshView(signal);
+    const view = await freshView(this.#parts, { signal });
     const allowed = layerRights(view, context, { stack, tag: checkedTag(request.image) });
     const rights = request.isLayered ? allowed : undefined;
     await sendArchive(this.#nodes, { nodeId: request.from, imageId, archive, rights }, signal);
@@ -131,7 +132,7 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
 
   async findLayers(context: RequestContext, search: LayerSearch): Promise<MissingLayers> {
     const { stack, image, from: nodeId, layers: Layers } = search;
-    const view = await this.#freshView(context.signal);
+    const view = await freshView(this.#parts, context);
     const rights = layerRights(view, context, { stack, tag: checkedTag(image) });
     if (view.nodes().some(mayNeedEngineIds))
       throw new ShoalError('notImplemented', 'a node of 0.2.0 takes only whole images');
@@ -142,7 +143,7 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
     const { sourceId, from, copies, stack = '' } = request;
     const { signal } = context;
     const tag = checkedTag(request.image);
-    const view = await this.#freshView(signal);
+    const view = await freshView(this.#parts, { signal });
     const owner = pushedFor(view, context, { stack, tag });
     const source = findNode(view, from);
     const described = await this.#describe(source, { tag, reference: sourceId ?? tag }, signal);
@@ -176,7 +177,7 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
   }
 
   async list(context: RequestContext, stack?: string): Promise<readonly ListedImage[]> {
-    return listImages(await this.#freshView(context.signal), context.scope, stack);
+    return listImages(await freshView(this.#parts, context), context.scope, stack);
   }
 
   async removeConfined(context: RequestContext, stack: string): Promise<void> {
@@ -203,7 +204,7 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
     // A lookup of any other image must not wait for a leader.
     if (pushedVersion(this.#parts.proposer.view, canonicalTag(image)) === undefined)
       return undefined;
-    return pushedVersion(await this.#freshView(context.signal), image);
+    return pushedVersion(await freshView(this.#parts, context), image);
   }
 
   async findImage({ imageId }: FindImageRequest, call: ServerCall): Promise<FindImageResponse> {
@@ -303,14 +304,9 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
 
   /** A certificate may outlive its node's membership. */
   async #viewFor({ peer, signal }: ServerCall): Promise<StoreView> {
-    const view = await this.#freshView(signal);
+    const view = await freshView(this.#parts, { signal });
     if (view.node(peer.nodeId) !== undefined) return view;
     throw new ShoalError('permissionDenied', 'the caller is not a node of this cluster');
-  }
-
-  async #freshView(signal: AbortSignal): Promise<StoreView> {
-    await this.#parts.proposer.barrier(signal);
-    return this.#parts.proposer.view;
   }
 }
 

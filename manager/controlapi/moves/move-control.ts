@@ -1,4 +1,3 @@
-import { ShoalError } from '../../../common/pure/errors.ts';
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { MoveApi } from '../../../proto/ports/move-api.ts';
 import type { Steps } from '../../../common/pure/steps.ts';
@@ -7,13 +6,14 @@ import type { DrainedTask, RebalanceMove, RebalanceReport } from '../../../proto
 import { putPlan, readRebalance } from '../../orchestrator/rebalance/rebalance-ops.ts';
 import { PinnedView } from '../../volumes/placement/pinned-view.ts';
 import { planRebalance } from '../../volumes/placement/rebalance-plan.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { CaParts } from '../cluster/ca-update.ts';
 import { drainedTasks, moveViews, rebalanceReport } from './move-views.ts';
 import { findNode } from '../nodes/node.ts';
 import { findService } from '../services/service.ts';
 import { submitChange, type Change, type SubmitParts } from '../../proposer/submit.ts';
+import { freshView } from '../fresh-view.ts';
+import { checkFeatureLevel } from '../validate/labels.ts';
 
 interface MoveParts extends SubmitParts {
   readonly ca: Pick<CaParts, 'clock'>;
@@ -30,30 +30,25 @@ export class MoveControl implements MoveApi {
   }
 
   async drainProgress(context: RequestContext, nodeRef: string): Promise<readonly DrainedTask[]> {
-    const view = await this.#freshView(context);
+    const view = await freshView(this.#parts, context);
     return drainedTasks(view, findNode(view, nodeRef));
   }
 
   async planRebalance(context: RequestContext, refs: readonly string[]): Promise<RebalanceReport> {
-    const steps = rebalanceChange(await this.#freshView(context), refs, this.#wallMs());
+    const steps = rebalanceChange(await freshView(this.#parts, context), refs, this.#wallMs());
     return (await this.#slicer.run(steps, context.signal)).result;
   }
 
   async rebalance(context: RequestContext, refs: readonly string[]): Promise<RebalanceReport> {
-    await this.#freshView(context);
+    await freshView(this.#parts, context);
     return submitChange(this.#parts, context, (view) =>
       this.#slicer.run(rebalanceChange(view, refs, this.#wallMs()), context.signal),
     );
   }
 
   async rebalanceProgress(context: RequestContext): Promise<readonly RebalanceMove[]> {
-    const view = await this.#freshView(context);
+    const view = await freshView(this.#parts, context);
     return view.services().flatMap((row) => moveViews(view, row, row.rebalance?.moves ?? []));
-  }
-
-  async #freshView({ signal }: RequestContext): Promise<StoreView> {
-    await this.#parts.proposer.barrier(signal);
-    return this.#parts.proposer.view;
   }
 
   #wallMs(): number {
@@ -73,11 +68,7 @@ export function* rebalanceChange(
   wallMs: number,
 ): Steps<Change<RebalanceReport>> {
   const view = new PinnedView(live);
-  if (!hasFeature(view, 'moves'))
-    throw new ShoalError(
-      'levelTooLow',
-      'a rebalance needs a newer version of Shoal on every manager: upgrade all managers, then try again',
-    );
+  checkFeatureLevel(view, 'moves', 'a rebalance needs');
   const named = [...new Set(refs.map((ref) => findService(view, ref)))];
   // The store's time stands still while nothing changes.
   const clusterMs = Math.max(view.clusterMs, wallMs);

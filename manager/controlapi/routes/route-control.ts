@@ -11,7 +11,6 @@ import type { RouteDetails, RouteSummary } from '../../../proto/http/routes.ts';
 import { routeReportsClient } from '../../../proto/rpc/routes.ts';
 import { internalCaId, stateOf } from '../../https/records.ts';
 import type { RouteCertificates } from '../../https/route-certificates.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { putOp } from '../../store/ops.ts';
 import { routeSettingsOf, withDefaultPorts } from '../../specs/routes.ts';
 import type { NodeRow } from '../../store/rows.ts';
@@ -28,6 +27,7 @@ import { submitChange, type Change, type SubmitParts } from '../../proposer/subm
 import { checkRouteSettings } from '../validate/route-settings.ts';
 import { viewFor } from '../scope/scoped-view.ts';
 import { routesOf } from '../../../common/pure/service-routes.ts';
+import { freshView } from '../fresh-view.ts';
 
 /** Time that `shoal route inspect` waits for each node's report. */
 const routeReportMs = 2_000;
@@ -60,7 +60,7 @@ export class RouteControl implements RouteApi {
   }
 
   async list(context: RequestContext): Promise<readonly RouteSummary[]> {
-    const view = viewFor(await this.#freshView(context), context);
+    const view = viewFor(await freshView(this.#parts, context), context);
     const certificates = this.#parts.certificates?.statuses();
     return view
       .servicesWithRoutes()
@@ -70,7 +70,7 @@ export class RouteControl implements RouteApi {
   }
 
   async inspect(context: RequestContext, ref: string): Promise<RouteDetails> {
-    const view = viewFor(await this.#freshView(context), context);
+    const view = viewFor(await freshView(this.#parts, context), context);
     const row = findService(view, ref);
     const { spec } = row.current;
     const certificates = this.#parts.certificates?.statuses();
@@ -96,7 +96,7 @@ export class RouteControl implements RouteApi {
   }
 
   async settings(context: RequestContext): Promise<RouteSettings> {
-    return routeSettingsOf(await this.#freshView(context));
+    return routeSettingsOf(await freshView(this.#parts, context));
   }
 
   updateSettings(context: RequestContext, changed: RouteSettingsChange): Promise<RouteSettings> {
@@ -108,7 +108,7 @@ export class RouteControl implements RouteApi {
   }
 
   async internalRoot(context: RequestContext): Promise<string> {
-    const { chainPem } = stateOf(await this.#freshView(context), internalCaId);
+    const { chainPem } = stateOf(await freshView(this.#parts, context), internalCaId);
     if (chainPem !== '') return chainPem;
     throw new ShoalError(
       'notFound',
@@ -131,19 +131,10 @@ export class RouteControl implements RouteApi {
       return { problems: [`${node} did not report: ${error.message}`] };
     }
   }
-
-  async #freshView({ signal }: RequestContext): Promise<StoreView> {
-    await this.#parts.proposer.barrier(signal);
-    return this.#parts.proposer.view;
-  }
 }
 
 function settingsChange(view: StoreView, changed: Partial<RouteSettings>): Change<RouteSettings> {
-  if (!hasFeature(view, 'routes'))
-    throw new ShoalError(
-      'levelTooLow',
-      'route settings need a newer version of Shoal on every manager: upgrade all managers, then try again',
-    );
+  checkFeatureLevel(view, 'routes', 'route settings need');
   const cluster = requireCluster(view);
   const routes = { ...(cluster.spec.routes ?? newRouteSettings()), ...changed };
   const settings = withDefaultPorts(routes);

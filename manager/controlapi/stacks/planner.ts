@@ -11,7 +11,6 @@ import { activeRelease, checkStackName } from '../../specs/stack.ts';
 import type { OutageSources } from '../../releases/outage.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { PendingView } from '../../store/pending-view.ts';
-import type { StoreView } from '../../store/view.ts';
 import type { CaParts } from '../cluster/ca-update.ts';
 import { yieldChange, yieldingRelease } from '../updates/give-way.ts';
 import { planSettings } from '../updates/plan-settings.ts';
@@ -39,6 +38,7 @@ import { planCopy, withoutExternal } from './plan-copy.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { onStack, rulingOn } from '../../operations/ruling.ts';
 import type { OperationKind } from '../../operations/table.ts';
+import { freshView } from '../fresh-view.ts';
 import { busyText, requestObstacle, withTurnWarnings } from './busy.ts';
 import { PlanLookups } from './plan-lookups.ts';
 
@@ -73,11 +73,6 @@ export class Planner {
     this.#cluster = cluster;
   }
 
-  async fresh({ signal }: RequestContext): Promise<StoreView> {
-    await this.#parts.proposer.barrier(signal);
-    return this.#parts.proposer.view;
-  }
-
   nodes({ signal }: RequestContext): Nodes {
     const { proposer, ca } = this.#parts;
     return {
@@ -97,7 +92,7 @@ export class Planner {
     const { ca, newServiceId: newId } = this.#parts;
     checkStackName(stack);
     requireStack(context.scope, stack);
-    const view = await this.fresh(context);
+    const view = await freshView(this.#parts, context);
     if (!hasFeature(view, 'releases')) {
       const message =
         'releases need a newer version of Shoal on every manager: upgrade all managers';

@@ -71,6 +71,7 @@ import {
 import { expectCheckpoint } from './expect-checkpoint.ts';
 import { whyUnstoppable, lastCommitted, swapText } from '../../releases/data-rollback.ts';
 import { deletionDraft } from '../../releases/checkpoints/retention.ts';
+import { freshView } from '../fresh-view.ts';
 import { releaseActivities } from './activities.ts';
 import { foreignNameMask } from '../limits/masks.ts';
 
@@ -95,12 +96,12 @@ export class StackControl implements StackApi {
   }
 
   async list(context: RequestContext): Promise<readonly http.StackSummary[]> {
-    const view = await this.#planner.fresh(context);
+    const view = await freshView(this.#parts, context);
     return listStacks(viewFor(view, context)).map((one) => stackFor(view, context, one));
   }
 
   async get(context: RequestContext, stack: string): Promise<http.Stack> {
-    const view = await this.#planner.fresh(context);
+    const view = await freshView(this.#parts, context);
     const details = stackDetails(view, stack);
     if (details === undefined) throw new ShoalError('notFound', `stack ${stack} not found`);
     const commands = view.row(Table.stacks, stack)?.releases.commands ?? [];
@@ -111,7 +112,7 @@ export class StackControl implements StackApi {
   }
 
   async status(context: RequestContext, name: string, number: number): Promise<http.ReleaseStatus> {
-    const view = await this.#planner.fresh(context);
+    const view = await freshView(this.#parts, context);
     const stack = view.row(Table.stacks, name);
     const release = allReleases(stack?.releases).find(
       (one) => one.number === number && (!one.isRemoved || one.failure),
@@ -133,7 +134,7 @@ export class StackControl implements StackApi {
   }
 
   async compare(context: RequestContext, ref: string, range: SpecRange): Promise<SpecComparison> {
-    const view = viewFor(await this.#planner.fresh(context), context);
+    const view = viewFor(await freshView(this.#parts, context), context);
     return compareSpecs(view, findService(view, ref), range);
   }
 
@@ -215,7 +216,7 @@ export class StackControl implements StackApi {
   }
 
   async followOneOff(context: RequestContext, ref: string): Promise<AsyncIterable<OneOffStatus>> {
-    const { id, current } = findService(await this.#planner.fresh(context), ref);
+    const { id, current } = findService(await freshView(this.#parts, context), ref);
     const { oneOff, name } = current.spec;
     if (oneOff === undefined) throw new ShoalError('invalidArgument', `${name} is no one-off`);
     return followOneOff({ ...this.#parts, clock: this.#parts.ca.clock }, context, id, oneOff);

@@ -39,6 +39,8 @@ import { volumesToSeed } from '../../volumes/rules/assigned.ts';
 import { concatBytes } from '../../../common/pure/bytes.ts';
 import { applyPatch, baseOfPatch } from '../../../common/pure/tree-patch.ts';
 import type { TreeRow } from '../../store/tables/file-trees.ts';
+import { freshView } from '../fresh-view.ts';
+import { checkFeatureLevel } from '../validate/labels.ts';
 
 /** 1 MB/s: all other managers fetch an upload at once, over one link. */
 const slowBytesPerMs = 1000;
@@ -105,12 +107,12 @@ export class TreeControl implements TreeApi, SeedsServer {
 
   async stackPaths({ signal, scope }: RequestContext, stack: string): Promise<StackPaths> {
     requireStack(scope, stack);
-    const paths = stackPaths(await this.#freshView(signal), stack);
+    const paths = stackPaths(await freshView(this.#parts, { signal }), stack);
     return { ...paths, Others: paths.Others.filter(({ Stack }) => isInScope(scope, Stack)) };
   }
 
   async seedState({ signal, scope }: RequestContext, volume: string): Promise<SeedState> {
-    const view = await this.#freshView(signal);
+    const view = await freshView(this.#parts, { signal });
     checkMayFill(view, scope, checkedVolume(volume));
     const Refusal = seedRefusal(view, volume);
     return { Pending: pendingSeed(view, volume)?.id ?? '', Refusal };
@@ -138,7 +140,7 @@ export class TreeControl implements TreeApi, SeedsServer {
   }
 
   async findSeed({ volume }: FindSeedRequest, call: ServerCall): Promise<FindSeedResponse> {
-    const view = await this.#freshView(call.signal);
+    const view = await freshView(this.#parts, call);
     const row = pendingSeed(view, volume);
     // A node that hears "no seed" starts a container, whose writes would then displace the seed.
     if (row !== undefined && !isSeeder(view, call, volume))
@@ -186,11 +188,7 @@ export class TreeControl implements TreeApi, SeedsServer {
   /** Also waits for a read barrier. */
   async #keeper({ signal }: RequestContext): Promise<TreeKeeper> {
     const { treeKeeper } = this.#parts;
-    if (!hasFeature(await this.#freshView(signal), 'fileTrees'))
-      throw new ShoalError(
-        'levelTooLow',
-        'file trees need a newer version of Shoal on every manager: upgrade all managers, then try again',
-      );
+    checkFeatureLevel(await freshView(this.#parts, { signal }), 'fileTrees', 'file trees need');
     if (treeKeeper === undefined)
       throw new ShoalError('unavailable', 'this manager stores no files');
     return treeKeeper;
@@ -198,11 +196,6 @@ export class TreeControl implements TreeApi, SeedsServer {
 
   get #nowMs(): number {
     return Math.max(this.#parts.proposer.view.clusterMs, Math.floor(this.#parts.wallMs()));
-  }
-
-  async #freshView(signal: AbortSignal): Promise<StoreView> {
-    await this.#parts.proposer.barrier(signal);
-    return this.#parts.proposer.view;
   }
 }
 

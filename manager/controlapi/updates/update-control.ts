@@ -50,6 +50,7 @@ import {
   type Move,
 } from './plan-update.ts';
 import { planQuestion } from '../../../proto/http/plan-questions.ts';
+import { freshView } from '../fresh-view.ts';
 
 /** Implements the API for image updates, and starts the releases of `UpdateScheduler`. */
 export class UpdateControl implements UpdateApi {
@@ -183,7 +184,7 @@ export class UpdateControl implements UpdateApi {
 
   async #groups(context: RequestContext, stack: string): Promise<readonly TagGroup[]> {
     requireStack(context.scope, stack);
-    const view = await this.#planner.fresh(context);
+    const view = await freshView(this.#parts, context);
     if (stackDetails(view, stack) === undefined)
       throw new ShoalError('notFound', `stack ${stack} not found`);
     return tagGroups(view, stack);

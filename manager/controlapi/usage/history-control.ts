@@ -21,6 +21,7 @@ import type { NodeRow } from '../../store/rows.ts';
 import { findNode } from '../nodes/node.ts';
 import { findService } from '../services/service.ts';
 import type { SubmitParts } from '../../proposer/submit.ts';
+import { freshView } from '../fresh-view.ts';
 import { marksOf } from './history-marks.ts';
 import { measured, mergeHistory } from './merge-history.ts';
 import { viewFor } from '../scope/scoped-view.ts';
@@ -70,8 +71,7 @@ export class HistoryControl implements HistoryApi {
   }
 
   async ofService(context: RequestContext, ref: string, range: HistoryRange): Promise<History> {
-    await this.#parts.proposer.barrier(context.signal);
-    const { view } = this.#parts.proposer;
+    const view = await freshView(this.#parts, context);
     const { id, createdAtMs } = findService(viewFor(view, context), ref);
     // Any node may have run its tasks or served its route.
     const subject = { key: id, serviceId: id, createdAtMs, nodes: view.nodes() };

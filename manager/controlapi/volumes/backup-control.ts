@@ -33,7 +33,6 @@ import { formatRetention } from '../../volumes/rules/retention.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { isStateBehind } from '../../releases/stored-state.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { createOp, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { backupRepositoryId } from '../../store/tables/backup-repositories.ts';
@@ -64,6 +63,7 @@ import type { VolumeParts } from './survey.ts';
 import { ownsVolume } from '../../releases/owners.ts';
 import { isSnapshotOf } from '../../store/tables/volumes.ts';
 import { missingBackupNote } from '../../volumes/rules/lost-backup.ts';
+import { checkFeatureLevel } from '../validate/labels.ts';
 
 const passwordBytes = 24;
 
@@ -118,7 +118,8 @@ export class BackupControl implements VolumeBackupApi {
     const { proposer, ca, calendar, refusal } = this.#parts;
     await proposer.barrier(context.signal);
     // The check creates a repository, which must not be left with a password that was never stored.
-    const refused = hasFeature(this.#view, 'volumes') ? refusal?.() : levelTooLow();
+    checkFeatureLevel(this.#view, 'volumes', 'backups need');
+    const refused = refusal?.();
     if (refused !== undefined) throw refused;
     const row = backupRepository(this.#view);
     const generated = encodeBase64(ca.entropy.bytes(passwordBytes)).replaceAll(/[+/]/g, 'x');
@@ -326,12 +327,5 @@ function noHome(name: string): ShoalError {
   return new ShoalError(
     'notFound',
     `${describeVolume(name)} has no home, so it has no backups: see "shoal volume ls" for its full name, and the label shoal.volumes`,
-  );
-}
-
-function levelTooLow(): ShoalError {
-  return new ShoalError(
-    'levelTooLow',
-    'backups need a newer version of Shoal on every manager: upgrade all managers, then try again',
   );
 }

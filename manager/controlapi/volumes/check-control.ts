@@ -25,7 +25,6 @@ import { nodeName } from '../../volumes/rules/copies.ts';
 import { cleanPath } from '../../volumes/rules/policy.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { isRehearsal, isRestoring } from '../../store/cluster-restore.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { requireStorage } from '../../volumes/backup/node-jobs.ts';
@@ -40,6 +39,7 @@ import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
 import { snapshotView } from './backup-views.ts';
 import { findSnapshot } from './restore-plan.ts';
 import { errorWithOutput } from '../../volumes/rules/command-output.ts';
+import { checkFeatureLevel } from '../validate/labels.ts';
 
 const keepAliveMs = 10_000;
 const pollMs = 500;
@@ -86,11 +86,7 @@ export class CheckControl implements BackupCheckApi {
     const { proposer, ca, leaderNodeId } = this.#parts;
     await proposer.barrier(context.signal);
     requireStorage(this.#view);
-    if (!hasFeature(this.#view, 'backupCare'))
-      throw new ShoalError(
-        'levelTooLow',
-        'checks of backups need a newer version of Shoal on every manager: upgrade all managers, then try again',
-      );
+    checkFeatureLevel(this.#view, 'backupCare', 'checks of backups need');
     if (isRestoring(this.#view) || isRehearsal(this.#view))
       throw refused(
         'a check may change the repository, so it runs neither during a restore of the cluster nor in a rehearsal',

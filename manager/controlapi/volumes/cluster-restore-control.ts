@@ -19,6 +19,7 @@ import {
 } from '../../store/cluster-restore.ts';
 import type { StoreView } from '../../store/view.ts';
 import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
+import { freshView } from '../fresh-view.ts';
 import { checkedLocation } from './repository-spec.ts';
 
 /** Later than this after a complete restore, the same command more likely asks for another one. */
@@ -36,9 +37,8 @@ export class ClusterRestoreControl implements ClusterRestoreApi {
     this.#parts = parts;
   }
 
-  async progress({ signal }: RequestContext): Promise<ClusterRestoreProgress> {
-    await this.#parts.proposer.barrier(signal);
-    const { view } = this.#parts.proposer;
+  async progress(context: RequestContext): Promise<ClusterRestoreProgress> {
+    const view = await freshView(this.#parts, context);
     const restore = clusterRestore(view);
     if (restore === undefined)
       throw new ShoalError('notFound', 'this cluster was not restored from a backup location');

@@ -23,6 +23,7 @@ import { discardChange, listedKept, withPair } from './remove-pair.ts';
 import { activeStandby } from '../../volumes/rules/standby/pairs.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { refuserOf } from '../../operations/ruling.ts';
+import { freshView } from '../fresh-view.ts';
 
 /** Implements `VolumeApi.remove`. */
 export async function removeVolume(
@@ -38,8 +39,7 @@ export async function removeVolume(
     context.signal,
   ).catch((error: unknown) => keptOnly(parts.proposer.view, name, error));
   // The checks below must see a task or an operation that began while the nodes were measuring.
-  await parts.proposer.barrier(context.signal);
-  const { view } = parts.proposer;
+  const view = await freshView(parts, context);
   checkNoOperation(view, name);
   checkUnchanged(view, survey);
   const plan = node === undefined ? planWhole(view, survey) : planCopy(view, survey, node);

@@ -30,6 +30,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { submitAnyway } from '../../proposer/submit.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
 import { ownsVolume } from '../../releases/owners.ts';
+import { freshView } from '../fresh-view.ts';
 import { foreignNameMask } from '../limits/masks.ts';
 import { volumeProblemsFor, withOwnServices } from '../scope/scoped-reports.ts';
 import { viewFor } from '../scope/scoped-view.ts';
@@ -47,7 +48,7 @@ export class VolumeControl implements VolumeApi {
     context: RequestContext,
     { measure, service }: VolumeQuery & { readonly service?: string | undefined },
   ): Promise<readonly ClusterVolume[]> {
-    const view = await this.#freshView(context);
+    const view = await freshView(this.#parts, context);
     const slots =
       service === undefined
         ? undefined
@@ -64,7 +65,7 @@ export class VolumeControl implements VolumeApi {
   }
 
   async inspect(context: RequestContext, name: string, query: VolumeQuery): Promise<ClusterVolume> {
-    const view = await this.#freshView(context);
+    const view = await freshView(this.#parts, context);
     const wanted = { ...query, name: cleanPath(name), withKept: true };
     if (!ownsVolume(view, context.scope, wanted.name))
       throw new ShoalError('notFound', `${describeVolume(wanted.name)} not found`);
@@ -76,7 +77,7 @@ export class VolumeControl implements VolumeApi {
     context: RequestContext,
     { measure }: VolumeQuery,
   ): Promise<readonly VolumeProblem[]> {
-    const view = await this.#freshView(context);
+    const view = await freshView(this.#parts, context);
     const all = volumeProblems(view, Math.max(view.clusterMs, this.#parts.wallMs()));
     const problems = volumeProblemsFor(view, context, all);
     if (!measure) return problems;
@@ -98,7 +99,7 @@ export class VolumeControl implements VolumeApi {
     nodeRef: string,
     keep: boolean | undefined,
   ): Promise<readonly DrainedVolume[]> {
-    const view = await this.#freshView(context);
+    const view = await freshView(this.#parts, context);
     const volumes = drainedVolumes(view, findNode(view, nodeRef), keep);
     const names = volumes
       .filter(
@@ -111,7 +112,7 @@ export class VolumeControl implements VolumeApi {
   }
 
   async remove(context: RequestContext, request: VolumeRequest): Promise<VolumeRemoval> {
-    await this.#freshView(context);
+    await freshView(this.#parts, context);
     return await removeVolume(this.#parts, context, { ...request, name: cleanPath(request.name) });
   }
 
@@ -119,12 +120,12 @@ export class VolumeControl implements VolumeApi {
     context: RequestContext,
     request: { readonly names: readonly string[]; readonly dryRun: boolean },
   ): Promise<CopyRemoval> {
-    await this.#freshView(context);
+    await freshView(this.#parts, context);
     return await pruneVolumes(this.#parts, context, request);
   }
 
   async adopt(context: RequestContext, request: VolumeRequest): Promise<HomeChange> {
-    await this.#freshView(context);
+    await freshView(this.#parts, context);
     return await changeHome(this.#parts, context, { ...request, name: cleanPath(request.name) });
   }
 
@@ -132,12 +133,12 @@ export class VolumeControl implements VolumeApi {
     context: RequestContext,
     request: VolumeRequest & { readonly from: 'stale' | 'empty' },
   ): Promise<HomeChange> {
-    await this.#freshView(context);
+    await freshView(this.#parts, context);
     return await changeHome(this.#parts, context, { ...request, name: cleanPath(request.name) });
   }
 
   async undoRestore(context: RequestContext, request: UndoRequest): Promise<UndoResponse> {
-    await this.#freshView(context);
+    await freshView(this.#parts, context);
     return await undoRestore(this.#parts, context, request);
   }
 
@@ -146,16 +147,11 @@ export class VolumeControl implements VolumeApi {
     name: string,
     kind: 'restore' | 'backup',
   ): Promise<CancelledRestore> {
-    await this.#freshView(context);
+    await freshView(this.#parts, context);
     const [row] = await submitAnyway(this.#parts, context, (view) =>
       cancelChange(view, name, kind, this.#parts.wallMs()),
     );
     return { HasHome: row?.home.nodeId !== '' };
-  }
-
-  async #freshView({ signal }: RequestContext): Promise<StoreView> {
-    await this.#parts.proposer.barrier(signal);
-    return this.#parts.proposer.view;
   }
 }
 
