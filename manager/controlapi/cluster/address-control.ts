@@ -8,7 +8,6 @@ import {
   type AddressCheck,
   type CheckAddressRequest,
 } from '../../../proto/gen/floating.ts';
-import { Facet, Table } from '../../../proto/gen/objects.ts';
 import { newFloatingAddress, type FloatingAddress } from '../../../proto/gen/specs.ts';
 import type { FloatingAddressInfo } from '../../../proto/http/addresses.ts';
 import type { AddressApi } from '../../../proto/ports/address-api.ts';
@@ -28,12 +27,11 @@ import {
   hostModeRefusal,
 } from '../../specs/floating.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
-import { putOp, readOf } from '../../store/ops.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { checkFeatureLevel } from '../validate/labels.ts';
-import { requireCluster } from './cluster.ts';
+import { clusterSpecChange, requireCluster } from './cluster.ts';
 import { deadlines } from '../../deadlines.ts';
 import { hasAddress } from '../../specs/paths.ts';
 import { freshView } from '../fresh-view.ts';
@@ -190,13 +188,6 @@ function changeOf(
   reason: string,
   addresses: readonly FloatingAddress[],
 ): Change<void> {
-  const { id, spec, specVersion } = requireCluster(view);
-  const facet = { table: Table.clusters, key: id, facet: Facet.spec };
-  return {
-    reason,
-    reads: [readOf(facet, specVersion)],
-    claims: [],
-    ops: [putOp(facet, { kind: 'clusterSpec', value: { ...spec, floatingAddresses: addresses } })],
-    result: undefined,
-  };
+  const row = requireCluster(view);
+  return clusterSpecChange(row, reason, { ...row.spec, floatingAddresses: addresses });
 }

@@ -22,34 +22,33 @@ export function updateClusterChange(
 ): Change<void> {
   if (row.specVersion !== version) throw new ShoalError('outOfSequence', 'update out of sequence');
   checkClusterSpec(spec);
-  const facet = { table: Table.clusters, key: row.id, facet: Facet.spec };
+
   // A client that omits `ForceRotate` must not reset the counter.
   const { forceRotate, forceRotateDigits } = spec.forceRotate === 0 ? row.spec : spec;
   // Docker's API has no field for the route settings, the floating addresses or the cluster's name.
   const { routes, floatingAddresses, clusterName } = row.spec;
   const value = { ...spec, forceRotate, forceRotateDigits, routes, floatingAddresses, clusterName };
-  return {
-    reason: 'cluster update',
-    reads: [readOf(facet, version)],
-    claims: [],
-    ops: [putOp(facet, { kind: 'clusterSpec', value })],
-    result: undefined,
-  };
+  return clusterSpecChange(row, 'cluster update', value);
 }
 
 /** @throws ShoalError `invalidArgument`, `levelTooLow` */
 export function renameClusterChange(view: StoreView, clusterName: string): Change<void> {
   checkClusterName(clusterName);
   checkFeatureLevel(view, 'clusterNames', 'a name for the cluster needs');
-  const { id, spec, specVersion } = requireCluster(view);
+  const row = requireCluster(view);
+  const reason = reasonWith('cluster rename', clusterName);
+  return clusterSpecChange(row, reason, { ...row.spec, clusterName });
+}
+
+/** Replaces the cluster's spec, unless it has changed meanwhile. */
+export function clusterSpecChange(
+  { id, specVersion }: ClusterRow,
+  reason: string,
+  value: ClusterSpec,
+): Change<void> {
   const facet = { table: Table.clusters, key: id, facet: Facet.spec };
-  return {
-    reason: reasonWith('cluster rename', clusterName),
-    reads: [readOf(facet, specVersion)],
-    claims: [],
-    ops: [putOp(facet, { kind: 'clusterSpec', value: { ...spec, clusterName } })],
-    result: undefined,
-  };
+  const ops = [putOp(facet, { kind: 'clusterSpec', value })];
+  return { reason, reads: [readOf(facet, specVersion)], claims: [], ops, result: undefined };
 }
 
 export function requireCluster(view: StoreView): ClusterRow {

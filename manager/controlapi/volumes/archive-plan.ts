@@ -20,7 +20,7 @@ import { adoptionHold, holdText, lostHomeHold, vanishedHold } from '../../volume
 import { isBound } from '../../volumes/rules/mounts.ts';
 import { isHostPath } from '../../volumes/rules/policy.ts';
 import { imageVolumesOfSlot } from '../../volumes/rules/slots.ts';
-import { slotsUsing, volumeRow } from '../../volumes/rules/users.ts';
+import { perNodeSlots, slotsUsing, volumeRow } from '../../volumes/rules/users.ts';
 import { commonMounts } from '../../volumes/rules/writers.ts';
 import { firstRefusal, loadOf } from '../../volumes/placement/destination.ts';
 import { hasFeature, nodeHasFeature } from '../../store/levels.ts';
@@ -77,9 +77,7 @@ export function earlierImport(
 
 /** Names the services whose tasks on other nodes have copies of their own. */
 export function perNodeWarnings(view: StoreView, name: string, node: NodeRow): string[] {
-  const services = slotsUsing(view, name)
-    .filter(({ uses }) => uses.some((use) => use.name === name && !isBound(use)))
-    .map(({ service }) => service.current.spec.name);
+  const services = perNodeSlots(view, name).map(({ service }) => service.current.spec.name);
   return [...new Set(services)].map(
     (service) =>
       `${service} has a copy of ${name} on each node: only its tasks on ${nodeName(node)} see the import`,

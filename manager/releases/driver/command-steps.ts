@@ -21,10 +21,10 @@ import {
   stackOf,
 } from '../../specs/stack.ts';
 import { withoutHistory } from '../checkpoints/held.ts';
+import { noChange } from './steps.ts';
 
 /** The client of a `down` gets this long to remove the stack itself, which also reports on the volumes. */
 const clientMs = 30_000;
-const noChange: Draft = { reason: 'release staging', reads: [], claims: [], ops: [] };
 
 export function nextCommandStep(
   view: StoreView,

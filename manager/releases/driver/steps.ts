@@ -138,7 +138,7 @@ export function givingUpStep(scope: Scope, part: PartRow, error: string): Draft 
   return { ...step, ops: [putStep(part, StepState.stepRestored, error)] };
 }
 
-const noChange: Draft = { reason: 'release staging', reads: [], claims: [], ops: [] };
+export const noChange: Draft = { reason: 'release staging', reads: [], claims: [], ops: [] };
 
 function admissionOf({ checks, release: { role } }: Scope): AdmissionParts {
   return { ...checks, role: isApiRole(role) ? role : undefined };

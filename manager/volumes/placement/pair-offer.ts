@@ -10,7 +10,6 @@ import { adoptionOf } from '../rules/adoption.ts';
 import { homeName, homeNode, nodeName, nodeRef } from '../rules/copies.ts';
 import { groupNodeOf } from '../rules/group-node.ts';
 import { usersOf } from '../rules/group-volumes.ts';
-import { isBound } from '../rules/mounts.ts';
 import {
   failedPairing,
   freeMinors,
@@ -28,7 +27,7 @@ import {
   tiedNames,
   type Sizes,
 } from '../rules/standby/wanted.ts';
-import { slotsBoundTo, slotsUsing, volumeRow } from '../rules/users.ts';
+import { perNodeSlots, slotsBoundTo, volumeRow } from '../rules/users.ts';
 import { loadOf } from './destination.ts';
 import { whyImmovable } from './eviction.ts';
 import { refusalsText, whyExcluded } from './pair-refusals.ts';
@@ -87,8 +86,7 @@ function whyNoPair(view: StoreView, { names, added, specs = [] }: Demand): strin
     if (hold !== undefined) return `${hold.reason}: ${hold.remedy}`;
     const [user] = added.has(name) ? [] : slotsBoundTo(view, name);
     if (user !== undefined) return gapText(volumeGap(view, user.service.current.spec, name));
-    const apart = slotsUsing(view, name)
-      .filter(({ uses }) => uses.some((use) => use.name === name && !isBound(use)))
+    const apart = perNodeSlots(view, name)
       .map(({ service }) => service.current.spec)
       .find((spec) => !specs.some((next) => next.name === spec.name));
     if (apart !== undefined) return gapText(perNodeGap(apart, name));

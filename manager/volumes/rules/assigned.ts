@@ -13,10 +13,10 @@ import { borrowedMounts, borrowsVolumes, isLent } from './borrowed.ts';
 import { readVolume, setHome } from './changes.ts';
 import { copiesOf } from './copies.ts';
 import { hashesOf, pendingSeed } from './file-trees.ts';
-import { boundUses, isBound, usesOfTask } from './mounts.ts';
+import { boundUses, usesOfTask } from './mounts.ts';
 import { disposablePaths, keepsSlots } from './slots.ts';
 import { activeStandby } from './standby/pairs.ts';
-import { slotsUsing, tasksMounting, volumeRow } from './users.ts';
+import { perNodeSlots, tasksMounting, volumeRow } from './users.ts';
 import { holdsData } from './vanished.ts';
 
 /** The task's volumes whose home is its node. */
@@ -113,10 +113,7 @@ export function lostCopies(
 ): readonly string[] {
   if (next?.truncated !== false) return [];
   const kept = new Set(next.copies.map(({ name }) => name));
-  const isPerNode = (name: string): boolean =>
-    slotsUsing(view, name).some(({ uses }) =>
-      uses.some((use) => use.name === name && !isBound(use)),
-    );
+  const isPerNode = (name: string): boolean => perNodeSlots(view, name).length > 0;
   return (node?.status.description?.volumes?.copies ?? [])
     .filter((copy) => !kept.has(copy.name) && holdsData(copy) && isPerNode(copy.name))
     .map(({ name }) => name);

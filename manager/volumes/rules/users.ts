@@ -75,6 +75,13 @@ export function slotsUsing(view: StoreView, name: string): readonly SlotUses[] {
     .filter(({ uses }) => uses.some((use) => use.name === name));
 }
 
+/** The slots that use their own node's copy of the volume. */
+export function perNodeSlots(view: StoreView, name: string): readonly SlotUses[] {
+  return slotsUsing(view, name).filter(({ uses }) =>
+    uses.some((use) => use.name === name && !isBound(use)),
+  );
+}
+
 /** The slots that run at the volume's home. */
 export function slotsBoundTo(view: StoreView, name: string): readonly SlotUses[] {
   return slotsUsing(view, name).filter(({ uses }) =>

@@ -1,7 +1,6 @@
 // What a move or a restore of volumes means for the services that use them.
-import { isBound } from '../rules/mounts.ts';
 import { isHostPath } from '../rules/policy.ts';
-import { slotsUsing, volumeRow } from '../rules/users.ts';
+import { perNodeSlots, volumeRow } from '../rules/users.ts';
 import { whichVanished } from '../rules/vanished.ts';
 import type { Finding, Transition } from './transition.ts';
 
@@ -22,10 +21,7 @@ export function* partialMoves({ view, volumes = [] }: Transition): Iterable<Find
 
 /** Names the copies that a restore does not reach. */
 export function* partialRestores({ view, volumes = [] }: Transition): Iterable<Finding> {
-  const isPerNode = (name: string): boolean =>
-    slotsUsing(view, name).some(({ uses }) =>
-      uses.some((use) => use.name === name && !isBound(use)),
-    );
+  const isPerNode = (name: string): boolean => perNodeSlots(view, name).length > 0;
   if (volumes.some(isPerNode))
     yield {
       effect: 'warn',
