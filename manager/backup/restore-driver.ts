@@ -1,8 +1,7 @@
 import { limits } from '../../common/pure/limits.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
-import { Wakeup } from '../../common/run/wakeup.ts';
 import { RestoreStage, Table, type ClusterRestore } from '../../proto/gen/objects.ts';
-import { watchTables } from '../leader/jobs.ts';
+import { wakeOn } from '../leader/jobs.ts';
 import { describeContent } from '../releases/contents.ts';
 import type { RestoreScope } from '../releases/restore-progress.ts';
 import { clusterRestore, isRestoring } from '../store/cluster-restore.ts';
@@ -36,8 +35,7 @@ export class RestoreDriver {
   /** Runs until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
     const { proposer, clock, subscribe, newSetId } = this.#parts;
-    const changed = new Wakeup();
-    using _ = watchTables(subscribe, [Table.backupRepositories], () => changed.notify());
+    using changed = wakeOn(subscribe, [Table.backupRepositories]);
     const dumps = new DumpLoader(this.#parts, this.#writer);
     await using loads = new TaskGroup(signal);
     while (!loads.signal.aborted) {

@@ -1,6 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
+import { Wakeup } from '../../common/run/wakeup.ts';
 import type { Table } from '../../proto/gen/objects.ts';
 import type { ProposerPort } from '../proposer/port.ts';
 import type { StoreEvent } from '../store/events.ts';
@@ -36,6 +37,16 @@ export function watchTables(
     if (tables === 'all' || events.some(({ table }) => tables.includes(table))) wake();
   }, wake);
   return { [Symbol.dispose]: unsubscribe };
+}
+
+/** A `Wakeup` that is notified whenever one of `tables` may have changed, until it is disposed. */
+export function wakeOn(
+  subscribe: Subscribe,
+  tables: readonly Table[] | 'all',
+): Wakeup & Disposable {
+  const wakeup = new Wakeup();
+  const watch = watchTables(subscribe, tables, () => wakeup.notify());
+  return Object.assign(wakeup, watch);
 }
 
 interface BarrierParts {

@@ -5,11 +5,10 @@ import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import type { NodeId } from '../../../common/pure/ids.ts';
 import { digestOf } from '../../../common/pure/image-reference.ts';
-import { Wakeup } from '../../../common/run/wakeup.ts';
 import { newDropImageRequest, newListImagesRequest } from '../../../proto/gen/images.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { nodeImagesClient } from '../../../proto/rpc/images.ts';
-import { catchUp, watchTables, type Subscribe } from '../../leader/jobs.ts';
+import { catchUp, type Subscribe, wakeOn } from '../../leader/jobs.ts';
 import type { ProposerPort } from '../../proposer/port.ts';
 import { imageUsers } from '../../releases/image-users.ts';
 import type { NodeRow } from '../../store/rows.ts';
@@ -44,10 +43,7 @@ export async function keepImagesArchived(
   signal: AbortSignal,
 ): Promise<void> {
   const { proposer, clock } = parts;
-  const wakeup = new Wakeup();
-  using _watch = watchTables(parts.subscribe, watched, () => {
-    wakeup.notify();
-  });
+  using wakeup = wakeOn(parts.subscribe, watched);
   const missed = new MissedDrops();
   let [planned, dueMs] = ['', 0];
   /** The nodes of the last pass, if it knew no pushed image. A join then concerns only the new node. */

@@ -2,7 +2,6 @@ import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import { digestOf, registryOf } from '../../../common/pure/image-reference.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
-import { Wakeup } from '../../../common/run/wakeup.ts';
 import { newReadOriginRequest, type RegistryImage } from '../../../proto/gen/images.ts';
 import {
   newImagePin,
@@ -14,7 +13,7 @@ import {
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { imageOriginsClient } from '../../../proto/rpc/images.ts';
 import { deadlines } from '../../deadlines.ts';
-import { watchTables, type Subscribe } from '../../leader/jobs.ts';
+import { type Subscribe, wakeOn } from '../../leader/jobs.ts';
 import { LeaderWriter, type LeaderWriterParts, type Write } from '../../leader/leader-writer.ts';
 import { isMember, partsOf } from '../../specs/stack.ts';
 import { deployedStack } from '../../specs/deployed.ts';
@@ -66,14 +65,7 @@ export class ImagePinner {
 
   async run(signal: AbortSignal): Promise<void> {
     const { proposer, clock, subscribe } = this.#parts;
-    const wakeup = new Wakeup();
-    using _watch = watchTables(
-      subscribe,
-      [Table.clusters, Table.stacks, Table.releaseParts],
-      () => {
-        wakeup.notify();
-      },
-    );
+    using wakeup = wakeOn(subscribe, [Table.clusters, Table.stacks, Table.releaseParts]);
     while (!signal.aborted) {
       await this.#writer.write(cleanUp, signal);
       const open = proposer.view

@@ -3,10 +3,9 @@ import { limits } from '../../../common/pure/limits.ts';
 import { mapInSteps } from '../../../common/pure/steps.ts';
 import { Slicer } from '../../../common/run/slicer.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
-import { Wakeup } from '../../../common/run/wakeup.ts';
 import type { FetchImageRequest } from '../../../proto/gen/images.ts';
 import { newPulledImage, newPulledImageStatus, Table } from '../../../proto/gen/objects.ts';
-import { catchUp, watchTables, type Subscribe } from '../../leader/jobs.ts';
+import { catchUp, type Subscribe, wakeOn } from '../../leader/jobs.ts';
 import { LeaderWriter, type LeaderWriterParts, type Write } from '../../leader/leader-writer.ts';
 import { healthOf } from '../../lifecycle/node-health.ts';
 import type { SpareNeed } from '../../volumes/placement/spare-needs.ts';
@@ -73,10 +72,9 @@ export class SpareKeeper {
 
   async run(outer: AbortSignal): Promise<void> {
     const { proposer, clock, subscribe } = this.#parts;
-    const wakeup = new Wakeup();
     await using group = new TaskGroup(outer);
     const { signal } = group;
-    using _watch = watchTables(subscribe, watched, () => wakeup.notify());
+    using wakeup = wakeOn(subscribe, watched);
     await catchUp(this.#parts, signal);
     for (const { id } of proposer.view.rows(Table.pulledImages)) this.#copiesOf(id);
     while (!signal.aborted) {

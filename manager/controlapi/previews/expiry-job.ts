@@ -1,8 +1,7 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { Wakeup } from '../../../common/run/wakeup.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import { catchUp, watchTables, type Subscribe } from '../../leader/jobs.ts';
+import { catchUp, type Subscribe, wakeOn } from '../../leader/jobs.ts';
 import { LeaderWriter, type LeaderWriterParts, type Write } from '../../leader/leader-writer.ts';
 import { expiryMsOf, isExpired } from '../../releases/previews.ts';
 import { isRestoring } from '../../store/cluster-restore.ts';
@@ -34,8 +33,7 @@ export class PreviewExpiry {
 
   async run(signal: AbortSignal): Promise<void> {
     const { clock, subscribe } = this.#parts;
-    const wakeup = new Wakeup();
-    using _watch = watchTables(subscribe, [Table.stacks], () => wakeup.notify());
+    using wakeup = wakeOn(subscribe, [Table.stacks]);
     while (!signal.aborted) {
       if (this.#previews().length === 0) {
         await wakeup.wait(signal);

@@ -6,7 +6,6 @@ import type { NodeId } from '../../../common/pure/ids.ts';
 import { invariant } from '../../../common/pure/invariant.ts';
 import { dayMs, isWindowOpen } from '../../../common/pure/update-schedule.ts';
 import { errorOf } from '../../../common/run/failures.ts';
-import { Wakeup } from '../../../common/run/wakeup.ts';
 import { newRegistryImage } from '../../../proto/gen/images.ts';
 import {
   Table,
@@ -19,7 +18,7 @@ import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import type { ReleaseAuthor } from '../../../proto/ports/stack-api.ts';
 import { imageOriginsClient } from '../../../proto/rpc/images.ts';
 import { deadlines } from '../../deadlines.ts';
-import { catchUp, watchTables, type Subscribe } from '../../leader/jobs.ts';
+import { catchUp, type Subscribe, wakeOn } from '../../leader/jobs.ts';
 import { LeaderWriter, type LeaderWriterParts } from '../../leader/leader-writer.ts';
 import { activeRelease } from '../../specs/stack.ts';
 import {
@@ -86,8 +85,7 @@ export class UpdateScheduler {
 
   async run(signal: AbortSignal): Promise<void> {
     const { clock, subscribe, proposer } = this.#parts;
-    const wakeup = new Wakeup();
-    using _watch = watchTables(subscribe, [Table.stacks], () => wakeup.notify());
+    using wakeup = wakeOn(subscribe, [Table.stacks]);
     while (!signal.aborted) {
       while (!proposer.view.rows(Table.stacks).some(({ memory }) => memory.updates?.schedules.size))
         await wakeup.next(signal);

@@ -12,7 +12,7 @@ import {
   type CheckpointCopy,
   type Release,
 } from '../../../proto/gen/objects.ts';
-import { catchUp, watchTables, type Subscribe } from '../../leader/jobs.ts';
+import { catchUp, type Subscribe, wakeOn } from '../../leader/jobs.ts';
 import { LeaderWriter, type LeaderWriterParts } from '../../leader/leader-writer.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { jobNodeOf, NodeJobs, type NodeJobParts } from '../../volumes/backup/node-jobs.ts';
@@ -55,10 +55,10 @@ export class CheckpointKeeper {
 
   async run(signal: AbortSignal): Promise<void> {
     await catchUp(this.#parts, signal);
-    const [changed, running] = [new Wakeup(), new Map<string, AbortController>()];
+    const running = new Map<string, AbortController>();
     await using group = new TaskGroup(signal);
     const tables = [Table.stacks, Table.nodes];
-    using _watch = watchTables(this.#parts.subscribe, tables, () => changed.notify());
+    using changed = wakeOn(this.#parts.subscribe, tables);
     for (; !group.signal.aborted; await changed.wait(group.signal)) {
       const due = this.#due();
       for (const [key, cancel] of running) if (!due.has(key)) cancel.abort();

@@ -4,10 +4,9 @@ import { isShoalError } from '../../../common/pure/errors.ts';
 import type { NodeId } from '../../../common/pure/ids.ts';
 import { canonicalTag } from '../../../common/pure/image-reference.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
-import { Wakeup } from '../../../common/run/wakeup.ts';
 import { Table, newImagePaths, type ImagePaths } from '../../../proto/gen/objects.ts';
 import { imageFetchesClient, nodeImagesClient } from '../../../proto/rpc/images.ts';
-import { watchTables, type Subscribe } from '../../leader/jobs.ts';
+import { type Subscribe, wakeOn, watchTables } from '../../leader/jobs.ts';
 import {
   pollPauseMs,
   type ImageFetches,
@@ -95,12 +94,9 @@ export class ImageFetcher implements ImageFetches {
   async run(signal: AbortSignal): Promise<void> {
     const { subscribe, clock } = this.#parts;
     const fetches = (this.#fetches = new Map<string, Fetch>());
-    const changed = new Wakeup();
     await using group = new TaskGroup(signal);
     using updating = new UpdatingServices(this.#parts.view, subscribe);
-    using _watch = watchTables(subscribe, 'all', () => {
-      changed.notify();
-    });
+    using changed = wakeOn(subscribe, 'all');
     let stepAtMs = -Infinity;
     using _steps = watchTables(subscribe, [Table.stacks, Table.releaseParts], () => {
       stepAtMs = clock.nowMs();

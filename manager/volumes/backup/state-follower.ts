@@ -1,7 +1,6 @@
-import { Wakeup } from '../../../common/run/wakeup.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { clusterTarget, storedBackups } from '../rules/backups.ts';
-import { watchTables } from '../../leader/jobs.ts';
+import { wakeOn } from '../../leader/jobs.ts';
 import { followsChanges, isStateBehind } from '../../releases/stored-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
@@ -29,8 +28,7 @@ export async function followState(
   signal: AbortSignal,
 ): Promise<void> {
   const writer = new LeaderWriter(parts, term, 'backups');
-  const changed = new Wakeup();
-  using _ = watchTables(parts.subscribe, watched, () => changed.notify());
+  using changed = wakeOn(parts.subscribe, watched);
   for (; !signal.aborted; await changed.wait(signal)) {
     if (!followsChanges(parts.proposer.view)) continue;
     await parts.clock.sleep(debounceMs, signal);

@@ -3,11 +3,10 @@ import { asId } from '../../../common/pure/ids.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { lacksData } from '../../../common/pure/vanished-data.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
-import { Wakeup } from '../../../common/run/wakeup.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { StandbyPhase, Table } from '../../../proto/gen/objects.ts';
 import { nodeVolumesClient } from '../../../proto/rpc/volumes.ts';
-import { watchTables } from '../../leader/jobs.ts';
+import { wakeOn } from '../../leader/jobs.ts';
 import { LeaderWriter } from '../../leader/leader-writer.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
@@ -37,9 +36,8 @@ export class ConversionEnds {
   /** Runs until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
     const { proposer, subscribe, clock, log } = this.#parts;
-    const changed = new Wakeup();
     const running = new Set<string>();
-    using _watch = watchTables(subscribe, [Table.volumes, Table.nodes], () => changed.notify());
+    using changed = wakeOn(subscribe, [Table.volumes, Table.nodes]);
     await using group = new TaskGroup(signal);
     for (; !group.signal.aborted; await changed.wait(group.signal)) {
       for (const [key, work] of proposer.view

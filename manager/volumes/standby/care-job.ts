@@ -1,6 +1,5 @@
-import { Wakeup } from '../../../common/run/wakeup.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import { watchTables, type Subscribe } from '../../leader/jobs.ts';
+import { type Subscribe, wakeOn } from '../../leader/jobs.ts';
 import { LeaderWriter, type LeaderWriterParts } from '../../leader/leader-writer.ts';
 import { planCare } from '../placement/standby-care.ts';
 import { standbyGroups } from '../rules/standby/pairs.ts';
@@ -43,8 +42,7 @@ export async function whilePairsExist(
   signal: AbortSignal,
   pass: () => Promise<void>,
 ): Promise<void> {
-  const changed = new Wakeup();
-  using _watch = watchTables(subscribe, [Table.volumes], () => changed.notify());
+  using changed = wakeOn(subscribe, [Table.volumes]);
   while (!signal.aborted) {
     await pass();
     if (proposer.view.rows(Table.volumes).some(({ home }) => home.standby !== undefined))
