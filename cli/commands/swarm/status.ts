@@ -1,7 +1,5 @@
 import { formatRfc3339, parseRfc3339 } from '../../../common/pure/rfc3339.ts';
-import type { FloatingAddressInfo } from '../../../proto/http/addresses.ts';
 import type { Node, Service, Task } from '../../../proto/http/docker-objects.ts';
-import type { EncryptionStatus } from '../../../proto/http/encryption.ts';
 import { problemId, problemKinds, type Problem } from '../../../proto/http/problems.ts';
 import type { Risk } from '../../../proto/http/risks.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';
@@ -69,18 +67,20 @@ export async function runStatus(
   noteClock(context, textAt(answer, 'SystemTime'));
   const isAsked = info.swarmState === 'active' && info.isManager;
   const stacks = answer?.TokenStacks?.join(', ');
-  const [lists, listed, risks, isRehearsal, encryption, addresses, name] = isAsked
+  const [lists, listed, risks, restore, encryption, addresses, name] = isAsked
     ? await Promise.all([
         orRefusal(askSwarm(context, flags, signal)),
         orRefusal(unlessNotFound(callRoute(context, 'GET /shoal/problems', {}, signal))),
         stacks === undefined ? askRisks(context, signal) : undefined,
-        askRehearsal(context, signal),
-        askEncryption(context, signal),
-        askFloating(context, signal),
+        // Only a cluster that comes from a restore responds.
+        unlessRefused(callRoute(context, 'GET /shoal/restore', {}, signal)),
+        unlessRefused(callRoute(context, 'GET /shoal/encryption', {}, signal)),
+        unlessRefused(callRoute(context, 'GET /shoal/addresses', {}, signal)),
         askName(context, signal),
       ])
     : [noLists];
   const { nodes, services, tasks, volumeProblems } = lists instanceof DaemonError ? noLists : lists;
+  const isRehearsal = restore?.Rehearsal;
   const refusal = [lists, listed].find((one) => one instanceof DaemonError);
   const known = listed instanceof DaemonError ? undefined : listed;
   const nowMs = context.clock.wallMs();
@@ -227,31 +227,6 @@ async function askRisks(
   return undefined;
 }
 
-async function askFloating(
-  context: CommandContext,
-  signal: AbortSignal,
-): Promise<readonly FloatingAddressInfo[] | undefined> {
-  const answer = await orRefusal(callRoute(context, 'GET /shoal/addresses', {}, signal));
-  return answer instanceof DaemonError ? undefined : answer;
-}
-
-/** Undefined unless the cluster comes from a restore. */
-async function askRehearsal(
-  context: CommandContext,
-  signal: AbortSignal,
-): Promise<boolean | undefined> {
-  const answer = await orRefusal(callRoute(context, 'GET /shoal/restore', {}, signal));
-  return answer instanceof DaemonError ? undefined : answer.Rehearsal;
-}
-
-async function askEncryption(
-  context: CommandContext,
-  signal: AbortSignal,
-): Promise<EncryptionStatus | undefined> {
-  const answer = await orRefusal(callRoute(context, 'GET /shoal/encryption', {}, signal));
-  return answer instanceof DaemonError ? undefined : answer;
-}
-
 async function orRefusal<Answer>(answer: Promise<Answer>): Promise<Answer | DaemonError> {
   try {
     return await answer;
@@ -259,4 +234,9 @@ async function orRefusal<Answer>(answer: Promise<Answer>): Promise<Answer | Daem
     if (error instanceof DaemonError) return error;
     throw error;
   }
+}
+
+async function unlessRefused<Answer>(request: Promise<Answer>): Promise<Answer | undefined> {
+  const answer = await orRefusal(request);
+  return answer instanceof DaemonError ? undefined : answer;
 }

@@ -1,9 +1,4 @@
-import {
-  NodeState,
-  type TaskState,
-  taskStateName,
-  UpdateState,
-} from '../../../proto/gen/objects.ts';
+import { NodeState, UpdateState } from '../../../proto/gen/objects.ts';
 import {
   EndpointMode,
   MountType,
@@ -90,9 +85,4 @@ export const updateStateNames: Readonly<Record<string, UpdateState>> = {
 export function enumName(table: Readonly<Record<string, number>>, value: number): string {
   const entry = Object.entries(table).find(([, number]) => number === value);
   return entry?.[0] ?? String(value);
-}
-
-/** Returns the Docker API's name for a task state, such as `running`. */
-export function taskStateWord(state: TaskState): string {
-  return taskStateName(state);
 }

@@ -1,12 +1,16 @@
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
-import type { TaskAddress, TaskState, TaskStatus } from '../../../proto/gen/objects.ts';
+import {
+  type TaskAddress,
+  type TaskState,
+  taskStateName,
+  type TaskStatus,
+} from '../../../proto/gen/objects.ts';
 import type * as Docker from '../../../proto/http/docker-objects.ts';
 import { type ShownMeta, writeMeta } from '../../../proto/http/meta.ts';
 import type { SparseFields } from '../../../proto/http/sparse.ts';
 import { type ShownNetwork, writeAttachedNetwork } from './network.ts';
 import { omit } from '../../../proto/http/omit.ts';
 import { writePort } from './service-spec-writer.ts';
-import { taskStateWord } from './enum-names.ts';
 import { writeGenericResources } from './generic-resources.ts';
 import type { GenericResource } from '../../../proto/gen/specs.ts';
 
@@ -39,7 +43,7 @@ export function taskJson(
     Slot: omit.zero(task.slot),
     NodeID: omit.text(task.nodeId),
     Status: writeStatus(task.status),
-    DesiredState: taskStateWord(task.desiredState),
+    DesiredState: taskStateName(task.desiredState),
     GenericResources: writeGenericResources(task.genericResources ?? []),
     JobIteration:
       task.jobIteration === undefined ? undefined : { Index: omit.zero(task.jobIteration) },
@@ -72,7 +76,7 @@ function writeStatus(status: TaskStatus): SparseFields<Docker.TaskStatus> {
   const hasContainer = status.containerId !== '';
   return {
     Timestamp: formatRfc3339(status.timestampMs),
-    State: taskStateWord(status.state),
+    State: taskStateName(status.state),
     Message: omit.text(status.message),
     Err: omit.text(status.error),
     ContainerStatus: hasContainer

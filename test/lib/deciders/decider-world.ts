@@ -8,7 +8,7 @@ import { JobDecider } from '../../../manager/orchestrator/job/job.ts';
 import { ReaperDecider } from '../../../manager/orchestrator/reaper/reaper.ts';
 import { ReplicatedDecider } from '../../../manager/orchestrator/replicated/replicated.ts';
 import { RestartDecider } from '../../../manager/orchestrator/restart/restart.ts';
-import { holdReason, shownError } from '../../../manager/orchestrator/slot/hold-reason.ts';
+import { shownError } from '../../../manager/orchestrator/slot/hold-reason.ts';
 import { UpdateDecider } from '../../../manager/orchestrator/update/update.ts';
 import { hasRoom } from '../../../manager/scheduler/has-room.ts';
 import { Scheduler } from '../../../manager/scheduler/scheduler.ts';
@@ -54,6 +54,7 @@ import {
 import { MoveDecider } from '../../../manager/orchestrator/move/move.ts';
 import { RebalanceDecider } from '../../../manager/orchestrator/rebalance/rebalance.ts';
 import { spreadPlanner } from '../../../manager/volumes/placement/rebalance-plan.ts';
+import { holdReason } from './hold-reason.ts';
 
 type Handler = (command: Command) => readonly string[];
 

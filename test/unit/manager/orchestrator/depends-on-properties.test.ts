@@ -1,7 +1,7 @@
 // Runs the control loop on random stacks with failures, redeployments and changes of leader, and checks the start order.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { holdReason, shownError } from '../../../../manager/orchestrator/slot/hold-reason.ts';
+import { shownError } from '../../../../manager/orchestrator/slot/hold-reason.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import { isLive, isPlaced, isTerminal } from '../../../../manager/store/task-state.ts';
 import {
@@ -11,6 +11,7 @@ import {
   TaskState,
 } from '../../../../proto/gen/objects.ts';
 import { parseCommand, parseServiceSpec } from '../../../lib/deciders/decider-words.ts';
+import { holdReason } from '../../../lib/deciders/hold-reason.ts';
 import { allDeciders, LoopBench } from '../../../lib/manager/loop-bench.ts';
 
 const count = 4;
