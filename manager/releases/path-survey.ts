@@ -1,9 +1,8 @@
 // Decides from the nodes' answers where host paths without a home may be placed.
 import { shellQuote } from '../../common/pure/shell-quote.ts';
 import type { CopyDetails } from '../../proto/gen/volumes.ts';
-import { shortList } from '../../proto/http/doctor-report.ts';
 import type { PlannedPath } from '../../proto/http/stacks.ts';
-import { nodeName } from '../volumes/rules/copies.ts';
+import { nodeList, nodeName } from '../volumes/rules/copies.ts';
 import type { NodeRow } from '../store/rows.ts';
 
 export interface PathSurvey {
@@ -71,7 +70,7 @@ export function nodesForPaths(survey: PathSurvey, group: PathGroup): readonly No
     found.every(({ holders }) => holders.includes(node)),
   );
   if (complete.length > 0 || found.length === 0) return bestFirst(survey, paths, complete);
-  const places = found.map(({ path, holders }) => `${path} on ${namesOf(holders)}`);
+  const places = found.map(({ path, holders }) => `${path} on ${nodeList(holders)}`);
   if (anchor) places.push(`its other data on ${nodeName(anchor)}`);
   return splitText(places);
 }
@@ -90,11 +89,11 @@ function doubtAbout(
   const adopt = `"shoal volume adopt ${shellQuote(path)} NODE"`;
   const allowed = holders.filter(suits);
   if (allowed.length === 0)
-    return `host path ${path} has its data on ${namesOf(holders)}, which the constraints exclude: change them, or copy or create the path on another node and run ${adopt}`;
+    return `host path ${path} has its data on ${nodeList(holders)}, which the constraints exclude: change them, or copy or create the path on another node and run ${adopt}`;
   const hashes = new Set(allowed.map((node) => surveyedCopy(survey, node, path)?.digest?.hash));
   if (allowed.length === 1 || (hashes.size === 1 && !hashes.has(undefined))) return undefined;
   const what = hashes.has(undefined) ? 'data that could not be compared' : 'different data';
-  return `host path ${path} has ${what} on ${namesOf(allowed)}: choose a node with ${adopt} or with a constraint`;
+  return `host path ${path} has ${what} on ${nodeList(allowed)}: choose a node with ${adopt} or with a constraint`;
 }
 
 /**
@@ -114,8 +113,4 @@ function bestFirst(
     return copies.some((copy) => copy.foreignContainer !== '') ? paths.length + 1 : copies.length;
   };
   return nodes.toSorted((left, right) => rank(right) - rank(left));
-}
-
-function namesOf(nodes: readonly NodeRow[]): string {
-  return shortList(nodes.map(nodeName).toSorted());
 }

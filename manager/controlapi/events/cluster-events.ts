@@ -157,8 +157,9 @@ function updateStateWord(status: ServiceLifecycle | undefined): string | undefin
   return status && updateStateWords[status.updateState];
 }
 
-/** Swarm mode's names for update states in events. */
-const updateStateWords: Readonly<Partial<Record<UpdateState, string>>> = {
+/** Swarm mode's names for update states, in events and metrics. */
+export const updateStateWords: Readonly<Record<UpdateState, string | undefined>> = {
+  [UpdateState.updateNone]: undefined,
   [UpdateState.updating]: 'updating',
   [UpdateState.paused]: 'paused',
   [UpdateState.completed]: 'completed',

@@ -19,7 +19,7 @@ import { inChunks, scanCost, type Step } from '../slot/chunks.ts';
 import { createTask, putDesired, readDesired, readNode, readServiceSpec } from '../slot/drafts.ts';
 import { revisionOnNode } from '../slot/kept-revision.ts';
 import { parseKey, serviceKey, slotKeyOf } from '../slot/keys.ts';
-import { slotIn, slotsOf, type Slot } from '../slot/slot.ts';
+import { type Slot, slotIn, slotsOfNodes } from '../slot/slot.ts';
 import { Freshness } from '../slot/freshness.ts';
 import { GlobalServices, isGlobal } from '../slot/global-services.ts';
 import { isSpent, planNode, type NodeStep } from './plan-node.ts';
@@ -65,7 +65,7 @@ export class GlobalDecider implements Decider {
     if (scope === undefined || !isGlobal(service)) return noDecision;
     const slots =
       scope.kind === 'service'
-        ? slotsOfNodes(view, service)
+        ? slotsOfNodes(view, view.tasksOfService(service.id))
         : [slotIn(view, service.id, scope.slot)];
     return decideSlots({ view, service, slots, firstId: 0 }, now, budget);
   }
@@ -83,16 +83,6 @@ export class GlobalDecider implements Decider {
 /** True when the event deletes a task or changes its desired state. */
 function isEnd(event: StoreEvent): boolean {
   return event.kind === 'delete' || event.facets.includes(Facet.desired);
-}
-
-/** Returns one slot per node, plus the slots whose node has left the cluster. */
-function slotsOfNodes(view: StoreView, service: ServiceRow): readonly Slot[] {
-  const tasks = view.tasksOfService(service.id);
-  const slots = new Map<string, Slot>(slotsOf(tasks).map((slot) => [slot.nodeId, slot]));
-  for (const { id } of view.nodes()) {
-    if (!slots.has(id)) slots.set(id, { number: 0, nodeId: id, tasks: [] });
-  }
-  return [...slots.values()];
 }
 
 interface Scope {

@@ -8,7 +8,7 @@ import type { StoreView } from '../../store/view.ts';
 import { planNode } from '../global/plan-node.ts';
 import { shouldRestart } from '../restart/policy.ts';
 import { Freshness } from '../slot/freshness.ts';
-import { isWanted, noNode, slotsOf, type Slot } from '../slot/slot.ts';
+import { isWanted, noNode, type Slot, slotsOfNodes } from '../slot/slot.ts';
 
 /** One run of a job. */
 export interface RunInput {
@@ -76,16 +76,13 @@ function* lowestFree(used: ReadonlyMap<number, number>, count: number): RunPlan[
 
 /** A node that cannot run the job counts only if its task has completed or failed for good. */
 function planGlobal({ view, service, tasks }: RunInput): RunPlan {
-  const slots = new Map(slotsOf(tasks).map((slot) => [slot.nodeId, slot]));
-  for (const { id } of view.nodes()) {
-    if (!slots.has(id)) slots.set(id, { number: 0, nodeId: id, tasks: [] });
-  }
+  const slots = slotsOfNodes(view, tasks);
   const matches = nodeMatcher(service.current.spec.task?.placement?.constraints ?? []);
   const freshness = new Freshness(view, service);
   const counts = { active: 0, complete: 0, failed: 0, missing: 0 };
   const starts: { slot: Slot; isWaiting: boolean }[] = [];
   const stops: RunPlan['stops'][number][] = [];
-  for (const slot of slots.values()) {
+  for (const slot of slots) {
     const node = view.node(slot.nodeId);
     // A pause has no end, so a task that waits for it would hold up the schedule.
     const isSkipped =

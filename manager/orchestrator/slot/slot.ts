@@ -93,3 +93,12 @@ export function isOccupied(slot: Slot): boolean {
 export function isWanted(task: TaskRow): boolean {
   return task.desiredState <= TaskState.running;
 }
+
+/** The slots of a global service: one per node, plus those whose node has left the cluster. */
+export function slotsOfNodes(view: StoreView, tasks: readonly TaskRow[]): readonly Slot[] {
+  const slots = new Map<string, Slot>(slotsOf(tasks).map((slot) => [slot.nodeId, slot]));
+  for (const { id } of view.nodes()) {
+    if (!slots.has(id)) slots.set(id, { number: 0, nodeId: id, tasks: [] });
+  }
+  return [...slots.values()];
+}

@@ -11,6 +11,7 @@ import { shownStatus } from '../../store/node-status.ts';
 import { liveNodeIds, serviceStatus } from '../../controlapi/views.ts';
 import { withoutLeftBehind } from '../../volumes/rules/standby/fenced.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
+import { updateStateWords } from '../../controlapi/events/cluster-events.ts';
 import { isActiveRun } from '../../store/job.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -96,15 +97,6 @@ const nodeStates: Readonly<Record<NodeState, string>> = {
   [NodeState.nodeReady]: 'ready',
   [NodeState.nodeDisconnected]: 'disconnected',
 };
-const updateStates: Readonly<Record<UpdateState, string | undefined>> = {
-  [UpdateState.updateNone]: undefined,
-  [UpdateState.updating]: 'updating',
-  [UpdateState.paused]: 'paused',
-  [UpdateState.completed]: 'completed',
-  [UpdateState.rollbackStarted]: 'rollback_started',
-  [UpdateState.rollbackPaused]: 'rollback_paused',
-  [UpdateState.rollbackCompleted]: 'rollback_completed',
-};
 
 /**
  * The series of all nodes, services and jobs. Replicas are counted as `service ls` counts them. The
@@ -133,7 +125,7 @@ export function* clusterSamples(view: StoreView): Generator<Sample> {
       yield { spec: scaleMin, labels, value: spec.scaling.min };
       yield { spec: scaleMax, labels, value: spec.scaling.max };
     }
-    const state = updateStates[row.lifecycle?.updateState ?? UpdateState.updateNone];
+    const state = updateStateWords[row.lifecycle?.updateState ?? UpdateState.updateNone];
     if (state !== undefined) yield { spec: updateState, labels: { ...labels, state }, value: 1 };
     yield* rolloutSamples(row, labels);
   }

@@ -1,8 +1,7 @@
 import { NodeState } from '../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { NodeRow } from '../../store/rows.ts';
-import { awaitReturn, bringBack, nodeName, nodeRefOf } from '../../volumes/rules/copies.ts';
+import { awaitReturn, bringBack, nodeList, nodeRefOf } from '../../volumes/rules/copies.ts';
 import { clusterSubject, type Finding, type ProblemSources } from './finding.ts';
 import { isConnecting } from './nodes.ts';
 import { healthOf } from '../../lifecycle/node-health.ts';
@@ -35,7 +34,7 @@ function noLeader({ all, lost }: Managers, { consensus }: ProblemSources): Findi
     consensus?.knowsLeader === true
       ? 'no leader has confirmed the state of this manager in time, so this list may be out of date'
       : 'the cluster has no leader, so it accepts no changes and this list may be out of date';
-  const why = lost.length === 0 ? '' : `: this manager cannot reach ${namesOf(lost)}`;
+  const why = lost.length === 0 ? '' : `: this manager cannot reach ${nodeList(lost)}`;
   const voters = all.filter(
     ({ lifecycle }) => consensus?.voters.includes(lifecycle.raftId) ?? true,
   );
@@ -61,14 +60,14 @@ function atRisk({ all, slow, lost }: Managers, { view }: ProblemSources): readon
   const about = { kind: 'quorum-at-risk', subject: clusterSubject, nodeIds } as const;
   if (lost.length === 0) {
     if (slow.length === 0) return [];
-    const cause = `${slow.length} of ${all.length} managers are running, but do not answer calls in time (${namesOf(slow)})`;
-    const remedy = `check the CPU load, the disk and the cluster port (2377 by default) of ${namesOf(slow)}`;
+    const cause = `${slow.length} of ${all.length} managers are running, but do not answer calls in time (${nodeList(slow)})`;
+    const remedy = `check the CPU load, the disk and the cluster port (2377 by default) of ${nodeList(slow)}`;
     return [{ ...about, cause, remedy }];
   }
-  const names = namesOf(lost);
+  const names = nodeList(lost);
   const spare = Math.floor((all.length - 1) / 2) - lost.length;
   const risk = spare > 0 ? `can lose ${spare} more` : 'loses its quorum if another one fails';
-  const also = slow.length === 0 ? '' : `. Running, but slow to answer: ${namesOf(slow)}`;
+  const also = slow.length === 0 ? '' : `. Running, but slow to answer: ${nodeList(slow)}`;
   return [
     {
       ...about,
@@ -79,8 +78,4 @@ function atRisk({ all, slow, lost }: Managers, { view }: ProblemSources): readon
       sinceMs: lost.find(({ status }) => status.state === NodeState.nodeDown)?.updatedAtMs,
     },
   ];
-}
-
-function namesOf(nodes: readonly NodeRow[]): string {
-  return shortList(nodes.map(nodeName).toSorted());
 }

@@ -3,7 +3,7 @@ import { shortList } from '../../../proto/http/doctor-report.ts';
 import { nodeIs } from '../../store/node-status.ts';
 import { compareText } from '../../store/order.ts';
 import type { NodeRow } from '../../store/rows.ts';
-import { nodeName, nodeRef } from '../../volumes/rules/copies.ts';
+import { nodeList, nodeRef } from '../../volumes/rules/copies.ts';
 import { clusterSubject } from '../problems/finding.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 
@@ -18,8 +18,8 @@ export function dueRebootRisks({ view }: RiskSources): readonly RiskFinding[] {
   if (refs.length === 0) return [];
   const libraries = shortList([...new Set(outdated.flatMap(librariesOf))]);
   const causes = [
-    outdated[0] && `Shoal on ${namesOf(outdated)} still uses replaced libraries (${libraries})`,
-    asking[0] && `the system of ${namesOf(asking)} asks for a reboot`,
+    outdated[0] && `Shoal on ${nodeList(outdated)} still uses replaced libraries (${libraries})`,
+    asking[0] && `the system of ${nodeList(asking)} asks for a reboot`,
   ];
   const flags = refs.length < view.nodes().length ? refs.map((ref) => ` --node ${ref}`) : [];
   return [
@@ -35,8 +35,4 @@ export function dueRebootRisks({ view }: RiskSources): readonly RiskFinding[] {
 
 function librariesOf({ status }: NodeRow): readonly string[] {
   return status.description?.replacedLibraries ?? [];
-}
-
-function namesOf(nodes: readonly NodeRow[]): string {
-  return shortList(nodes.map(nodeName).toSorted(compareText));
 }

@@ -1,6 +1,7 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { CopyState, Table, type VolumeCopy } from '../../../proto/gen/objects.ts';
+import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -94,4 +95,9 @@ export function homeName(view: StoreView, volume: VolumeRow): string {
 /** The remedy for a suspect node, which must advise nothing that cannot be undone. */
 export function awaitReturn(name: string): string {
   return `wait half a minute, because ${name} may only have paused`;
+}
+
+/** The sorted names of nodes, shortened for a sentence. */
+export function nodeList(nodes: readonly NodeRow[]): string {
+  return shortList(nodes.map(nodeName).toSorted());
 }
