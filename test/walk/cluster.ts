@@ -62,6 +62,8 @@ export interface WalkCluster {
   readonly isNoisy?: boolean;
   /** The faults that have been active at any time since then. */
   faultsSince(sinceMs: number): readonly StruckFault[];
+  /** True if a fault has stopped a job of the stack, or the database under it, since then. */
+  hasFaultCutJob?(stack: string, sinceMs: number): boolean;
   /** Ends the faults. Slowness that lasts ends only with `isTotal`. */
   heal(how?: { readonly isTotal: boolean }): void;
   /** The containers and volumes that are on the nodes. */

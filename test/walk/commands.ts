@@ -10,6 +10,7 @@ export interface Command {
   /** The value of `x-shoal.updates` in its Compose file. */
   readonly updates?: string;
   readonly beganMs: number;
+  endedMs?: number;
   /** When the cluster was next at rest. Infinity until then. */
   overMs: number;
   /** What it has printed so far. */

@@ -84,6 +84,10 @@ const excuses = {
     'the version is bad': ({ isGood }) => !isGood,
     'the user has given up the data with the schema': ({ lacksSchema }) => lacksSchema,
     'the verdict advises stop-first for a singleton': ({ isAdvised }) => isAdvised,
+    'another user has ended it, and the verdict says so': ({ isOverruled, text }) =>
+      isOverruled && codeOf(text) === 'cancelled',
+    'a fault has stopped the database under its migration': ({ isCutByFault, text }) =>
+      isCutByFault && /migrate failed: .*exited with code 1\b/.test(text),
     'its checkpoint failed, which C15 judges': ({ text }) => text.includes('checkpoint failed'),
     ...ofMachines,
   },
@@ -116,6 +120,12 @@ const excuses = {
     'the user has stopped the site, or never started it': ({ isWanted }) => !isWanted,
     'the user has kept a bad version despite a warning': ({ isKept }) => isKept,
     'the user has given up the data with the schema': ({ page }) => page === 'no schema',
+  },
+  C17: {
+    'a fault has hit the node of the job or of its database': hit(...disabling, 'freeze'),
+    'a fault has hit the container of the job or of its database': crashed,
+    'a manager was cut off, and may have given up the others': ({ faults }) =>
+      faults.some((one) => has(one, 'cut') && hindersManagers(one)),
   },
   C15: {
     ...ofMachines,

@@ -42,6 +42,8 @@ export type Action =
       readonly checkpoint?: boolean;
     }
   | { readonly kind: 'run'; readonly checkpoint: true }
+  /** The migration runs again, by `job run` or as a one-off. */
+  | { readonly kind: 'job' | 'oneOff' }
   | { readonly kind: 'drain' | 'move'; readonly node: number }
   | { readonly kind: 'fault'; readonly fault: WalkFault }
   | { readonly kind: (typeof plainKinds)[number] | 'rollbackData' | 'undoData' | 'copy' };
@@ -55,6 +57,14 @@ export interface Step {
   readonly vanishesAfter?: number;
   /** The pause after the step. */
   readonly restMs: number;
+  /** A second user takes the step during the previous one. Only the simulator has such steps. */
+  readonly joins?: Moment;
+}
+
+/** A time after a step has started, after its migration or volume operation has begun, or after that operation has begun to stop tasks. */
+export interface Moment {
+  readonly phase: 'start' | 'work' | 'stop';
+  readonly afterMs: number;
 }
 
 export interface Walk {
@@ -109,14 +119,15 @@ const plainKinds = [
 ] as const;
 
 /** Each kind of step, as often as it is drawn. */
-const kinds: readonly Exclude<Action['kind'], 'fault' | ImageAction['kind']>[] = [
-  ...plainKinds,
-  ...Array.from({ length: 14 }, () => 'deploy' as const),
-  ...(['preview', 'rollback', 'down', 'drain', 'drain', 'move', 'restore', 'rest'] as const),
-  ...(['copy', 'copy', 'move', 'backup', 'rollback', 'removePreview'] as const),
-  // These apply only after one other kind of step.
-  ...Array.from({ length: 12 }, () => ['rollbackData', 'undoData', 'start'] as const).flat(),
-];
+const kinds: readonly Exclude<Action['kind'], 'fault' | 'job' | 'oneOff' | ImageAction['kind']>[] =
+  [
+    ...plainKinds,
+    ...Array.from({ length: 14 }, () => 'deploy' as const),
+    ...(['preview', 'rollback', 'down', 'drain', 'drain', 'move', 'restore', 'rest'] as const),
+    ...(['copy', 'copy', 'move', 'backup', 'rollback', 'removePreview'] as const),
+    // These apply only after one other kind of step.
+    ...Array.from({ length: 12 }, () => ['rollbackData', 'undoData', 'start'] as const).flat(),
+  ];
 
 const databaseImages = [
   ['postgres:16', 'postgres:17', 'postgres:17', 'postgres:18'],
@@ -156,11 +167,12 @@ export function drawWalk(random: Random, limits: WalkLimits): Walk {
   };
 }
 
-export function describeStep({ id, action, saysYes, vanishesAfter }: Step): string {
+export function describeStep({ id, action, saysYes, vanishesAfter, joins }: Step): string {
   const { kind, ...rest } = action;
   const details = Object.keys(rest).length > 0 ? ` ${JSON.stringify(rest)}` : '';
   const end = vanishesAfter === undefined ? '' : `, vanishes after write ${vanishesAfter}`;
-  return `${id} ${kind}${details}${kind === 'fault' ? '' : `, says ${saysYes ? 'yes' : 'no'}${end}`}`;
+  const start = joins ? `, ${joins.afterMs} ms after the previous step's ${joins.phase}` : '';
+  return `${id} ${kind}${details}${start}${kind === 'fault' ? '' : `, says ${saysYes ? 'yes' : 'no'}${end}`}`;
 }
 
 interface Draw {

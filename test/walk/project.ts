@@ -43,11 +43,19 @@ export interface Worker {
   readonly stopsFirst?: boolean;
 }
 
+export interface Migration {
+  readonly version: number;
+  /** It takes this many commits, three seconds apart, and as long to stop. Only simulated migrations have this and the next field. */
+  readonly commits?: number;
+  /** It continues after its database has restarted, instead of failing. */
+  readonly reconnects?: boolean;
+}
+
 export interface Project {
   readonly web: Web;
   readonly db?: Database | undefined;
   /** Only with a database. The site fails without the schema of its migration. */
-  readonly migrate?: { readonly version: number } | undefined;
+  readonly migrate?: Migration | undefined;
   readonly worker?: Worker | undefined;
   readonly sidecar?: { readonly version: number } | undefined;
 }
@@ -113,6 +121,8 @@ export function composeFile(
         DATABASE: db.name,
         SCHEMA: migrate.version,
         DEFECT: defect === 'badMigration' ? defect : '',
+        ...(migrate.commits && { COMMITS: migrate.commits, STOP_SECONDS: 3 }),
+        ...(migrate.reconnects && { RECONNECTS: 1 }),
       },
       depends_on: afterDatabase,
     },

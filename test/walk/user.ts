@@ -21,7 +21,16 @@ import { Operations, type Activity } from './operations.ts';
 const { production, preview } = stacks;
 const pollMs = 5000;
 
-export type Manner = Pick<Step, 'saysYes' | 'vanishesAfter'>;
+/** The step that another user takes at the same time. */
+export interface Rival {
+  readonly kind: Action['kind'];
+  readonly ended: Promise<void>;
+}
+
+export type Manner = Pick<Step, 'saysYes' | 'vanishesAfter'> & { readonly rival?: Rival };
+
+/** These steps end a release, or replace what it has deployed. */
+const overruling: readonly Action['kind'][] = ['deploy', 'rollback', 'stop', 'down', 'restore'];
 
 export interface Change {
   readonly stack: string;
@@ -88,10 +97,10 @@ export class User {
     return role === 'db' && isScheduled ? 'volume backup' : undefined;
   }
 
-  async take({ action, restMs, ...manner }: Step): Promise<void> {
+  async take({ action, restMs, ...manner }: Step & Manner): Promise<void> {
     const before = this.commands.length;
     await this.#act(action, manner);
-    if (!['fault', 'rest', 'publish'].includes(action.kind))
+    if (!['fault', 'rest', 'publish'].includes(action.kind) && !manner.rival)
       this.#cluster.count(`step ${action.kind}: ${resultOf(this.commands.slice(before).at(-1))}`);
     await this.#cluster.sleep(restMs);
   }
@@ -101,7 +110,8 @@ export class User {
     const [cluster, project, clients] = [this.#cluster, this.project, this.#clientsOf(stack)];
     const askedMs = cluster.nowMs();
     const specs = await specsOf(cluster, stack);
-    const isAlone = await this.#isAtRest();
+    const { rival } = manner;
+    const isAlone = !rival && (await this.#isAtRest());
     const deploy = {
       stack,
       project,
@@ -117,11 +127,15 @@ export class User {
       ({ words, overMs }) => words[0] === 'scheduled' && overMs >= askedMs,
     );
     const known = { ...deploy, hasWarned, specs: isAlone && !wasUpdated ? specs : undefined };
-    await judgeVerdict(cluster, clients, known, verdictOf(outcome));
+    const isOverruled = overruling.includes(rival?.kind);
+    // An operation that has waited for the release stops the database now.
+    if (!isOverruled) await rival?.ended;
+    await judgeVerdict(cluster, clients, { ...known, isOverruled }, verdictOf(outcome));
     if (advisesStopFirst(project, verdictOf(outcome)))
       this.project = edited(project, { change: { worker: { stopsFirst: true } } });
     if (outcome.code !== 0) return outcome;
     this.suspicion = defect === undefined ? 'unexplained' : `a version that ${defect}`;
+    if (isOverruled && rival.kind !== 'restore') return outcome;
     clients.expect('web', true);
     clients.expect('db', project.db !== undefined);
     return outcome;
@@ -149,7 +163,7 @@ export class User {
     const file = composeFile(edited(this.project, { change }), stack, defect, this.updates);
     const files = projectFiles(this.project, defect);
     const outcome = await this.#cluster.shoal(words, { file, files, answer, shown, vanishesAfter });
-    command.outcome = outcome;
+    [command.outcome, command.endedMs] = [outcome, this.#cluster.nowMs()];
     this.commandEnded(command);
     this.#operations.noteCommand(outcome);
     if (stack === production) this.instants.noteCommand(outcome);
@@ -218,6 +232,10 @@ export class User {
         return await this.#start(action.kind, manner);
       case 'run':
         return await this.#runOneOff('checkpoint' in action ? ['--checkpoint'] : [], manner);
+      case 'job':
+        return await this.run(['job', 'run', `${production}_migrate`], manner);
+      case 'oneOff':
+        return await this.run(['compose', 'run', '--detach', '--rm', 'migrate'], manner);
       case 'removeAll':
       case 'removePreview': {
         const stack = action.kind === 'removeAll' ? production : preview;

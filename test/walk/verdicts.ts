@@ -15,6 +15,8 @@ export interface Deploy {
   readonly specs: string | undefined;
   /** The command has warned that the site answers with a 5xx status. */
   readonly hasWarned: boolean;
+  /** Another user's command may have ended the release, or replaced what it has deployed. */
+  readonly isOverruled?: boolean;
 }
 
 const serveMs = 20_000;
@@ -55,7 +57,7 @@ export async function judgeVerdict(
 ): Promise<void> {
   if (verdict === '') return;
   if (/^\S+ \d+ of \S+ succeeded/.test(verdict)) {
-    await checkServes(cluster, clients, deploy);
+    if (!deploy.isOverruled) await checkServes(cluster, clients, deploy);
     return;
   }
   if (verdict.includes('was rolled back')) {
@@ -63,13 +65,15 @@ export async function judgeVerdict(
     // As after a success, the user looks at the site. A rare visitor could miss that it served between two releases.
     await clients.page();
   }
-  const { stack, project, defect, beganMs } = deploy;
+  const { stack, project, defect, beganMs, isOverruled } = deploy;
   if (defect !== undefined) cluster.reached('a bad version failed');
   // The figures of the traffic may name nodes too.
   const [text] = withoutHiddenData(verdict).split(/; \d+ requests? served/);
   const facts = {
     text,
     isGood: defect === undefined,
+    isOverruled,
+    isCutByFault: cluster.hasFaultCutJob?.(stack, beganMs),
     lacksSchema: clients.lackedSchemaAtMs >= beganMs,
     isAdvised: advisesStopFirst(project, verdict),
     services: [`${stack}_${/: (\w+) /.exec(text)?.[1]}`],

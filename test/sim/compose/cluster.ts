@@ -20,6 +20,7 @@ export class SimWalkCluster implements WalkCluster {
   readonly repository = 'rest:http://backups.invalid/';
   /** Called after each request for a site. */
   visited: (visit: Visit) => void = () => undefined;
+  hasFaultCutJob: WalkCluster['hasFaultCutJob'];
   readonly #world: World;
   readonly #nemesis: Nemesis;
   readonly #api: SimApi;

@@ -8,6 +8,7 @@ import {
 } from '../../walk/plan.ts';
 import { oneOf, type SimOptions, firstComposeSeed } from '../runner/options.ts';
 import { edited } from '../../walk/project.ts';
+import { withOverlaps } from './overlap-plan.ts';
 import { withImageUpdates } from './update-plan.ts';
 
 /** Tests name lower seeds, whose walks must stay as they are. */
@@ -26,7 +27,8 @@ export function drawComposeWalk(random: Random, options: SimOptions): Walk | und
     return lastsMs === Infinity ? { kind } : { kind, lastsMs };
   };
   const drawn = drawWalk(random, { steps: options.composeSteps, fault });
-  const walk = options.imageUpdates > 0 ? withImageUpdates(random.fork('updates'), drawn) : drawn;
+  let walk = options.imageUpdates > 0 ? withImageUpdates(random.fork('updates'), drawn) : drawn;
+  if (options.overlaps > 0) walk = withOverlaps(random.fork('overlaps'), walk);
   if (options.seed < firstConsoleSeed || random.fork('routes').below(3) > 0) return walk;
   return { ...walk, project: edited(walk.project, { change: { web: { hasConsole: true } } }) };
 }

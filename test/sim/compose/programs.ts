@@ -48,12 +48,15 @@ export interface Process {
   queued: number;
   /** When a request of the site last found this database frozen. */
   foundFrozenMs?: number;
+  /** The database to which a migration has last committed. */
+  server?: Process;
 }
 
 const roles: Readonly<Record<string, Role>> = { site: 'web', migrate: 'migrate', worker: 'worker' };
 const pollMs = 500;
 /** How long a migration waits for its database. */
 const connectMs = 30_000;
+const commitMs = 3000;
 /** What the migration of a bad image writes before it fails. It is no schema, and C13 demands that a data rollback removes it. */
 const damageRow = -0.5;
 const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
@@ -244,23 +247,32 @@ export class Programs {
     node.engine.setHealth(container.id, isSick ? 'unhealthy' : 'healthy');
   }
 
-  /** A schema is a row with a negative number. @returns the exit code */
-  async #migrate({ stack, container, defect }: Process, sleep): Promise<number> {
+  /** A schema is a row with a negative number, and the commits before it are negative fractions. @returns the exit code */
+  async #migrate(process: Process, sleep): Promise<number> {
+    const variable = (name: string) => variableOf(process.container.body.Env, name);
+    const schema = Number(variable('SCHEMA'));
     await sleep(2000);
-    if (variableOf(container.body.Env, 'DEFECT') !== '') return 1;
-    for (let waitedMs = 0; waitedMs < connectMs; waitedMs += pollMs) {
-      const [server] = this.#servers(stack, 'db');
-      if (server === undefined || server.container.stuck) await sleep(pollMs);
-      else if (!server.node.space.fits('a row')) return 1;
-      else {
-        this.#append(
-          server,
-          defect ? damageRow : -Number(variableOf(container.body.Env, 'SCHEMA')),
-        );
-        return defect ? 1 : 0;
-      }
+    if (variable('DEFECT') !== '') return 1;
+    for (let left = Number(variable('COMMITS') || 1) - 1; ; left -= 1) {
+      const server = await this.#connect(process, variable('RECONNECTS') !== '', sleep);
+      if (!server?.node.space.fits('a row')) return 1;
+      process.server = server;
+      const row = left > 0 ? -(schema + left / 100) / 1000 : -schema;
+      this.#append(server, process.defect ? damageRow : row);
+      if (process.defect) return 1;
+      if (left === 0) return 0;
+      await sleep(commitMs);
     }
-    return 1;
+  }
+
+  async #connect(client: Process, reconnects: boolean, sleep): Promise<Process | undefined> {
+    for (let waitedMs = 0; waitedMs < connectMs; waitedMs += pollMs) {
+      const [server] = this.#servers(client.stack, 'db');
+      if (client.server && client.server !== server && !reconnects) return undefined;
+      if (server !== undefined && !server.container.stuck) return server;
+      await sleep(pollMs);
+    }
+    return undefined;
   }
 
   #page({ node: host, stack, container }: Process): string {

@@ -43,7 +43,7 @@ export class UpdateRules {
     this.#active.set(stack, release);
   }
 
-  /** Only an earlier command whose end the user has not seen may be in the way of a deploy. */
+  /** Only a command whose end the user had not seen may be in the way of a deploy. */
   checkCommand({ words, stack, beganMs, outcome }: Command): void {
     if (words[0] !== 'deploy' || !this.#mayHave(stack, /^apply/, beganMs)) return;
     if (outcome.text.includes('a scheduled update'))
@@ -52,9 +52,9 @@ export class UpdateRules {
     const hasRival = this.#user.commands.some(
       (one) =>
         one.words[0] !== 'scheduled' &&
-        one.beganMs < beganMs &&
+        one.outcome !== outcome &&
         one.overMs > beganMs - aftermathMs &&
-        (one.outcome?.code ?? 1) === 1,
+        ((one.outcome?.code ?? 1) === 1 || one.endedMs > beganMs),
     );
     if (refusal && !hasRival) this.#fail('a refused deploy', refusal);
   }

@@ -103,6 +103,8 @@ export interface SimOptions {
   readonly composeSteps: number;
   /** If 1, tags move during the walk, and the user or a schedule updates the images. */
   readonly imageUpdates: number;
+  /** If 1, a second user runs commands while those of the walk are in progress. */
+  readonly overlaps: number;
   /** The duration of the phase with faults and client traffic, in virtual milliseconds. */
   readonly chaosMs: number;
   readonly faults: readonly FaultKind[];
@@ -180,6 +182,7 @@ function withComposeUser(options: SimOptions): SimOptions {
     probes: oneOf(random, [0, 1, 1]),
     // Tests rely on the walks of the first million seeds.
     imageUpdates: Number(options.seed > firstComposeSeed + 1e6 && options.seed % 3 === 0),
+    overlaps: Number(options.seed > firstComposeSeed + 1e7 && options.seed % 2 === 0),
     chaosMs: 0,
     maintenance: 0,
     disasters: 0,
@@ -236,6 +239,7 @@ function drawCluster(seed: number): SimOptions {
     volumeClients: seed > 1000 ? oneOf(seededRandom(seed).fork('volumes'), [0, 0, 1]) : 0,
     composeSteps: 0,
     imageUpdates: 0,
+    overlaps: 0,
     maintenance: seed > 1000 ? oneOf(seededRandom(seed).fork('maintenance'), [0, 0, 1]) : 0,
     autolock: oneOf(seededRandom(seed).fork('autolock'), [0, 0, 0, 1]),
     probes: oneOf(seededRandom(seed).fork('probes'), [0, 0, 1]),

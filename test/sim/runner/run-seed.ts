@@ -71,13 +71,15 @@ export interface RunResult {
 }
 
 export function planOf({ seed, keep, walk }: RunRequest, options: SimOptions): Plan {
-  const { faults, stackClients, volumeClients, maintenance } = options;
+  const { faults, stackClients, volumeClients, maintenance, imageUpdates, overlaps } = options;
   const whole = drawPlan({
     ...drawOptions(seed),
     faults,
     stackClients,
     volumeClients,
     maintenance,
+    imageUpdates,
+    overlaps,
   });
   if (walk !== undefined) return { ...whole, walk };
   return keep === undefined ? whole : keepOnly(whole, keep);
@@ -152,7 +154,7 @@ function newWorld(request: RunRequest, options: SimOptions, { walk }: Plan): Wor
     callAsked: (node, call, container) => {
       if (call === 'stop' || call === 'remove') stops.asked(node, call, container);
       if (['stop', 'kill', 'remove'].includes(call))
-        scenarios.get(world)?.compose?.stops.asked(container);
+        scenarios.get(world)?.compose?.stopAsked(container);
       if (call !== 'stop') return;
       const calmMs = scenarios.get(world)?.nemesis.calmMs ?? 0;
       checkStop(world, node, container, calmMs);
