@@ -56,6 +56,8 @@ export interface Project {
   readonly db?: Database | undefined;
   /** Only with a database. The site fails without the schema of its migration. */
   readonly migrate?: Migration | undefined;
+  /** Only with a database. It reads the database for this long, every minute, and its runs may overlap. Only the simulator has it. */
+  readonly cron?: { readonly seconds: number } | undefined;
   readonly worker?: Worker | undefined;
   readonly sidecar?: { readonly version: number } | undefined;
 }
@@ -103,7 +105,7 @@ export function composeFile(
   defect?: Defect,
   updates = '',
 ): string {
-  const { web, db, worker, sidecar } = project;
+  const { web, db, cron, worker, sidecar } = project;
   const migrate = db && project.migrate;
   const afterDatabase = db && {
     [db.name]: { condition: db.isChecked ? 'service_healthy' : 'service_started' },
@@ -126,6 +128,7 @@ export function composeFile(
       },
       depends_on: afterDatabase,
     },
+    cron: db && cron && { ...cronService(cron.seconds), depends_on: afterDatabase },
     worker: worker && { ...programOf(web, 'worker'), ...workerService(worker) },
     sidecar: sidecar && {
       image: 'sidecar:1',
@@ -221,6 +224,14 @@ function databaseService(db: Database, stack: string): object {
     healthcheck: db.isChecked ? healthcheck(5) : undefined,
     volumes: db.volume ? [`${db.volume}:${path}`] : [],
     deploy: { labels: { 'shoal.backup.mode': db.backupMode } },
+  };
+}
+
+function cronService(seconds: number): object {
+  return {
+    image: 'cron:1',
+    environment: { RUN_SECONDS: seconds },
+    'x-shoal': { cron: { schedule: '* * * * *', overlap: 'allow' } },
   };
 }
 

@@ -24,7 +24,8 @@ const pollMs = 5000;
 /** The step that another user takes at the same time. */
 export interface Rival {
   readonly kind: Action['kind'];
-  readonly ended: Promise<void>;
+  /** Says that the own command has ended, and waits for the other one. */
+  readonly join: () => Promise<void>;
 }
 
 export type Manner = Pick<Step, 'saysYes' | 'vanishesAfter'> & { readonly rival?: Rival };
@@ -129,7 +130,7 @@ export class User {
     const known = { ...deploy, hasWarned, specs: isAlone && !wasUpdated ? specs : undefined };
     const isOverruled = overruling.includes(rival?.kind);
     // An operation that has waited for the release stops the database now.
-    if (!isOverruled) await rival?.ended;
+    if (!isOverruled) await rival?.join();
     await judgeVerdict(cluster, clients, { ...known, isOverruled }, verdictOf(outcome));
     if (advisesStopFirst(project, verdictOf(outcome)))
       this.project = edited(project, { change: { worker: { stopsFirst: true } } });

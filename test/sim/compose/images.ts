@@ -5,7 +5,7 @@ import type { EngineImages } from '../../../common/ports/engine-images.ts';
 import type { FakeImage, FakeProgram, FakeProgramInput } from '../../lib/fakes/engine/program.ts';
 import { databases } from '../../walk/project.ts';
 
-const others = ['site:1', 'site:2', 'migrate:1', 'worker:1', 'sidecar:1'];
+const others = ['site:1', 'site:2', 'migrate:1', 'worker:1', 'sidecar:1', 'cron:1'];
 
 export const composeImages: readonly FakeImage[] = [...others, ...Object.keys(databases)].map(
   (reference) => ({

@@ -1,29 +1,54 @@
+import { outcomeOf } from '../../../manager/operations/table.ts';
 import { activeRelease } from '../../../manager/releases/stack.ts';
 import type { StoreEvent } from '../../../manager/store/events.ts';
-import { Table, type Release } from '../../../proto/gen/objects.ts';
+import { ReleaseState, Table, type Release } from '../../../proto/gen/objects.ts';
 import type { WalkCluster } from '../../walk/cluster.ts';
+import type { Command } from '../../walk/commands.ts';
 import { aftermathMs, isExcused } from '../../walk/excuses.ts';
 import type { User } from '../../walk/user.ts';
 import type { World } from '../world.ts';
 import type { Replicas, Run } from './replicas.ts';
 
-/** The commands that may cut a job, with the words by which a verdict names each. */
-const interrupts = {
-  'stack rollback': /rolled back by|rollback/,
-  'compose stop': /stop/,
-  'compose down': /down|removed/,
-  'stack rm': /removed/,
+/** The table's column for each command. The first match decides. */
+const columns = {
+  deploy: /^deploy/,
+  update: /^(?:stack|scheduled) update/,
+  'data-rollback': /^stack rollback .*--data/,
+  rollback: /^stack rollback/,
+  stop: /^compose stop/,
+  restart: /^compose restart/,
+  remove: /^(?:compose down|stack rm)/,
+  move: /^volume move/,
+  restore: /^volume restore/,
+  backup: /^volume backup/,
+  drain: /^node drain/,
+  'way-out': /^volume (?:adopt|recover)/,
 };
 
-/** Checks invariant C17: only a fault or an operation that may interrupt it cuts a job, and the verdict of its release names that operation. */
+/** How a verdict names the operation that has interrupted its release. */
+const causes = {
+  rollback: /stopped it|rolled back by/,
+  stop: /"compose stop" interrupted it/,
+  remove: /removed the stack/,
+};
+
+interface Span {
+  /** Its last state in the store. */
+  release: Release;
+  readonly stack: string;
+  readonly beganMs: number;
+  endedMs: number;
+}
+
+/** Checks invariant C17: only a fault or an operation whose cell says `interrupt` cuts a job, and the verdict of the job's release names that operation. */
 export class JobCuts {
   readonly #world: World;
   readonly #cluster: WalkCluster;
   readonly #user: User;
   readonly #replicas: Replicas;
-  /** The jobs that a command has cut, by the id of their release. */
-  readonly #interrupted = new Map<string, { job: Run; verbs: readonly string[] }>();
-  readonly #byFault = new Set<Run>();
+  readonly #releases: Span[] = [];
+  readonly #cut = new Set<Run>();
+  readonly #cutByFault = new Set<Run>();
 
   constructor(world: World, cluster: WalkCluster, user: User, replicas: Replicas) {
     this.#world = world;
@@ -32,67 +57,114 @@ export class JobCuts {
     this.#replicas = replicas;
   }
 
-  /** True if a fault has ended the database under a job of the stack, or made Shoal stop it. */
+  /** True if a fault has ended the database under a migration of the stack, or made Shoal stop it. */
   hasFaultCut(stack: string, sinceMs: number): boolean {
     const databases = this.#replicas.runsOf(stack, 'db');
     return this.#replicas.runsOf(stack, 'migrate').some((job) => {
       const server = databases.find(({ process }) => process === job.process.server);
       const hasDied = server?.stoppedMs === undefined && server?.endedMs <= job.endedMs;
-      return job.startedMs >= sinceMs && (hasDied || this.#byFault.has(job));
+      return job.startedMs >= sinceMs && (hasDied || this.#cutByFault.has(job));
     });
   }
 
   asked(container: string): void {
     const run = this.#replicas.running(container);
     if (run === undefined || run.stoppedMs !== undefined) return;
-    const { stack, role } = run.process;
-    for (const job of this.#replicas.runsOf(stack, 'migrate')) {
-      const isAtWork = job.endedMs === Infinity && job.stoppedMs === undefined;
-      if (isAtWork && (job === run || role === 'db')) this.#judge(job, run);
+    for (const job of this.#runningJobs(run.process.stack)) {
+      const isHit = job === run || run.process.role === 'db';
+      if (isHit && !this.#cut.has(job)) this.#judge(job, run);
     }
   }
 
-  note({ table, before, after }: StoreEvent): void {
-    const id = table === Table.stacks && activeRelease(before)?.id;
-    if (!this.#interrupted.has(id) || activeRelease(after)?.id === id) return;
-    this.#checkVerdict(
-      id,
-      after?.releases.history.find((one) => one.id === id),
-    );
+  note({ table, key: stack, after }: StoreEvent): void {
+    if (table !== Table.stacks) return;
+    const [active, nowMs] = [activeRelease(after), this.#cluster.nowMs()];
+    const open = this.#releases.find((one) => one.stack === stack && one.endedMs === Infinity);
+    if (active && active.id !== open?.release.id)
+      this.#releases.push({ release: active, stack, beganMs: nowMs, endedMs: Infinity });
+    if (open === undefined) return;
+    open.release = after?.releases.history.find(({ id }) => id === open.release.id) ?? open.release;
+    if (open.release.id === active?.id) return;
+    open.endedMs = nowMs;
+    if (open.release.state === ReleaseState.releaseRolledBack) this.#checkExited(open);
   }
 
   #judge(job: Run, stopped: Run): void {
-    const { stack, container } = job.process;
-    const verbs = this.#verbsDuring(job);
-    const allowed = verbs.filter((verb) => verb in interrupts);
+    this.#cut.add(job);
+    const { role, container } = job.process;
+    const span = this.#releaseOf(job);
+    const ofRelease = span?.release.isScheduled ? 'update' : 'release';
+    const row = span ? ofRelease : isOneOff(job) ? 'one-off' : 'job';
+    const wanted = this.#commandsDuring(job).flatMap(({ words }) => columnOf(words) ?? []);
+    const allowed = wanted.filter((column) => outcomeOf(row, column) === 'interrupt');
     if (allowed.length > 0) {
-      this.#cluster.reached('a command interrupted a job');
-      const release = activeRelease(this.#world.manager?.view.row(Table.stacks, stack));
-      if (release) this.#interrupted.set(release.id, { job, verbs: allowed });
+      this.#cluster.reached(`a command interrupted a ${span ? 'release' : 'job'}`);
+      if (span) this.#world.spawn('a verdict', () => this.#checkVerdict(span, allowed));
       return;
     }
-    const facts = {
-      faults: this.#cluster.faultsSince(job.startedMs - aftermathMs),
-      nodes: [job, stopped].map(({ process }) => process.node.name),
-      services: [stopped.process.container.name.split('.')[0]],
-    };
-    if (isExcused(this.#cluster, 'C17', facts)) return void this.#byFault.add(job);
+    // A release that fails is rolled back, and its verdict has the cause.
+    const last = this.#releases.findLast(({ stack }) => stack === job.process.stack);
+    const isFailing = last?.release.failure !== undefined && last.endedMs >= job.startedMs;
+    if (isFailing && outcomeOf(row, 'rollback') === 'interrupt') return;
+    if (this.#isExcused(job, stopped)) return void this.#cutByFault.add(job);
     const what = job === stopped ? 'is stopped' : 'loses its database';
-    const detail = `${container.name} ${what} during: ${verbs.join(', ') || 'no command'}`;
-    this.#cluster.fail('C17', `a job ${what}`, detail);
+    const detail = `${container.name} ${what} during: ${wanted.join(', ') || 'no command'}`;
+    this.#cluster.fail('C17', `${role === 'cron' ? 'a cron run' : `a ${row}`} ${what}`, detail);
   }
 
-  #verbsDuring({ process, startedMs }: Run): readonly string[] {
-    return this.#user.commands
-      .filter(({ stack, overMs }) => stack === process.stack && overMs >= startedMs)
-      .map(({ words }) => words.slice(0, words[0] === 'deploy' ? 1 : 2).join(' '));
+  async #checkVerdict(span: Span, allowed: readonly string[]): Promise<void> {
+    while (span.endedMs === Infinity) await this.#world.sleep(1000);
+    const { number, failure } = span.release;
+    if (allowed.some((column) => causes[column]?.test(failure?.cause))) return;
+    // It may have failed before the command came.
+    if (failure?.timedOut || (failure?.service && failure.service !== 'migrate')) return;
+    const detail = `${allowed.join(', ')} has cut the job of release ${number}, whose failure is "${failure?.cause}"`;
+    this.#cluster.fail('C17', 'the verdict lacks the cause', detail);
   }
 
-  #checkVerdict(id: string, release: Release | undefined): void {
-    const { job, verbs } = this.#interrupted.get(id);
-    const cause = release?.failure?.cause ?? '';
-    const detail = `${verbs.join(', ')} has cut ${job.process.container.name}, and the verdict says "${cause}"`;
-    if (!verbs.some((verb) => interrupts[verb].test(cause)))
-      this.#cluster.fail('C17', 'the verdict lacks the cause', detail);
+  #checkExited(span: Span): void {
+    const job = this.#runningJobs(span.stack).find((one) => this.#releaseOf(one) === span);
+    if (job === undefined || this.#isExcused(job)) return;
+    const detail = `release ${span.release.number} is rolled back, and ${job.process.container.name} still runs`;
+    this.#cluster.fail('C17', 'a verdict before the exit', detail);
   }
+
+  #isExcused(...runs: readonly Run[]): boolean {
+    return isExcused(this.#cluster, 'C17', {
+      faults: this.#cluster.faultsSince(runs[0].startedMs - aftermathMs),
+      nodes: runs.map(({ process }) => process.node.name),
+      services: runs.map(({ process }) => process.container.name.split('.')[0]),
+    });
+  }
+
+  #runningJobs(stack: string): readonly Run[] {
+    return this.#replicas
+      .runsOf(stack)
+      .filter(({ process, endedMs }) => endedMs === Infinity && /migrate|cron/.test(process.role));
+  }
+
+  /** The release that has started a migration. */
+  #releaseOf(job: Run): Span | undefined {
+    const { process, startedMs } = job;
+    const isByHand = this.#commandsDuring(job).some(({ words }) => words[0] === 'job');
+    if (process.role !== 'migrate' || isOneOff(job) || isByHand) return undefined;
+    return this.#releases.find(
+      ({ stack, beganMs, endedMs }) =>
+        stack === process.stack && beganMs <= startedMs && startedMs <= endedMs,
+    );
+  }
+
+  #commandsDuring({ process, startedMs }: Run): readonly Command[] {
+    return this.#user.commands.filter(
+      ({ stack, overMs }) => stack === process.stack && overMs >= startedMs,
+    );
+  }
+}
+
+function isOneOff({ process }: Run): boolean {
+  return process.container.name.includes('-run-');
+}
+
+function columnOf(words: readonly string[]): string | undefined {
+  return Object.keys(columns).find((column) => columns[column].test(words.join(' ')));
 }

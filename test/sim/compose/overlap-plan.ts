@@ -12,7 +12,7 @@ const interrupts = ['rollback', 'stop', 'down'] as const;
 type Kind = (typeof work | typeof onVolumes | typeof interrupts)[number];
 
 export function withOverlaps(random: Random, walk: Walk): Walk {
-  const project = withLongMigration(random, walk.project);
+  const project = withJobs(random, walk.project);
   const forecast = new Forecast(project);
   const steps: Step[] = [];
   let added = 0;
@@ -45,10 +45,13 @@ export function withOverlaps(random: Random, walk: Walk): Walk {
   return { ...walk, project, steps };
 }
 
-function withLongMigration(random: Random, project: Project): Project {
+function withJobs(random: Random, project: Project): Project {
   if (project.db === undefined) return project;
   const backupMode = oneOf(random, ['stop', 'stop', 'pause'] as const);
-  return { ...project, db: { ...project.db, backupMode }, migrate: drawMigration(random, 1) };
+  // Runs of 70 s leave no gap.
+  const cron = random.below(4) === 0 && { cron: { seconds: oneOf(random, [20, 70]) } };
+  const migrate = drawMigration(random, 1);
+  return { ...project, db: { ...project.db, backupMode }, migrate, ...cron };
 }
 
 /** @param version a number that no other step has used */

@@ -23,12 +23,16 @@ export class Overlaps {
     const ends = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     let hasFirstEnded = false;
     const take = async (step: Step, other: Step, at: number): Promise<void> => {
-      const rival = { kind: other.action.kind, ended: ends[1 - at].promise };
+      const join = (): Promise<void> => {
+        hasFirstEnded ||= at === 0;
+        ends[at].resolve();
+        return ends[1 - at].promise;
+      };
+      const rival = { kind: other.action.kind, join };
       await this.#user.take({ ...this.#aimed(step), restMs: 0, rival });
-      hasFirstEnded ||= at === 0;
-      ends[at].resolve();
+      await join();
     };
-    const join = async (): Promise<void> => {
+    const takeSecond = async (): Promise<void> => {
       const mayCome = () => !hasFirstEnded || this.#isBusy();
       while (!this.#hasCome(second.joins) && mayCome()) await world.sleep(pollMs);
       await world.sleep(second.joins.afterMs);
@@ -36,7 +40,7 @@ export class Overlaps {
       this.#count(first, second, mayCome());
       await take(second, first, 1);
     };
-    await Promise.all([take(first, second, 0), join()]);
+    await Promise.all([take(first, second, 0), takeSecond()]);
     // A detached one-off would spoil what the next step knows about the data.
     while (this.#running('migrate')) await world.sleep(1000);
     await world.sleep(second.restMs);

@@ -29,7 +29,7 @@ interface World {
   fail(invariant: string, detail: string, cause: string): void;
 }
 
-export type Role = 'web' | 'db' | 'migrate' | 'worker' | 'other';
+export type Role = 'web' | 'db' | 'migrate' | 'cron' | 'worker' | 'other';
 
 /** One run of a container's program. */
 export interface Process {
@@ -52,7 +52,12 @@ export interface Process {
   server?: Process;
 }
 
-const roles: Readonly<Record<string, Role>> = { site: 'web', migrate: 'migrate', worker: 'worker' };
+const roles: Readonly<Record<string, Role>> = {
+  site: 'web',
+  migrate: 'migrate',
+  cron: 'cron',
+  worker: 'worker',
+};
 const pollMs = 500;
 /** How long a migration waits for its database. */
 const connectMs = 30_000;
@@ -232,6 +237,8 @@ export class Programs {
     const exit = (code: number) => node.engine.exitContainer(container.id, code);
     await sleep(role === 'db' ? 2000 : 200);
     if (role === 'migrate') return exit(await this.#migrate(process, sleep));
+    if (role === 'cron')
+      return await sleep(1000 * Number(variable('RUN_SECONDS'))).then(() => exit(0));
     if (process.defect === 'crashes') return exit(1);
     if (variable('SINGLETON') && this.#servers(process.stack, 'worker').length > 0) return exit(9);
     if (variable('EARLY_PORT')) process.ports.push(Number(variable('EARLY_PORT')));
