@@ -12,6 +12,7 @@ import { Replicas } from './replicas.ts';
 import { StopRules } from './stop-rules.ts';
 import { UpdateRules } from './update-rules.ts';
 import { Updates } from './updates.ts';
+import { Waits } from './waits.ts';
 
 /** Takes the Compose user's walk through a simulated cluster. It ends with the faults healed and the stacks removed. */
 export class ComposeClient {
@@ -60,6 +61,7 @@ export class ComposeClient {
     const world = this.#world;
     while (!world.nodes.every(({ daemon }) => daemon?.agent?.hasSession)) await world.sleep(500);
     await world.sleep(3000);
+    world.spawn('waits', () => new Waits(world, this.#cluster).run());
     const steps = [...this.#walk.steps];
     while (steps.length > 0) {
       const step = steps.shift();
