@@ -109,7 +109,7 @@ export class JobCuts {
     if (this.#isExcused(job, stopped)) return void this.#cutByFault.add(job);
     const what = job === stopped ? 'is stopped' : 'loses its database';
     const detail = `${container.name} ${what} during: ${wanted.join(', ') || 'no command'}`;
-    this.#cluster.fail('C17', `${role === 'cron' ? 'a cron run' : `a ${row}`} ${what}`, detail);
+    this.#cluster.fail('C17', `${role === 'cron' ? role : row}: the job ${what}`, detail);
   }
 
   async #checkVerdict(span: Span, allowed: readonly string[]): Promise<void> {

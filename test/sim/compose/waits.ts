@@ -2,7 +2,7 @@ import {
   awaitedByDrain,
   awaitedByJob,
   awaitedByRelease,
-} from '../../../manager/operations/waits.ts';
+} from '../../../manager/operations/turns.ts';
 import { activeRelease } from '../../../manager/releases/stack.ts';
 import { isLive, isTerminal } from '../../../manager/store/task-state.ts';
 import type { StoreView } from '../../../manager/store/view.ts';
