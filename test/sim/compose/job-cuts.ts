@@ -1,5 +1,5 @@
 import { outcomeOf } from '../../../manager/operations/table.ts';
-import { activeRelease } from '../../../manager/releases/stack.ts';
+import { activeRelease } from '../../../manager/specs/stack.ts';
 import type { StoreEvent } from '../../../manager/store/events.ts';
 import { ReleaseState, Table, type Release } from '../../../proto/gen/objects.ts';
 import type { WalkCluster } from '../../walk/cluster.ts';

@@ -1,12 +1,9 @@
-import {
-  awaitedByDrain,
-  awaitedByJob,
-  awaitedByRelease,
-} from '../../../manager/operations/turns.ts';
-import { activeRelease } from '../../../manager/releases/stack.ts';
-import { isLive, isTerminal } from '../../../manager/store/task-state.ts';
+import { awaitedByDrain } from '../../../manager/operations/turns.ts';
+import { isAtWork } from '../../../manager/operations/work.ts';
+import { activeRelease } from '../../../manager/specs/stack.ts';
+import { isLive, isTerminal, taskError } from '../../../manager/store/task-state.ts';
 import type { StoreView } from '../../../manager/store/view.ts';
-import { activeOperation, begunOperation } from '../../../manager/volumes/rules/users.ts';
+import { activeOperation, begunOperation } from '../../../manager/volumes/rules/changes.ts';
 import { JobTrigger, Table } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import type { WalkCluster } from '../../walk/cluster.ts';
@@ -54,9 +51,10 @@ export class Waits {
       const key = `${kind} ${name}`;
       const wait = this.#waits.get(key) ?? { beganAtMs: view.clusterMs, blockedMs: nowMs };
       waits.set(key, wait);
-      cluster.reached(`a ${kind} waited`);
       const isFaulty = cluster.faultsSince(nowMs - aftermathMs).length > 0;
-      if (isFaulty || hasProgress(view, wait.beganAtMs)) wait.blockedMs = nowMs;
+      const isBlocked = hasProgress(view, wait.beganAtMs);
+      if (isBlocked) cluster.reached(`a ${kind} waited`);
+      if (isFaulty || isBlocked) wait.blockedMs = nowMs;
       if (nowMs - wait.blockedMs > idleMs)
         cluster.fail('C18', `a ${kind}`, `the ${key} waits, and nothing is in its way`);
     }
@@ -74,19 +72,20 @@ function* waitersIn(view: StoreView): Iterable<readonly [Waiter, string]> {
       const node = view.node(task.nodeId);
       const isDrained = node?.spec.availability === NodeAvailability.drain;
       if (isDrained && awaitedByDrain(view, node.id, service)) yield ['drain', `of ${node.id}`];
-      if (service.job && !node && awaitedByJob(view, service, 'job', view.clusterMs))
+      if (service.job && !node && /^waiting for (?:release|the) /.test(taskError(task, view)))
         yield ['job', service.current.spec.name];
     }
 }
 
+/** A release also counts while it fetches its images. */
 function isWaiting(view: StoreView, stack): boolean {
   const release = activeRelease(stack);
-  return !!release && !!awaitedByRelease(view, stack, release, view.clusterMs);
+  return !!release && !isAtWork(view, release);
 }
 
 /** True if a release, a volume operation or a job is under way, other than a cron run that has overtaken the wait. */
 function hasProgress(view: StoreView, waitedAtMs: number): boolean {
-  const isAtWork = ({ id, job }): boolean =>
+  const isRunning = ({ id, job }): boolean =>
     view.tasksOfService(id).some((task) => {
       const run = job?.runs.find(({ iteration }) => iteration === task.jobIteration);
       const isLate =
@@ -96,6 +95,6 @@ function hasProgress(view: StoreView, waitedAtMs: number): boolean {
   return (
     view.rows(Table.stacks).some((stack) => activeRelease(stack) && !isWaiting(view, stack)) ||
     view.rows(Table.volumes).some(begunOperation) ||
-    view.services().some(isAtWork)
+    view.services().some(isRunning)
   );
 }

@@ -1,10 +1,12 @@
 import type { EngineApi } from '../../../common/ports/engine-api.ts';
+import { standardDeciders } from '../../../manager/deciders.ts';
 import { noDecision, type Decider } from '../../../manager/store/decider.ts';
-import { TaskState } from '../../../proto/gen/objects.ts';
+import { taskError } from '../../../manager/store/task-state.ts';
+import { Table, TaskState } from '../../../proto/gen/objects.ts';
 import type { Problem } from '../../../proto/http/problems.ts';
 import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import type { Project, StackApi } from '../../../proto/ports/stack-api.ts';
-import type { Action, Walk } from '../../walk/plan.ts';
+import type { Action, Moment, Walk } from '../../walk/plan.ts';
 import { applyAtOnce } from '../compose/update-plan.ts';
 import { override } from './override.ts';
 import { noPlantedParts, type PlantedParts } from './planted-parts.ts';
@@ -22,6 +24,7 @@ export interface PlantedReleaseBug {
 }
 
 const update = { kind: 'deploy', edit: { change: { web: { version: 1 } } }, prune: false } as const;
+const migration = { ...update, edit: { change: { migrate: { version: 2 } } } };
 const newSite = { kind: 'publish', roles: ['web'], isBad: false } as const;
 const db = { name: 'db', image: 'store:1', version: 0, volume: 'data', backupMode: 'pause' };
 const engineHangs = { kind: 'hungEngine', node: 1, afterMs: 0, lastsMs: 30_000, pick: 0 };
@@ -171,7 +174,48 @@ export const plantedReleaseBugs: readonly PlantedReleaseBug[] = [
       })),
     walk: walkOf('', newSite, update),
   },
+  {
+    name: 'a drain that does not wait for a migration',
+    invariant: 'C17',
+    parts: () => {
+      const deciders = () => standardDeciders().map(seesNoStacks);
+      return { ...noPlantedParts, managerParts: { deciders } };
+    },
+    walk: overlapOf(migration, 'work', { kind: 'drain', node: 0 }),
+  },
+  {
+    name: 'a scheduler that forgets a job which has waited for a move',
+    invariant: 'C18',
+    cause: 'a job',
+    parts: () => withDecider('scheduler', forgetsWaiters),
+    walk: overlapOf({ kind: 'move', node: 0 }, 'stop', { kind: 'job' }),
+  },
 ];
+
+/** Deploys a database with a migration. A second user then acts during the first action. */
+function overlapOf(first: Action, phase: Moment['phase'], second: Action): Walk {
+  const walk = walkOf('', first, second);
+  const steps = walk.steps.with(-1, { ...walk.steps.at(-1), joins: { phase, afterMs: 0 } });
+  return { ...walk, project: { ...walk.project, db, migrate: { version: 1, commits: 4 } }, steps };
+}
+
+function seesNoStacks(decider: Decider): Decider {
+  return override(decider, {
+    decide: (view, ...rest) => {
+      const row = (table, key) => (table === Table.stacks ? undefined : view.row(table, key));
+      return decider.decide(override(view, { row }), ...rest);
+    },
+  });
+}
+
+function forgetsWaiters(decider: Decider): Decider {
+  return override(decider, {
+    decide: (view, ...rest) =>
+      [...view.tasks()].some((task) => taskError(task, view).startsWith('waiting for the '))
+        ? noDecision
+        : decider.decide(view, ...rest),
+  });
+}
 
 /** Deploys a site with one replica, and then takes the actions. */
 function walkOf(volume: string, ...actions: readonly Action[]): Walk {
