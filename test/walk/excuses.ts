@@ -124,8 +124,8 @@ const excuses = {
   C17: {
     'a fault has hit the node of the job or of its database': hit(...disabling, 'freeze'),
     'a fault has hit the container of the job or of its database': crashed,
-    'a manager was cut off, and may have given up the others': ({ faults }) =>
-      faults.some((one) => has(one, 'cut') && hindersManagers(one)),
+    'a fault or broken connections made one of their nodes count as down': (facts) =>
+      facts.wasDown && (facts.isNoisy || facts.faults.length > 0),
   },
   C15: {
     ...ofMachines,

@@ -1,6 +1,8 @@
 import { outcomeOf } from '../../../manager/operations/table.ts';
 import { activeRelease } from '../../../manager/specs/stack.ts';
 import type { StoreEvent } from '../../../manager/store/events.ts';
+import { isDown } from '../../../manager/store/node-status.ts';
+import type { StackRow } from '../../../manager/store/tables/stacks.ts';
 import { ReleaseState, Table, type Release } from '../../../proto/gen/objects.ts';
 import type { WalkCluster } from '../../walk/cluster.ts';
 import type { Command } from '../../walk/commands.ts';
@@ -47,6 +49,8 @@ export class JobCuts {
   readonly #user: User;
   readonly #replicas: Replicas;
   readonly #releases: Span[] = [];
+  /** When each node last counted as down, by its id. */
+  readonly #downAtMs = new Map<string, number>();
   readonly #cut = new Set<Run>();
   readonly #cutByFault = new Set<Run>();
 
@@ -76,8 +80,13 @@ export class JobCuts {
     }
   }
 
-  note({ table, key: stack, after }: StoreEvent): void {
-    if (table !== Table.stacks) return;
+  note({ table, key, before, after }: StoreEvent): void {
+    if (table === Table.stacks) this.#noteStack(key, after);
+    if (table === Table.nodes && [before, after].some((node) => node && isDown(node)))
+      this.#downAtMs.set(key, this.#cluster.nowMs());
+  }
+
+  #noteStack(stack: string, after: StackRow | undefined): void {
     const [active, nowMs] = [activeRelease(after), this.#cluster.nowMs()];
     const open = this.#releases.find((one) => one.stack === stack && one.endedMs === Infinity);
     if (active && active.id !== open?.release.id)
@@ -130,8 +139,11 @@ export class JobCuts {
   }
 
   #isExcused(...runs: readonly Run[]): boolean {
+    const sinceMs = runs[0].startedMs - aftermathMs;
     return isExcused(this.#cluster, 'C17', {
-      faults: this.#cluster.faultsSince(runs[0].startedMs - aftermathMs),
+      faults: this.#cluster.faultsSince(sinceMs),
+      isNoisy: this.#cluster.isNoisy,
+      wasDown: runs.some(({ process }) => this.#downAtMs.get(process.node.nodeId) >= sinceMs),
       nodes: runs.map(({ process }) => process.node.name),
       services: runs.map(({ process }) => process.container.name.split('.')[0]),
     });

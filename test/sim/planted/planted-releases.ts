@@ -200,6 +200,7 @@ function overlapOf(first: Action, phase: Moment['phase'], second: Action): Walk 
 }
 
 function seesNoStacks(decider: Decider): Decider {
+  if (decider.name === 'scheduler') return decider;
   return override(decider, {
     decide: (view, ...rest) => {
       const row = (table, key) => (table === Table.stacks ? undefined : view.row(table, key));
