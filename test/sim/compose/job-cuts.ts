@@ -29,9 +29,9 @@ const columns = {
 
 /** How a verdict names the operation that has interrupted its release. */
 const causes = {
-  rollback: /stopped it|rolled back by/,
+  rollback: /stopped it/,
   stop: /"compose stop" interrupted it/,
-  remove: /removed the stack/,
+  remove: /"compose down" or "stack rm" interrupted it/,
 };
 
 interface Span {
@@ -108,6 +108,7 @@ export class JobCuts {
     const allowed = wanted.filter((column) => outcomeOf(row, column) === 'interrupt');
     if (allowed.length > 0) {
       this.#cluster.reached(`a command interrupted a ${span ? 'release' : 'job'}`);
+      this.#world.spawn('a warning', () => this.#checkWarning(job, allowed));
       if (span) this.#world.spawn('a verdict', () => this.#checkVerdict(span, allowed));
       return;
     }
@@ -119,6 +120,25 @@ export class JobCuts {
     const what = job === stopped ? 'is stopped' : 'loses its database';
     const detail = `${container.name} ${what} during: ${wanted.join(', ') || 'no command'}`;
     this.#cluster.fail('C17', `${role === 'cron' ? role : row}: the job ${what}`, detail);
+  }
+
+  /** A command that began while the job ran names what it interrupts. */
+  async #checkWarning(job: Run, allowed: readonly string[]): Promise<void> {
+    const commands = this.#commandsDuring(job).filter(({ words }) =>
+      allowed.includes(columnOf(words)),
+    );
+    while (commands.some(({ outcome }) => outcome === undefined)) await this.#world.sleep(1000);
+    const [name] = job.process.container.name.split('.');
+    const isSilent = ({ beganMs, outcome }: Command): boolean =>
+      beganMs > job.startedMs &&
+      outcome.code === 0 &&
+      !new RegExp(`interrupts .*${name}`).test(outcome.text);
+    if (commands.every(isSilent) && !this.#isExcused(job))
+      this.#cluster.fail(
+        'C17',
+        'a silent interruption',
+        `${allowed.join(', ')} does not name ${name}`,
+      );
   }
 
   async #checkVerdict(span: Span, allowed: readonly string[]): Promise<void> {

@@ -53,7 +53,7 @@ export class Waits {
       waits.set(key, wait);
       const isFaulty = cluster.faultsSince(nowMs - aftermathMs).length > 0;
       const isBlocked = hasProgress(view, wait.beganAtMs);
-      if (isBlocked) cluster.reached(`a ${kind} waited`);
+      if (isBlocked || kind !== 'release') cluster.reached(`a ${kind} waited`);
       if (isFaulty || isBlocked) wait.blockedMs = nowMs;
       if (nowMs - wait.blockedMs > idleMs)
         cluster.fail('C18', `a ${kind}`, `the ${key} waits, and nothing is in its way`);
