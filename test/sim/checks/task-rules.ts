@@ -1,4 +1,6 @@
+import { activeRelease, stackOf } from '../../../manager/specs/stack.ts';
 import type { StoreEvent } from '../../../manager/store/events.ts';
+import { isActiveRun } from '../../../manager/store/job.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
 import { isPlaced, isTerminal, taskState } from '../../../manager/store/task-state.ts';
 import { NodeState, Table, TaskState } from '../../../proto/gen/objects.ts';
@@ -17,6 +19,8 @@ export class TaskRules {
   readonly #complain: Complain;
   readonly #nodes = new Map<string, NodeRow>();
   readonly #services = new Set<string>();
+  /** The stack of each release and job in progress, by the key of its row. */
+  readonly #work = new Map<string, string>();
   /** The ids of the tasks whose desired state is `running`, by service and slot. */
   readonly #wanted = new Map<string, Set<string>>();
   /** The ids of the desired tasks that wait for their replacement on another node. */
@@ -44,6 +48,13 @@ export class TaskRules {
     if (event.table === Table.nodes) this.#noteNode(event);
     else if (event.table === Table.services) this.#noteService(event);
     else if (event.table === Table.tasks) this.#noteTask(event);
+    else if (event.table === Table.stacks)
+      this.#noteWork(event.key, activeRelease(event.after) && event.key);
+  }
+
+  #noteWork(key: string, stack: string | false | undefined): void {
+    if (stack) this.#work.set(key, stack);
+    else this.#work.delete(key);
   }
 
   #noteNode({ key, after }: StoreEvent): void {
@@ -56,6 +67,7 @@ export class TaskRules {
     const after = event.after as ServiceRow | undefined;
     if (after === undefined) this.#services.delete(event.key);
     else this.#services.add(event.key);
+    this.#noteWork(event.key, after?.job?.runs.some(isActiveRun) && stackOf(after.current.spec));
     for (const port of ingressPorts(before)) {
       if (this.#ports.get(port) === event.key) this.#ports.delete(port);
     }
@@ -120,12 +132,15 @@ export class TaskRules {
     }
   }
 
-  /** Checks invariant T6: no task is placed on an ineligible node. */
+  /** Checks invariant T6: no task is placed on an ineligible node. A drain waits for a stack's releases and jobs. */
   #checkPlacement(before: TaskRow | undefined, after: TaskRow): void {
     if (!isPlaced(after) || (before !== undefined && isPlaced(before))) return;
     const node = this.#nodes.get(after.nodeId);
+    const isWaiting =
+      node?.spec.availability === NodeAvailability.drain &&
+      [...this.#work.values()].includes(stackOf(after.revision.spec));
     const isOpen =
-      node?.spec.availability === NodeAvailability.active &&
+      (isWaiting || node?.spec.availability === NodeAvailability.active) &&
       node.status.state === NodeState.nodeReady;
     this.#checkRoom(after, node);
     if (!isOpen) this.#complain('T6', `task ${after.id} was placed on a node that takes none`);

@@ -30,9 +30,13 @@ const { signal } = new AbortController();
 
 const options = Object.fromEntries([
   ['projectName', { type: 'string', short: 'p' }],
+  ['wait', { type: 'boolean' }],
+  ['cancel', { type: 'boolean' }],
   ...['prune', 'volumes', 'rm', 'overwrite', 'detach', 'checkpoint', 'data', 'undo', 'now'].map(
     (name) => [name, { type: 'boolean' }],
   ),
+  ['keep-volumes', { type: 'boolean' }],
+  ['timeout', { type: 'string' }],
   ...['expires', 'availability', 'schedule', 'to', 'from', 'node', 'data-from', 'before'].map(
     (name) => [name, { type: 'string' }],
   ),
@@ -100,7 +104,7 @@ export async function runShoal(
   const args = {
     ...projectPorts(session, world.shipping?.laptop),
     options: {},
-    flags: { ...values, dataFrom: values['data-from'] },
+    flags: { ...values, dataFrom: values['data-from'], keepVolumes: values['keep-volumes'] },
   };
   const running = verbs[verb](
     terminal.context,

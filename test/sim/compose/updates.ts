@@ -2,6 +2,7 @@ import { failureAdvice } from '../../../manager/releases/checkpoints/advice.ts';
 import { activeRelease, partsOf } from '../../../manager/specs/stack.ts';
 import type { StoreEvent } from '../../../manager/store/events.ts';
 import type { StackRow } from '../../../manager/store/tables/stacks.ts';
+import type { StoreView } from '../../../manager/store/view.ts';
 import { PartAction, Table, type Release } from '../../../proto/gen/objects.ts';
 import { UpdateOrder } from '../../../proto/gen/specs.ts';
 import type { Outcome, Receipt, WalkCluster } from '../../walk/cluster.ts';
@@ -72,12 +73,13 @@ export class Updates {
     if (is?.isScheduled) this.#begin(event.key, is);
   }
 
+  get #view(): StoreView {
+    return this.#world.manager?.view ?? this.#world.leader.daemon.manager.view;
+  }
+
   #begin(stack: string, release: Release): void {
     // A person's plan would announce these stops.
-    const text = partsOf(
-      this.#world.manager?.view ?? this.#world.leader.daemon.manager.view,
-      release,
-    )
+    const text = partsOf(this.#view, release)
       .filter(({ spec }) => spec.action === PartAction.partUpdate)
       .map(({ spec: { name, service } }) => {
         const stopsFirst = service.update?.order === UpdateOrder.stopFirst;
@@ -113,7 +115,7 @@ export class Updates {
       this.#user.instants.noteScheduled(
         number,
         before,
-        `${failureAdvice(row, release)}\n${verdict}`,
+        `${failureAdvice(this.#view, row, release)}\n${verdict}`,
       );
     const hasYielded = cause?.includes('gave way') || codeOf(cause) === 'cancelled';
     this.#cluster.reached(
