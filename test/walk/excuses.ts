@@ -94,6 +94,8 @@ const excuses = {
   C5: {
     'the user wants it stopped': ({ isWanted }) => !isWanted,
     'the user has drained the last node that is not given up': ({ isLastNode }) => isLastNode,
+    'calls broke all the time, and the move of its drain gave up': ({ text, isNoisy }) =>
+      isNoisy && /given up after 40 s with tasks stopped/.test(text),
     'it was unhealthy': ({ isUnhealthy }) => isUnhealthy,
     'a fault that no manager could know yet hit its successor': (facts) =>
       hit(...disabling, 'registry', 'slow')(facts) || facts.faults.some(hindersManagers),

@@ -48,6 +48,7 @@ export class ComposeClient {
     this.#updates.note(event);
     this.#updateRules.note(event);
     this.#cuts.note(event);
+    this.#stops.note(event);
   }
 
   /** Called before a daemon asks its engine to stop, kill or remove a container. */

@@ -1,3 +1,5 @@
+import type { StoreEvent } from '../../../manager/store/events.ts';
+import { Table } from '../../../proto/gen/objects.ts';
 import type { WalkCluster } from '../../walk/cluster.ts';
 import { givenUpMs, isExcused } from '../../walk/excuses.ts';
 import { isOn } from '../../walk/faults.ts';
@@ -18,12 +20,20 @@ export class StopRules {
   readonly #cluster: WalkCluster;
   readonly #user: User;
   readonly #replicas: Replicas;
+  /** The last failure of a move that a drain has caused. */
+  #failedMove: { readonly text: string; readonly atMs: number } | undefined;
 
   constructor(world: World, cluster: WalkCluster, user: User, replicas: Replicas) {
     this.#world = world;
     this.#cluster = cluster;
     this.#user = user;
     this.#replicas = replicas;
+  }
+
+  note({ table, after }: StoreEvent): void {
+    const move = table === Table.volumes ? after?.operation : undefined;
+    if (move?.automatic && move.error)
+      this.#failedMove = { text: move.error, atMs: this.#cluster.nowMs() };
   }
 
   asked(container: string): void {
@@ -88,7 +98,10 @@ export class StopRules {
     const nodes = [role, 'db'].flatMap((one) => this.#replicas.nodesOf(stack, one, stoppedMs));
     // The destination of a move has no task yet.
     if (cause === 'a drain') nodes.push(...this.#cluster.nodeNames);
-    if (this.#isExcused(process, { faults, nodes, isLastNode })) return;
+    const text =
+      cause === 'a drain' && this.#failedMove?.atMs > stoppedMs ? this.#failedMove.text : '';
+    const { isNoisy } = this.#cluster;
+    if (this.#isExcused(process, { faults, nodes, isLastNode, text, isNoisy })) return;
     const detail = `${process.container.name} was the last replica, and has no successor ${limitMs} ms after its stop`;
     this.#cluster.fail('C5', cause, detail);
   }
