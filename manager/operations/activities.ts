@@ -2,13 +2,7 @@
 import { clusterLockMs, clusterLockName } from '../../common/pure/cluster-lock.ts';
 import { asId } from '../../common/pure/ids.ts';
 import { shellQuote } from '../../common/pure/shell-quote.ts';
-import {
-  DataPhase,
-  type Release,
-  type VolumeOperation,
-  VolumeOperationKind,
-  Table,
-} from '../../proto/gen/objects.ts';
+import { DataPhase, type Release, type VolumeOperation, Table } from '../../proto/gen/objects.ts';
 import { deadlines } from '../deadlines.ts';
 import { isHeldByData } from '../specs/data-hold.ts';
 import { asksForReboot, isPatientDrain } from '../specs/reboot.ts';
@@ -20,6 +14,7 @@ import {
   stackOf,
   oneOffsOfStack,
 } from '../specs/stack.ts';
+import type { NodeRow } from '../store/rows.ts';
 import type { StackRow } from '../store/tables/stacks.ts';
 import { type VolumeRow, homeKey } from '../store/tables/volumes.ts';
 import { isLive } from '../store/task-state.ts';
@@ -29,6 +24,7 @@ import {
   begunOperation,
   operationVerb,
   stopsTasks,
+  isScheduledBackup,
 } from '../volumes/rules/changes.ts';
 import { nodeName } from '../volumes/rules/copies.ts';
 import { describeVolume } from '../volumes/rules/policy.ts';
@@ -53,7 +49,10 @@ export function activitiesOf(view: StoreView, nowMs: number): readonly Activity[
   return [
     ...work,
     ...view.rows(Table.volumes).flatMap((row) => ofVolume(view, row, nowMs) ?? []),
-    ...work.flatMap((one) => waitingDrain(view, one) ?? []),
+    ...view
+      .nodes()
+      .filter(isPatientDrain)
+      .flatMap((node) => waitingDrain(view, node, work) ?? []),
     ...ofMaintenance(view, nowMs),
   ];
 }
@@ -73,7 +72,9 @@ function ofStack(view: StoreView, row: StackRow): readonly Activity[] {
     });
   if (preview?.removingSinceMs) add('expiry', 'the expiry');
   if (lock) add((lock.purpose || 'staging') as LockPurpose, 'a change', { id: lock.id });
-  if (commands.some(({ steps }) => steps.length > 0)) add('command', 'a Compose command');
+  const restarts = commands.filter(({ verb }) => verb === 'restart').flatMap(({ steps }) => steps);
+  if (commands.some(({ steps }) => steps.length > 0))
+    add('command', 'a Compose command', { stops: restarts.map(({ serviceId }) => serviceId) });
   if (hold && !release) {
     const held = [...servicesOfStack(view, stack), ...oneOffsOfStack(view, stack)].filter((one) =>
       isHeldByData(view, one, one.current),
@@ -117,28 +118,37 @@ function ofVolume(view: StoreView, row: VolumeRow, nowMs: number): Activity | un
     ending: isCancellable ? `shoal volume ${command} ${shellQuote(name)} --cancel` : undefined,
     sinceMs: operation.waitingSinceMs || operation.startedAtMs,
     volumes: [name],
-    stops: usersOfVolumes(view, [name]).map(({ id }) => id),
+    get stops(): readonly string[] {
+      return usersOfVolumes(view, [name]).map(({ id }) => id);
+    },
   };
 }
 
 function volumeActivity(
   view: StoreView,
   row: VolumeRow,
-  { kind, waitingSinceMs, wasReady, stoppedAtMs, endedAtMs }: VolumeOperation,
+  { waitingSinceMs, wasReady, stoppedAtMs, endedAtMs }: VolumeOperation,
   nowMs: number,
 ): ActivityKind | undefined {
-  if (begunOperation(row)) return stopsTasks(row) || wasReady ? 'finishing' : 'copying';
+  if (begunOperation(row))
+    return stopsTasks(row) || wasReady || hasStartingTasks(view, row) ? 'finishing' : 'copying';
   if (activeOperation(row) && waitingSinceMs > 0)
-    return kind === VolumeOperationKind.operationBackup ? 'waiting-backup' : 'waiting';
+    return isScheduledBackup(row) ? 'waiting-backup' : 'waiting';
   const isRecent = stoppedAtMs > 0 && nowMs < endedAtMs + deadlines.resumeMs;
   return isRecent && hasStartingTasks(view, row) ? 'resuming' : undefined;
 }
 
 /** A drain is no row in the store. It waits while a drained node has work, and then stops what that work needs. */
-function waitingDrain(view: StoreView, work: Activity): Activity | undefined {
-  const node = work.nodeIds?.map((one) => view.node(asId<'node'>(one))).find(isPatientDrain);
-  if (node === undefined) return undefined;
+function waitingDrain(
+  view: StoreView,
+  node: NodeRow,
+  all: readonly Activity[],
+): Activity | undefined {
   const { id } = node;
+  const work = view.tasksOfNode(id).some(isLive)
+    ? all.find(({ nodeIds }) => nodeIds?.includes(id))
+    : undefined;
+  if (work === undefined) return undefined;
   const title = `the drain of node ${nodeName(node)}`;
   const stops = view
     .tasksOfNode(id)

@@ -4,7 +4,7 @@ import { Table } from '../../proto/gen/objects.ts';
 import { shortList } from '../../proto/http/doctor-report.ts';
 import { readReleases, stackOf } from '../specs/stack.ts';
 import { serviceBucket, servicesBucket } from '../store/buckets.ts';
-import { readBucket } from '../store/ops.ts';
+import { readBucket, homeOf, readOf } from '../store/ops.ts';
 import type { StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 import { readVolume } from '../volumes/rules/changes.ts';
@@ -23,12 +23,17 @@ export interface Ruling {
 }
 
 /** The operations that meet a release only once it is at work, so that the release can wait for them before. */
-const stoppers: readonly OperationKind[] = ['move', 'restore', 'backup', 'drain'];
+const stoppers: readonly OperationKind[] = ['move', 'restore', 'backup', 'drain', 'expiry'];
 
 /** @param nowMs cluster time */
 export function rulingOn(view: StoreView, wanted: Wanted, nowMs: number = view.clusterMs): Ruling {
   const met = Map.groupBy(
-    activitiesOf(view, nowMs).filter((one) => meets(view, one, wanted) && !wanted.owns?.(one)),
+    activitiesOf(view, nowMs).filter(
+      (one) =>
+        outcomeOf(one.kind, wanted.kind) !== 'proceed' &&
+        meets(view, one, wanted) &&
+        !wanted.owns?.(one),
+    ),
     ({ kind }) => outcomeOf(kind, wanted.kind),
   );
   const [awaited, interrupted] = [met.get('wait') ?? [], met.get('interrupt') ?? []];
@@ -41,7 +46,7 @@ export function rulingOn(view: StoreView, wanted: Wanted, nowMs: number = view.c
 function meets(view: StoreView, first: Activity, second: Wanted): boolean {
   if (second.nodeId !== undefined && !first.nodeIds?.includes(second.nodeId)) return false;
   if (first.needs) return overlap(first.needs, second.stops);
-  if (first.stops && second.needs) return overlap(first.stops, second.needs);
+  if (second.needs && first.stops) return overlap(first.stops, second.needs);
   if (first.volumes) return overlap(first.volumes, second.volumes);
   if (first.release && stoppers.includes(second.kind) && !isAtWork(view, first.release))
     return false;
@@ -70,13 +75,17 @@ export function readsOf(
   return [
     ...stacks.flatMap((name) => view.row(Table.stacks, name) ?? []).map(readReleases),
     ...volumes.flatMap((name) => readVolume(view, name)),
+    ...jobs.map(({ id, desiredVersion }) =>
+      readOf({ ...homeOf.serviceJob, key: id }, desiredVersion),
+    ),
     ...buckets.map((name) => readBucket(name, view.bucketVersion(name))),
   ];
 }
 
-/** Such as `release 7 of shop, job shop_migrate`. */
+/** Such as `release 7 of stack shop and job shop_migrate`. */
 export function titlesOf(activities: readonly Activity[]): string {
-  return shortList([...new Set(activities.map(({ title }) => title))]);
+  const titles = [...new Set(activities.map(({ title }) => title))];
+  return titles.length === 2 ? titles.join(' and ') : shortList(titles);
 }
 
 /** A request on a stack as a whole, which stops the services of `stops`. */

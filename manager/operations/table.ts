@@ -53,7 +53,7 @@ export const table: Readonly<Record<ActivityKind, Row>> = {
   //                 |  |  |  |     |  |  |     |  |  |  |  expiry|  |  |  |  delete
   //                 |  |  |  |     |  |  |     |  |  |  |  |     |  |  |  |  |  way-out
   staging:          [R, W, R, R,    R, _, _,    W, W, W, R, W,    _, _, _, _, _, _],
-  removal:          [R, W, R, R,    R, _, _,    W, W, W, R, W,    _, _, _, _, _, _],
+  removal:          [R, W, R, R,    R, _, _,    W, W, W, R, W,    W, W, W, _, _, _],
   expiry:           [R, W, R, R,    R, _, _,    _, _, _, R, _,    _, _, _, _, _, _],
   'update-start':   [I, W, I, I,    W, W, W,    I, W, W, I, W,    W, W, W, W, _, I],
   update:           [W, W, I, R,    W, W, W,    I, W, W, I, W,    W, W, W, W, _, I],
@@ -61,7 +61,7 @@ export const table: Readonly<Record<ActivityKind, Row>> = {
   'data-rollback':  [R, W, I, R,    R, W, W,    W, W, W, I, W,    W, W, W, W, _, I],
   swap:             [R, W, R, R,    R, W, W,    W, W, W, R, W,    W, W, W, W, _, I],
   held:             [_, W, _, _,    W, W, W,    _, R, R, _, _,    _, _, _, _, _, _],
-  command:          [_, W, _, _,    _, _, _,    _, _, _, I, I,    _, _, _, _, _, _],
+  command:          [_, W, _, _,    _, _, W,    _, _, _, I, I,    _, _, _, _, _, _],
   job:              [W, W, I, I,    _, _, _,    I, _, W, I, I,    W, W, W, W, _, I],
   'one-off':        [I, W, I, I,    _, _, _,    I, _, W, I, I,    W, W, W, W, _, I],
   copying:          [W, W, _, W,    _, _, _,    _, _, _, _, _,    R, R, W, W, R, I],

@@ -6,6 +6,7 @@ import {
   type Release,
   TaskState,
   Table,
+  type JobRun,
 } from '../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { runtimeDependencies } from '../specs/compose-dependencies.ts';
@@ -22,7 +23,7 @@ import {
   stackOf,
 } from '../specs/stack.ts';
 import { isActiveRun, isJobSpec } from '../store/job.ts';
-import { isDown } from '../store/node-status.ts';
+import { isDown, nodeIs } from '../store/node-status.ts';
 import { isStopped } from '../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
@@ -30,7 +31,6 @@ import { isLive, isPlaced, taskError } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { activeOperation } from '../volumes/rules/changes.ts';
 import { homeNode } from '../volumes/rules/copies.ts';
-import { isOpen } from '../volumes/rules/group-member.ts';
 import { isDatabaseServer } from '../volumes/rules/one-offs.ts';
 import { slotsUsing, volumeRow, volumesOfService } from '../volumes/rules/users.ts';
 import type { Activity } from './activity.ts';
@@ -65,7 +65,12 @@ export function stopsService(before: ServiceSpec, next: ServiceSpec | undefined)
   if (isJobSpec(next)) return !isScheduled(next);
   const constraintsOf = ({ task }: ServiceSpec): string =>
     task?.placement?.constraints.join() ?? '';
-  return !isSameVersion(before, next) || constraintsOf(before) !== constraintsOf(next);
+  const addsStandby = [...(next.volumes?.standbys.keys() ?? [])].some(
+    (name) => !before.volumes?.standbys.has(name),
+  );
+  return (
+    !isSameVersion(before, next) || constraintsOf(before) !== constraintsOf(next) || addsStandby
+  );
 }
 
 export function stoppedByRelease(
@@ -94,28 +99,42 @@ export function everyService(view: StoreView, stack: string): readonly string[] 
 export function runningJobs(view: StoreView): readonly Activity[] {
   return view.services().flatMap((service): Activity | [] => {
     const { id, current, job } = service;
-    const run = job?.runs.find(isActiveRun);
-    if (!run || !view.tasksOfService(id).some((task) => isWorking(view, task))) return [];
+    const run = job?.runs.find((one) => isActiveRun(one) && isRunAtWork(view, service, one));
+    if (!run) return [];
     const { name, oneOff } = current.spec;
-    const needs = needsOf(view, service);
-    // A database that crashes while its move waits must start again where it was.
-    const homes = needs
-      .flatMap((one) => volumesOfService(view, view.service(asId<'service'>(one))))
-      .flatMap(
-        (one) =>
-          (activeOperation(volumeRow(view, one)) ? volumeRow(view, one)?.home.nodeId : undefined) ??
-          [],
-      );
+    let known: readonly string[] | undefined;
+    const needs = (): readonly string[] => (known ??= needsOf(view, service));
     return {
       kind: oneOff ? 'one-off' : 'job',
       id,
       title: `${oneOff ? 'one-off' : 'job'} ${name}`,
       ending: `shoal job stop ${name}`,
       sinceMs: run.startedAtMs,
-      needs,
-      nodeIds: isDeployed(view, current.spec) ? [...nodesOf(view, needs), ...homes] : [],
+      // Most questions concern no job, and these take long to compute.
+      get needs(): readonly string[] {
+        return needs();
+      },
+      get nodeIds(): readonly string[] {
+        return isDeployed(view, current.spec) ? nodesOfJob(view, needs()) : [];
+      },
     };
   });
+}
+
+/** A database that crashes while its move waits must start again where it was, so that home counts too. */
+function nodesOfJob(view: StoreView, needs: readonly string[]): readonly string[] {
+  const rows = needs
+    .flatMap((id) => volumesOfService(view, view.service(asId<'service'>(id))))
+    .flatMap((name) => volumeRow(view, name) ?? []);
+  return [...nodesOf(view, needs), ...rows.filter(activeOperation).map(({ home }) => home.nodeId)];
+}
+
+/** A new run gets its task in a moment. A global one may find no node, and then has none for good. */
+function isRunAtWork(view: StoreView, { id, current }: ServiceRow, { iteration }: JobRun): boolean {
+  const tasks = view.tasksOfService(id).filter((task) => task.jobIteration === iteration);
+  return tasks.length === 0
+    ? current.spec.mode?.mode?.kind === 'replicatedJob'
+    : tasks.some((task) => isWorking(view, task));
 }
 
 /** A task that the scheduler has not judged yet counts, because it may get its node at any moment. One in its restart delay does not. */
@@ -163,14 +182,15 @@ export function usersOfVolumes(view: StoreView, names: readonly string[]): reado
   return names.flatMap((name) => slotsUsing(view, name).map(({ service }) => service));
 }
 
-/** True while a task that the volume's operation has replaced is on its first way up, and nothing else holds it. */
+/** True while a task that the volume's last operations have replaced is on its first way up, and nothing else holds it. */
 export function hasStartingTasks(view: StoreView, row: VolumeRow): boolean {
-  if (!isOpen(homeNode(view, row))) return false;
+  const { startedAtMs = 0, endedAtMs = 0 } = row.operation ?? {};
+  if (nodeIs(homeNode(view, row), 'suspect', 'down')) return false;
   const isStarting = (task: TaskRow): boolean =>
     isLive(task) &&
     task.reportedState < TaskState.running &&
     !task.restart &&
-    task.createdAtMs <= (row.operation?.endedAtMs ?? 0);
+    task.createdAtMs <= Math.max(startedAtMs, endedAtMs);
   return usersOfVolumes(view, [row.id])
     .filter(
       (one) => !one.job && !isStopped(one.current.spec) && !isHeldByData(view, one, one.current),

@@ -18,6 +18,7 @@ import { putRelease, readReleases, serviceOfPart, tasksOfRemoved } from '../spec
 import { isUp } from '../store/task-state.ts';
 import { copiedVolumes } from './checkpoints/scope.ts';
 import { longestTimeoutMs } from '../specs/routes.ts';
+import { takingRelease } from './checkpoints/steps.ts';
 
 /** A shorter wait moves no deadline. A longer one is stored this often, so that a new leader knows it. */
 export const extensionStepMs = 30_000;
@@ -53,9 +54,12 @@ export function extensionFor(
   const { name } = part.spec;
   const lastMs = Math.max(countsFromMs(release, part), part.updatedAtMs);
   if (!release.isExtensible || nowMs < lastMs + extensionStepMs) return undefined;
-  const isCopying = copiedVolumes(view, stack, release).some(
-    ({ nodeId }) => !isStalled(view.node(asId<'node'>(nodeId))),
-  );
+  // The leader stores the progress of a checkpoint itself.
+  const isCopying =
+    !takingRelease(stack) &&
+    copiedVolumes(view, stack, release).some(
+      ({ nodeId }) => !isStalled(view.node(asId<'node'>(nodeId))),
+    );
   const isTransferring =
     nowMs <= part.updatedAtMs + transferMsMax && (isCopying || isPulling(moment, part, image));
   if (!isWaiting && !isTransferring && !awaitsStop(moment, part)) return undefined;

@@ -86,6 +86,8 @@ export function progressOf(view: StoreView, release: Release, nowMs: number): Pa
     const isNeeded =
       ofStandbys !== undefined ||
       (release.isScheduled && !isUnchanged) ||
+      // The one-off that waits for the job is no part of the release.
+      (release.isForOneOff && service?.job !== undefined) ||
       (!isExempt && isNeededBy(demands.get(name) ?? [], service, condition));
     judged.set(name, { part, service, condition, awaits, isNeeded, isExempt });
   }

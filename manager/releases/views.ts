@@ -47,6 +47,7 @@ import { checkpointView } from './checkpoints/views.ts';
 import { dataProgress, isUndoable } from './data-rollback.ts';
 import { unsavedDataWarning } from '../volumes/rules/unsaved-data.ts';
 import { failureAdvice } from './checkpoints/advice.ts';
+import { unexitedJobs } from './waiting.ts';
 
 const stateNames: Readonly<Record<ReleaseState, http.ReleaseStateName>> = {
   [ReleaseState.releaseRunning]: 'running',
@@ -172,12 +173,17 @@ export function releaseStatus(
   const copied = release.checkpoint?.id ? release.checkpoint.volumes : [];
   const Unsaved = copied.flatMap((one) => unsavedDataWarning(view, one) ?? []);
   const summary = { ...releaseSummary(view, stack, release), ...(Unsaved[0] && { Unsaved }) };
-  if (release.state === ReleaseState.releaseRollingBack)
-    return { ...summary, Services: restorationOf(view, release, nowMs).map(restoring) };
+  if (release.state === ReleaseState.releaseRollingBack) {
+    const [task] = unexitedJobs(view, release);
+    const Awaits = task && `job ${task.revision.spec.name} to exit`;
+    return { ...summary, Services: restorationOf(view, release, nowMs).map(restoring), Awaits };
+  }
   if (release.state === ReleaseState.releaseRunning) {
-    const fetching = needsOfRelease(view, release).filter(({ needs }) => needs.length > 0);
-    const names = new Map(fetching.map(({ part, needs }) => [part.spec.name, needs[0]?.filesOf]));
     const Awaits = awaitedByRelease(view, stack, release, nowMs)?.title;
+    const fetching = Awaits
+      ? []
+      : needsOfRelease(view, release).filter(({ needs }) => needs.length > 0);
+    const names = new Map(fetching.map(({ part, needs }) => [part.spec.name, needs[0]?.filesOf]));
     const isTaking = summary.Checkpoint?.State === 'taking';
     const awaited = (name: string): string =>
       isTaking ? 'taking a checkpoint' : `fetching its ${names.get(name) ? 'files' : 'image'}`;

@@ -18,7 +18,7 @@ import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
 import { homeOf, putOp, readOf } from '../store/ops.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
-import { releaseKey, type PartRow, type StackRow } from '../store/tables/stacks.ts';
+import { releaseKey, type PartRow, type StackRow, stackKey } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 
@@ -46,11 +46,11 @@ export function stackOf({ labels }: { readonly labels: ReadonlyMap<string, strin
 
 /** The stack's services without its one-offs, which belong to no release. */
 export function servicesOfStack(view: StoreView, stack: string): readonly ServiceRow[] {
-  return view.services().filter(({ current: { spec } }) => stackOf(spec) === stack && !spec.oneOff);
+  return view.rowsBy(Table.services, stackKey(stack)).filter(({ current }) => !current.spec.oneOff);
 }
 
 export function oneOffsOfStack(view: StoreView, stack: string): readonly ServiceRow[] {
-  return view.services().filter(({ current: { spec } }) => stackOf(spec) === stack && spec.oneOff);
+  return view.rowsBy(Table.services, stackKey(stack)).filter(({ current }) => current.spec.oneOff);
 }
 
 /** The tasks that the stack's removed services have left. */

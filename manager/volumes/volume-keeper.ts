@@ -53,6 +53,8 @@ const maxVolumeOperations = 4;
 
 /** How often copies whose marking failed are tried again. */
 const markRetryMs = 10_000;
+/** Bounds what the waiting operations cost on a busy store. */
+const turnPauseMs = 50;
 
 export interface VolumeKeeperParts {
   readonly proposer: ProposerPort;
@@ -71,7 +73,7 @@ export class VolumeKeeper {
   readonly #volumesChanged = new Wakeup();
   readonly #copiesChanged = new Wakeup();
   readonly #storeChanged = new Wakeup();
-  readonly #workChanged = new Wakeup();
+
   /** Cancels each running operation, by its id. */
   readonly #running = new Map<string, AbortController>();
 
@@ -87,7 +89,7 @@ export class VolumeKeeper {
     using _volumes = watchTables(subscribe, [volumes], () => this.#volumesChanged.notify());
     using _copies = watchTables(subscribe, [volumes, nodes], () => this.#copiesChanged.notify());
     using _store = watchTables(subscribe, 'all', () => this.#storeChanged.notify());
-    using _work = watchTables(subscribe, 'all', () => this.#workChanged.notify());
+
     await runJobs(signal, {
       marks: (inner) => this.#markHomes(inner),
       waits: (inner) => this.#endWaits(inner),
@@ -103,12 +105,14 @@ export class VolumeKeeper {
     const waiting = (): readonly VolumeRow[] =>
       proposer.view.rows(Table.volumes).filter((row) => activeOperation(row)?.waitingSinceMs);
     while (!signal.aborted) {
-      for (const { operation } of waiting())
-        await this.#takeTurn(operation?.id ?? '', false, signal);
+      for (const id of new Set(waiting().map(({ operation }) => operation?.id ?? ''))) {
+        await this.#takeTurn(id, false, signal);
+        await clock.sleep(turnPauseMs, signal);
+      }
       const durationMs = Math.max(1, Math.min(...waiting().map(givesUpAtMs)) - this.#writer.nowMs);
-      if (durationMs === Infinity) await this.#workChanged.wait(signal);
-      else
-        await withDeadline({ clock, durationMs, signal }, (inner) => this.#workChanged.wait(inner));
+      await (durationMs === Infinity
+        ? this.#storeChanged.wait(signal)
+        : this.#storeChanged.waitUpTo({ clock, durationMs, signal }));
     }
   }
 

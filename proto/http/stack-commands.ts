@@ -19,13 +19,13 @@ export type CommandAction =
   | 'await-up'
   | 'remove';
 
-/** A command that is in progress or has failed. */
 export interface CommandStart {
   readonly ID: string;
   /** The release, jobs and one-offs that it cuts. */
   readonly Interrupted?: string | undefined;
 }
 
+/** A command that is in progress or has failed. */
 export interface CommandStatus {
   readonly ID: string;
   /** The ids of the services that are yet to be stopped or started. */

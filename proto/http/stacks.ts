@@ -275,7 +275,7 @@ export interface ReleaseFailure {
 }
 
 export interface ReleaseStatus extends ReleaseSummary {
-  /** The operation or job that it waits for before it begins, such as `the move of volume data`. */
+  /** The operation or job that it waits for before it begins, such as `the move of volume data`, or in its rollback a job that has yet to exit. */
   readonly Awaits?: string | undefined;
   /** What its checkpoint, or its copy of another stack, may lack because a Redis or Valkey did not save first. */
   readonly Unsaved?: readonly string[] | undefined;

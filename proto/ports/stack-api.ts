@@ -154,7 +154,7 @@ export interface StackApi {
     stack: string,
     request: http.RollbackRequest,
   ): Promise<http.ReleaseStart>;
-  /** Returns the command's id. */
+
   command(caller: ReleaseCaller, stack: string, request: CommandRequest): Promise<CommandStart>;
   removeCheckpoint(context: RequestContext, stack: string, release: number): Promise<void>;
   keep(context: RequestContext, stack: string): Promise<void>;

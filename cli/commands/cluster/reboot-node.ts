@@ -167,7 +167,7 @@ export class NodeReboot {
       signal,
     );
     for (const { Name, Operation, Copies } of volumes) {
-      if (Operation !== undefined && Operation.EndedAt === undefined)
+      if (Operation !== undefined && Operation.EndedAt === undefined && !Operation.Awaits)
         return `a ${Operation.Kind} of volume ${Name} has not ended`;
       const { Node, Activity } = Copies.find(({ NodeID }) => NodeID === this.#node.id) ?? {};
       if (Activity !== undefined) return `volume ${Name} on ${Node}: ${Activity.Text}`;

@@ -48,8 +48,8 @@ export async function runComposeDown(
   const waves = inWaves(dependencies, going).toReversed();
   using unlessRemoved = new DisposableStack();
   // The removal stops all at once, but a service may need its dependencies until it has ended.
-  const prepare = async (): Promise<void> => {
-    if (stack.Contents === undefined) return;
+  const prepare = async (): Promise<boolean> => {
+    if (stack.Contents === undefined) return false;
     // A failed `pre_stop` shows only while its service exists.
     const label = [`${stackNamespaceLabel}=${name}`, HookLabel.pre_stop];
     const stopsAll =
@@ -64,9 +64,10 @@ export async function runComposeDown(
         ),
       );
     const verb = services.length === 0 ? 'down' : 'remove';
-    if (early.length === 0 && (verb === 'down' || going.length === 1)) return;
+    if (early.length === 0 && (verb === 'down' || going.length === 1)) return false;
     const finish = await beginCommand(context, { found, verb, waves, flags }, signal);
     for (const wave of early) await finish(wave);
+    return true;
   };
   if (services.length === 0) {
     const spared = Object.keys(stack.PathClasses).map((path) => pathVolumeName(name, path));

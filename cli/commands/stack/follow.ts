@@ -86,8 +86,10 @@ export async function followRelease(
   const {
     DataAdvice = `if the release has damaged the data, run "shoal stack rollback ${Stack} --data"`,
   } = status;
-  if (status.Failure && Checkpoint?.State === 'kept' && DataAdvice)
-    context.err(`${printable(DataAdvice)}\n`);
+  // The advice says how to bring back a volume that has moved since.
+  const isUndoable =
+    Checkpoint?.State === 'kept' || (Checkpoint?.State === 'incomplete' && status.DataAdvice);
+  if (status.Failure && isUndoable && DataAdvice) context.err(`${printable(DataAdvice)}\n`);
   if (status.DataUndoable)
     context.err(
       `to bring back the replaced data, run "shoal stack rollback ${printable(Stack)} --data --undo"\n`,

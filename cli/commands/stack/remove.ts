@@ -20,8 +20,8 @@ interface StackRmArgs {
   readonly flags: StackRmFlags;
   /** The volumes that stay despite `--volumes`. */
   readonly spared?: readonly string[];
-  /** Runs once the user has agreed. */
-  readonly prepare?: () => Promise<void>;
+  /** Runs once the user has agreed. Returns true if it has named the work that the removal interrupts. */
+  readonly prepare?: () => Promise<boolean>;
 }
 
 /** `stack rm` */
@@ -41,11 +41,11 @@ export async function runStackRm(
     const question = `Remove stack ${name}?`;
     await confirm(context, { consequences, question, yes: flags.yes }, signal);
   }
-  await prepare?.();
+  const hasWarned = await prepare?.();
   // A removal is resumed only if the services still have these versions.
   const current = prepare === undefined ? stack : await read();
   const removal = await remove(context, current, { ...flags, spared }, signal);
-  context.err(interruptionNote(removal));
+  if (hasWarned !== true) context.err(interruptionNote(removal));
   const lines = [
     ...removal.Services.map((service) => `removed service ${service}`),
     ...removal.RemovedVolumes.map((volume) => `removed volume ${volume}`),

@@ -66,3 +66,14 @@ function masked(release: ReleaseSummary, mask: (text: string) => string): Releas
     RollbackFailure: hide(release.RollbackFailure),
   };
 }
+
+/** Hides the names of other stacks from a stack token in some texts of a report. */
+export function withMasked<
+  Key extends string,
+  Report extends Partial<Record<Key, string | undefined>>,
+>(view: StoreView, { scope }: RequestContext, report: Report, ...keys: readonly Key[]): Report {
+  if (scope === undefined) return report;
+  const mask = foreignNameMask({ view, scope });
+  const texts = keys.map((key) => [key, report[key] && mask(report[key])] as const);
+  return { ...report, ...Object.fromEntries(texts) };
+}

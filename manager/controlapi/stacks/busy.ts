@@ -1,5 +1,6 @@
 // Words for what the table of operations rules on a request that changes a stack.
 import { ShoalError } from '../../../common/pure/errors.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { StackPlan } from '../../../proto/http/stacks.ts';
 import type { Activity, Wanted } from '../../operations/activity.ts';
@@ -11,6 +12,8 @@ import { swapText, whyUnstoppable } from '../../releases/data-rollback.ts';
 import { awaitedText } from '../../releases/waiting.ts';
 import { releaseTitle } from '../../specs/stack.ts';
 import type { StoreView } from '../../store/view.ts';
+import { activeOperation, operationKindOf } from '../../volumes/rules/changes.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
 import type { Planned } from './plan.ts';
 
 /** What keeps a request from being stored now. Besides a refusal that is any release, because a stack has one at a time. */
@@ -80,8 +83,17 @@ export function withTurnWarnings(
       : [];
   });
   const stops = kind === 'data-rollback' ? everyService(view, plan.Stack) : stopped;
-  const warnings = turnWarnings(
-    rulingOn(view, releaseWork(view, { kind, stack: plan.Stack, stops })),
-  );
-  return { ...plan, Warnings: [...plan.Warnings, ...warnings] };
+  const wanted = releaseWork(view, { kind, stack: plan.Stack, stops });
+  // The release goes first, so its author must know what follows.
+  const restores = (kind === 'data-rollback' ? [] : (wanted.volumes ?? [])).flatMap((name) => {
+    const operation = activeOperation(volumeRow(view, name));
+    if (!operation?.waitingSinceMs || operationKindOf(operation) !== 'restore') return [];
+    return {
+      Message: `the restore of volume ${name} waits, and will then replace what this release writes: "shoal volume restore ${shellQuote(name)} --cancel" ends it`,
+    };
+  });
+  return {
+    ...plan,
+    Warnings: [...plan.Warnings, ...turnWarnings(rulingOn(view, wanted)), ...restores],
+  };
 }

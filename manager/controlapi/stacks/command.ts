@@ -21,6 +21,7 @@ import type {
 import { hasExited } from '../../../proto/http/stop-start.ts';
 import type { ReleaseCaller } from '../../../proto/ports/stack-api.ts';
 import { onStack, rulingOn, titlesOf } from '../../operations/ruling.ts';
+import { everyService } from '../../operations/work.ts';
 import { submitChange, type Change } from '../../proposer/submit.ts';
 import { endedByRemoval } from '../../releases/checkpoints/held.ts';
 import { isAction, isKept, withoutServices } from '../../releases/commands.ts';
@@ -112,7 +113,7 @@ function commandChange(
   const wanted =
     verb === 'start' || verb === 'restart'
       ? { ...onStack(verb, stack), needs: ids }
-      : onStack('stop', stack, ids);
+      : onStack('stop', stack, verb === 'down' ? everyService(now, stack) : ids);
   const { outcome, interrupted } = rulingOn(now, wanted);
   // Only a release starts what a failed data rollback keeps stopped.
   if (outcome === 'refuse')

@@ -24,7 +24,7 @@ import { stackKey } from '../../store/tables/stacks.ts';
 import { isOver } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { removeServiceChange } from '../services/service.ts';
-import { submitAnyway } from '../../proposer/submit.ts';
+import { type Change, submitAnyway } from '../../proposer/submit.ts';
 import { endSeedChange } from '../../trees/tree-changes.ts';
 import { objectsOfStack } from './cleanup.ts';
 import { checkNothingNew } from './contents.ts';
@@ -42,6 +42,13 @@ import { isStalled } from '../../lifecycle/node-health.ts';
 import type { Activity } from '../../operations/activity.ts';
 import { onStack, titlesOf } from '../../operations/ruling.ts';
 import { everyService } from '../../operations/work.ts';
+import { hasFeature } from '../../store/levels.ts';
+import {
+  activeOperation,
+  begunOperation,
+  failOperation,
+  readVolume,
+} from '../../volumes/rules/changes.ts';
 import { admitted } from './busy.ts';
 import { keptObjectOps } from './kept-objects.ts';
 
@@ -90,8 +97,9 @@ export async function removeStack(
   let Interrupted: string | undefined;
   const prepare = (now: StoreView): [] => {
     // A resumed removal takes the lock of its first attempt over, instead of waiting for it to expire. A `down` has a command.
+    const ownLock = hasFeature(now, 'waitingOperations') ? 'removal' : 'staging';
     const owns = ({ kind }: Activity): boolean =>
-      kind === 'command' || (resumed !== undefined && kind === 'removal');
+      kind === 'command' || (resumed !== undefined && kind === ownLock);
     const wanted = { ...onStack('remove', stack, everyService(now, stack)), owns };
     Interrupted = titlesOf(admitted(now, wanted, parts.nowMs()).interrupted) || undefined;
     if (resumed) checkNothingNew(now, stack, resumed);
@@ -115,6 +123,8 @@ export async function removeStack(
     for (const { kind, spec, removal } of objectsOfStack(view, stack))
       await remove(`the ${kind} ${spec.name}`, lock.write(removal));
     const doomed = volumes.filter((name) => withVolumes && !spared.includes(name));
+    for (const name of doomed.filter((one) => activeOperation(volumeRow(view, one))))
+      await lock.write((now) => withoutWaiting(now, name, parts.nowMs()));
     if (doomed.length > 0) await awaitTasks(parts, { stack, doomed }, lock, caller.context.signal);
     const seeds = [...new Set([...doomed, ...seeded])].filter(
       (name) => withVolumes && !spared.includes(name) && hasUnneededSeed(view, stack, name),
@@ -296,4 +306,12 @@ async function removeVolume(
     const [left] = [...Kept, ...Failed];
     if (left !== undefined) throw refused(`its copy on ${left.Node} was kept: ${left.Reason}`);
   }
+}
+
+/** An operation that has waited for the stack's work would begin afterwards, and keep the volume from being deleted. */
+function withoutWaiting(view: StoreView, name: string, nowMs: number): Change<void> {
+  const row = volumeRow(view, name);
+  const failure = { code: 'cancelled', error: 'its stack was removed' } as const;
+  const ops = row && !begunOperation(row) ? failOperation(view, row, failure, nowMs) : [];
+  return { ...stagingChange(ops), reads: readVolume(view, name) };
 }

@@ -28,7 +28,7 @@ import { verdictDraft } from '../../releases/verdict.ts';
 import { listStacks, releaseStatus, stackDetails } from '../../releases/views.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
-import { releaseStatusFor, stackFor } from '../scope/scoped-releases.ts';
+import { releaseStatusFor, stackFor, withMasked } from '../scope/scoped-releases.ts';
 import { viewFor } from '../scope/scoped-view.ts';
 import { findService } from '../services/service.ts';
 import { submitAnyway, submitChange } from '../../proposer/submit.ts';
@@ -106,7 +106,15 @@ export class StackControl implements StackApi {
     if (details === undefined) throw new ShoalError('notFound', `stack ${stack} not found`);
     const commands = view.row(Table.stacks, stack)?.releases.commands ?? [];
     const Commands = hasFeature(view, 'stackCommands')
-      ? commands.map((one) => commandStatus(view, one, this.#planner.nowMs()))
+      ? commands.map((one) =>
+          withMasked(
+            view,
+            context,
+            commandStatus(view, one, this.#planner.nowMs()),
+            'Message',
+            'Awaits',
+          ),
+        )
       : undefined;
     return { ...stackFor(view, context, details), Commands, Contents: contentsOf(view, stack) };
   }
@@ -289,7 +297,7 @@ export class StackControl implements StackApi {
         { stack, withVolumes, spared, resumed },
       );
       await this.#cluster.images.removeConfined(context, stack);
-      return removal;
+      return withMasked(staging.proposer.view, context, removal, 'Interrupted');
     });
   }
 
@@ -299,12 +307,9 @@ export class StackControl implements StackApi {
     request: CommandRequest,
   ): Promise<CommandStart> {
     const staging = await this.#planner.staging(caller.context, stack);
-    return await storeCommand(
-      { ...staging, nodes: this.#planner.nodes(caller.context) },
-      caller,
-      stack,
-      request,
-    );
+    const parts = { ...staging, nodes: this.#planner.nodes(caller.context) };
+    const started = await storeCommand(parts, caller, stack, request);
+    return withMasked(staging.proposer.view, caller.context, started, 'Interrupted');
   }
 
   async keep(context: RequestContext, stack: string): Promise<void> {

@@ -91,7 +91,7 @@ export function planRestore(view: StoreView, target: RestoreTarget): RestorePlan
   const { awaited } = rulingOn(view, onVolumes(view, 'restore', [name]));
   if (isInPlace && awaited.length > 0 && !(row && hasVanished(view, row)))
     consequences.push(
-      `The restore waits for ${titlesOf(awaited)}, and then also replaces what that has written.`,
+      `The restore waits for ${titlesOf(awaited)}, and then also replaces what was written meanwhile.`,
     );
   consequences.push(...checkVolumes(view, 'restore', [name]).map(({ text }) => text));
   return { name, node, isInPlace, consequences };

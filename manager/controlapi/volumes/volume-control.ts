@@ -32,6 +32,7 @@ import { describeVolume } from '../../volumes/rules/policy.ts';
 import { ownsVolume } from '../../releases/owners.ts';
 import { freshView } from '../fresh-view.ts';
 import { foreignNameMask } from '../limits/masks.ts';
+import { withMasked } from '../scope/scoped-releases.ts';
 import { volumeProblemsFor, withOwnServices } from '../scope/scoped-reports.ts';
 import { viewFor } from '../scope/scoped-view.ts';
 import { cancelChange } from './cancel.ts';
@@ -164,7 +165,7 @@ function isChoice({ Kind }: VolumeProblem): boolean {
 function volumeFor(view: StoreView, context: RequestContext, volume: ClusterVolume): ClusterVolume {
   const [{ scope }, { Operation }] = [context, volume];
   if (!scope || !Operation) return withOwnServices(view, context, volume);
-  const [mask, { Awaits, Notes }] = [foreignNameMask({ view, scope }), Operation];
-  const masked = { ...Operation, Awaits: Awaits && mask(Awaits), Notes: Notes?.map(mask) };
+  const Notes = Operation.Notes?.map(foreignNameMask({ view, scope }));
+  const masked = withMasked(view, context, { ...Operation, Notes }, 'Awaits', 'Error');
   return withOwnServices(view, context, { ...volume, Operation: masked });
 }

@@ -65,9 +65,11 @@ export class CronDecider implements Decider {
       return decisionOf(service, 'cron schedule set', { ...job, nextRunAtMs });
     }
     const isNewSchedule = job.nextRunAtMs === 0;
-    // The run stays due, so it fires once afterwards.
+    // The run stays due, so it fires once afterwards. The run that it replaces may be what holds it back.
     if (!isNewSchedule && awaitedByJob(view, service, 'cron', now.clusterMs))
-      return { ...noDecision, wakeAtMs: now.nowMs + heldPollMs };
+      return cron.overlap === 'replace' && job.runs.some(isActiveRun)
+        ? decisionOf(service, 'cron run replaced', withRunsReplaced(job))
+        : { ...noDecision, wakeAtMs: now.nowMs + heldPollMs };
     const due = isBarred(view, service.current.spec, 'cron')
       ? skipRun(job, 'its stack is a copy without --allow cron')
       : planDueRun(job, cron.overlap, lateMs);

@@ -19,7 +19,7 @@ import { isScheduled } from '../../specs/cron-labels.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { activeOperation } from '../../volumes/rules/changes.ts';
 import { nodeRef } from '../../volumes/rules/copies.ts';
-import { volumeRow } from '../../volumes/rules/users.ts';
+import { volumeRow, volumeGroup } from '../../volumes/rules/users.ts';
 
 /** Says how a stack returns to the checkpoint that a release has taken. */
 export function dataRollbackAdvice(
@@ -36,13 +36,23 @@ export function dataRollbackAdvice(
 
 /** A checkpoint stays on its node. Says how its volumes return there, if one has moved or is about to; otherwise empty. */
 export function wayBack(view: StoreView, volumes: readonly CheckpointVolume[]): string {
-  const moved = volumes.find((one) => hasLeft(volumeRow(view, one.name), one));
-  const node = moved && view.node(asId<'node'>(moved.nodeId));
-  if (!node) return '';
-  const ref = nodeRef(view, node);
-  const isClosed = node.spec.availability !== NodeAvailability.active;
-  const reopen = isClosed ? `"shoal node update --availability active ${ref}" and ` : '';
-  return `run ${reopen}"shoal volume move ${shellQuote(moved.name)} ${ref}"`;
+  const moved = volumes.filter((one) => hasLeft(volumeRow(view, one.name), one));
+  const commands = moved.flatMap(({ name, nodeId }) => {
+    const [node, row] = [view.node(asId<'node'>(nodeId)), volumeRow(view, name)];
+    // Volumes that services tie together move with the first of them.
+    const first =
+      row && volumeGroup(view, row).find(({ id }) => moved.some((one) => one.name === id));
+    if (!node || first !== row) return [];
+    const ref = nodeRef(view, node);
+    const isClosed = node.spec.availability !== NodeAvailability.active;
+    return [
+      ...(isClosed ? [`node update --availability active ${ref}`] : []),
+      `volume move ${shellQuote(name)} ${ref}`,
+    ];
+  });
+  return commands.length === 0
+    ? ''
+    : `run ${[...new Set(commands)].map((one) => `"shoal ${one}"`).join(' and ')}`;
 }
 
 function hasLeft(row: VolumeRow | undefined, { nodeId }: CheckpointVolume): boolean {
@@ -58,7 +68,7 @@ export function leftCheckpointNotes(view: StoreView, row: VolumeRow): readonly s
     const failed = unrepairedFailure(releases);
     const copy = failed?.checkpoint.volumes.find(({ name }) => name === row.id);
     if (!failed || !copy || !hasLeft(row, copy)) return [];
-    return `the checkpoint of the failed release ${failed.number} of ${id} stays on ${nodeNameOf(view, copy.nodeId)}, and "shoal volume prune" or the removal of that node deletes it. To undo that release's changes to the data, ${dataRollbackAdvice(view, id, failed)}`;
+    return `the checkpoint of the failed release ${failed.number} of stack ${id} stays on ${nodeNameOf(view, copy.nodeId)}, and "shoal volume prune" or the removal of that node deletes it. To undo that release's changes to the data, ${dataRollbackAdvice(view, id, failed)}`;
   });
 }
 

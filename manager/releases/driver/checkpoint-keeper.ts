@@ -11,6 +11,7 @@ import {
   type Checkpoint,
   type CheckpointCopy,
   type Release,
+  newReleaseExtension,
 } from '../../../proto/gen/objects.ts';
 import { catchUp, type Subscribe, wakeOn } from '../../leader/jobs.ts';
 import { LeaderWriter, type LeaderWriterParts } from '../../leader/leader-writer.ts';
@@ -28,12 +29,15 @@ import { asId } from '../../../common/pure/ids.ts';
 import { ProgressMarks } from '../../../common/pure/progress-text.ts';
 import { errorOf } from '../../../common/run/failures.ts';
 import { releaseActivities, type NodeChannels } from '../../controlapi/stacks/activities.ts';
+import { hasFeature } from '../../store/levels.ts';
+import type { StoreView } from '../../store/view.ts';
 import { begunOperation } from '../../volumes/rules/changes.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
+import { extensionStepMs } from '../extensions.ts';
 
 /** A release that has no image to fetch begins its checkpoint sooner. */
 const prepareAfterMs = 2500;
-const progressPollMs = 10_000;
+const operationPollMs = 2000;
 const removalRetryMs = 10_000;
 
 type Parts = NodeJobParts &
@@ -103,7 +107,7 @@ export class CheckpointKeeper {
     await this.#parts.clock.sleep(prepareAfterMs, signal);
     const { view } = this.#parts.proposer;
     const { volumes, obstacle } = scopeOfRelease(view, stack, release);
-    const isFree = !obstacle && volumes.every(({ name }) => !begunOperation(volumeRow(view, name)));
+    const isFree = !obstacle && !hasOperation(view, volumes);
     const jobs =
       release.checkpoint && isFree
         ? jobsByNode(this.#parts.streams, { ...release.checkpoint, volumes })
@@ -121,10 +125,10 @@ export class CheckpointKeeper {
     try {
       await using group = new TaskGroup(signal);
       const take = this.#take.bind(this, name, release);
-      // The release's deadline ends a checkpoint that it demands. The default one moves while nodes copy.
+      // The release's deadline ends a checkpoint that it demands. The default one moves while the copy advances.
       const { isDemanded = false } = release.checkpoint ?? {};
       if (isDemanded && release.isExtensible)
-        group.spawn('stall', () => this.#abortAtStall(group, name, release.timeoutMs));
+        group.spawn('progress', (inner) => this.#storeProgress(name, inner));
       outcome = await (isDemanded ? take(group.signal) : withDeadline(limit, take));
     } catch (error) {
       if (signal.aborted || !isShoalError(error)) throw error;
@@ -141,22 +145,33 @@ export class CheckpointKeeper {
     }, signal);
   }
 
-  async #abortAtStall(group: TaskGroup, name: string, stallMs: number): Promise<void> {
+  async #storeProgress(name: string, signal: AbortSignal): Promise<void> {
     const [{ clock, proposer }, marks] = [this.#parts, new ProgressMarks()];
-    let last = 'no node has begun';
-    for (let sinceMs = clock.nowMs(); clock.nowMs() < sinceMs + stallMs;) {
-      await clock.sleep(progressPollMs, group.signal);
-      for (const line of await releaseActivities(this.#parts, proposer.view, name, group.signal))
-        if (marks.advances(line)) [last, sinceMs] = [line, clock.nowMs()];
+    for (;;) {
+      await clock.sleep(extensionStepMs, signal);
+      const lines = await releaseActivities(this.#parts, proposer.view, name, signal);
+      if (lines.filter((line) => marks.advances(line)).length === 0) continue;
+      await this.#writer.write((view) => {
+        const [stack, extensions] = [
+          view.row(Table.stacks, name),
+          [newReleaseExtension({ atMs: this.#writer.nowMs })],
+        ];
+        const release = takingRelease(stack);
+        return stack && release && checkpointDraft(stack, { ...release, extensions }, {});
+      }, signal);
     }
-    const text = `it has not advanced for ${stallMs / 1000} s (${last}): repeat the command, which continues the copy`;
-    group.abort(new ShoalError('timeout', text));
   }
 
   async #take(stack: string, release: Release, signal: AbortSignal): Promise<Partial<Checkpoint>> {
-    const { proposer } = this.#parts;
+    const { proposer, clock } = this.#parts;
     const { isDemanded = false } = release.checkpoint ?? {};
     const scope = (): CheckpointScope => scopeOfRelease(proposer.view, stack, release);
+    // Below level 7, an operation cannot wait for the release.
+    while (
+      !hasFeature(proposer.view, 'waitingOperations') &&
+      hasOperation(proposer.view, scope().volumes)
+    )
+      await clock.sleep(operationPollMs, signal);
     const nodes = scope().volumes;
     const step = { ...repeatable, nodes, conflictRetries: isDemanded ? 10 : 1, signal };
     let attempts = 0;
@@ -183,4 +198,8 @@ export class CheckpointKeeper {
     if (error) this.#parts.log.at('warn', 'cannot delete a checkpoint; retrying', { error });
     await this.#parts.clock.sleep(removalRetryMs, signal);
   }
+}
+
+function hasOperation(view: StoreView, volumes: CheckpointScope['volumes']): boolean {
+  return volumes.some(({ name }) => begunOperation(volumeRow(view, name)));
 }

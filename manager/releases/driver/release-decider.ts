@@ -57,6 +57,7 @@ import { removeServiceChange } from '../../controlapi/services/service.ts';
 import { nextCleanup } from '../../controlapi/stacks/cleanup.ts';
 import { errorText } from '../../controlapi/stacks/draft.ts';
 import { awaitedByRelease } from '../../operations/turns.ts';
+import { stopMsMax } from '../../orchestrator/restart/plan-restart.ts';
 import type { TrafficSource } from '../../orchestrator/update/update-watch.ts';
 import { failedProbes } from '../route-probes.ts';
 import { RollbackProbes } from './rollback-probes.ts';
@@ -74,13 +75,13 @@ import { frozenEvidence } from '../checkpoints/steps.ts';
 import { awaitData } from './data-rollback.ts';
 import { routeHandovers } from './route-handover.ts';
 import { withEffects } from '../checkpoints/advice.ts';
+import { unexitedJobs } from '../waiting.ts';
 import {
   type Next,
   type Stage,
   failing,
   fatal,
   firstOpen,
-  stoppingJobs,
   takeTurn,
   awaitCheckpoint,
   judge,
@@ -364,7 +365,12 @@ function rollBack(scope: Scope, now: DecideTime, probes: RollbackProbes): Next {
   const judged = restorationOf(view, release, nowMs);
   const open = judged.filter((progress) => !isSettled(progress));
   const deadline = deadlineOf(view, release, judged, nowMs);
-  const stopping = stoppingJobs(view, release, deadline);
+  const stopping = unexitedJobs(view, release).flatMap((task) =>
+    unfinished(
+      `job ${task.revision.spec.name} has not exited, and may still write`,
+      Math.max(deadline.atMs(), release.failedAtMs + stopMsMax(task)),
+    ),
+  );
   const evidence = evidenceOf(open, deadline);
   // A service that has failed does not end the rollback of the others.
   const isWaiting = evidence.some((one) => verdictOf([one], nowMs).outcome === 'wait');

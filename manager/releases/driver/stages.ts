@@ -1,22 +1,16 @@
 // The stages before a release's first step. They gather evidence, and only the verdict's table fails the release.
-import { asId } from '../../../common/pure/ids.ts';
 import { unchangedBecause } from '../../../common/pure/unchanged-cause.ts';
-import { CheckpointState, type Release } from '../../../proto/gen/objects.ts';
-import { mustStop } from '../../lifecycle/overlap.ts';
+import { CheckpointState } from '../../../proto/gen/objects.ts';
 import { readsOf } from '../../operations/ruling.ts';
 import { awaitedByRelease, firstStepOf } from '../../operations/turns.ts';
 import { isAtWork, nodesOfStack } from '../../operations/work.ts';
-import { stopMsMax } from '../../orchestrator/restart/plan-restart.ts';
 import { pollPauseMs } from '../../orchestrator/update/image-needs.ts';
 import { verdictOf } from '../../orchestrator/verdict/verdict.ts';
-import { isScheduled } from '../../specs/cron-labels.ts';
-import { partsOf, putRelease, readReleases } from '../../specs/stack.ts';
+import { putRelease, readReleases } from '../../specs/stack.ts';
 import type { Draft } from '../../store/decider.ts';
-import { isActiveRun, isJobSpec } from '../../store/job.ts';
 import { hasFeature } from '../../store/levels.ts';
-import type { StoreView } from '../../store/view.ts';
 import { checkpointDraft, leftOutText } from '../checkpoints/steps.ts';
-import { deadlineOf, type Deadline } from '../deadline.ts';
+import { deadlineOf } from '../deadline.ts';
 import { type PartProgress, type ReleaseEvidence, afterFailure, faultWith } from '../progress.ts';
 import { withFinalTally } from '../release-traffic.ts';
 import { withTried } from '../updates/checks.ts';
@@ -103,38 +97,17 @@ export function awaitCheckpoint(scope: Scope): ReturnType<Stage> {
   if (state === CheckpointState.checkpointWanted)
     return checkpointDraft(stack, release, { state: CheckpointState.checkpointTaking });
   // Any other checkpoint is given up at its own limit, and the release goes on.
-  if (state === CheckpointState.checkpointTaking)
-    return isDemanded
-      ? untilTimeout(scope, 'taking its checkpoint')
-      : unfinished('it was taking its checkpoint');
+  if (state === CheckpointState.checkpointTaking) {
+    if (!isDemanded) return unfinished('it was taking its checkpoint');
+    if (!release.isExtensible) return untilTimeout(scope, 'taking its checkpoint');
+    const why = `the checkpoint has not advanced for ${release.timeoutMs / 1000} s: repeat the command, which continues the copy`;
+    return unfinished(
+      unchangedBecause(why),
+      deadlineOf(scope.view, release, [], scope.nowMs).atMs(),
+    );
+  }
   const isSkipped = state === CheckpointState.checkpointSkipped;
   const lacking = release.isScheduled ? leftOutText(release.checkpoint) : undefined;
   if (!lacking && !(isSkipped && (isDemanded || release.isScheduled))) return [];
   return fatal(unchangedBecause(lacking ?? `the checkpoint failed: ${reason}`));
-}
-
-/** The jobs that a failed release has started may write until their containers have exited. */
-export function stoppingJobs(
-  view: StoreView,
-  release: Release,
-  deadline: Deadline,
-): readonly ReleaseEvidence[] {
-  return partsOf(view, release).flatMap((part) => {
-    const { name, service, serviceId } = part.spec;
-    if (!part.step || !service || !isJobSpec(service) || isScheduled(service)) return [];
-    const runs = view.service(asId<'service'>(serviceId))?.job?.runs.filter(isActiveRun) ?? [];
-    return view
-      .tasksOfService(asId<'service'>(serviceId))
-      .filter(
-        (task) => mustStop(view, task) && !runs.some((run) => run.iteration === task.jobIteration),
-      )
-      .map((task): ReleaseEvidence => ({
-        kind: 'unready',
-        deadlineMs: Math.max(deadline.atMs(), release.failedAtMs + stopMsMax(task)),
-        fault: {
-          ...faultWith(name, `${name} has not exited, and may still write`),
-          timedOut: true,
-        },
-      }));
-  });
 }

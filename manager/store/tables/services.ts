@@ -15,6 +15,7 @@ import {
   type PortConfig,
   type ServiceSpec,
 } from '../../../proto/gen/specs.ts';
+import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import {
   groupsKey,
   hubKey,
@@ -38,6 +39,7 @@ import {
   sharesKey,
 } from '../container-options.ts';
 import { isJobSpec, withRunTimes } from '../job.ts';
+import { stackKey } from './stacks.ts';
 
 /** A service's row holds its spec as revisions, which snapshots store as records of their own. */
 export const services: TableDescription<ServiceRow, Service> = {
@@ -118,6 +120,7 @@ export const services: TableDescription<ServiceRow, Service> = {
   references: (row) => referencesOf(row.current.spec),
   keys: (row) => [
     nameKey(row.current.spec.name),
+    stackKey(row.current.spec.labels.get(stackNamespaceLabel) ?? ''),
     ...(row.current.spec.task?.container?.shares.length ? [sharesKey] : []),
     ...(publishesPorts(row) ? [portsKey] : []),
     ...(row.current.spec.route === undefined ? [] : [routesKey]),

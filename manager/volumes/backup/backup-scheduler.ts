@@ -45,6 +45,7 @@ import { standbyGroup } from '../rules/standby/pairs.ts';
 import { readsStandby, type Batch } from './standby-backups.ts';
 import { deadlines } from '../../deadlines.ts';
 import { onVolumes, rulingOn } from '../../operations/ruling.ts';
+import { hasFeature } from '../../store/levels.ts';
 import { backupMethod } from '../rules/backup-method.ts';
 
 /** Backups that the leader runs at once. Fewer than `maxVolumeOperations`, so that a move need not wait for them. */
@@ -212,7 +213,7 @@ export class BackupScheduler {
     const state = storedBackups(this.#view, name)?.state;
     const atMs = state === undefined ? Infinity : nextAttemptMs(state, this.#parts.calendar);
     const last = volume?.operation;
-    if (last !== undefined && atMs <= this.#writer.nowMs && this.#hasToWait(name))
+    if (volume && atMs <= this.#writer.nowMs && this.#hasToWait(name))
       return this.#writer.nowMs + turnPollMs;
     if (atMs === 0 || last === undefined) return atMs;
     if (last.kind !== VolumeOperationKind.operationBackup)
@@ -223,13 +224,13 @@ export class BackupScheduler {
     return Math.max(atMs, nextMs);
   }
 
-  /** True while the volume has another operation. The backup waits for releases and jobs later, as an operation of its own. */
+  /** True while the volume has another operation. From level 7, the backup waits for releases and jobs later, as an operation of its own. */
   #hasToWait(name: string): boolean {
     const view = this.#view;
     if (!begunOperation(volumeRow(view, name)) && backupMethod(view, name).mode !== 'stop')
       return false;
     return rulingOn(view, onVolumes(view, 'backup', [name]), this.#writer.nowMs).awaited.some(
-      ({ volumes }) => volumes,
+      ({ volumes, release }) => volumes ?? (release && !hasFeature(view, 'waitingOperations')),
     );
   }
 

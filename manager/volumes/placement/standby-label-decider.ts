@@ -1,4 +1,5 @@
 import { Facet, Table } from '../../../proto/gen/objects.ts';
+import { refuserOf } from '../../operations/ruling.ts';
 import { remainingMs } from '../../orchestrator/slot/decision-time.ts';
 import { readServiceSpec } from '../../orchestrator/slot/drafts.ts';
 import { activeRelease, isMember, partsOf, stackOf } from '../../specs/stack.ts';
@@ -15,7 +16,6 @@ import {
 import type { StoreEvent } from '../../store/events.ts';
 import type { StoreView } from '../../store/view.ts';
 import { adoptionOf } from '../rules/adoption.ts';
-import { activeOperation } from '../rules/changes.ts';
 import { beginPairs, failedPairing } from '../rules/standby/begin.ts';
 import { mainUses, wantedSizes, type Sizes } from '../rules/standby/wanted.ts';
 import { slotsBoundTo, volumeRow } from '../rules/users.ts';
@@ -94,5 +94,7 @@ function nextDraft(
 /** True while an operation or an adoption must end first. */
 function isBusy(view: StoreView, name: string): boolean {
   const row = volumeRow(view, name);
-  return row ? activeOperation(row) !== undefined : adoptionOf(view, name).kind !== 'new';
+  return row
+    ? refuserOf(view, 'move', [name]) !== undefined
+    : adoptionOf(view, name).kind !== 'new';
 }

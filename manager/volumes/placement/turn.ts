@@ -29,6 +29,7 @@ import {
   putOperation,
   stopsTasks,
   volumesOfOperation,
+  isScheduledBackup,
 } from '../rules/changes.ts';
 import { homeNode } from '../rules/copies.ts';
 import { homedRows } from '../rules/gate.ts';
@@ -60,7 +61,10 @@ function awaitedByOperation(
   const { awaited } = rulingOn(view, { ...wanted, owns: ({ id }) => id === operation.id });
   const isNeeded = ({ release }: Activity): boolean =>
     release !== undefined && rows.some((row) => isNeededBy(view, release, row));
-  return awaited.some(isNeeded) ? undefined : awaited.find(({ needs }) => stops || !needs);
+  if (!awaited.some(isNeeded)) return awaited.find(({ needs }) => stops || !needs);
+  // As a part of the release it cuts one-offs. It still waits for the jobs that use a running server, such as the release's own.
+  const isServing = rows.some((row) => tasksMounting(view, row.id, row.home.nodeId).some(isLive));
+  return awaited.find((one) => one.kind === 'job' && stops && isServing);
 }
 
 /** What an operation that is stored as waiting waits for. */
@@ -72,7 +76,8 @@ export function awaitedByVolume(view: StoreView, row: VolumeRow | undefined): Ac
 }
 
 /** No work can go on with data that is lost, or whose home is broken. A suspect home is neither. */
-function isWayOut(view: StoreView, row: VolumeRow, { toNodeId }: VolumeOperation): boolean {
+function isWayOut(view: StoreView, row: VolumeRow, { kind, toNodeId }: VolumeOperation): boolean {
+  if (kind === VolumeOperationKind.operationRestore && toNodeId !== row.home.nodeId) return true;
   const home = homeNode(view, row);
   if (home === undefined || nodeIs(home, 'down') || hasVanished(view, row) || isRestoring(view))
     return true;
@@ -124,19 +129,17 @@ export function turnChange(
       row.operation ? [putOperation(row.id, { ...row.operation, ...fields })] : [],
     );
   const [isWaiting, list] = [operation.waitingSinceMs > 0, names.join(', ')];
-  const awaited = awaitedByOperation(view, operation, stops || operation.wasReady);
-  const canWait = hasFeature(view, 'waitingOperations');
-  // Below level 7 no wait can be stored. A backup then fails for a release, and is repeated.
-  const givesUp = canWait
-    ? nowMs >= givesUpAtMs(rows[0])
-    : operationKindOf(operation) === 'backup' && awaited?.release;
-  if (awaited && givesUp) {
+  // Below level 7 no wait can be stored.
+  const awaited =
+    hasFeature(view, 'waitingOperations') &&
+    awaitedByOperation(view, operation, stops || operation.wasReady);
+  if (awaited && nowMs >= givesUpAtMs(rows[0])) {
     const error = `it gave up waiting for ${awaited.title}, which "${awaited.ending}" ends`;
     return draft(reasonWith('volume backup failed', list), (row) =>
       failOperation(view, row, { code: 'failed', error }, nowMs),
     );
   }
-  if (awaited && canWait)
+  if (awaited)
     return isWaiting
       ? undefined
       : put(reasonWith('volume waits', `${list} waits for ${awaited.title}`), {
@@ -152,10 +155,6 @@ export function turnChange(
 
 /** Only a scheduled backup gives up. */
 export function givesUpAtMs(row: VolumeRow | undefined): number {
-  const [operation, { requested = 0, served = 0 } = {}] = [activeOperation(row), row?.backups];
-  const isScheduled =
-    operation?.kind === VolumeOperationKind.operationBackup && requested <= served;
-  return isScheduled && operation.waitingSinceMs > 0
-    ? operation.waitingSinceMs + deadlines.backupWaitMs
-    : Infinity;
+  const sinceMs = isScheduledBackup(row) && row?.operation?.waitingSinceMs;
+  return sinceMs ? sinceMs + deadlines.backupWaitMs : Infinity;
 }

@@ -189,3 +189,9 @@ export function failureOf({ kind, snapshot }: VolumeOperation, thrown: ShoalErro
   const isLasting = thrown.code === 'diskFull' || thrown.fields['isLasting'] === true;
   return { code: isLasting ? 'lasting' : 'failed', error };
 }
+
+/** True for a backup with stopped tasks for which no user has asked. */
+export function isScheduledBackup(row: VolumeRow | undefined): boolean {
+  const { requested = 0, served = 0 } = row?.backups ?? {};
+  return activeOperation(row)?.kind === VolumeOperationKind.operationBackup && requested <= served;
+}

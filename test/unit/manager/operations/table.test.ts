@@ -20,8 +20,8 @@ const firsts = {
   copying: 'A move, restore or backup copies while the tasks run',
   finishing: 'A move, restore or backup stops the tasks, or has waited to stop them',
   resuming: 'The tasks start again after that, for at most two minutes',
-  waiting: 'A move, restore or drain waits',
-  'waiting-backup': 'A backup waits',
+  waiting: 'A move, restore, drain or requested backup waits',
+  'waiting-backup': 'A scheduled backup waits',
   reboot: "`cluster reboot` has drained the node of the stack's data",
   maintenance: '`cluster reboot`, `upgrade` or `rm` is in progress',
 };
