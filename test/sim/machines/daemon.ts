@@ -496,7 +496,7 @@ export class Daemon {
     return await startWorker({
       ...session,
       room,
-      ...volumeParts(this.#parts, this),
+      ...this.#planted.volumeParts(volumeParts(this.#parts, this)),
       nodeId: identity.current.nodeId,
       hostname: node.name,
       engine: this.#engine,

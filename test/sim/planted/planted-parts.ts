@@ -4,6 +4,7 @@ import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import type { ConsensusPort } from '../../../manager/consensus/port.ts';
 import type { ManagerParts } from '../../../manager/parts.ts';
 import type { PublishedPorts } from '../../../worker/proxy/port.ts';
+import type { WorkerParts } from '../../../worker/worker.ts';
 
 /**
  * Hooks with which a test injects a buggy component into every daemon, to check that the simulator
@@ -16,6 +17,8 @@ export interface PlantedParts {
   /** Wraps the API that a manager's users call. */
   readonly api: (api: ClusterApi) => ClusterApi;
   readonly managerParts: Partial<ManagerParts>;
+  /** Wraps a worker's ports for volumes. */
+  readonly volumeParts: (parts: Partial<WorkerParts>) => Partial<WorkerParts>;
   /**
    * Wraps the port between a manager's main thread and its consensus thread.
    * @param index the index of the manager's machine
@@ -29,5 +32,6 @@ export const noPlantedParts: PlantedParts = {
   publishedPorts: (ports) => ports,
   api: (api) => api,
   managerParts: {},
+  volumeParts: (parts) => parts,
   consensus: (port) => port,
 };
