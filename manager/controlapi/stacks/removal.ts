@@ -20,7 +20,7 @@ import {
   tasksOfRemoved,
 } from '../../specs/stack.ts';
 import { deleteOp, homeOf, putOp } from '../../store/ops.ts';
-import { stackKey } from '../../store/tables/stacks.ts';
+import { stackKey, type StackRow } from '../../store/tables/stacks.ts';
 import { isOver } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { removeServiceChange } from '../services/service.ts';
@@ -146,20 +146,23 @@ export async function removeStack(
     const KeptVolumes = existing.filter((name) => !RemovedVolumes.includes(name));
     for (const op of withVolumes ? forgetVolumes(view, stack, KeptVolumes) : [])
       await lock.write(() => stagingChange([op]));
-    await lock.write((_, row) => {
-      const left = volumes.filter((name) => KeptVolumes.includes(name) || !doomed.includes(name));
-      const isGone = withVolumes && left.length === 0;
-      const kept = isGone ? newStackMemory({ nameKey: row.memory.nameKey }) : row.memory;
-      const memory = putMemory({ ...row, memory: kept }, { volumes: left });
-      const { hold, lastNumber } = isGone ? newStackReleases() : row.releases;
-      const ended = { lock: undefined, commands: [], hold, ...(withVolumes && { removed: [] }) };
-      const change = stagingChange([memory, putReleases(row, { ...ended, lastNumber })]);
-      return { ...change, reason: reasonAs('stackRemove', stack) };
-    });
+    const left = volumes.filter((name) => KeptVolumes.includes(name) || !doomed.includes(name));
+    await lock.write((_, row) => lastChange(row, left, withVolumes));
     const Services = services.map(({ current }) => shortName(stack, current.spec)).toSorted();
     return { Services, RemovedVolumes, KeptVolumes, Warnings, Interrupted };
   };
   return await lock.hold(prepare, work, submitAnyway);
+}
+
+/** Gives the lock back. The stack remembers the volumes in `left`. */
+function lastChange(row: StackRow, left: readonly string[], withVolumes: boolean): Change<void> {
+  const isGone = withVolumes && left.length === 0;
+  const kept = isGone ? newStackMemory({ nameKey: row.memory.nameKey }) : row.memory;
+  const memory = putMemory({ ...row, memory: kept }, { volumes: left });
+  const { hold, lastNumber } = isGone ? newStackReleases() : row.releases;
+  const ended = { lock: undefined, commands: [], hold, ...(withVolumes && { removed: [] }) };
+  const change = stagingChange([memory, putReleases(row, { ...ended, lastNumber })]);
+  return { ...change, reason: reasonAs('stackRemove', row.id) };
 }
 
 /** Stores what outlasts the services. */
