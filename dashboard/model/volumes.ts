@@ -51,7 +51,10 @@ export function isOperating({ Operation }: ClusterVolume): boolean {
 /** The operation in progress, or else the kind of the volume's problem, or else whether a service uses it. */
 export function volumeHealth(volume: ClusterVolume, problem: Problem | undefined): Health {
   if (volume.Operation && isOperating(volume))
-    return { tone: 'busy', label: operationVerbs[operationName(volume.Operation)] };
+    return {
+      tone: 'busy',
+      label: volume.Operation.Awaits ? 'waiting' : operationVerbs[operationName(volume.Operation)],
+    };
   if (problem !== undefined) {
     const words = problem.Kind.replace(/^volume-/, '').replaceAll('-', ' ');
     return { ...problemHealth(problem), label: capitalize(words) };

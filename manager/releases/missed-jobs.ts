@@ -92,7 +92,7 @@ export function missedJobNotes(view: StoreView, volume: string, timeMs: number):
 }
 
 export function missedJobRemedy({ current: { spec } }: ServiceRow): string {
-  return `repeat the run with "shoal job run ${spec.name}", or return to the release of that time with "shoal stack rollback ${stackOf(spec)}"`;
+  return `repeat the run with "shoal job run ${spec.name}", or find the release of that time in "shoal stack history ${stackOf(spec)}", and give its number to "shoal stack rollback ${stackOf(spec)}"`;
 }
 
 /** A volume that has returned to a time before the migration. */

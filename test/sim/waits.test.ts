@@ -95,12 +95,17 @@ describe('behind a job', () => {
   test('a scheduled backup gives up after 30 minutes, until its next time', () =>
     inScene(async (scene) => {
       scene.project.labels = { 'shoal.backup.schedule': '0 * * * *' };
+      scene.project.services.tick = work('tick', {
+        labels: { 'shoal.cron.schedule': '* * * * *' },
+      });
       await withRunningJob(scene, 'compose run --detach audit');
       const operation = async () =>
         (await get(scene, '/shoal/volumes/inspect', { name: volume })).Operation;
       while (!(await operation())?.Awaits) await scene.world.sleep(minute);
       await scene.world.sleep(28 * minute);
-      expect(await problems(scene, 'operation-waiting')).toHaveLength(1);
+      expect(await problems(scene, 'operation-waiting')).toMatchObject([
+        { Cause: expect.stringContaining('holds back the schedule of shop_tick') },
+      ]);
       await scene.world.sleep(10 * minute);
       const [failed] = await problems(scene, 'backup-failed');
       expect(failed.Cause).toMatch(

@@ -110,9 +110,7 @@ function stateOf(view: StoreView, task: TaskRow): OneOffStatus {
     return { State: 'ended', Message: '', ExitCode: exitCode };
   const Message = taskError(task, view);
   if (isOver(task)) {
-    const causes =
-      'it was removed, "shoal job stop" has ended it, or its node or its data was taken away';
-    return { State: 'ended', Message: Message || `it was stopped: ${causes}` };
+    return { State: 'ended', Message: Message || 'a command has stopped it: see "shoal timeline"' };
   }
   if (isPlaced(task) && isDown(view.node(task.nodeId)))
     return { State: 'ended', Message: `its node ${nodeNameOf(view, task.nodeId)} is down` };

@@ -280,11 +280,11 @@ function laterRelease({ releases }: StackRow, { before }: DataRollback): string 
 }
 
 function earlierFailure({ releases }: StackRow, before: number): string | undefined {
+  const isUndoneBy = (number: number, { data, number: own }: Release): boolean =>
+    Boolean(data?.stoppedAtMs) &&
+    (data?.before === number || (own < before && number < own && number > (data?.before ?? 0)));
   const failed = keptCheckpoints(releases)
-    .filter(
-      ({ number }) =>
-        !allReleases(releases).some(({ data }) => data?.stoppedAtMs && data.before === number),
-    )
+    .filter(({ number }) => !allReleases(releases).some((one) => isUndoneBy(number, one)))
     .find((one) => one.failure && one.number < before && !one.checkpoint.changedNothing);
   return (
     failed &&

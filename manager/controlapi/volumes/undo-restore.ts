@@ -6,7 +6,7 @@ import type { UndoRequest, UndoResponse } from '../../../proto/http/volume-resto
 import type { ClusterVolume } from '../../../proto/http/volumes.ts';
 import { rollbackNotes } from '../../releases/data-rollback.ts';
 import { readVolume } from '../../volumes/rules/changes.ts';
-import { nodeName, nodeRefOf } from '../../volumes/rules/copies.ts';
+import { nodeName } from '../../volumes/rules/copies.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { submitChange } from '../../proposer/submit.ts';
 import { checkAnswered, checkUnchanged } from './checks.ts';
@@ -15,6 +15,7 @@ import { surveyVolume, type VolumeParts } from './survey.ts';
 import type { StoreView } from '../../store/view.ts';
 import { missedJobNotes, runsAfter } from '../../releases/missed-jobs.ts';
 import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { wayBack } from '../../releases/checkpoints/advice.ts';
 
 /** Implements `VolumeApi.undoRestore`. */
 export async function undoRestore(
@@ -89,7 +90,7 @@ function notAtHome(
       `volume ${Name} has no replaced content ${id}: see "shoal volume inspect ${shellQuote(Name)}"`,
     );
   return refused(
-    `the replaced content ${id} of volume ${Name} has stayed on ${holder.Node}: first run "shoal volume move ${shellQuote(Name)} ${nodeRefOf(view, holder.NodeID)}"`,
+    `the replaced content ${id} of volume ${Name} has stayed on ${holder.Node}: first ${wayBack(view, [{ name: Name, nodeId: holder.NodeID }])}`,
   );
 }
 

@@ -34,8 +34,10 @@ export function dataRollbackAdvice(
   return `${back && `${back}, then `}${first}run "shoal stack rollback ${stack} --data --before ${number}"`;
 }
 
+type Place = Pick<CheckpointVolume, 'name' | 'nodeId'>;
+
 /** A checkpoint stays on its node. Says how its volumes return there, if one has moved or is about to; otherwise empty. */
-export function wayBack(view: StoreView, volumes: readonly CheckpointVolume[]): string {
+export function wayBack(view: StoreView, volumes: readonly Place[]): string {
   const moved = volumes.filter((one) => hasLeft(volumeRow(view, one.name), one));
   const commands = moved.flatMap(({ name, nodeId }) => {
     const [node, row] = [view.node(asId<'node'>(nodeId)), volumeRow(view, name)];
@@ -55,7 +57,7 @@ export function wayBack(view: StoreView, volumes: readonly CheckpointVolume[]): 
     : `run ${[...new Set(commands)].map((one) => `"shoal ${one}"`).join(' and ')}`;
 }
 
-function hasLeft(row: VolumeRow | undefined, { nodeId }: CheckpointVolume): boolean {
+function hasLeft(row: VolumeRow | undefined, { nodeId }: Place): boolean {
   const operation = activeOperation(row);
   const next =
     operation?.kind === VolumeOperationKind.operationMove ? operation.toNodeId : undefined;

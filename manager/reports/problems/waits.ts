@@ -1,11 +1,13 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { Table } from '../../../proto/gen/objects.ts';
+import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { ProblemSubject } from '../../../proto/http/problems.ts';
 import { courseOf } from '../../lifecycle/course.ts';
 import { activitiesOf } from '../../operations/activities.ts';
 import type { Activity } from '../../operations/activity.ts';
-import { awaitedByDrain, awaitedByRelease } from '../../operations/turns.ts';
+import { awaitedByDrain, awaitedByRelease, awaitedByJob } from '../../operations/turns.ts';
 import { isLive } from '../../store/task-state.ts';
+import type { StoreView } from '../../store/view.ts';
 import { awaitedByVolume } from '../../volumes/placement/turn.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { type ProblemSources, nodeSubject, volumeSubject, type Finding } from './finding.ts';
@@ -23,15 +25,9 @@ export function waitFindings({ view, nowMs }: ProblemSources): readonly Finding[
     const sinceMs = second.sinceMs + longWaitMs;
     if (!first || nowMs < sinceMs) return [];
     const remedy = first.ending ? `wait, or end ${first.title} with "${first.ending}"` : 'wait';
-    return [
-      {
-        kind: 'operation-waiting',
-        subject,
-        cause: `${second.title} waits for ${first.title}`,
-        remedy,
-        sinceMs,
-      },
-    ];
+    const held = heldSchedules(view, second, nowMs);
+    const cause = `${second.title} waits for ${first.title}${held && `, and holds back the schedule of ${held}`}`;
+    return [{ kind: 'operation-waiting', subject, cause, remedy, sinceMs }];
   };
   return activitiesOf(view, nowMs).flatMap((one) => {
     const stack = view.row(Table.stacks, one.stack ?? '');
@@ -57,4 +53,10 @@ export function waitFindings({ view, nowMs }: ProblemSources): readonly Finding[
         )
       : [];
   });
+}
+
+function heldSchedules(view: StoreView, { id }: Activity, nowMs: number): string {
+  const due = view.services().filter(({ job }) => job?.nextRunAtMs && job.nextRunAtMs <= nowMs);
+  const held = due.filter((job) => awaitedByJob(view, job, 'cron', nowMs)?.id === id);
+  return shortList(held.map(({ current }) => current.spec.name));
 }

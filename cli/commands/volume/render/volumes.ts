@@ -118,7 +118,8 @@ export function operationProgress(volume: ClusterVolume): { step: string; bytes:
 
 function operationText({ Operation }: ClusterVolume): string {
   if (Operation === undefined) return '';
-  const verb = operationVerbs[operationName(Operation)];
+  const name = operationName(Operation);
+  const verb = Operation.Awaits ? `waiting for its ${name}` : operationVerbs[name];
   return verb + (Operation.To === '' ? '' : ` to ${Operation.To}`);
 }
 

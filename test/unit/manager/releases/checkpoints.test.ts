@@ -109,7 +109,7 @@ class Rig extends ReleasesRig {
   async verdict(started) {
     this.run();
     await expect
-      .poll(async () => (await this.status(started.Release)).Checkpoint.State)
+      .poll(async () => (await this.status(started.Release)).Checkpoint?.State)
       .not.toBe('taking');
     return await this.finish(started);
   }
@@ -311,11 +311,12 @@ test('a demanded checkpoint goes on while it advances, and a retry of the same b
   let minutes = 0;
   rig.activity = () => {
     rig.advance(60_000);
+    rig.run();
     return { text: 'copying', doneBytes: ((minutes++ % 20) + 1) * 2 ** 30, totalBytes: 2 ** 40 };
   };
-  Object.assign(rig, { skippedMs: 10_000, answer: hang }).lead();
+  Object.assign(rig, { skippedMs: 30_000, answer: hang }).lead();
   const { Failure } = await rig.verdict(await rig.start(app(2), mode('required')));
-  expect(Failure.Cause).toContain('not advanced for 600 s (shop_data: copying, 20GiB of 1TiB)');
+  expect(Failure.Cause).toContain('the checkpoint has not advanced for 600 s');
   expect(minutes).toBe(30);
 });
 
