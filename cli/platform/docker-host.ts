@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream';
 
 import { sha256 } from '../../common/platform/engine/layer-digest.ts';
 import { startProgram } from '../../common/platform/programs.ts';
-import { ShoalError } from '../../common/pure/errors.ts';
+import { ShoalError, unlessThrown } from '../../common/pure/errors.ts';
 import { decodeText } from '../../common/pure/text.ts';
 import { ApiClient } from './api-client.ts';
 import type { DockerHost, DockerRun } from '../commands/image/build/host.ts';
@@ -69,11 +69,7 @@ export function dockerHost(env: Environment = process.env): DockerHost {
 
 /** Undefined for a file that is missing or broken, which `docker` also passes over. */
 function readJson(path: string): unknown {
-  try {
-    return JSON.parse(decodeText(fs.readFileSync(path)));
-  } catch {
-    return undefined;
-  }
+  return unlessThrown((): unknown => JSON.parse(decodeText(fs.readFileSync(path))));
 }
 
 /** An entry for the engine's address replaces the default one. `noProxy` alone asks for nothing. */

@@ -1,3 +1,4 @@
+import { unlessThrown } from '../../common/pure/errors.ts';
 import { textAt } from '../render/json-fields.ts';
 
 const fs = process.getBuiltinModule('node:fs');
@@ -28,11 +29,7 @@ export function tryLock(path: string): (() => void) | undefined {
 }
 
 function holderOf(path: string): number | undefined {
-  try {
-    return Number(fs.readlinkSync(path));
-  } catch {
-    return undefined;
-  }
+  return unlessThrown(() => Number(fs.readlinkSync(path)));
 }
 
 function isRunning(pid: number): boolean {

@@ -1,6 +1,7 @@
 import { Cron } from 'croner';
 
 import type { Calendar, NextTime, Schedule } from '../pure/calendar.ts';
+import { unlessThrown } from '../pure/errors.ts';
 
 /** The calendar of the croner library, with the time zone database that Node carries. */
 export const systemCalendar: Calendar = { next, zoneName };
@@ -23,11 +24,9 @@ function next({ pattern, timeZone }: Schedule, afterMs: number): NextTime {
 }
 
 function zoneName(timeZone: string): string | undefined {
-  try {
-    return new Intl.DateTimeFormat('en-US', { timeZone }).resolvedOptions().timeZone;
-  } catch {
-    return undefined;
-  }
+  return unlessThrown(
+    () => new Intl.DateTimeFormat('en-US', { timeZone }).resolvedOptions().timeZone,
+  );
 }
 
 function nextMatch(pattern: string, timezone: string, afterMs: number): number | undefined {

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { setImmediate as nextIteration } from 'node:timers/promises';
 import type { CgroupGauge, HostGauges, HostReading } from '../ports/host-gauges.ts';
+import { unlessThrown } from '../pure/errors.ts';
 
 /** Reads /proc and cgroup v1 or v2. The files are in the kernel's memory, so synchronous reads are the cheapest. */
 export class KernelGauges implements HostGauges {
@@ -78,11 +79,7 @@ export function cgroupOf(
 
 /** Reads a small file, usually one of the kernel. Empty if it cannot be read. */
 export function readKernelFile(path: string): string {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return '';
-  }
+  return unlessThrown(() => readFileSync(path, 'utf8')) ?? '';
 }
 
 /** @param main is the first process's directory in /proc. A restarted container has the same cgroup, but another process. */

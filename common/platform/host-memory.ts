@@ -2,6 +2,7 @@ import { readdirSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { setImmediate as nextIteration } from 'node:timers/promises';
 import type { HostMemory, MemoryReading, UnitReading } from '../ports/host-memory.ts';
+import { unlessThrown } from '../pure/errors.ts';
 import { cgroupOf, field, fieldSum, readKernelFile } from './host-gauges.ts';
 
 const cgroups = '/sys/fs/cgroup';
@@ -104,11 +105,7 @@ export class KernelMemory implements HostMemory {
 }
 
 function kill(pid: number): boolean {
-  try {
-    return process.kill(pid, 'SIGKILL');
-  } catch {
-    return false;
-  }
+  return unlessThrown(() => process.kill(pid, 'SIGKILL')) ?? false;
 }
 
 function protectedCache({ minBytes, sliceMinBytes, fixedBytes, cacheBytes }: UnitReading): number {

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import * as fs from 'node:fs/promises';
 
 import type { ResolverFiles } from '../ports/resolver-files.ts';
-import { ShoalError } from '../pure/errors.ts';
+import { ShoalError, unlessThrown } from '../pure/errors.ts';
 import type { RemappedRoot } from '../pure/id-mapping.ts';
 import { noDnsSettings, overrideDns, parseResolvConf } from '../pure/resolv-conf.ts';
 import type { DnsSettings } from '../pure/resolv-conf.ts';
@@ -63,11 +63,9 @@ export class HostResolverFiles implements ResolverFiles {
 }
 
 function hostSettings(): DnsSettings {
-  try {
-    return parseResolvConf(readFileSync('/etc/resolv.conf', 'utf8'));
-  } catch {
-    return noDnsSettings;
-  }
+  return (
+    unlessThrown(() => parseResolvConf(readFileSync('/etc/resolv.conf', 'utf8'))) ?? noDnsSettings
+  );
 }
 
 function failure(cause: unknown): ShoalError {

@@ -100,6 +100,15 @@ export function attempt<Result>(work: () => Result): Result | ShoalError {
   }
 }
 
+/** The result of `work`, or undefined if it throws anything. */
+export function unlessThrown<Result>(work: () => Result): Result | undefined {
+  try {
+    return work();
+  } catch {
+    return undefined;
+  }
+}
+
 /** Creates the error for a request that the current state does not allow. */
 export function refused(message: string): ShoalError {
   return new ShoalError('failedPrecondition', message);

@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { unlessThrown } from '../../common/pure/errors.ts';
 import type { Settings } from './settings.ts';
 import { commandName, say } from './shoal-command.ts';
 
@@ -26,9 +27,5 @@ export function printDashboard(settings: Settings): void {
 }
 
 function recordedAddress({ dataRoot }: Settings): string {
-  try {
-    return readFileSync(join(dataRoot, 'api-addr'), 'utf8');
-  } catch {
-    return '';
-  }
+  return unlessThrown(() => readFileSync(join(dataRoot, 'api-addr'), 'utf8')) ?? '';
 }

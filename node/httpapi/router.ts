@@ -1,6 +1,6 @@
 import { addRoute, createRouter, findRoute, type RouterContext } from 'rou3';
 
-import { ShoalError } from '../../common/pure/errors.ts';
+import { ShoalError, unlessThrown } from '../../common/pure/errors.ts';
 import type { Route } from './call.ts';
 
 /**
@@ -57,9 +57,5 @@ function decodePart(part: string): string {
 }
 
 function decoded(part: string): string | undefined {
-  try {
-    return decodeURIComponent(part);
-  } catch {
-    return undefined;
-  }
+  return unlessThrown(() => decodeURIComponent(part));
 }

@@ -5,6 +5,7 @@ import type { NetworkInterfaceInfo } from 'node:os';
 
 import { machineStates, type OwnMachine } from '../roles/identity.ts';
 import { isShoalDevice } from '../../common/pure/data-plane.ts';
+import { unlessThrown } from '../../common/pure/errors.ts';
 
 type Marks = Pick<OwnMachine, 'uuid' | 'macs' | 'kernel'>;
 
@@ -67,9 +68,5 @@ export function parseMachine(value: unknown): OwnMachine | undefined {
 }
 
 function orEmpty(read: () => string): string {
-  try {
-    return read().trim();
-  } catch {
-    return '';
-  }
+  return unlessThrown(() => read().trim()) ?? '';
 }

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 
-import { attempt, EngineProcess } from './engine-process.ts';
+import { unlessThrown } from '../../pure/errors.ts';
+import { EngineProcess } from './engine-process.ts';
 
 /** The flags of a listening socket in /proc/net/unix. */
 const listeningFlags = '00010000';
@@ -41,7 +42,7 @@ export class ActivationGuard {
   }
 
   #listener(): string | undefined {
-    const stats = attempt(() => statSync(this.#socketPath));
+    const stats = unlessThrown(() => statSync(this.#socketPath));
     if (stats === undefined) return undefined;
     const file = `${stats.ino} ${stats.ctimeMs}`;
     if (this.#socket?.file !== file) this.#socket = { file, listener: this.#findListener() };
@@ -49,13 +50,13 @@ export class ActivationGuard {
   }
 
   #findListener(): string | undefined {
-    const path = attempt(() => realpathSync(this.#socketPath));
-    const table = attempt(() => readFileSync(`${this.#proc}/net/unix`, 'utf8')) ?? '';
+    const path = unlessThrown(() => realpathSync(this.#socketPath));
+    const table = unlessThrown(() => readFileSync(`${this.#proc}/net/unix`, 'utf8')) ?? '';
     return table
       .split('\n')
       .map((line) => line.split(/ +/))
       .filter(([, , , flags, , , , bound]) => flags === listeningFlags && bound?.startsWith('/'))
-      .filter((row) => attempt(() => realpathSync(row[7] ?? '')) === path)
+      .filter((row) => unlessThrown(() => realpathSync(row[7] ?? '')) === path)
       .map((row) => `socket:[${row[6] ?? ''}]`)
       .find((listener) => descriptorOf(`${this.#proc}/1`, listener) !== undefined);
   }
@@ -63,10 +64,10 @@ export class ActivationGuard {
 
 /** @param folder a process's folder under /proc */
 function descriptorOf(folder: string, listener: string): string | undefined {
-  const names = attempt(() => readdirSync(`${folder}/fd`)) ?? [];
+  const names = unlessThrown(() => readdirSync(`${folder}/fd`)) ?? [];
   return names.map((name) => `${folder}/fd/${name}`).find((path) => target(path) === listener);
 }
 
 function target(link: string): string | undefined {
-  return attempt(() => readlinkSync(link));
+  return unlessThrown(() => readlinkSync(link));
 }

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 
+import { unlessThrown } from '../../pure/errors.ts';
 import { noDnsSettings, type DnsSettings } from '../../pure/resolv-conf.ts';
 
 const list = { type: 'string', multiple: true } as const;
@@ -30,7 +31,7 @@ export class EngineProcess {
    */
   find(): string | undefined {
     if (this.#pid === undefined || !this.#isEngine(this.#pid)) {
-      const names = attempt(() => readdirSync(this.#proc)) ?? [];
+      const names = unlessThrown(() => readdirSync(this.#proc)) ?? [];
       this.#pid = names.find((name) => /^\d+$/.test(name) && this.#isEngine(name));
       if (this.#pid !== undefined) this.#dns = readDns(`${this.#proc}/${this.#pid}`);
     }
@@ -47,17 +48,20 @@ export class EngineProcess {
     const isGenuine = (): boolean =>
       /^Uid:\s+0\s/m.test(readFileSync(`${this.#proc}/${pid}/status`, 'utf8')) &&
       /\/dockerd[^/]*$/.test(readlinkSync(`${this.#proc}/${pid}/exe`));
-    return attempt(() => isNamed() && isShared('net') && isShared('pid') && isGenuine()) === true;
+    return (
+      unlessThrown(() => isNamed() && isShared('net') && isShared('pid') && isGenuine()) === true
+    );
   }
 }
 
 /** The engine refuses a setting that is both a flag and in the file, so at most one of them has it. */
 function readDns(folder: string): DnsSettings {
-  const args = attempt(() => readFileSync(`${folder}/cmdline`, 'utf8').split('\0')) ?? [];
+  // A process may end at any time, and the configuration file is optional.
+  const args = unlessThrown(() => readFileSync(`${folder}/cmdline`, 'utf8').split('\0')) ?? [];
   const { values } = parseArgs({ args, options: flags, strict: false });
   const path = textsOf(values['config-file']).at(-1) ?? '/etc/docker/daemon.json';
   const file = `${folder}/${path.startsWith('/') ? 'root' : 'cwd/'}${path}`;
-  const config = attempt((): unknown => JSON.parse(readFileSync(file, 'utf8').trim()));
+  const config = unlessThrown((): unknown => JSON.parse(readFileSync(file, 'utf8').trim()));
   const stored = new Map<string, unknown>(Object.entries(config ?? {}));
   const given = (flag: string, key: string): string[] => textsOf(values[flag] ?? stored.get(key));
   return {
@@ -69,13 +73,4 @@ function readDns(folder: string): DnsSettings {
 
 function textsOf(value: unknown): string[] {
   return Array.isArray(value) ? value.filter((item) => typeof item === 'string') : [];
-}
-
-/** A process may end at any time, and the configuration file is optional. */
-export function attempt<Value>(read: () => Value): Value | undefined {
-  try {
-    return read();
-  } catch {
-    return undefined;
-  }
 }

@@ -1,3 +1,5 @@
+import { unlessThrown } from '../../pure/errors.ts';
+
 /** Size of a TLS record header: type, version and length. */
 const recordHeadBytes = 5;
 const handshakeRecord = 22;
@@ -23,11 +25,7 @@ export function readClientHello(bytes: Buffer): ClientHello {
   if (bytes.length < recordHeadBytes) return { kind: 'more' };
   const recordBytes = recordHeadBytes + bytes.readUInt16BE(3);
   if (bytes.length < recordBytes) return { kind: 'more' };
-  try {
-    return readHello(bytes.subarray(recordHeadBytes, recordBytes));
-  } catch {
-    return unnamed;
-  }
+  return unlessThrown(() => readHello(bytes.subarray(recordHeadBytes, recordBytes))) ?? unnamed;
 }
 
 /**

@@ -2,6 +2,7 @@
  * The templates that a node without the capability `templates` expands: a field, `index .Service.Labels "key"`, a quoted string or a
  * comment in each action. They include forms that Go rejects, such as `{{.Service.Labels.com.example.tier}}`, and services may use those.
  */
+import { unlessThrown } from '../errors.ts';
 import { fromText, toText } from './byte-string.ts';
 import { isFields, type Value } from './value.ts';
 
@@ -52,9 +53,5 @@ function lookUp(context: Value, path: readonly string[]): string | undefined {
 function unquote(literal: string): string | undefined {
   if (/^`[^`]*`$/.test(literal)) return literal.slice(1, -1);
   if (!/^".*"$/.test(literal)) return undefined;
-  try {
-    return String(JSON.parse(literal));
-  } catch {
-    return undefined;
-  }
+  return unlessThrown(() => String(JSON.parse(literal)));
 }

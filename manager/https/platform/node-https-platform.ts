@@ -8,6 +8,7 @@ import {
 import type { IncomingMessage } from 'node:http';
 import { createSecureContext } from 'node:tls';
 
+import { unlessThrown } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type {
   CertificateFacts,
@@ -25,7 +26,7 @@ export function nodeHttpsPlatform(signer: RouteSigner): HttpsPlatform {
     renewalId,
     readPair,
     request,
-    isCertificate: (pem) => attempt(() => new X509Certificate(pem)) !== undefined,
+    isCertificate: (pem) => unlessThrown(() => new X509Certificate(pem)) !== undefined,
     newKeyPair() {
       const { privateKey, publicKey } = generateKeyPairSync('ec', {
         namedCurve: 'P-256',
@@ -51,9 +52,9 @@ function keyOf(pkcs8: Uint8Array): KeyObject {
 }
 
 function readPair(chainPem: string, keyPem: string): CertificateFacts | string {
-  const leaf = attempt(() => new X509Certificate(chainPem));
+  const leaf = unlessThrown(() => new X509Certificate(chainPem));
   if (leaf === undefined) return 'the first certificate is damaged';
-  const key = attempt(() => createPrivateKey(keyPem));
+  const key = unlessThrown(() => createPrivateKey(keyPem));
   if (key === undefined) return 'the private key is damaged';
   if (!leaf.checkPrivateKey(key)) return 'the private key does not belong to the first certificate';
   try {
@@ -74,21 +75,13 @@ function readPair(chainPem: string, keyPem: string): CertificateFacts | string {
 const authorityKeyStart = /^(?:..)*?0603551d2304(?:81|82..)?..30(?:81|82..)?..80([0-7].)/;
 
 function renewalId(chainPem: string): string | undefined {
-  const leaf = attempt(() => new X509Certificate(chainPem));
+  const leaf = unlessThrown(() => new X509Certificate(chainPem));
   const [start, length = ''] = authorityKeyStart.exec(leaf?.raw.toString('hex') ?? '') ?? [];
   if (leaf === undefined || start === undefined) return undefined;
   const keyId = leaf.raw.subarray(start.length / 2).subarray(0, parseInt(length, 16));
   // DER puts a zero byte before a positive number whose first bit is set.
   const serial = Buffer.from(leaf.serialNumber.replace(/^(?=[89A-F])/, '00'), 'hex');
   return `${keyId.toString('base64url')}.${serial.toString('base64url')}`;
-}
-
-function attempt<Value>(parse: () => Value): Value | undefined {
-  try {
-    return parse();
-  } catch {
-    return undefined;
-  }
 }
 
 async function request(given: HttpsRequest, signal: AbortSignal): Promise<HttpsResponse> {

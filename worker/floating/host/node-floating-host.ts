@@ -3,6 +3,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { connect } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { readKernelFile } from '../../../common/platform/host-gauges.ts';
+import { unlessThrown } from '../../../common/pure/errors.ts';
 import { parseIpv4 } from '../../../common/pure/ipv4.ts';
 import { isFloatingLabel, type HostAddress } from '../../dataplane/floating/placement.ts';
 import type { FloatingHost, VrrpInstance } from '../port.ts';
@@ -88,9 +89,5 @@ export class NodeFloatingHost implements FloatingHost {
 }
 
 function pathsIn(directory: string): readonly string[] {
-  try {
-    return readdirSync(directory, { recursive: true, encoding: 'utf8' });
-  } catch {
-    return [];
-  }
+  return unlessThrown(() => readdirSync(directory, { recursive: true, encoding: 'utf8' })) ?? [];
 }

@@ -1,3 +1,4 @@
+import { unlessThrown } from '../../../../common/pure/errors.ts';
 import { textAt } from '../../../render/json-fields.ts';
 import type { OwnRun } from '../ports.ts';
 
@@ -29,11 +30,7 @@ function machineFacts(): readonly string[] {
 }
 
 function orEmpty(read: () => string): string {
-  try {
-    return read();
-  } catch {
-    return '';
-  }
+  return unlessThrown(read) ?? '';
 }
 
 function isGone(pid: number): boolean {

@@ -1,3 +1,4 @@
+import { unlessThrown } from '../../../../common/pure/errors.ts';
 import { readUtf8 } from '../../../../common/pure/utf8.ts';
 
 /** One parsed line of a service's logs. */
@@ -43,11 +44,7 @@ function parseDetails(text: string): ReadonlyMap<string, string> {
 }
 
 function unescapeQuery(text: string): string {
-  try {
-    return decodeURIComponent(text.replaceAll('+', ' '));
-  } catch {
-    return text;
-  }
+  return unlessThrown(() => decodeURIComponent(text.replaceAll('+', ' '))) ?? text;
 }
 
 /** The ids of the service, task and node that a log line came from; empty if the daemon omitted them. */

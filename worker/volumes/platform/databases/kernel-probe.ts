@@ -1,7 +1,7 @@
 import { readlinkSync } from 'node:fs';
 import { lstat, readdir, readFile } from 'node:fs/promises';
-import { attempt } from '../../../../common/platform/engine/engine-process.ts';
 import { readKernelFile } from '../../../../common/platform/host-gauges.ts';
+import { unlessThrown } from '../../../../common/pure/errors.ts';
 import type { ContainerLocation } from '../../../../proto/gen/node.ts';
 import type { ContainerProbe } from '../../../../proto/ports/container-probe.ts';
 import { unless } from '../file-errors.ts';
@@ -14,7 +14,7 @@ export class KernelProbe implements ContainerProbe {
 
   constructor(proc = '/proc') {
     this.#proc = proc;
-    this.#pidNamespace = attempt(() => readlinkSync(`${proc}/self/ns/pid`));
+    this.#pidNamespace = unlessThrown(() => readlinkSync(`${proc}/self/ns/pid`));
   }
 
   locate(containerId: string, pid: number): ReturnType<ContainerProbe['locate']> {
