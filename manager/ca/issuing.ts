@@ -1,5 +1,5 @@
 import { certificateValidityMs } from '../../common/pure/certificate-policy.ts';
-import { ShoalError } from '../../common/pure/errors.ts';
+import { refused } from '../../common/pure/errors.ts';
 import { newTrust, type Trust } from '../../proto/gen/managers.ts';
 import type { ClusterSpec } from '../../proto/gen/specs.ts';
 import { nodeHasFeature } from '../store/levels.ts';
@@ -38,8 +38,7 @@ export function validityFor(spec: ClusterSpec, levelMax: number): number {
 export function requireCanFollow({ authority }: IssuingState, levelMax: number): void {
   if (authority.keys.rotation === undefined || nodeHasFeature(levelMax, 'certificateRotation'))
     return;
-  throw new ShoalError(
-    'failedPrecondition',
+  throw refused(
     'the root CA is being rotated, and this node runs an older version of Shoal: upgrade it, or join with a new token after the rotation',
   );
 }

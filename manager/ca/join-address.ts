@@ -1,4 +1,4 @@
-import { ShoalError } from '../../common/pure/errors.ts';
+import { invalid, ShoalError } from '../../common/pure/errors.ts';
 import { defaultManagerPort, nodeAddress } from '../../common/pure/node-address.ts';
 
 /**
@@ -44,8 +44,7 @@ export function refuseOriginalAddress(
 ): void {
   const taken = original?.find((address) => own.includes(address));
   if (taken === undefined) return;
-  throw new ShoalError(
-    'invalidArgument',
+  throw invalid(
     `${taken} is the address of a node of the original cluster, so a rehearsal cannot use it: take a machine with another address`,
   );
 }

@@ -1,6 +1,6 @@
 import { encodeBase64 } from '../../common/pure/base64.ts';
 import { equalBytes } from '../../common/pure/bytes.ts';
-import { ShoalError } from '../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../common/pure/errors.ts';
 import { renewExpiredLabel } from '../../common/pure/labels.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
 import type { NodeRow } from '../store/rows.ts';
@@ -45,8 +45,7 @@ export function judgeReissue(view: StoreView, asked: ReissueCase): NodeRow | Sho
   const withoutLeader = asked.isViewCurrent
     ? ''
     : '; if no manager can lead any more, first run "shoal init --force-new-cluster" on one';
-  return new ShoalError(
-    'failedPrecondition',
+  return refused(
     `the cluster forbids renewing a certificate that is no longer valid: run "shoal ca --renew-expired allow" on a manager, or leave the swarm with --force and join again${withoutLeader}`,
   );
 }

@@ -1,6 +1,6 @@
 import type { Entropy } from '../../common/ports/entropy.ts';
 import { equalBytes } from '../../common/pure/bytes.ts';
-import { ShoalError } from '../../common/pure/errors.ts';
+import { refused } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { newRootRotation } from '../../proto/gen/objects.ts';
 import type { AuthorityKeys, ClusterLifecycle, RootRotation } from '../../proto/gen/objects.ts';
@@ -39,8 +39,7 @@ export function requireRotatable(view: StoreView): void {
   });
   if (names.length === 0) return;
   const more = names.length > namedNodesMax ? ` and ${names.length - namedNodesMax} more` : '';
-  throw new ShoalError(
-    'failedPrecondition',
+  throw refused(
     `the root CA cannot be rotated while nodes run a version of Shoal that cannot follow: upgrade or remove ${names.slice(0, namedNodesMax).join(', ')}${more}`,
   );
 }

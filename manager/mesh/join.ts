@@ -1,4 +1,4 @@
-import { ShoalError } from '../../common/pure/errors.ts';
+import { invalid } from '../../common/pure/errors.ts';
 import type { JoinRequest } from '../../proto/gen/managers.ts';
 import { meshOf, sendsEncrypted } from '../specs/mesh.ts';
 import type { StoreView } from '../store/view.ts';
@@ -10,8 +10,7 @@ export function requireCanEncrypt(view: StoreView, request: JoinRequest): void {
     request.encryptionError === ''
       ? 'runs an older release of Shoal: upgrade it'
       : `cannot use WireGuard (${request.encryptionError}): fix that`;
-  throw new ShoalError(
-    'invalidArgument',
+  throw invalid(
     `the swarm encrypts all traffic between its nodes, but this node ${why}, then join again`,
   );
 }

@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path';
 
 import { outputOrNothing } from '../../common/platform/programs.ts';
-import { ShoalError } from '../../common/pure/errors.ts';
+import { invalid } from '../../common/pure/errors.ts';
 import type { SocketOptions } from '../httpapi/adapter/socket-file.ts';
 import type { DaemonConfig } from './config.ts';
 
@@ -39,14 +39,12 @@ function defaultGid(): number | undefined {
 function givenGid(group: string): number {
   const gid = /^\d+$/.test(group) ? Number(group) : lookUpGroup(group);
   if (gid === undefined || gid > gidMax) {
-    throw new ShoalError(
-      'invalidArgument',
+    throw invalid(
       `--group "${group}" is not a group of this machine; create it with groupadd, or give another name or a numeric id`,
     );
   }
   if (!mayAssign(gid)) {
-    throw new ShoalError(
-      'invalidArgument',
+    throw invalid(
       `--group "${group}" is not a group of this user; run as root or give one of the user's groups`,
     );
   }

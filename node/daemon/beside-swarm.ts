@@ -2,7 +2,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { EngineApi, EngineSwarm } from '../../common/ports/engine-api.ts';
 import { defaultDataPathPort, wireGuardPort } from '../../common/pure/data-plane.ts';
-import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { isShoalError, refused } from '../../common/pure/errors.ts';
 import { formatCidr, parseCidr, subnetsOverlap, type Ipv4Cidr } from '../../common/pure/ipv4.ts';
 import { defaultManagerPort } from '../../common/pure/node-address.ts';
 import {
@@ -45,8 +45,7 @@ export async function checkBesideSwarm(
     return [];
   });
   if (flags.length === 0) return;
-  throw new ShoalError(
-    'failedPrecondition',
+  throw refused(
     `this machine's engine is part of a Docker swarm; to run beside it, add: ${flags.join(' ')}`,
   );
 }

@@ -13,7 +13,7 @@ import type {
   RestoreRequest,
   SwarmState,
 } from '../../proto/ports/node-control.ts';
-import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { isShoalError, refused, ShoalError } from '../../common/pure/errors.ts';
 import { parseUnlockKey } from '../../common/pure/unlock-key.ts';
 import { withStallLimit } from '../../common/run/deadline.ts';
 import { EventHistory } from '../../manager/controlapi/events/event-history.ts';
@@ -314,10 +314,7 @@ export class Node implements NodeControl, AsyncDisposable {
 
   async #openLocation(): Promise<RestoreLocation> {
     if (this.#state.kind !== 'inactive')
-      throw new ShoalError(
-        'failedPrecondition',
-        'this node is already part of a swarm: restore on a blank machine',
-      );
+      throw refused('this node is already part of a swarm: restore on a blank machine');
     const code = await loadManagerCode();
     return (this.#location ??= new code.RestoreLocation(this.#parts));
   }
@@ -405,8 +402,7 @@ export class Node implements NodeControl, AsyncDisposable {
     // Check before changing anything: while this manager still knows its peers, it can get the log
     // back from them.
     if (!(await hasSegments(disk, paths.raft)))
-      throw new ShoalError(
-        'failedPrecondition',
+      throw refused(
         'the log of this manager is gone, so it cannot force a new cluster: run this on another manager, or wait until another manager is back and sends it the log',
       );
     this.#step({ kind: 'recoveryRequested' });

@@ -2,7 +2,7 @@ import type { Disk } from '../../common/ports/disk.ts';
 import type { Entropy } from '../../common/ports/entropy.ts';
 import type { InitRequest } from '../../proto/ports/node-control.ts';
 import { freeBytes } from '../../common/pure/bytes.ts';
-import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { isShoalError, refused, ShoalError } from '../../common/pure/errors.ts';
 import { driverOptions } from '../../manager/consensus/options.ts';
 import { Storage } from '../../manager/consensus/storage.ts';
 import { NodeLogCipher } from '../../manager/consensus/thread/node-cipher.ts';
@@ -65,10 +65,7 @@ async function readThrough(identity: Identity, { disk, entropy, paths }: LogPart
   try {
     const { mark, lastIndex } = storage.log;
     if (lastIndex === 0)
-      throw new ShoalError(
-        'failedPrecondition',
-        'it has not received the Raft log from the other managers yet',
-      );
+      throw refused('it has not received the Raft log from the other managers yet');
     if (mark === undefined) return;
     for await (const { data } of storage.snapshots.read(mark)) freeBytes(data);
   } finally {

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
-import { ShoalError } from '../../common/pure/errors.ts';
+import { invalid } from '../../common/pure/errors.ts';
 
 interface Choice {
   readonly dataRoot: string;
@@ -25,8 +25,7 @@ export function chooseDataRoot(option: string, typed: string, decode: () => stri
   const dataRoot = decode();
   const other = isDataRoot(dataRoot) ? undefined : lookalikes(dataRoot).find(isDataRoot);
   if (other === undefined) return { dataRoot, warnings: [] };
-  throw new ShoalError(
-    'invalidArgument',
+  throw invalid(
     `${option} ${quoted(dataRoot)} holds no data, but ${quoted(other)} does; rename that directory to keep the node's state, or move it away to start empty`,
   );
 }

@@ -1,4 +1,4 @@
-import { ShoalError } from '../../common/pure/errors.ts';
+import { invalid, ShoalError } from '../../common/pure/errors.ts';
 import { decodeText } from '../../common/pure/text.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
 import { type JsonValue, parseUntrustedJson } from '../../common/pure/json.ts';
@@ -64,13 +64,7 @@ function checkContentType(headers: Headers): void {
   const mediaType = (given.split(';')[0] ?? '').trim().toLowerCase();
   if (mediaType === jsonType) return;
   if (mediaType === '') {
-    throw new ShoalError(
-      'invalidArgument',
-      `malformed Content-Type header (${given}): mime: no media type`,
-    );
+    throw invalid(`malformed Content-Type header (${given}): mime: no media type`);
   }
-  throw new ShoalError(
-    'invalidArgument',
-    `unsupported Content-Type header (${given}): must be '${jsonType}'`,
-  );
+  throw invalid(`unsupported Content-Type header (${given}): must be '${jsonType}'`);
 }

@@ -1,4 +1,4 @@
-import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { invalid, isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { concatBytes } from '../../common/pure/bytes.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { formatRfc3339, parseRfc3339 } from '../../common/pure/rfc3339.ts';
@@ -66,8 +66,7 @@ export async function logReply(
   );
   const gaps = !tty && flagParameter(request.query, 'gaps') && { namesGaps: true };
   const options = { ...streams, ...rangeParameters(request.query), ...gaps, filter };
-  if (options.follow && filter?.until)
-    throw new ShoalError('invalidArgument', 'logs cannot be followed until a time');
+  if (options.follow && filter?.until) throw invalid('logs cannot be followed until a time');
   const form = {
     timestamps: flagParameter(request.query, 'timestamps'),
     details: flagParameter(request.query, 'details'),
@@ -103,8 +102,7 @@ function tailParameter(text: string): number | undefined {
       fields: { field: 'tail' },
     });
   }
-  if (Number(text) < 0)
-    throw new ShoalError('invalidArgument', 'negative tail values not supported');
+  if (Number(text) < 0) throw invalid('negative tail values not supported');
   return Number(text);
 }
 
@@ -119,8 +117,7 @@ export function timeParameter(query: URLSearchParams, name: 'since' | 'until'): 
   if (match !== null) return `${match[1]}.${(match[2] ?? '').padEnd(9, '0')}`;
   const ms = parseRfc3339(text);
   if (ms !== undefined && ms >= 0) return (ms / 1000).toFixed(9);
-  throw new ShoalError(
-    'invalidArgument',
+  throw invalid(
     `${name}: ${JSON.stringify(text.slice(0, 64))} is not a time: expected seconds or RFC 3339`,
   );
 }

@@ -1,5 +1,5 @@
 import { parseDuration } from '../../common/pure/duration.ts';
-import { ShoalError } from '../../common/pure/errors.ts';
+import { invalid } from '../../common/pure/errors.ts';
 import { hasLabel } from '../../common/pure/label-filter.ts';
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import { anyOf } from '../../manager/controlapi/filters.ts';
@@ -45,8 +45,7 @@ function hasLabels(labels: ReadonlyMap<string, string>, all: readonly string[]):
  */
 function readUntil([text, ...others]: readonly string[], wallMs: number): number {
   if (text === undefined) return Infinity;
-  if (others.length > 0)
-    throw new ShoalError('invalidArgument', 'more than one until filter specified');
+  if (others.length > 0) throw invalid('more than one until filter specified');
   if (/^\d{1,12}(?:\.\d{1,9})?$/.test(text)) return Number(text) * 1000;
   const agoNs = parseDuration(text);
   if (agoNs !== undefined) return wallMs - agoNs / 1e6;
@@ -54,8 +53,7 @@ function readUntil([text, ...others]: readonly string[], wallMs: number): number
     const ms = parseRfc3339(text + rest);
     if (ms !== undefined) return ms;
   }
-  throw new ShoalError(
-    'invalidArgument',
+  throw invalid(
     `until: ${JSON.stringify(text.slice(0, 64))} is not a time: expected a duration, seconds or RFC 3339`,
   );
 }

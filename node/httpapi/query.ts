@@ -1,4 +1,4 @@
-import { ShoalError } from '../../common/pure/errors.ts';
+import { invalid, ShoalError } from '../../common/pure/errors.ts';
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import type { Filters } from '../../proto/ports/cluster-api.ts';
 import { isJsonObject, type JsonValue, parseUntrustedJson } from '../../common/pure/json.ts';
@@ -32,8 +32,7 @@ export function booleanParameter<N extends string>(query: Query<N>, name: NoInfe
   const value = booleans.get(text);
   if (value !== undefined) return value;
   const shown = text.slice(0, 64);
-  throw new ShoalError(
-    'invalidArgument',
+  throw invalid(
     `invalid value for ${name}: ${shown}: strconv.ParseBool: parsing ${JSON.stringify(shown)}: invalid syntax`,
   );
 }
@@ -47,8 +46,7 @@ export function versionParameter(query: URLSearchParams, kind: string): number {
   const problem = versionProblem(text);
   if (problem === undefined) return Number(text);
   const quoted = JSON.stringify(text.slice(0, 64));
-  throw new ShoalError(
-    'invalidArgument',
+  throw invalid(
     `invalid ${kind} version '${text.slice(0, 64)}': strconv.ParseUint: parsing ${quoted}: ${problem}`,
   );
 }
@@ -92,8 +90,7 @@ function filterValues(given: JsonValue): readonly string[] {
 }
 
 function malformedFilters(): ShoalError {
-  return new ShoalError(
-    'invalidArgument',
+  return invalid(
     'invalid filters: expected an object whose values are objects or lists of strings',
   );
 }
@@ -113,7 +110,7 @@ export function withFilterValues(
   const unknown = given.find((value) => !words.includes(value.toLowerCase()));
   if (unknown === undefined)
     return new Map([...filters, [name, given.map((value) => value.toLowerCase())]]);
-  throw new ShoalError('invalidArgument', `Invalid ${name} filter: '${unknown.slice(0, 64)}'`);
+  throw invalid(`Invalid ${name} filter: '${unknown.slice(0, 64)}'`);
 }
 
 /**
@@ -128,8 +125,7 @@ export function timeParameter<N extends string>(
   if (text === '') return undefined;
   const ms = /^\d{1,12}(?:\.\d{1,9})?$/.test(text) ? Number(text) * 1000 : parseRfc3339(text);
   if (ms !== undefined) return ms;
-  throw new ShoalError(
-    'invalidArgument',
+  throw invalid(
     `${name}: ${JSON.stringify(text.slice(0, 64))} is not a time: expected seconds or RFC 3339`,
   );
 }

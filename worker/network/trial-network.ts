@@ -1,5 +1,5 @@
 import type { Clock } from '../../common/ports/clock.ts';
-import { ShoalError } from '../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../common/pure/errors.ts';
 import {
   formatCidr,
   formatIpv4,
@@ -120,16 +120,12 @@ export class TrialNetwork {
 
 function trialSubnet({ tunnelSubnet, peers }: Topology, nodeCount: number): Ipv4Cidr {
   const pool = parseCidr(tunnelSubnet);
-  if (pool === undefined)
-    throw new ShoalError('failedPrecondition', 'the nodes have no tunnel addresses yet');
+  if (pool === undefined) throw refused('the nodes have no tunnel addresses yet');
   const size = subnetSize({ address: 0, prefix: trialPrefix });
   const subnet = { address: lastAddress(pool) + 1 - size, prefix: trialPrefix };
   const isTaken = peers.some(({ tunnelAddress }) =>
     subnetContains(subnet, parseIpv4(tunnelAddress) ?? 0),
   );
   if (!isTaken && nodeCount <= size - 3) return subnet;
-  throw new ShoalError(
-    'failedPrecondition',
-    'the cluster has too many nodes for the trial network',
-  );
+  throw refused('the cluster has too many nodes for the trial network');
 }

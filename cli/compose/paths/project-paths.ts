@@ -1,4 +1,4 @@
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, isShoalError } from '../../../common/pure/errors.ts';
 import type { StackPaths } from '../../../proto/http/stack-paths.ts';
 import type { ComposeModel } from '../model.ts';
 import { Place, type Finding } from '../translate/findings.ts';
@@ -259,10 +259,7 @@ function realSource(
     !isWithin(source, directory) ||
     isWithin(real, disk.realPath(directory) ?? directory);
   if (isInside) return real;
-  throw new ShoalError(
-    'invalidArgument',
-    'it is a link that leads out of the project: mount its target instead',
-  );
+  throw invalid('it is a link that leads out of the project: mount its target instead');
 }
 
 function packPath(
@@ -279,8 +276,7 @@ function packPath(
       disk.status(`${real}${below}/postmaster.pid`) !== undefined,
   );
   if (pathClass === 'data' && isLive)
-    throw new ShoalError(
-      'invalidArgument',
+    throw invalid(
       'PostgreSQL runs in it or was not shut down: start it, then stop it with docker compose stop',
     );
   try {

@@ -2,7 +2,7 @@ import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { NotifierApi } from '../../../proto/ports/notifier-api.ts';
 import { encodeBase64 } from '../../../common/pure/base64.ts';
 import { parseDuration } from '../../../common/pure/duration.ts';
-import { invalid, ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, refused, ShoalError } from '../../../common/pure/errors.ts';
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import {
   Facet,
@@ -123,11 +123,7 @@ export class NotifierControl implements NotifierApi {
     const test = newNotifierTest({ id: `msg_${newSetId()}` });
     const tested = await submitChange(this.#parts, context, (view) => {
       const row = findNotifier(view, name);
-      if (isRehearsal(view))
-        throw new ShoalError(
-          'failedPrecondition',
-          'this cluster is a rehearsal, so it calls no notifier',
-        );
+      if (isRehearsal(view)) throw refused('this cluster is a rehearsal, so it calls no notifier');
       return {
         ...stateWrite(row, reasonAs('notifierTest', name), { test }),
         claims: [],

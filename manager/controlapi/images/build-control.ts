@@ -1,5 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag, keeperTag } from '../../../common/pure/image-reference.ts';
 import { newDescribeImageRequest, newListImagesRequest } from '../../../proto/gen/images.ts';
 import type {
@@ -73,10 +73,7 @@ export class BuildControl implements BuildApi {
     if (Key) checkKey(Key);
     const view = await this.#viewFor(stack, context.signal);
     if (!hasFeature(view, 'buildKeys'))
-      throw new ShoalError(
-        'failedPrecondition',
-        'to store the keys of builds, upgrade all managers',
-      );
+      throw refused('to store the keys of builds, upgrade all managers');
     const { role, scope } = context;
     const own = pushedVersion(view, Tag, { stack, scope, isBuilt: true });
     const hasKey = !Key || (own?.stack === stack && own.buildKeys.includes(Key));

@@ -9,7 +9,7 @@ import type {
 } from '../../../proto/ports/image-api.ts';
 import type { RpcChannel, ServerCall } from '../../../common/ports/rpc.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag, digestOf, keeperTag } from '../../../common/pure/image-reference.ts';
 import {
   newDescribeImageRequest,
@@ -105,7 +105,7 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
         "a stack token cannot push an image of a node's engine",
       );
     if (sourceId !== undefined && !/^sha256:[0-9a-f]{64}$/.test(sourceId))
-      throw new ShoalError('invalidArgument', 'with As, Image must be an image id');
+      throw invalid('with As, Image must be an image id');
     return await this.#push(context, request);
   }
 
@@ -113,10 +113,7 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
     const { imageId, stack, archive } = request;
     const { signal } = context;
     if (!/^sha256:[0-9a-f]{64}$/.test(imageId))
-      throw new ShoalError(
-        'invalidArgument',
-        "the parameter id must be the digest of the image's config",
-      );
+      throw invalid("the parameter id must be the digest of the image's config");
     const view = await freshView(this.#parts, { signal });
     const allowed = layerRights(view, context, { stack, tag: checkedTag(request.image) });
     const rights = request.isLayered ? allowed : undefined;
@@ -150,8 +147,7 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
     const { portableId, platform, sizeBytes } = described;
     const imageId = (!view.nodes().some(mayNeedEngineIds) && portableId) || described.imageId;
     if (!view.nodes().some((node) => platformOf(node) === platformText(platform))) {
-      throw new ShoalError(
-        'invalidArgument',
+      throw invalid(
         `${tag} was built for ${platformText(platform)}, and no node has that platform`,
       );
     }
@@ -191,8 +187,7 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
   }
 
   async remove(context: RequestContext, image: string): Promise<void> {
-    if (digestOf(image) !== '')
-      throw new ShoalError('invalidArgument', 'give a tag: all its versions are removed together');
+    if (digestOf(image) !== '') throw invalid('give a tag: all its versions are removed together');
     const tag = canonicalTag(image);
     const ids = await submitAnyway(this.#parts, context, (view) => removeImageChange(view, tag));
     await this.#drop(ids, context.signal);
@@ -312,6 +307,6 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
 
 function checkedTag(image: string): string {
   if (!isImageReference(image) || digestOf(image) !== '' || image.startsWith('sha256:'))
-    throw new ShoalError('invalidArgument', 'give the image as NAME or NAME:TAG, such as api:42');
+    throw invalid('give the image as NAME or NAME:TAG, such as api:42');
   return canonicalTag(image);
 }

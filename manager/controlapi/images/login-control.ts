@@ -1,6 +1,6 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { Login, LoginApi } from '../../../proto/ports/image-api.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import {
   canonicalRegistry,
@@ -94,24 +94,21 @@ function loginSpec({ registry: given, username, password }: Login): RegistryLogi
   const registry = canonicalRegistry(given);
   const sample = `${registry}/image`;
   if (!isImageReference(sample) || loginRegistryOf(sample) !== registry) {
-    throw new ShoalError(
-      'invalidArgument',
+    throw invalid(
       'the registry must be a host name without a path, such as ghcr.io or registry.example.com:5000',
     );
   }
   if (username === '' || password === '')
-    throw new ShoalError('invalidArgument', 'the user name and the password must not be empty');
+    throw invalid('the user name and the password must not be empty');
   if (/[:\p{Cc}]/u.test(username))
-    throw new ShoalError('invalidArgument', 'the user name has a colon or a control character');
+    throw invalid('the user name has a colon or a control character');
   if (username.length + password.length > limits.registryLoginLength) {
-    throw new ShoalError(
-      'invalidArgument',
+    throw invalid(
       `the user name and the password are longer than ${limits.registryLoginLength} characters`,
     );
   }
   const auth = encodeRegistryAuth(registry, username, password);
-  if (isGarbled(auth))
-    throw new ShoalError('invalidArgument', 'the user name or the password is not UTF-8 text');
+  if (isGarbled(auth)) throw invalid('the user name or the password is not UTF-8 text');
   return newRegistryLoginSpec({ registry, username, auth });
 }
 

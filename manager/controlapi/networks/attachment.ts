@@ -1,4 +1,4 @@
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, ShoalError } from '../../../common/pure/errors.ts';
 import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import { firstAddress, lastAddress, parseCidr, parseIpv4 } from '../../../common/pure/ipv4.ts';
 import { limits } from '../../../common/pure/limits.ts';
@@ -183,14 +183,10 @@ function requestedAddress(view: StoreView, network: NetworkRow, text: string): s
   const { name } = network.spec;
   const { subnet: cidr = '', gateway = '' } = network.allocation ?? {};
   const [address, subnet] = [parseIpv4(text), parseCidr(cidr)];
-  if (address === undefined)
-    throw new ShoalError('invalidArgument', `invalid IPv4 address: ${text.slice(0, 64)}`);
+  if (address === undefined) throw invalid(`invalid IPv4 address: ${text.slice(0, 64)}`);
   if (subnet === undefined) throw new ShoalError('conflict', `network ${name} has no subnet yet`);
   if (address <= firstAddress(subnet) || address >= lastAddress(subnet)) {
-    throw new ShoalError(
-      'invalidArgument',
-      `invalid address ${text}: it is not a host address of network ${name} (${cidr})`,
-    );
+    throw invalid(`invalid address ${text}: it is not a host address of network ${name} (${cidr})`);
   }
   if (text === gateway || view.claimOwner(addressSpace(network.id), text) !== undefined)
     throw new ShoalError('conflict', `address ${text} is already in use in network ${name}`);

@@ -1,5 +1,5 @@
 // What a deploy and `stack keep` do to a stack's expiry.
-import { attempt, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { attempt, invalid, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import { newPreview, Table, type Preview } from '../../../proto/gen/objects.ts';
 import { MountType, type ServiceSpec } from '../../../proto/gen/specs.ts';
@@ -57,8 +57,7 @@ function checkNew(view: StoreView, name: string, releases: number): void {
     throw new ShoalError('levelTooLow', text);
   }
   if (releases + servicesOfStack(view, name).length === 0) return;
-  throw new ShoalError(
-    'invalidArgument',
+  throw invalid(
     `the stack ${name} exists, and only a new stack can become a preview: choose another name, or leave out --expires`,
   );
 }

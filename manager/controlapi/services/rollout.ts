@@ -1,4 +1,4 @@
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { labelError, RolloutLabel, RouteLabel } from '../../../common/pure/labels.ts';
 import { Facet, Table } from '../../../proto/gen/objects.ts';
 import { PublishMode, type ServiceSpec } from '../../../proto/gen/specs.ts';
@@ -44,8 +44,7 @@ export function withRollout(view: StoreView, spec: ServiceSpec, row?: ServiceRow
 /** A spec that needs no new tasks leaves the canary running beside its old task, whatever the labels now say. */
 function checkOpenCanary({ current, lifecycle }: ServiceRow, spec: ServiceSpec): void {
   if (openCanary(lifecycle) !== undefined && isExclusive(spec) && isSameVersion(current.spec, spec))
-    throw new ShoalError(
-      'failedPrecondition',
+    throw refused(
       `service ${spec.name} cannot have an exclusive volume while its canary runs beside an old task: first promote it or roll back`,
     );
 }

@@ -1,5 +1,5 @@
 // Checks a command and stores its steps. The leader takes them without further checks.
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, ShoalError } from '../../../common/pure/errors.ts';
 import { HookLabel } from '../../../common/pure/labels.ts';
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import {
@@ -51,21 +51,17 @@ export async function storeCommand(
   const { view } = parts.proposer;
   const { Verb: verb, Waves, StopSeconds, Volumes: withVolumes = false } = request;
   if ((StopSeconds ?? 0) > stopSecondsMax)
-    throw new ShoalError('invalidArgument', `the timeout may be at most ${stopSecondsMax} seconds`);
+    throw invalid(`the timeout may be at most ${stopSecondsMax} seconds`);
   const unused = new Map<string, ServiceRow>(
     servicesOfStack(view, stack).map((row) => [row.id, row]),
   );
   const take = (id: string): ServiceRow => {
     const row = unused.get(id);
     if (row !== undefined && unused.delete(id)) return row;
-    throw new ShoalError(
-      'invalidArgument',
-      `${id} is no service of the stack ${stack}, or is listed twice`,
-    );
+    throw invalid(`${id} is no service of the stack ${stack}, or is listed twice`);
   };
   const waves = Waves.map((ids) => ids.map(take));
-  if (waves.flat().length === 0)
-    throw new ShoalError('invalidArgument', 'a command needs a service');
+  if (waves.flat().length === 0) throw invalid('a command needs a service');
 
   const steps: CommandStep[] = [];
   for (const [wave, row] of waves.flatMap((rows, at) => rows.map((one) => [at, one] as const))) {

@@ -1,5 +1,5 @@
 import { apiRoles, isApiRole } from '../../../common/pure/api-roles.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, ShoalError } from '../../../common/pure/errors.ts';
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import type { TokenView } from '../../../proto/ports/token-api.ts';
 import { Facet, newApiToken, Table } from '../../../proto/gen/objects.ts';
@@ -20,8 +20,7 @@ const reservedName = 'local';
 export function createTokenChange(view: StoreView, id: string, spec: ApiTokenSpec): Change<void> {
   const name = spec.name.toLowerCase();
   if (!/^[a-z0-9][a-z0-9_.@-]{0,63}$/i.test(spec.name) || name === reservedName) {
-    throw new ShoalError(
-      'invalidArgument',
+    throw invalid(
       `invalid token name ${JSON.stringify(spec.name.slice(0, 80))}: use up to 64 letters, digits, "_", ".", "@" and "-", start with a letter or a digit, and do not use "${reservedName}"`,
     );
   }

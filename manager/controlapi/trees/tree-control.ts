@@ -2,7 +2,7 @@ import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { ServerCall } from '../../../common/ports/rpc.ts';
 import type { TreeApi } from '../../../proto/ports/tree-api.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, ShoalError } from '../../../common/pure/errors.ts';
 import { decodeTree, setIdBits } from '../../../common/pure/file-tree.ts';
 import { isTreeHash } from '../../../common/pure/tree-mounts.ts';
 import { withStallLimit } from '../../../common/run/deadline.ts';
@@ -123,7 +123,7 @@ export class TreeControl implements TreeApi, SeedsServer {
     if (stack !== '') {
       requireStack(scope, stack);
       if (!volume.startsWith(`${stack}_`))
-        throw new ShoalError('invalidArgument', 'Volume must start with Stack and an underscore');
+        throw invalid('Volume must start with Stack and an underscore');
     }
     const seed = newSeed({
       volume: checkedVolume(volume),
@@ -205,13 +205,10 @@ function isSeeder(view: StoreView, { peer }: ServerCall, volume: string): boolea
 
 function checkedHash(hash: string): string {
   if (isTreeHash(hash)) return hash;
-  throw new ShoalError('invalidArgument', 'the hash of a file tree is 64 lower-case hex digits');
+  throw invalid('the hash of a file tree is 64 lower-case hex digits');
 }
 
 function checkedVolume(name: string): string {
   if (/^[a-zA-Z0-9][\w.-]{1,254}$/.test(name)) return name;
-  throw new ShoalError(
-    'invalidArgument',
-    `${JSON.stringify(name.slice(0, 100))} is not a valid volume name`,
-  );
+  throw invalid(`${JSON.stringify(name.slice(0, 100))} is not a valid volume name`);
 }

@@ -1,5 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import { refused, ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, refused, ShoalError } from '../../../common/pure/errors.ts';
 import { formatRfc3339, parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { newSeenImage, Table } from '../../../proto/gen/objects.ts';
 import type { ReleaseStart } from '../../../proto/http/stacks.ts';
@@ -270,8 +270,7 @@ function chosenGroups(
     ];
     if (group) return group;
     throw all.some(isMeant)
-      ? new ShoalError(
-          'invalidArgument',
+      ? invalid(
           `the image of ${name} is built, pushed, local or given by its digest: change it with "shoal deploy"`,
         )
       : new ShoalError(

@@ -1,5 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, ShoalError } from '../../../common/pure/errors.ts';
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import { isInScope } from '../../../common/pure/stack-scope.ts';
 import { checkVariables, isSetName } from '../../../common/pure/variables.ts';
@@ -85,8 +85,7 @@ export class VariableControl implements VariableApi {
   /** A pattern is in a token's scope only if every stack that it matches is. */
   async #open({ scope, signal }: RequestContext, name: string): Promise<StoreView> {
     if (!isSetName(name))
-      throw new ShoalError(
-        'invalidArgument',
+      throw invalid(
         "variables belong to a stack's name, or to its beginning and a *, such as pr-*",
       );
     requireStack(scope, name);

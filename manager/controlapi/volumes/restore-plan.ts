@@ -1,4 +1,4 @@
-import { refused, ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, refused, ShoalError } from '../../../common/pure/errors.ts';
 import { hasIdPrefix } from '../../../common/pure/snapshot-id.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
@@ -101,8 +101,7 @@ export function planRestore(view: StoreView, target: RestoreTarget): RestorePlan
 function planPath(view: StoreView, plan: Omit<RestorePlan, 'consequences'>): RestorePlan {
   const { name, node, isInPlace } = plan;
   const to = nodeName(node);
-  if (name !== cleanPath(name))
-    throw new ShoalError('invalidArgument', `give the host path as ${cleanPath(name)}`);
+  if (name !== cleanPath(name)) throw invalid(`give the host path as ${cleanPath(name)}`);
   if (copyOn(node, name)?.empty === false)
     throw refused(
       `Shoal never overwrites a host path, and ${name} has files on ${to}: stop its services, and move the directory away first`,
@@ -135,7 +134,7 @@ function fateText(view: StoreView, node: NodeRow): string {
 /** @throws ShoalError `invalidArgument` */
 export function checkVolumeName(name: string): void {
   if (!/^[A-Za-z\d][\w.-]+$/.test(name))
-    throw new ShoalError('invalidArgument', `${JSON.stringify(name)} is not a volume's name`);
+    throw invalid(`${JSON.stringify(name)} is not a volume's name`);
 }
 
 function destination(view: StoreView, { name, to, ownNodeId }: RestoreTarget): NodeRow {
@@ -256,10 +255,7 @@ export function findSnapshot(
     throw new ShoalError('notFound', `the repository has no snapshot${which} of ${name}${note}`);
   }
   if (named.length > 1 && !isLatest)
-    throw new ShoalError(
-      'invalidArgument',
-      `several snapshots start with ${ref}: give more digits`,
-    );
+    throw invalid(`several snapshots start with ${ref}: give more digits`);
   if (fits(found)) return found;
   // A snapshot from before the change of the mode may be months old, so only the user can choose it.
   const older = named.findLast(fits);

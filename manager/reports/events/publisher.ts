@@ -2,7 +2,7 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import { noMetrics, type Metrics } from '../../../common/ports/metrics.ts';
 import { backoffMs } from '../../../common/pure/backoff.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused } from '../../../common/pure/errors.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
@@ -149,8 +149,7 @@ export class EventPublisher implements Disposable {
       last.clusterId === view.clusterId()
         ? 'a restored or recovered copy of this cluster'
         : `another cluster, ${last.clusterId}`;
-    throw new ShoalError(
-      'failedPrecondition',
+    throw refused(
       `the stream holds the events of ${owner}; give each cluster its own --nats-prefix, or purge the stream`,
     );
   }

@@ -2,7 +2,7 @@ import * as fs from 'node:fs/promises';
 import * as net from 'node:net';
 import { dirname, relative } from 'node:path';
 
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../../common/pure/errors.ts';
 
 const directoryMode = 0o755;
 
@@ -74,8 +74,7 @@ async function removeLeftover(path: string): Promise<void> {
     : stats.isFile() && stats.size > 0;
   if (hasData) {
     const kind = stats.isDirectory() ? 'directory' : 'file';
-    throw new ShoalError(
-      'failedPrecondition',
+    throw refused(
       `the API socket's path ${path} is a ${kind} that is not empty; move it away or choose another --host`,
     );
   }

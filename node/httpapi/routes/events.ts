@@ -1,4 +1,4 @@
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { invalid } from '../../../common/pure/errors.ts';
 import { isInScope } from '../../../common/pure/stack-scope.ts';
 import type { ClusterEvent, Filters } from '../../../proto/ports/cluster-api.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
@@ -97,10 +97,7 @@ function eventSpan(query: URLSearchParams, wallMs: number): EventSpan {
   const [sinceMs, untilMs] = [timeParameter(query, 'since'), timeParameter(query, 'until')];
   if (sinceMs !== undefined && untilMs !== undefined && untilMs < sinceMs) {
     const [since, until] = [query.get('since'), query.get('until')];
-    throw new ShoalError(
-      'invalidArgument',
-      `\`since\` time (${since}) cannot be after \`until\` time (${until})`,
-    );
+    throw invalid(`\`since\` time (${since}) cannot be after \`until\` time (${until})`);
   }
   const nowMs = Math.floor(wallMs);
   const isOver = untilMs !== undefined && untilMs < nowMs;

@@ -1,4 +1,4 @@
-import { ShoalError, isShoalError } from '../../../common/pure/errors.ts';
+import { invalid, ShoalError, isShoalError } from '../../../common/pure/errors.ts';
 import { isOverlay, isPredefinedNetwork } from '../../../common/pure/network-kinds.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { JsonFields } from '../../../common/pure/json-fields.ts';
@@ -160,10 +160,7 @@ async function globalDriverRefusal(local: EngineNetworks, driver: string): Promi
       'notImplemented',
       `network plugin ${driver} has global scope, which Shoal does not support: use the overlay driver`,
     );
-  return new ShoalError(
-    'invalidArgument',
-    `legacy plugin ${driver} of type NetworkDriver is not supported in swarm mode`,
-  );
+  return invalid(`legacy plugin ${driver} of type NetworkDriver is not supported in swarm mode`);
 }
 
 function nameTaken(name: string): ShoalError {

@@ -1,4 +1,4 @@
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, ShoalError } from '../../../common/pure/errors.ts';
 import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import type { InitRequest, JoinRequest } from '../../../proto/ports/node-control.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
@@ -64,13 +64,11 @@ async function initSwarm({ control }: ApiParts, call: Call): Promise<Response> {
   if (!isForced) requireInactive(control);
   const request = readInitRequest(body);
   if (isForced && request.encrypt === true)
-    throw new ShoalError(
-      'invalidArgument',
+    throw invalid(
       '--force-new-cluster keeps encryption as it is: leave out --encrypt, and run "shoal encryption on" afterwards',
     );
   if (isForced && request.spec.clusterName !== '')
-    throw new ShoalError(
-      'invalidArgument',
+    throw invalid(
       '--force-new-cluster keeps the name: leave out --name, and run "shoal cluster rename" afterwards',
     );
   const id = await control.init(call.context, request);
@@ -135,10 +133,10 @@ function requireInactive(control: ApiParts['control']): void {
 function readJoinRequest(fields: JsonFields): JoinRequest {
   const remoteAddresses = fields.texts('RemoteAddrs');
   if (remoteAddresses.length === 0) {
-    throw new ShoalError('invalidArgument', 'at least 1 RemoteAddr is required to join');
+    throw invalid('at least 1 RemoteAddr is required to join');
   }
   if (remoteAddresses.includes('')) {
-    throw new ShoalError('invalidArgument', 'invalid remoteAddr "": invalid empty address');
+    throw invalid('invalid remoteAddr "": invalid empty address');
   }
   return {
     listenAddress: listenAddress(fields),
@@ -153,7 +151,7 @@ function readJoinRequest(fields: JsonFields): JoinRequest {
 function listenAddress(fields: JsonFields): string {
   const address = fields.text('ListenAddr');
   if (address !== '') return address;
-  throw new ShoalError('invalidArgument', 'invalid ListenAddr "": invalid empty address');
+  throw invalid('invalid ListenAddr "": invalid empty address');
 }
 
 function availability(fields: JsonFields): NodeAvailability {
@@ -172,7 +170,7 @@ function rawField(body: Readonly<Record<string, JsonValue>>, name: string): Json
 
 function checkedName(spec: InitRequest['spec']): InitRequest['spec'] {
   if (spec.name === 'default') return spec;
-  throw new ShoalError('invalidArgument', 'swarm spec must be named "default"');
+  throw invalid('swarm spec must be named "default"');
 }
 
 async function showSwarm({ control }: ApiParts, { caller, context }: Call): Promise<Response> {

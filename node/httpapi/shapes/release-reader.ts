@@ -1,6 +1,6 @@
 import { checkpointSecondsMax } from '../../../common/pure/checkpoint-limits.ts';
 import type { Project, ProjectService } from '../../../proto/ports/stack-api.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import type { FileKind } from '../../../common/pure/file-references.ts';
 import { plainRemote } from '../../../common/pure/git-remote.ts';
 import { newStackOrigin, type StackOrigin } from '../../../proto/gen/objects.ts';
@@ -57,7 +57,7 @@ export function readProject(body: JsonFields, describe: (error: ShoalError) => s
       }
     });
   const names = new Set(namedChildren(body, 'Services').map((fields) => fields.text('Name')));
-  if (names.size === 0) throw new ShoalError('invalidArgument', 'a release needs a service');
+  if (names.size === 0) throw invalid('a release needs a service');
   const services = each('Services', (fields, name) => readService(fields, name, names));
   checkUnique(
     'Spec.Name',
@@ -121,12 +121,12 @@ function readMs(body: JsonFields, key: string, secondsMax: number): number | und
   const seconds = body.optionalCount(key);
   if (seconds === undefined) return undefined;
   if (seconds >= 1 && seconds <= secondsMax) return 1000 * seconds;
-  throw new ShoalError('invalidArgument', `${key} must be from 1 to ${secondsMax}`);
+  throw invalid(`${key} must be from 1 to ${secondsMax}`);
 }
 
 function readOneOff(fields: JsonFields | undefined, services: number): Project['oneOff'] {
   if (fields === undefined) return undefined;
-  if (services !== 1) throw new ShoalError('invalidArgument', 'a one-off has exactly one service');
+  if (services !== 1) throw invalid('a one-off has exactly one service');
   return {
     Name: fields.text('Name'),
     Detach: fields.flag('Detach'),
@@ -143,17 +143,14 @@ function namedChildren(body: JsonFields, list: string): JsonFields[] {
     );
   const names = children.map((fields) => fields.text('Name'));
   if (names.some((name) => name === '' || name.length > nameLengthMax))
-    throw new ShoalError(
-      'invalidArgument',
-      `each of ${list} needs a Name of 1 to ${nameLengthMax} characters`,
-    );
+    throw invalid(`each of ${list} needs a Name of 1 to ${nameLengthMax} characters`);
   checkUnique(list, names);
   return children;
 }
 
 function checkUnique(what: string, names: readonly string[]): void {
   const twice = names.find((name, index) => names.indexOf(name) !== index);
-  if (twice !== undefined) throw new ShoalError('invalidArgument', `${what} has ${twice} twice`);
+  if (twice !== undefined) throw invalid(`${what} has ${twice} twice`);
 }
 
 function readService(fields: JsonFields, name: string, names: ReadonlySet<string>): ProjectService {
@@ -168,10 +165,7 @@ function readService(fields: JsonFields, name: string, names: ReadonlySet<string
   }));
   const unknown = dependsOn.find(({ Service }) => !names.has(Service));
   if (unknown !== undefined)
-    throw new ShoalError(
-      'invalidArgument',
-      `it depends on ${unknown.Service}, which is no service of the project`,
-    );
+    throw invalid(`it depends on ${unknown.Service}, which is no service of the project`);
   checkUnique(
     'DependsOn',
     dependsOn.map(({ Service }) => Service),
@@ -214,10 +208,7 @@ function withLogin(spec: ServiceSpec, registryAuth: string): ServiceSpec {
   if (registryAuth === '' || task?.container === undefined) return spec;
   // The value becomes a header of a request to the engine.
   if (registryAuth.length > loginLengthMax || !/^[\w+/=-]+$/.test(registryAuth))
-    throw new ShoalError(
-      'invalidArgument',
-      `RegistryAuth must be base64 of at most ${loginLengthMax} characters`,
-    );
+    throw invalid(`RegistryAuth must be base64 of at most ${loginLengthMax} characters`);
   return { ...spec, task: { ...task, container: { ...task.container, registryAuth } } };
 }
 
@@ -242,8 +233,7 @@ function readOrigin(fields: JsonFields | undefined): StackOrigin | undefined {
   ];
   if (remote.length + path.length > originLengthMax)
     throw new ShoalError('limitExceeded', `Origin may have at most ${originLengthMax} characters`);
-  if (!/^[\da-f]{0,64}$/.test(commit))
-    throw new ShoalError('invalidArgument', 'Origin.Commit must be the hash of a commit');
+  if (!/^[\da-f]{0,64}$/.test(commit)) throw invalid('Origin.Commit must be the hash of a commit');
   const isDirty = fields.flag('Dirty');
   return newStackOrigin({ remote: plainRemote(remote), path, commit, isDirty });
 }
@@ -262,10 +252,7 @@ function readPathMap(
 export function readReleaseOptions(body: JsonFields): ReleaseOptions {
   const TimeoutSeconds = body.number('TimeoutSeconds');
   if (TimeoutSeconds < 0 || TimeoutSeconds > timeoutSecondsMax)
-    throw new ShoalError(
-      'invalidArgument',
-      `the timeout must be between 0 and ${timeoutSecondsMax} seconds`,
-    );
+    throw invalid(`the timeout must be between 0 and ${timeoutSecondsMax} seconds`);
   const states = { data: 'data', empty: 'empty', missing: 'missing' } as const;
   const HostPaths = body.children('HostPaths').map((one) => ({
     Path: one.text('Path'),

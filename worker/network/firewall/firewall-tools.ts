@@ -1,5 +1,5 @@
 import type { Commands } from '../../../common/ports/commands.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, refused, type ShoalError } from '../../../common/pure/errors.ts';
 import { firewalldCalls, readZones } from '../../dataplane/firewall/firewalld.ts';
 import type { Openings } from '../../dataplane/firewall/openings.ts';
 import { isUfwActive, ufwCalls } from '../../dataplane/firewall/ufw.ts';
@@ -68,8 +68,7 @@ export class FirewallTools {
 }
 
 export function strictError(): ShoalError {
-  return new ShoalError(
-    'failedPrecondition',
+  return refused(
     'it rejects service names, VIPs and published ports: set StrictForwardPorts=no in /etc/firewalld/firewalld.conf and run "firewall-cmd --reload"',
   );
 }

@@ -1,7 +1,7 @@
 // The loop and device-mapper devices between a copy's files and DRBD.
 import { readdir, stat } from 'node:fs/promises';
 import type { Clock } from '../../../common/ports/clock.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused } from '../../../common/pure/errors.ts';
 import { readText } from './run-files.ts';
 import { runTool } from './tools.ts';
 
@@ -39,8 +39,7 @@ export async function attachLoop(file: string, signal: AbortSignal): Promise<str
   // The kernel falls back to the page cache silently, where DRBD can deadlock under memory pressure.
   if ((await readText(`/sys/block/${loop}/loop/dio`)) === '1') return `/dev/${loop}`;
   await runTool('losetup', ['--detach', `/dev/${loop}`], signal);
-  throw new ShoalError(
-    'failedPrecondition',
+  throw refused(
     `the file system of ${file} offers no direct I/O: use ext4 or XFS, without data=journal or file encryption`,
   );
 }

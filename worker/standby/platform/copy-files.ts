@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { member, numberOf, textOf } from '../../../common/platform/engine/parse.ts';
 import { hostFiles, syncDirectory } from '../../../common/platform/host-files.ts';
 import { humanBytes } from '../../../common/pure/byte-size.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, ShoalError } from '../../../common/pure/errors.ts';
 import { tryParseJson } from '../../../common/pure/json.ts';
 import { replaceFile } from '../../../common/run/replace-file.ts';
 import type { CopySpec } from '../../../proto/ports/standby-host.ts';
@@ -33,8 +33,7 @@ export interface CopyRecord extends CopySpec {
 
 /** Ids become parts of paths, commands and DRBD's configuration. */
 function checkId(id: string): void {
-  if (!idPattern.test(id))
-    throw new ShoalError('invalidArgument', `${JSON.stringify(id)} is no valid id`);
+  if (!idPattern.test(id)) throw invalid(`${JSON.stringify(id)} is no valid id`);
 }
 
 /** The copies' files. It keeps the records in memory, so that a failed disk hides no running copy. */
@@ -183,10 +182,7 @@ async function reserveFiles(
   signal: AbortSignal,
 ): Promise<void> {
   if (sizeBytes <= 0 || sizeBytes > maxCopyBytes || sizeBytes % mebibyte !== 0)
-    throw new ShoalError(
-      'invalidArgument',
-      'its size must be a multiple of 1 MiB, and below 16 TiB',
-    );
+    throw invalid('its size must be a multiple of 1 MiB, and below 16 TiB');
   await using image = await open(`${directory}/image`, 'a', 0o600);
   await using meta = await open(`${directory}/meta`, 'a', 0o600);
   const { size } = await image.stat();

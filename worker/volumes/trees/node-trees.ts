@@ -2,7 +2,7 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import type { MountBody } from '../../../common/ports/engine-api.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import type { HostVolume, VolumeHost } from '../../../proto/ports/volume-host.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { ownersLabel } from '../../../common/pure/labels.ts';
 import { parseMountOwners, rootTarget } from '../../../common/pure/mount-owners.ts';
 import { cleanTarget, conflictNotice, waitingForFiles } from '../../../common/pure/tree-mounts.ts';
@@ -237,8 +237,7 @@ export class NodeTrees {
       if (!tree.writable) continue;
       const { target } = tree;
       const mount = given.find(({ Target }) => cleanTarget(Target) === target);
-      if (mount?.Type !== 'volume')
-        throw new ShoalError('invalidArgument', `no volume is mounted at ${target}`);
+      if (mount?.Type !== 'volume') throw invalid(`no volume is mounted at ${target}`);
       const { file, ...update } = await this.#onVolume(mount, work.signal, (volume) =>
         this.#update(volume, tree, work),
       );
@@ -298,10 +297,7 @@ export class NodeTrees {
   ): Promise<T> {
     const { Name: driver = '', Options } = options?.DriverConfig ?? {};
     if (!['', 'local'].includes(driver) || Options?.['device'] !== undefined)
-      throw new ShoalError(
-        'invalidArgument',
-        `volume ${name} cannot hold shipped files: it is not a plain local volume`,
-      );
+      throw invalid(`volume ${name} cannot hold shipped files: it is not a plain local volume`);
     while (this.#busyVolumes.has(name)) await this.#released.next(signal);
     this.#busyVolumes.add(name);
     try {

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { readSubordinateIds } from '../../../../common/platform/subordinate-ids.ts';
 import { containerIdOf, hostIdOf, type RemappedRoot } from '../../../../common/pure/id-mapping.ts';
-import { ShoalError } from '../../../../common/pure/errors.ts';
+import { invalid, ShoalError } from '../../../../common/pure/errors.ts';
 import { tarAttributes, tarPipe } from '../../../../common/pure/tar-options.ts';
 import type { Archives, Unpacking } from '../../backup/port.ts';
 import { readBatches, writeBatched } from '../batched-pipes.ts';
@@ -36,7 +36,7 @@ export class TarArchives implements Archives {
     await using entries = await opendir(directory);
     const [first, second] = [await entries.read(), await entries.read()];
     // `tar -c` writes a valid empty archive when it finds none of its arguments.
-    if (first === null) throw new ShoalError('invalidArgument', 'there are no files to import');
+    if (first === null) throw invalid('there are no files to import');
     return second === null && first.isDirectory() ? first.name : '';
   }
 
@@ -90,12 +90,12 @@ async function extract(
   const end = await ended;
   checkSpace();
   if (/not look like a tar archive|Archive is compressed/.test(tar.errorText))
-    throw new ShoalError('invalidArgument', 'the input is not a tar archive');
+    throw invalid('the input is not a tar archive');
   if (end.exitCode !== 0 && !tar.errorText.includes('Unexpected EOF'))
-    throw new ShoalError('invalidArgument', `cannot unpack the archive: ${reasonOf(end)}`);
+    throw invalid(`cannot unpack the archive: ${reasonOf(end)}`);
   const [, zeros, last] = endOfOutput.exec(output) ?? [];
   if (end.exitCode !== 0 || Number(zeros) + 1 !== Number(last))
-    throw new ShoalError('invalidArgument', 'the archive is incomplete: its end is missing');
+    throw invalid('the archive is incomplete: its end is missing');
 }
 
 /** An id that only the other side has stays: releases before 0.7.0 imported and exported owners as they were. */
@@ -108,8 +108,7 @@ async function idMaps(root: RemappedRoot): Promise<Record<'toHost' | 'toContaine
       const mapped = hostIdOf(id, root[kind], ranges[kind]);
       if (mapped !== undefined) return mapped;
       if (containerIdOf(id, root[kind], ranges[kind]) !== undefined) return id;
-      throw new ShoalError(
-        'invalidArgument',
+      throw invalid(
         `the engine's userns-remap does not map the ${kind} ${id}, so no container could own such a file: give the files another owner, as "tar --owner=0 --group=0" does`,
       );
     },

@@ -20,7 +20,7 @@ import type { EngineVolumeClient } from '../../../../common/platform/engine/volu
 import { syncDirectory } from '../../../../common/platform/host-files.ts';
 import type { Clock } from '../../../../common/ports/clock.ts';
 import type { HostVolume } from '../../../../proto/ports/volume-host.ts';
-import { ShoalError } from '../../../../common/pure/errors.ts';
+import { invalid } from '../../../../common/pure/errors.ts';
 import type { TreeEntry } from '../../../../common/pure/file-tree.ts';
 import { hostIdOf, remappedRoot, type RemappedRoot } from '../../../../common/pure/id-mapping.ts';
 import { readSubordinateIds } from '../../../../common/platform/subordinate-ids.ts';
@@ -292,10 +292,7 @@ export class EngineTreeHost implements TreeHost {
       const gid = hostIdOf(entry.gid, remapped.gid, groups);
       if (uid !== undefined && gid !== undefined) return { ...entry, uid, gid };
       const owner = `${entry.uid}:${entry.gid}`;
-      throw new ShoalError(
-        'invalidArgument',
-        `the engine's userns-remap does not map the owner ${owner} of a shipped file`,
-      );
+      throw invalid(`the engine's userns-remap does not map the owner ${owner} of a shipped file`);
     });
   }
 
