@@ -2,7 +2,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { EngineApi, EngineSwarm } from '../../common/ports/engine-api.ts';
 import { defaultDataPathPort, wireGuardPort } from '../../common/pure/data-plane.ts';
-import { isShoalError, refused } from '../../common/pure/errors.ts';
+import { refused } from '../../common/pure/errors.ts';
 import { formatCidr, parseCidr, subnetsOverlap, type Ipv4Cidr } from '../../common/pure/ipv4.ts';
 import { defaultManagerPort } from '../../common/pure/node-address.ts';
 import {
@@ -12,6 +12,7 @@ import {
   spansOf,
 } from '../../common/pure/subnet-search.ts';
 import { withStallLimit } from '../../common/run/deadline.ts';
+import { orUndefined } from '../../common/run/failures.ts';
 import { hostPortText, type HostPort } from './addresses.ts';
 
 /** A node can be initialized while its engine does not answer. */
@@ -32,7 +33,7 @@ export async function checkBesideSwarm(
   wanted: Wanted,
   signal: AbortSignal,
 ): Promise<void> {
-  const flags = await withStallLimit({ clock, durationMs: engineMs, signal }, async (timed) => {
+  const asked = withStallLimit({ clock, durationMs: engineMs, signal }, async (timed) => {
     const { Swarm } = await engine.info(timed);
     if (Swarm === undefined) return [];
     const networks = await engine.listNetworks({}, timed);
@@ -40,10 +41,8 @@ export async function checkBesideSwarm(
       .filter(({ Scope }) => Scope === 'swarm')
       .flatMap(({ IPAM }) => IPAM.Config.map(({ Subnet }) => Subnet));
     return flagsBeside(Swarm, subnets, wanted);
-  }).catch((error: unknown) => {
-    if (signal.aborted || !isShoalError(error)) throw error;
-    return [];
   });
+  const flags = (await orUndefined(asked, signal)) ?? [];
   if (flags.length === 0) return;
   throw refused(
     `this machine's engine is part of a Docker swarm; to run beside it, add: ${flags.join(' ')}`,

@@ -1,7 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
-import { isShoalError } from '../../common/pure/errors.ts';
 import { interruptedCode, suspendedError } from '../../common/pure/restart-rules.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
+import { orUndefined } from '../../common/run/failures.ts';
 import type { Assignment } from '../../proto/gen/dispatcher.ts';
 import { RestartPhase, TaskState, type TaskStatus } from '../../proto/gen/objects.ts';
 import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
@@ -132,15 +132,10 @@ export class StartOrder {
   /** The engine does not answer for a container whose start hangs. */
   async #isRunning({ assignment }: OrderedTask, signal: AbortSignal): Promise<boolean> {
     const { clock, executor } = this.#parts;
-    try {
-      const container = await withDeadline({ clock, durationMs: inspectMs, signal }, (inner) =>
-        executor.inspect(assignment.taskId, inner),
-      );
-      return container?.state === 'running';
-    } catch (error) {
-      if (signal.aborted || !isShoalError(error)) throw error;
-      return false;
-    }
+    const inspected = withDeadline({ clock, durationMs: inspectMs, signal }, (inner) =>
+      executor.inspect(assignment.taskId, inner),
+    );
+    return (await orUndefined(inspected, signal))?.state === 'running';
   }
 }
 

@@ -8,6 +8,7 @@ import { historyRanges, isHistoryRange } from '../../common/pure/history-ranges.
 import { limits } from '../../common/pure/limits.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
 import { awaitWithin, withDeadline } from '../../common/run/deadline.ts';
+import { orUndefined } from '../../common/run/failures.ts';
 import type { TrafficReport } from '../../proto/gen/traffic.ts';
 import {
   type HistoryReport,
@@ -135,12 +136,10 @@ export class HistoryRecorder implements HistoryReportsServer {
 
   async reportHostUse(_request: unknown, { signal }: ServerCall): Promise<HostUseReport> {
     const { clock, imageStore } = this.#parts;
-    const disk = await withDeadline({ clock, durationMs: diskMs, signal }, (inner) =>
+    const measured = withDeadline({ clock, durationMs: diskMs, signal }, (inner) =>
       Promise.resolve(imageStore?.disk(inner)),
-    ).catch((error: unknown) => {
-      if (!isShoalError(error) || signal.aborted) throw error;
-      return undefined;
-    });
+    );
+    const disk = await orUndefined(measured, signal);
     return newHostUseReport({
       cpuPercent: this.#hostUse?.cpuPercent ?? unknown,
       memoryBytes: this.#hostReading?.memoryBytes ?? unknown,

@@ -1,6 +1,6 @@
 import type { Clock } from '../../../common/ports/clock.ts';
-import { isShoalError } from '../../../common/pure/errors.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
+import { errorOf } from '../../../common/run/failures.ts';
 import { pollDelayMs } from '../../../common/run/poll-delay.ts';
 import type { ProposerPort } from '../../proposer/port.ts';
 
@@ -34,13 +34,8 @@ async function catchesUp(
   { proposer, clock }: StaleStoreParts,
   signal: AbortSignal,
 ): Promise<boolean> {
-  try {
-    await withDeadline({ clock, durationMs: catchUpMs, signal }, (inner) =>
-      proposer.barrier(inner),
-    );
-    return true;
-  } catch (error) {
-    if (signal.aborted || !isShoalError(error)) throw error;
-    return false;
-  }
+  const barrier = withDeadline({ clock, durationMs: catchUpMs, signal }, (inner) =>
+    proposer.barrier(inner),
+  );
+  return (await errorOf(barrier, signal)) === undefined;
 }

@@ -4,6 +4,7 @@ import type { Log } from '../../../common/ports/log.ts';
 import type { NodeControl } from '../../../proto/ports/node-control.ts';
 import type { Credential, TokenView } from '../../../proto/ports/token-api.ts';
 import { withStallLimit } from '../../../common/run/deadline.ts';
+import { orUndefined } from '../../../common/run/failures.ts';
 import { errorReply } from '../errors.ts';
 import type { Headers, Response } from '../http.ts';
 import { messageReply, withHeaders } from '../reply.ts';
@@ -69,12 +70,7 @@ export class Authenticator {
 
   /** False also when this node cannot check, as without a quorum: it may have missed a revocation. */
   async isStillValid(credential: Credential, signal: AbortSignal): Promise<boolean> {
-    try {
-      return (await this.#verify(credential, signal)) !== undefined;
-    } catch (error) {
-      if (!isShoalError(error)) throw error;
-      return false;
-    }
+    return (await orUndefined(this.#verify(credential, signal))) !== undefined;
   }
 
   #verify(credential: Credential, signal: AbortSignal): Promise<TokenView | undefined> {

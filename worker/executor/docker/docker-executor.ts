@@ -38,6 +38,7 @@ import { withFileMounts } from './file-mounts.ts';
 import { ImagePlatforms } from './image-platforms.ts';
 import { Images, type ImagesParts } from './images.ts';
 import { isKeptName, keptName, taskLabels } from '../../../common/pure/task-labels.ts';
+import { unlessCode } from '../../../common/run/failures.ts';
 import { mayLeaveVolumes } from '../../task/image-volumes.ts';
 import { LogRotation } from './log-rotation.ts';
 import { taskName } from './names.ts';
@@ -343,16 +344,12 @@ export class DockerExecutor implements Executor {
   }
 
   async inspectNamed(name: string, signal: AbortSignal): Promise<ContainerView | undefined> {
-    try {
-      const details = await this.#parts.engine.inspectContainer(name, signal);
-      // The engine also takes a name such as `db` for the start of an id.
-      return details.Name === `/${name}` || name.length >= shortIdLength
-        ? containerView(details)
-        : undefined;
-    } catch (error) {
-      if (!isShoalError(error, 'notFound')) throw error;
-      return undefined;
-    }
+    const details = await unlessCode('notFound', this.#parts.engine.inspectContainer(name, signal));
+    if (details === undefined) return undefined;
+    // The engine also takes a name such as `db` for the start of an id.
+    return details.Name === `/${name}` || name.length >= shortIdLength
+      ? containerView(details)
+      : undefined;
   }
 
   async createHook(

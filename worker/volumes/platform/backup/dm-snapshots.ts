@@ -4,8 +4,9 @@ import { text as readText } from 'node:stream/consumers';
 import type { DiskRoom, Want } from '../../../../common/ports/disk-room.ts';
 import { startProgram } from '../../../../common/platform/programs.ts';
 import { humanBytes } from '../../../../common/pure/byte-size.ts';
-import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
+import { ShoalError } from '../../../../common/pure/errors.ts';
 import { copyDeviceName, standbyRunDirectory } from '../../../../common/pure/standby-paths.ts';
+import { unlessCode } from '../../../../common/run/failures.ts';
 import type { CopySnapshot, CopySnapshots } from '../../../../proto/ports/copy-snapshots.ts';
 import type { StandbyHost } from '../../../../proto/ports/standby-host.ts';
 import { explained, unless } from '../file-errors.ts';
@@ -46,12 +47,8 @@ export class DmSnapshots implements CopySnapshots {
   async take(copyIds: readonly string[], signal: AbortSignal): Promise<readonly CopySnapshot[]> {
     // A step of the standby must not wait for a clean-up, and a smaller snapshot may do.
     const wants = await this.#wanted(copyIds, signal);
-    using _room = await this.#room
-      .claim({ work: 'copy', what: 'a snapshot', wants }, signal)
-      .catch((error: unknown) => {
-        if (!isShoalError(error, 'diskFull')) throw error;
-        return undefined;
-      });
+    const claim = this.#room.claim({ work: 'copy', what: 'a snapshot', wants }, signal);
+    using _room = await unlessCode('diskFull', claim);
     return await this.#inTurn('take a snapshot', async () => {
       const sources = await this.#sources(copyIds, signal);
       const devices = sources.map(({ device }) => device);
