@@ -2,6 +2,7 @@
 import type { ClusterIdentity } from '../../proto/http/managers.ts';
 import { printable } from '../render/text.ts';
 import { type CommandContext, DaemonError, type TargetChoice } from './context.ts';
+import { unlessRefused } from './resources.ts';
 import { callRoute } from './shoal-api.ts';
 
 /** @throws like `DaemonApi.call`, also if the node is no manager or has no quorum */
@@ -25,12 +26,7 @@ export async function askName(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   if (context.api.target === undefined) return undefined;
-  try {
-    return (await askIdentity(context, signal)).Name;
-  } catch (error) {
-    if (error instanceof DaemonError) return undefined;
-    throw error;
-  }
+  return (await unlessRefused(askIdentity(context, signal)))?.Name;
 }
 
 /** The words after "the cluster": its name, or else `of context "staging"` or `at ADDRESS`. */

@@ -209,6 +209,16 @@ export async function unlessNotFound<Answer>(answer: Promise<Answer>): Promise<A
   }
 }
 
+/** Undefined if the daemon or the engine responds with any error. */
+export async function unlessRefused<Answer>(answer: Promise<Answer>): Promise<Answer | undefined> {
+  try {
+    return await answer;
+  } catch (error) {
+    if (error instanceof DaemonError) return undefined;
+    throw error;
+  }
+}
+
 /** Maximum number of attempts at an update while other clients keep changing the object. */
 export const editsMax = 5;
 

@@ -4,7 +4,7 @@ import { CliError, type CommandContext } from '../context.ts';
 import { leaveWarnings } from '../swarm/leave.ts';
 import { changeNode } from '../node/update.ts';
 import { reasonOf } from '../outage.ts';
-import { apiPath, getNode, isNotFound } from '../resources.ts';
+import { apiPath, getNode, unlessNotFound } from '../resources.ts';
 import { lastLine, parseDestination } from '../ssh-port.ts';
 import { askInfo, orFailure } from './node-hosts.ts';
 import type { ClusterPorts } from './ports.ts';
@@ -144,13 +144,8 @@ async function closeFirewalls(roll: Roll, { hosts }: RemovalPlan): Promise<void>
 async function forget(roll: Roll, { node, hosts }: RemovalPlan): Promise<void> {
   // A node that has left still counts as ready for some seconds.
   const query = { force: String(!(hosts.own instanceof CliError)) };
-  await roll.persist(() =>
-    roll.context.api
-      .call({ method: 'DELETE', path: apiPath('nodes', node.id), query }, roll.signal)
-      .catch((error: unknown) => {
-        if (!isNotFound(error)) throw error;
-      }),
-  );
+  const request = { method: 'DELETE', path: apiPath('nodes', node.id), query } as const;
+  await roll.persist(() => unlessNotFound(roll.context.api.call(request, roll.signal)));
   const { settings } = roll.ports;
   for (const [clusterId, record] of settings.records()) {
     const destinations = new Map(record.destinations);

@@ -19,7 +19,7 @@ import {
 } from '../../render/views.ts';
 import { askConditions } from '../conditions.ts';
 import { CliError, type CommandContext, DaemonError } from '../context.ts';
-import { askList, getDocker, printJson, unlessNotFound } from '../resources.ts';
+import { askList, getDocker, printJson, unlessNotFound, unlessRefused } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { countCauses } from '../../../proto/http/problem-groups.ts';
 import { askName } from '../cluster-name.ts';
@@ -234,9 +234,4 @@ async function orRefusal<Answer>(answer: Promise<Answer>): Promise<Answer | Daem
     if (error instanceof DaemonError) return error;
     throw error;
   }
-}
-
-async function unlessRefused<Answer>(request: Promise<Answer>): Promise<Answer | undefined> {
-  const answer = await orRefusal(request);
-  return answer instanceof DaemonError ? undefined : answer;
 }

@@ -8,7 +8,7 @@ import type { Image, Version } from '../../../../proto/http/docker-responses.ts'
 import type { Sparse } from '../../../../proto/http/sparse.ts';
 import { printable } from '../../../render/text.ts';
 import { CliError, type DaemonApi, DaemonError } from '../../context.ts';
-import { isNotFound, unlessNotFound } from '../../resources.ts';
+import { isNotFound, unlessNotFound, unlessRefused } from '../../resources.ts';
 import { routeRequest } from '../../shoal-api.ts';
 
 interface InspectedImage extends Image {
@@ -88,12 +88,7 @@ export async function findOwnImage(
   reference: string,
   signal: AbortSignal,
 ): Promise<EngineImage | undefined> {
-  try {
-    return await findImage(api, reference, signal);
-  } catch (error) {
-    if (error instanceof DaemonError) return undefined;
-    throw error;
-  }
+  return await unlessRefused(findImage(api, reference, signal));
 }
 
 /** Streams what `docker save` writes. */

@@ -20,6 +20,7 @@ import type { DockerHost } from './host.ts';
 import { pushImage, readPush, type Pushed } from './push-image.ts';
 import { unlessOlder } from './stack-builds.ts';
 import { usesContainerdStore } from '../../../../common/run/image-archive/layers.ts';
+import { unlessRefused } from '../../resources.ts';
 
 interface OwnImage {
   readonly engine: DaemonApi;
@@ -60,9 +61,7 @@ export class ImageSender {
     // Only an admin may read the manager's engine.
     const found = this.#copies.get(id) ?? findCopy(this.#context.api, id, signal);
     this.#copies.set(id, found);
-    const copy = await found.catch((error: unknown) => {
-      if (!(error instanceof DaemonError)) throw error;
-    });
+    const copy = await unlessRefused(found);
     return copy ? copy.content === own.image.content : (await this.#idOf(own, signal)) === id;
   }
 

@@ -1,7 +1,8 @@
 // Marks the images that a build leaves in a node's engine, and removes those of the build before. The node removes the last ones.
 import { buildRepository, resultTagOf } from '../../../../common/pure/image-reference.ts';
 import type { BuildRoomRequest } from '../../../../proto/http/builds.ts';
-import { CliError, type DaemonApi, DaemonError } from '../../context.ts';
+import { CliError, type DaemonApi } from '../../context.ts';
+import { unlessRefused } from '../../resources.ts';
 import { routeRequest } from '../../shoal-api.ts';
 import { findImage, getJson } from './engine.ts';
 
@@ -73,6 +74,7 @@ export class NodeBuild {
   async end(isBuilt: boolean, signal: AbortSignal): Promise<void> {
     const [engine, resultTag, before] = [this.#engine, this.#resultTag, this.#before];
     if (before === undefined) return;
+    // Tidying never fails a deploy. An engine refuses to remove an image that a container uses.
     const remove = (name: string): Promise<unknown> =>
       unlessRefused(engine.call({ method: 'DELETE', path: `/images/${name}` }, signal));
     const known = new Set(before.map(({ Id }) => Id));
@@ -109,14 +111,4 @@ async function list(
   const request = { method: 'GET', path: '/images/json', query } as const;
   const images = await unlessRefused(engine.call(request, signal));
   return Array.isArray(images) ? (images as readonly Listed[]) : undefined;
-}
-
-/** Tidying never fails a deploy. An engine refuses to remove an image that a container uses. */
-async function unlessRefused<Result>(call: Promise<Result>): Promise<Result | undefined> {
-  try {
-    return await call;
-  } catch (error) {
-    if (error instanceof DaemonError) return undefined;
-    throw error;
-  }
 }
