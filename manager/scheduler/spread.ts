@@ -58,13 +58,7 @@ function branchOf(
     const tasks = nodes.reduce((sum, { serviceTasks }) => sum + serviceTasks, 0);
     return new Leaf(nodes, tasks, offers);
   }
-  const groups = new Map<string, NodeScore[]>();
-  for (const score of nodes) {
-    const value = labelValue(score.row, preference);
-    const group = groups.get(value);
-    if (group === undefined) groups.set(value, [score]);
-    else group.push(score);
-  }
+  const groups = Map.groupBy(nodes, (score) => labelValue(score.row, preference));
   const branches = [...groups.entries()]
     .toSorted(([left], [right]) => (left < right ? -1 : 1))
     .map(([, group]) => branchOf(group, rest, offers));

@@ -36,13 +36,7 @@ export function slotName({ number, nodeId }: SlotId): string {
 
 /** Groups the tasks of one service by slot, sorted by slot number and then node id. */
 export function slotsOf(tasks: readonly TaskRow[]): Slot[] {
-  const rows = new Map<string, TaskRow[]>();
-  for (const task of tasks) {
-    const name = slotName(slotIdOf(task));
-    const slot = rows.get(name);
-    if (slot === undefined) rows.set(name, [task]);
-    else slot.push(task);
-  }
+  const rows = Map.groupBy(tasks, (task) => slotName(slotIdOf(task)));
   const slots: Slot[] = [];
   for (const slotTasks of rows.values()) {
     const [first] = slotTasks;
