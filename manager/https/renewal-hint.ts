@@ -1,25 +1,17 @@
 // ACME Renewal Information (RFC 9773). `schedule.ts` bounds the effect of a hint.
-import type { Clock } from '../../common/ports/clock.ts';
-import type { Log } from '../../common/ports/log.ts';
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import { encodeUtf8 } from '../../common/pure/utf8.ts';
-import type { StoreView } from '../store/view.ts';
 import { AcmeClient } from './acme-client.ts';
 import { AcmeError, bodyOf, objectOf, retryAfterMs } from './acme-messages.ts';
 import { acmeSettingsOf } from './acme-settings.ts';
-import type { HttpsPlatform, HttpsResponse } from './port.ts';
-import { accountId, hostId, type CertificateRecords } from './records.ts';
+import type { AttemptParts } from './attempt.ts';
+import type { HttpsResponse } from './port.ts';
+import { accountId, hostId } from './records.ts';
 
 const hourMs = 3_600_000;
 const polling = { minMs: 60_000, outageMs: hourMs, usualMs: 6 * hourMs, maxMs: 24 * hourMs };
 
-interface HintParts {
-  readonly platform: HttpsPlatform;
-  readonly records: CertificateRecords;
-  readonly view: () => StoreView;
-  readonly clock: Clock;
-  readonly log: Log;
-}
+type HintParts = Omit<AttemptParts, 'awaitChallenge'>;
 
 /**
  * Asks the CA when to renew a host's certificate, and stores a new answer. Returns the delay until the next request.

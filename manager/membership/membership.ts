@@ -8,8 +8,9 @@ import type { FromConsensus, PeerProgress, ToConsensus } from '../consensus/port
 import type { ProposerPort } from '../proposer/port.ts';
 import type { ChangeType, ConfChange } from '../raft/confchange/change.ts';
 import { emptyConfState, type ConfState } from '../raft/snapshot.ts';
+import type { Draft } from '../store/decider.ts';
 import type { StoreView } from '../store/view.ts';
-import { planLevel, type PlannedWrite } from './plan-level.ts';
+import { planLevel } from './plan-level.ts';
 import { canGo, planMembers, type MemberStep } from './plan-members.ts';
 import { newRaftId } from './raft-ids.ts';
 import { planRole } from './roles.ts';
@@ -128,7 +129,7 @@ export class Membership {
     return step === undefined || (await this.#change(term, step, signal));
   }
 
-  async #write(term: number, change: PlannedWrite, signal: AbortSignal): Promise<boolean> {
+  async #write(term: number, change: Draft, signal: AbortSignal): Promise<boolean> {
     const { proposer, newSetId } = this.#parts;
     const id = newSetId();
     const actor = { kind: 'controller', name: 'membership' } as const;

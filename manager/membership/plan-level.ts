@@ -1,24 +1,16 @@
 import { reasonAs } from '../../common/pure/reason-formats.ts';
-import type { Claim, Op, Read } from '../../proto/gen/changeset.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
 import { nodesBucket } from '../store/buckets.ts';
+import type { Draft } from '../store/decider.ts';
 import { canManage } from '../store/levels.ts';
 import { homeOf, putOp, readBucket, readOf } from '../store/ops.ts';
 import type { StoreView } from '../store/view.ts';
-
-/** The content of a change set that the membership controller has decided to propose. */
-export interface PlannedWrite {
-  readonly reason: string;
-  readonly reads: readonly Read[];
-  readonly claims: readonly Claim[];
-  readonly ops: readonly Op[];
-}
 
 /**
  * Plans raising the cluster level by one, if every manager reports that it supports that level.
  * @param newest the highest level that this version supports.
  */
-export function planLevel(view: StoreView, newest: number): PlannedWrite | undefined {
+export function planLevel(view: StoreView, newest: number): Draft | undefined {
   const cluster = view.cluster();
   if (cluster === undefined || view.level >= newest) return undefined;
   const managers = view.nodes().filter(({ lifecycle }) => lifecycle.role === NodeRole.manager);

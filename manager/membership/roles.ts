@@ -1,10 +1,11 @@
 import type { ClusterId, NodeId } from '../../common/pure/ids.ts';
 import { defaultManagerPort } from '../../common/pure/node-address.ts';
-import { newClaim, type Claim, type Op, type Read } from '../../proto/gen/changeset.ts';
+import { newClaim, type Claim } from '../../proto/gen/changeset.ts';
 import { newNodeLifecycle, NodeState } from '../../proto/gen/objects.ts';
 import type { NodeLifecycle } from '../../proto/gen/objects.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
 import type { ConfState } from '../raft/snapshot.ts';
+import type { Draft } from '../store/decider.ts';
 import { canManage } from '../store/levels.ts';
 import { homeOf, putOp, readOf } from '../store/ops.ts';
 import { givenUpRaftId, raftIdSpace } from '../store/raft-ids.ts';
@@ -12,12 +13,8 @@ import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 
 /** The content of a change set that changes a node's role or Raft id. */
-export interface RoleChange {
+export interface RoleChange extends Draft {
   readonly nodeId: NodeId;
-  readonly reason: string;
-  readonly reads: readonly Read[];
-  readonly claims: readonly Claim[];
-  readonly ops: readonly Op[];
 }
 
 /**

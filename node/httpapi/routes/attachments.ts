@@ -3,7 +3,7 @@ import { JsonFields } from '../../../common/pure/json-fields.ts';
 import { isJsonObject, type JsonObject } from '../../../common/pure/json.ts';
 import type { BridgedNetwork, ContainerAttachments } from '../../../worker/attachments/port.ts';
 import { readBody, readJsonBody } from '../body.ts';
-import type { Call, Route } from '../call.ts';
+import type { Route } from '../call.ts';
 import { decodeJson, type EngineAnswer, type EngineCalls, relayAnswer } from '../engine-calls.ts';
 import type { Response } from '../http.ts';
 import type { ApiParts } from '../parts.ts';
@@ -20,14 +20,8 @@ import {
   readNameservers,
 } from '../shapes/container-networks.ts';
 import { maxApiBodyBytes } from '../limits.ts';
-import { checkComposeProject } from './compose-guard.ts';
+import { checkComposeProject, type Scope } from './compose-guard.ts';
 import { deadlines } from '../../deadlines.ts';
-
-interface Scope {
-  readonly attachments: ContainerAttachments;
-  readonly engine: EngineCalls;
-  readonly call: Call;
-}
 
 const decoder = new TextDecoder();
 

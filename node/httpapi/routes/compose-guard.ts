@@ -13,7 +13,7 @@ import { deadlines } from '../../deadlines.ts';
 
 const projectLabel = 'com.docker.compose.project';
 
-interface Scope {
+export interface Scope {
   readonly attachments: ContainerAttachments;
   readonly engine: EngineCalls;
   readonly call: Call;

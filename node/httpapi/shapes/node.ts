@@ -1,24 +1,17 @@
 import { encodeBase64 } from '../../../common/pure/base64.ts';
-import type { NodeDescription, NodeStatus } from '../../../proto/gen/objects.ts';
+import type { NodeDescription } from '../../../proto/gen/objects.ts';
 import { newNodeSpec, type NodeSpec } from '../../../proto/gen/specs.ts';
 import type * as Docker from '../../../proto/http/docker-objects.ts';
 import type { JsonFields } from '../../../common/pure/json-fields.ts';
-import { type ShownMeta, writeMeta } from '../../../proto/http/meta.ts';
+import { writeMeta } from '../../../proto/http/meta.ts';
 import { omit, textRecord } from '../../../proto/http/omit.ts';
 import type { SparseFields } from '../../../proto/http/sparse.ts';
+import type { NodeView } from '../../../proto/ports/cluster-api.ts';
 import { availabilityNames, nodeStateNames, roleNames, enumName } from './enum-names.ts';
 import { writeGenericResources } from './generic-resources.ts';
 
 /** A node as the cluster knows it. */
-export interface ShownNode {
-  readonly meta: ShownMeta;
-  readonly spec: NodeSpec;
-  readonly status: NodeStatus;
-  /** The node's manager status; undefined for a worker. */
-  readonly manager:
-    | { readonly leader: boolean; readonly reachable: boolean; readonly address: string }
-    | undefined;
-}
+export type ShownNode = Omit<NodeView, 'lifecycle'>;
 
 /** Formats a node as the Docker API's Node. */
 export function writeNode(node: ShownNode): SparseFields<Docker.Node> {

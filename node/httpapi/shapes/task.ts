@@ -1,31 +1,16 @@
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
-import {
-  type TaskAddress,
-  type TaskState,
-  taskStateName,
-  type TaskStatus,
-} from '../../../proto/gen/objects.ts';
+import { type TaskAddress, taskStateName, type TaskStatus } from '../../../proto/gen/objects.ts';
 import type * as Docker from '../../../proto/http/docker-objects.ts';
-import { type ShownMeta, writeMeta } from '../../../proto/http/meta.ts';
+import { writeMeta } from '../../../proto/http/meta.ts';
 import type { SparseFields } from '../../../proto/http/sparse.ts';
 import { type ShownNetwork, writeAttachedNetwork } from './network.ts';
 import { omit } from '../../../proto/http/omit.ts';
 import { writePort } from './service-spec-writer.ts';
 import { writeGenericResources } from './generic-resources.ts';
-import type { GenericResource } from '../../../proto/gen/specs.ts';
+import type { TaskView } from '../../../proto/ports/cluster-api.ts';
 
 /** A task as the cluster knows it, without its spec, which many tasks share. */
-export interface ShownTask {
-  readonly meta: ShownMeta;
-  readonly serviceId: string;
-  readonly slot: number;
-  readonly jobIteration?: number | undefined;
-  readonly nodeId: string;
-  readonly desiredState: TaskState;
-  readonly status: TaskStatus;
-  readonly addresses: readonly TaskAddress[];
-  readonly genericResources?: readonly GenericResource[];
-}
+export type ShownTask = Omit<TaskView, 'serviceName' | 'serviceLabels' | 'spec' | 'specVersion'>;
 
 /**
  * A Task of the Docker API as JSON text.
