@@ -26,6 +26,7 @@ import { maxTreeBytes } from '../../common/pure/file-tree.ts';
 import { mapInSteps } from '../../common/pure/steps.ts';
 import { applyPatch, baseOfPatch, chunksOf, encodePatch } from '../../common/pure/tree-patch.ts';
 import { Slicer } from '../../common/run/slicer.ts';
+import { piecesOf } from '../../proto/streams/join.ts';
 import { nextSpecs } from '../releases/needed-fetches.ts';
 
 const passIntervalMs = 60_000;
@@ -264,11 +265,6 @@ function isNeededOn(view: StoreView, nodeId: string, hash: string): boolean {
       [task.revision.spec, ...nextSpecs(view, task)].flatMap(hashesOf).includes(hash) ||
       volumesToSeed(view, task).some((volume) => pendingSeed(view, volume)?.id === hash),
   );
-}
-
-async function* piecesOf(stream: ByteStream): AsyncGenerator<Uint8Array> {
-  for (let piece = await stream.read(); piece !== undefined; piece = await stream.read())
-    yield piece;
 }
 
 async function readAll(stream: ByteStream, maxBytes: number): Promise<Uint8Array> {

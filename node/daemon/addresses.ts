@@ -46,17 +46,17 @@ export function hostPortText({ host, port }: HostPort): string {
  * @throws ShoalError `invalidArgument {field}`
  */
 export function parseListenAddress(text: string, interfaces: Interfaces): HostPort {
-  if (text === '') throw invalid('ListenAddr', 'invalid ListenAddr "": invalid empty address');
+  if (text === '') throw invalidField('ListenAddr', 'invalid ListenAddr "": invalid empty address');
   const parsed = splitHostPort(text);
   const host = parsed === undefined ? undefined : (addressOf(parsed.host, interfaces) ?? undefined);
   if (parsed === undefined || host === undefined) {
-    throw invalid(
+    throw invalidField(
       'ListenAddr',
       'listen address must be an IP address or network interface (with optional port number)',
     );
   }
   if (parsed.port !== undefined && parsed.port > managerPortMax) {
-    throw invalid(
+    throw invalidField(
       'ListenAddr',
       `listen port ${String(parsed.port)} is too high: managers use the next port too, so give one up to ${String(managerPortMax)}`,
     );
@@ -93,7 +93,7 @@ export function readHostPort(text: string): HostPort {
 export function parseRemoteAddress(text: string): HostPort {
   const parsed = splitHostPort(text);
   if (parsed === undefined) {
-    throw invalid(
+    throw invalidField(
       'RemoteAddrs',
       `invalid remoteAddr ${JSON.stringify(text)}: give host:port of a manager, such as 10.0.0.1:${String(defaultManagerPort)}`,
     );
@@ -128,7 +128,7 @@ export function chooseAdvertiseAddress(
   if (!isUnspecified(listen.host)) return listen;
   const [first, second] = candidates(interfaces);
   if (first === undefined) {
-    throw invalid(
+    throw invalidField(
       'AdvertiseAddr',
       "could not find the system's IP address - specify one with --advertise-addr",
     );
@@ -138,7 +138,7 @@ export function chooseAdvertiseAddress(
       first.name === second.name
         ? `interface ${first.name} (${first.address} and ${second.address})`
         : `different interfaces (${first.address} on ${first.name} and ${second.address} on ${second.name})`;
-    throw invalid(
+    throw invalidField(
       'AdvertiseAddr',
       `could not choose an IP address to advertise since this system has multiple addresses on ${where}: give --advertise-addr, or start the daemon with --default-advertise-addr`,
     );
@@ -150,13 +150,13 @@ function parseAdvertiseAddress(text: string, listen: HostPort, interfaces: Inter
   const parsed = splitHostPort(text);
   const host = nodeAddress(addressOf(parsed?.host ?? '', interfaces) ?? '');
   if (parsed === undefined || host === undefined) {
-    throw invalid(
+    throw invalidField(
       'AdvertiseAddr',
       'advertise address must be a non-zero IP address or network interface (with optional port number)',
     );
   }
   if (parsed.port !== undefined && parsed.port > managerPortMax) {
-    throw invalid(
+    throw invalidField(
       'AdvertiseAddr',
       `advertise port ${String(parsed.port)} is too high: managers use the next port too, so give one up to ${String(managerPortMax)}`,
     );
@@ -226,7 +226,7 @@ export function withAdvertise<Request extends { readonly advertiseAddress: strin
   if (asked === '') return request;
   if (request.advertiseAddress === '' || request.advertiseAddress === asked)
     return { ...request, advertiseAddress: asked };
-  throw invalid(
+  throw invalidField(
     'AdvertiseAddr',
     `this daemon was started with --advertise-addr ${asked}: give the same here, or none`,
   );
@@ -246,7 +246,7 @@ export function withDefaultAdvertise<Request extends { readonly advertiseAddress
   if (request.advertiseAddress !== '' || fallback === '') return request;
   if (addressOf(splitHostPort(fallback)?.host ?? '', interfaces) !== undefined)
     return { ...request, advertiseAddress: fallback };
-  throw invalid(
+  throw invalidField(
     'AdvertiseAddr',
     `this daemon was started with --default-advertise-addr ${fallback}, but that interface is missing or has no address: bring it up, or give --advertise-addr`,
   );
@@ -290,13 +290,13 @@ function hostOn(addresses: Interfaces[string], before: string): string | undefin
 export function checkDataPath(address: string, port: number, interfaces: Interfaces): void {
   const host = address === '' ? undefined : addressOf(address, interfaces);
   if (address !== '' && (host === undefined || isUnspecified(host))) {
-    throw invalid(
+    throw invalidField(
       'DataPathAddr',
       'data path address must be a non-zero IP address or network interface (without a port number)',
     );
   }
   if (port !== 0 && (port < dataPathPortMin || port > dataPathPortMax)) {
-    throw invalid(
+    throw invalidField(
       'DataPathPort',
       `Datapath port number is not in valid range (${String(dataPathPortMin)}-${String(dataPathPortMax)}) : ${String(port)}`,
     );
@@ -358,9 +358,9 @@ export function chooseIngressSubnet(
   hostNetworks: readonly HostNetworkLike[],
 ): string {
   if (pools.length > 0 && prefix > subnetPrefixMax)
-    throw invalid('SubnetSize', `subnet size is out of range: ${String(prefix)}`);
+    throw invalidField('SubnetSize', `subnet size is out of range: ${String(prefix)}`);
   if (pools.length > maxAddressPools)
-    throw invalid(
+    throw invalidField(
       'DefaultAddrPool',
       `more than ${String(maxAddressPools)} default address pools: give fewer and larger ones`,
     );
@@ -371,7 +371,7 @@ export function chooseIngressSubnet(
   );
   const subnet = freeIngressSubnet(parsed, prefix || defaultSubnetPrefix, mine);
   if (subnet !== undefined) return formatCidr(subnet);
-  throw invalid(
+  throw invalidField(
     'DefaultAddrPool',
     'every subnet of the address pools overlaps with a network of this machine: give another --default-addr-pool',
   );
@@ -380,12 +380,12 @@ export function chooseIngressSubnet(
 function parsePool(text: string, prefix: number): Ipv4Cidr {
   const pool = parseCidr(text);
   if (pool === undefined)
-    throw invalid(
+    throw invalidField(
       'DefaultAddrPool',
       `invalid CIDR format for default address pool ${JSON.stringify(text)}`,
     );
   if (pool.prefix > prefix || prefix > 29) {
-    throw invalid(
+    throw invalidField(
       'SubnetSize',
       `subnet size ${prefix} does not fit address pool ${text}: it must be between ${pool.prefix} and 29`,
     );
@@ -426,6 +426,6 @@ function machineSubnets(interfaces: Interfaces): readonly MachineSubnet[] {
   return subnets;
 }
 
-function invalid(field: string, message: string): ShoalError {
+export function invalidField(field: string, message: string): ShoalError {
   return new ShoalError('invalidArgument', message, { fields: { field } });
 }

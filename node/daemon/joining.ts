@@ -30,6 +30,7 @@ import {
   checkDataPath,
   chooseJoinAddress,
   hostPortText,
+  invalidField,
   parseListenAddress,
   parseRemoteAddress,
 } from './addresses.ts';
@@ -75,18 +76,18 @@ export function planJoin(request: JoinRequest, interfaces: Interfaces): JoinPlan
   const advertise = chooseJoinAddress(request.advertiseAddress, listen, interfaces);
   checkDataPath(request.dataPathAddress, 0, interfaces);
   if (request.remoteAddresses.length === 0)
-    throw invalid('RemoteAddrs', 'at least 1 RemoteAddr is required to join');
+    throw invalidField('RemoteAddrs', 'at least 1 RemoteAddr is required to join');
   if (request.remoteAddresses.length > maxJoinRemotes) {
-    throw invalid(
+    throw invalidField(
       'RemoteAddrs',
       `too many remote addresses: give up to ${String(maxJoinRemotes)}; any one manager of the swarm is enough`,
     );
   }
   // A pasted token may have spaces, a carriage return or a line break in it.
   const tokenText = request.token.replaceAll(/\s/g, '');
-  if (tokenText === '') throw invalid('JoinToken', tokenNeeded);
+  if (tokenText === '') throw invalidField('JoinToken', tokenNeeded);
   const token = parseJoinToken(tokenText);
-  if (token === undefined) throw invalid('JoinToken', 'invalid join token');
+  if (token === undefined) throw invalidField('JoinToken', 'invalid join token');
   return {
     listen,
     advertise,
@@ -214,7 +215,7 @@ async function fetchRoot(
   const digest = Buffer.from(rootDigestText(certificateDigest(trustRootPem)));
   const expected = Buffer.from(plan.rootDigest);
   if (digest.length !== expected.length || !timingSafeEqual(digest, expected)) {
-    throw invalid(
+    throw invalidField(
       'JoinToken',
       `remote CA does not match fingerprint. Expected: ${hexOfBase36(plan.rootDigest)}`,
     );
@@ -314,8 +315,4 @@ function hexOfBase36(text: string): string {
   let value = 0n;
   for (const digit of text) value = value * 36n + BigInt(Number.parseInt(digit, 36));
   return value.toString(16).padStart(64, '0');
-}
-
-function invalid(field: string, message: string): ShoalError {
-  return new ShoalError('invalidArgument', message, { fields: { field } });
 }

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs/promises';
 
-import { ShoalError } from '../../common/pure/errors.ts';
-import { isErrno, readIfThere } from './files.ts';
+import { errnoOf, ShoalError } from '../../common/pure/errors.ts';
+import { readIfThere } from './files.ts';
 
 /** Attempts to take the lock while other processes are racing for it. */
 const attemptsMax = 8;
@@ -57,7 +57,7 @@ async function linkExclusively(text: string, path: string): Promise<boolean> {
     await fs.symlink(text, path);
     return true;
   } catch (error) {
-    if (isErrno(error, 'EEXIST')) return false;
+    if (errnoOf(error) === 'EEXIST') return false;
     throw error;
   }
 }
@@ -70,8 +70,8 @@ async function readLock(path: string): Promise<string | undefined> {
   try {
     return await fs.readlink(path);
   } catch (error) {
-    if (isErrno(error, 'ENOENT')) return undefined;
-    if (isErrno(error, 'EINVAL')) return (await readIfThere(path))?.trim();
+    if (errnoOf(error) === 'ENOENT') return undefined;
+    if (errnoOf(error) === 'EINVAL') return (await readIfThere(path))?.trim();
     throw error;
   }
 }
@@ -93,7 +93,7 @@ async function dropStale(path: string, aside: string, holder: string): Promise<v
   try {
     await fs.rename(path, aside);
   } catch (error) {
-    if (isErrno(error, 'ENOENT')) return;
+    if (errnoOf(error) === 'ENOENT') return;
     throw error;
   }
   const taken = await readLock(aside);

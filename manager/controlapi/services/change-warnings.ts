@@ -1,6 +1,7 @@
 // Warnings about an update or a rollback that does less, or more, than its author may expect.
-import { MountType, type Mount, type ServiceSpec } from '../../../proto/gen/specs.ts';
+import type { Mount, ServiceSpec } from '../../../proto/gen/specs.ts';
 import { undoneGuardsText } from '../../specs/lost-guards.ts';
+import { volumesOf } from '../access/operator-volumes.ts';
 
 export function changeWarnings(
   before: ServiceSpec,
@@ -17,19 +18,14 @@ export function changeWarnings(
 
 /** An engine ignores a mount's driver options if it already has a volume of that name. */
 function keptVolumeOptions(before: ServiceSpec, spec: ServiceSpec): readonly string[] {
-  const old = new Map(namedVolumes(before).map((mount) => [mount.source, driverOf(mount)]));
-  const changed = namedVolumes(spec)
+  const old = new Map(volumesOf(before).map((mount) => [mount.source, driverOf(mount)]));
+  const changed = volumesOf(spec)
     .filter((mount) => old.has(mount.source) && old.get(mount.source) !== driverOf(mount))
     .map(({ source }) => source);
   return [...new Set(changed)].map(
     (name) =>
       `the driver or the options of volume ${name} have changed, but a node that already has the volume keeps it as it is: to apply them, give the volume a new name`,
   );
-}
-
-function namedVolumes({ task }: ServiceSpec): readonly Mount[] {
-  const mounts = task?.container?.mounts ?? [];
-  return mounts.filter(({ type, source }) => type === MountType.volume && source !== '');
 }
 
 function driverOf({ volumeDriver, volumeDriverOptions }: Mount): string {

@@ -4,16 +4,15 @@ import { limits } from '../../../common/pure/limits.ts';
 import { defaultListenAddress } from '../../../common/pure/node-address.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
-import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import type { ClusterRestoreRequest } from '../../../proto/http/cluster-restore.ts';
 import { JsonFields } from '../../../common/pure/json-fields.ts';
 import type { ResponseOf } from '../../../proto/http/shoal-routes.ts';
 import type { Call, Route } from '../call.ts';
 import type { Response } from '../http.ts';
 import type { ApiParts } from '../parts.ts';
-import { availabilityNames } from '../shapes/enum-names.ts';
 import { rawShoalRoute, type ShoalCall, shoalRoute } from '../shoal-route.ts';
 import { deadlines } from '../../deadlines.ts';
+import { availability } from './swarm.ts';
 
 /** `/shoal/backup` and `/shoal/restore`. Both carry the backup unencrypted: only the `shoal` command has the passphrase or the keys. */
 export function backupRoutes(parts: ApiParts): readonly Route[] {
@@ -67,12 +66,7 @@ function readLocation(fields: JsonFields<keyof ClusterRestoreRequest>): Location
     listenAddress: fields.text('ListenAddr') || defaultListenAddress,
     advertiseAddress: fields.text('AdvertiseAddr'),
     dataPathAddress: fields.text('DataPathAddr'),
-    availability: fields.choiceInAnyCase(
-      'Availability',
-      'Availability',
-      availabilityNames,
-      NodeAvailability.active,
-    ),
+    availability: availability(fields),
   };
 }
 
@@ -97,12 +91,7 @@ async function restore(
     listenAddress: query.get('listenAddr') ?? defaultListenAddress,
     advertiseAddress: query.get('advertiseAddr') ?? '',
     dataPathAddress: query.get('dataPathAddr') ?? '',
-    availability: new JsonFields({ Availability: query.get('availability') }).choiceInAnyCase(
-      'Availability',
-      'Availability',
-      availabilityNames,
-      NodeAvailability.active,
-    ),
+    availability: availability(new JsonFields({ Availability: query.get('availability') })),
   });
   return { NodeID: nodeId, TakenAt: formatRfc3339(takenAtMs), AutoLock: isAutolocked };
 }

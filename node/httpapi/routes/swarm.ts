@@ -154,7 +154,7 @@ function listenAddress(fields: JsonFields): string {
   throw invalid('invalid ListenAddr "": invalid empty address');
 }
 
-function availability(fields: JsonFields): NodeAvailability {
+export function availability(fields: JsonFields): NodeAvailability {
   return fields.choiceInAnyCase(
     'Availability',
     'Availability',
