@@ -1,4 +1,4 @@
-import { ShoalError } from './errors.ts';
+import { invalid } from './errors.ts';
 
 /** Clusters and contexts follow one rule, so that either can be named after the other. */
 export const clusterNameRule =
@@ -10,6 +10,5 @@ export function isClusterName(text: string): boolean {
 
 /** @throws ShoalError `invalidArgument` */
 export function checkClusterName(text: string): void {
-  if (!isClusterName(text))
-    throw new ShoalError('invalidArgument', `the name of a cluster ${clusterNameRule}`);
+  if (!isClusterName(text)) throw invalid(`the name of a cluster ${clusterNameRule}`);
 }

@@ -1,7 +1,7 @@
 import type { Disk, DiskFile } from '../../common/ports/disk.ts';
 import type { Entropy } from '../../common/ports/entropy.ts';
 import { concatBytes, hexOf } from '../../common/pure/bytes.ts';
-import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { invalid, isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { maxTreeBytes } from '../../common/pure/file-tree.ts';
 import { encodeUtf8 } from '../../common/pure/utf8.ts';
 import { replaceFile } from '../../common/run/replace-file.ts';
@@ -173,8 +173,7 @@ export class TreeArchives {
       index += 1;
     }
     const found = hexOf(digest.finish());
-    if (found !== hash)
-      throw new ShoalError('invalidArgument', `the file tree has the hash ${found}, not ${hash}`);
+    if (found !== hash) throw invalid(`the file tree has the hash ${found}, not ${hash}`);
   }
 
   #pathOf(name: string): string {

@@ -1,5 +1,5 @@
 // The change sets of file trees and seeds.
-import { ShoalError } from '../../common/pure/errors.ts';
+import { invalid, ShoalError } from '../../common/pure/errors.ts';
 import { reasonAs } from '../../common/pure/reason-formats.ts';
 import {
   Facet,
@@ -110,8 +110,7 @@ export function seedChange(view: StoreView, hash: string, seed: Seed): Change<vo
   const row = view.row(Table.fileTrees, hash);
   if (row === undefined || row.spec.wantedAtMs === 0)
     throw new ShoalError('notFound', `the file tree ${hash} has not been uploaded`);
-  if (row.spec.isFile)
-    throw new ShoalError('invalidArgument', `the data for volume ${volume} must be a directory`);
+  if (row.spec.isFile) throw invalid(`the data for volume ${volume} must be a directory`);
   const reason = reasonAs('seed', volume);
   // A repeated request succeeds, also while the first task waits for this tree.
   if (row.spec.seeds.some((one) => one.volume === volume)) return changeOf(reason, []);

@@ -1,4 +1,4 @@
-import { ShoalError } from '../../common/pure/errors.ts';
+import { invalid, ShoalError } from '../../common/pure/errors.ts';
 import {
   imageIdentitySinceMinor,
   isFromRegistry,
@@ -90,8 +90,7 @@ export class RegistryLookups {
    *   queued, `invalidArgument` for a malformed name, or as `EngineCalls.ask`
    */
   async ask(given: Call, image: string, isPull = false): Promise<EngineAnswer> {
-    if (changesPath.test(image))
-      throw new ShoalError('invalidArgument', 'invalid reference format');
+    if (changesPath.test(image)) throw invalid('invalid reference format');
     const pushed = await this.#cluster?.pushed(given, image);
     if (pushed !== undefined) return pushed;
     const call = this.#cluster?.withLogin(given, image) ?? given;

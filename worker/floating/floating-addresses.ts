@@ -1,4 +1,4 @@
-import { ShoalError } from '../../common/pure/errors.ts';
+import { invalid } from '../../common/pure/errors.ts';
 import { parseIpv4 } from '../../common/pure/ipv4.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
@@ -94,8 +94,7 @@ export class FloatingAddresses implements AddressChecksServer {
   async checkAddress(request: CheckAddressRequest, { signal }: ServerCall): Promise<AddressCheck> {
     const { host } = this.#parts;
     const { address, provider } = request;
-    if (parseIpv4(address) === undefined)
-      throw new ShoalError('invalidArgument', 'not an IPv4 address');
+    if (parseIpv4(address) === undefined) throw invalid('not an IPv4 address');
     const addresses = host.addresses();
     const placement = placementOn(this.#parts, request, addresses);
     const check = newAddressCheck({

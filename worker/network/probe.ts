@@ -1,6 +1,6 @@
 import type { Commands } from '../../common/ports/commands.ts';
 import { tunnelDevice } from '../../common/pure/data-plane.ts';
-import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { isShoalError, refused, ShoalError } from '../../common/pure/errors.ts';
 import { oldPackages, readVersions } from '../../common/pure/host-programs.ts';
 import { emptyTableLines, nftLines } from '../dataplane/kernel/nft-script.ts';
 import { samplePickers } from '../dataplane/kernel/nft-table.ts';
@@ -42,8 +42,7 @@ async function probeVxlan(commands: Commands, signal: AbortSignal): Promise<void
   const args = `link add ${tunnelDevice}probe mtu 1 type vxlan id 1 dstport 4789`.split(' ');
   const { stderr } = await commands.run({ program: 'ip', args }, signal);
   if (/MTU|Invalid argument/i.test(stderr)) return;
-  if (/not permitted/i.test(stderr))
-    throw new ShoalError('failedPrecondition', 'the daemon does not run as root');
+  if (/not permitted/i.test(stderr)) throw refused('the daemon does not run as root');
   if (/unknown device type|not supported/i.test(stderr)) throw missingModule('vxlan');
   throw commandError('ip', stderr);
 }
@@ -60,9 +59,7 @@ async function probeNftables(commands: Commands, signal: AbortSignal): Promise<v
   if (result.exitCode === 0) return;
   const { stdout } = await commands.run({ program: 'nft', args: ['--version'] }, signal);
   const [old] = oldPackages(readVersions(stdout));
-  throw old
-    ? new ShoalError('failedPrecondition', old.problem)
-    : commandError('nft', result.stderr);
+  throw old ? refused(old.problem) : commandError('nft', result.stderr);
 }
 
 async function probeBridgeNetfilter(tools: KernelTools, signal: AbortSignal): Promise<void> {

@@ -3,7 +3,7 @@ import type { HostReading } from '../../common/ports/host-gauges.ts';
 import type { ImageStore } from '../../common/ports/image-store.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { ServerCall } from '../../common/ports/rpc.ts';
-import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { invalid, isShoalError } from '../../common/pure/errors.ts';
 import { historyRanges, isHistoryRange } from '../../common/pure/history-ranges.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
@@ -115,8 +115,7 @@ export class HistoryRecorder implements HistoryReportsServer {
   }
 
   reportHistory({ serviceId, range, nowMs }: ReportHistoryRequest): Promise<HistoryReport> {
-    if (!isHistoryRange(range))
-      return Promise.reject(new ShoalError('invalidArgument', 'it does not keep this range'));
+    if (!isHistoryRange(range)) return Promise.reject(invalid('it does not keep this range'));
     const { stepMs } = historyRanges[range];
     const lastStep = Math.floor(nowMs / stepMs) + Math.round((this.#nowMs() - nowMs) / stepMs);
     const read = (key: string): readonly Sums[] => this.#table.read(key, range, lastStep);

@@ -1,6 +1,6 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { formatIpv4, parseCidr, parseIpv4, subnetContains } from '../../../common/pure/ipv4.ts';
 import {
   newAddressCheck,
@@ -103,13 +103,12 @@ export class AddressControl implements AddressApi {
       })),
     );
     const refusals = reasonsOf(checks.map(({ Name, refusal }) => ({ Name, Reason: refusal })));
-    if (refusals !== '')
-      throw new ShoalError('invalidArgument', `${request.address} is not free${refusals}`);
+    if (refusals !== '') throw invalid(`${request.address} is not free${refusals}`);
     if (checks.some(({ obstacle }) => obstacle === ''))
       return checks.flatMap((one) => [...one.routerIds]);
     const reasons = reasonsOf(checks.map(({ Name, obstacle }) => ({ Name, Reason: obstacle })));
     const hint = request.provider ? '' : ". A provider's floating IP needs --provider";
-    throw new ShoalError('invalidArgument', `no node can hold ${request.address}${reasons}${hint}`);
+    throw invalid(`no node can hold ${request.address}${reasons}${hint}`);
   }
 
   async #ask(
@@ -135,7 +134,7 @@ function admit(
   view: StoreView,
   { address, provider }: CheckAddressRequest,
 ): FloatingAddress | undefined {
-  const refusal = (text: string): ShoalError => new ShoalError('invalidArgument', text);
+  const refusal = (text: string): ShoalError => invalid(text);
   const parsed = parseIpv4(address);
   if (parsed === undefined || formatIpv4(parsed) !== address)
     throw refusal(

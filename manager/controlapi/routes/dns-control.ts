@@ -1,5 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, ShoalError } from '../../../common/pure/errors.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { newCertificateState, Table, type DnsProvider } from '../../../proto/gen/objects.ts';
 import { RouteTls } from '../../../proto/gen/specs.ts';
@@ -51,8 +51,7 @@ export class DnsControl implements DnsProviderApi {
     const problem = await this.#parts.certificates?.lego.problemWith(dnsProvider, context.signal);
     return await submitChange(this.#parts, context, (view) => {
       checkFeatureLevel(view, 'dnsChallenges', 'DNS providers need');
-      if (problem !== undefined)
-        throw new ShoalError('invalidArgument', `this manager cannot use the provider: ${problem}`);
+      if (problem !== undefined) throw invalid(`this manager cannot use the provider: ${problem}`);
       if (dnsZones(view).filter(({ name }) => name !== Zone).length >= zonesMax) {
         const message = `${zonesMax} zones have a DNS provider, which is the limit: remove one first`;
         throw new ShoalError('limitExceeded', message);

@@ -1,4 +1,4 @@
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, refused, ShoalError } from '../../../common/pure/errors.ts';
 import { scheduledJobWarning } from '../../../common/pure/label-warnings.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { JobTrigger, newServiceJob, type ServiceJob } from '../../../proto/gen/objects.ts';
@@ -43,8 +43,7 @@ export function newJobWarnings(spec: ServiceSpec): readonly string[] {
  */
 export function runJobChange(service: ServiceRow, replace: boolean): Change<number> {
   const { spec } = service.current;
-  if (service.job === undefined)
-    throw new ShoalError('invalidArgument', `service ${spec.name} is not a job`);
+  if (service.job === undefined) throw invalid(`service ${spec.name} is not a job`);
   refuseOneOff(service);
   const overlap = replace ? 'replace' : (cronOf(spec)?.overlap ?? 'skip');
   const before = overlap === 'replace' ? withRunsReplaced(service.job) : service.job;
@@ -69,14 +68,13 @@ export function runJobChange(service: ServiceRow, replace: boolean): Change<numb
 export function refuseOneOff({ current: { spec } }: ServiceRow): void {
   if (spec.oneOff === undefined) return;
   const message = `${spec.name} is a one-off, which cannot be changed or repeated: use "shoal compose run"`;
-  throw new ShoalError('failedPrecondition', message);
+  throw refused(message);
 }
 
 /** Stops the active runs of a job or one-off, and keeps its schedule. The result is their number. @throws ShoalError `invalidArgument` */
 export function stopJobChange(service: ServiceRow): Change<number> {
   const { job, current } = service;
-  if (job === undefined)
-    throw new ShoalError('invalidArgument', `service ${current.spec.name} is not a job`);
+  if (job === undefined) throw invalid(`service ${current.spec.name} is not a job`);
   const result = job.runs.filter(isActiveRun).length;
   const ops = [putJob(service, withRunsReplaced(job))];
   return {

@@ -2,7 +2,7 @@ import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import type { Project, ReleaseAuthor, ReleaseCaller } from '../../../proto/ports/stack-api.ts';
 import type { Calendar } from '../../../common/pure/calendar.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, ShoalError } from '../../../common/pure/errors.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type * as http from '../../../proto/http/stacks.ts';
 import type { RouteCertificates } from '../../https/route-certificates.ts';
@@ -275,6 +275,5 @@ export function checkAccepted(
   const open = plan.Questions.filter(
     ({ ID, Consent }) => isEnforced(Consent) && !Answers.includes(ID),
   ).map(({ Text }) => Text);
-  if (open.length > 0)
-    throw new ShoalError('invalidArgument', `the release needs an answer: ${open.join(' ')}`);
+  if (open.length > 0) throw invalid(`the release needs an answer: ${open.join(' ')}`);
 }

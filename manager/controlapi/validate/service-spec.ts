@@ -1,5 +1,5 @@
 import { dnsPort } from '../../../common/pure/data-plane.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { invalid } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import {
   encodeServiceSpec,
@@ -102,8 +102,7 @@ function checkJob({ update }: ServiceSpec): void {
 }
 
 function checkTask(task: TaskSpec | undefined): void {
-  if (task?.container === undefined)
-    throw new ShoalError('invalidArgument', 'mismatched Runtime and *Spec fields');
+  if (task?.container === undefined) throw invalid('mismatched Runtime and *Spec fields');
   if (task.runtime !== '' && task.runtime !== 'container')
     throw notSupportedYet('TaskTemplate.Runtime');
   if (task.networks.length > limits.serviceNetworks)

@@ -1,6 +1,6 @@
 // The rules of `shoal env generate`.
 import type { Entropy } from '../../../common/ports/entropy.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, ShoalError } from '../../../common/pure/errors.ts';
 import { checkVariables, hasValue } from '../../../common/pure/variables.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { VariableGeneration } from '../../../proto/http/variables.ts';
@@ -19,11 +19,9 @@ export function randomValues(
   { Names, Length = 32, Encoding = 'hex' }: VariableGeneration,
 ): Record<string, string> {
   const radix = radixes.get(Encoding);
-  if (radix === undefined)
-    throw new ShoalError('invalidArgument', 'the encoding must be hex, alphanumeric or base64url');
-  if (Length < 16 || Length > 1024)
-    throw new ShoalError('invalidArgument', 'the length must be from 16 to 1024 characters');
-  if (Names.length === 0) throw new ShoalError('invalidArgument', 'name at least one variable');
+  if (radix === undefined) throw invalid('the encoding must be hex, alphanumeric or base64url');
+  if (Length < 16 || Length > 1024) throw invalid('the length must be from 16 to 1024 characters');
+  if (Names.length === 0) throw invalid('name at least one variable');
   const values = new Map(Names.map((name) => [name, '']));
   checkVariables(values);
   for (const name of values.keys()) {

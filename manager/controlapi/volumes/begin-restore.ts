@@ -1,6 +1,6 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { humanBytes } from '../../../common/pure/byte-size.ts';
-import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, isShoalError, refused } from '../../../common/pure/errors.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
 import { newBackupSuccess } from '../../../proto/gen/objects.ts';
 import { newInspectVolumesRequest } from '../../../proto/gen/volumes.ts';
@@ -51,8 +51,7 @@ export class RestoreStarter {
   async begin(context: RequestContext, request: RestoreRequest): Promise<RestoreResponse> {
     const { proposer, ownNodeId, newSetId, wallMs } = this.#parts;
     const { Name: name, Snapshot: ref, To: to, Stack = '' } = request;
-    if (!/^[\w.-]{0,128}$/.test(Stack))
-      throw new ShoalError('invalidArgument', 'invalid stack name');
+    if (!/^[\w.-]{0,128}$/.test(Stack)) throw invalid('invalid stack name');
     await proposer.barrier(context.signal);
     const target = { name, to, ownNodeId: ownNodeId() };
     const { node, consequences } = planRestore(proposer.view, target);

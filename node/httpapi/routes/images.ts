@@ -1,4 +1,4 @@
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { invalid } from '../../../common/pure/errors.ts';
 import type { ImageUpload, Push } from '../../../proto/ports/image-api.ts';
 import type { PushLine } from '../../../proto/http/images.ts';
 import type { Route } from '../call.ts';
@@ -40,8 +40,7 @@ export function imageRoutes({ control }: ApiParts): readonly Route[] {
   };
   const uploadLayers = (call: ShoalCall<'POST /shoal/images/layers'>): Promise<Response> => {
     const [stack, copies] = [call.query.get('stack') ?? '', call.query.get('copies') ?? '0'];
-    if (!/^\d{1,9}$/.test(copies))
-      throw new ShoalError('invalidArgument', 'the parameter copies must be a whole number');
+    if (!/^\d{1,9}$/.test(copies)) throw invalid('the parameter copies must be a whole number');
     return upload(call, { stack, copies: Number(copies), isLayered: true });
   };
   const slow = { deadlineMs: undefined };

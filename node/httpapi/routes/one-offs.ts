@@ -1,4 +1,4 @@
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, ShoalError } from '../../../common/pure/errors.ts';
 import type { JsonFields } from '../../../common/pure/json-fields.ts';
 import type { Project, ReleaseCaller, StackApi } from '../../../proto/ports/stack-api.ts';
 import { authorizeRemoval } from '../../../manager/controlapi/access/operator-services.ts';
@@ -25,8 +25,7 @@ export function oneOffRoutes(
   const { control } = parts;
   const argsOf = (call: Call, stack: string, body: JsonFields): Parameters<StackApi['deploy']> => {
     const project = projectOf(call, body);
-    if (!project.oneOff)
-      throw new ShoalError('invalidArgument', 'a one-off needs the field OneOff');
+    if (!project.oneOff) throw invalid('a one-off needs the field OneOff');
     return [callerOf(call), stack, project, readReleaseOptions(body)];
   };
   const stacks = (): StackApi => control.cluster().stacks;

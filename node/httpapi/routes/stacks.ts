@@ -1,5 +1,5 @@
 import type { Project, ReleaseCaller, StackApi } from '../../../proto/ports/stack-api.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, ShoalError } from '../../../common/pure/errors.ts';
 import { isOverlay } from '../../../common/pure/network-kinds.ts';
 import type { JsonFields } from '../../../common/pure/json-fields.ts';
 import type {
@@ -105,16 +105,15 @@ export function stackRoutes(parts: ApiParts, registries: RegistryLookups): reado
 
 function releaseNumber(text: string): number {
   if (/^\d{1,15}$/.test(text)) return Number(text);
-  throw new ShoalError('invalidArgument', 'a release is named by its number');
+  throw invalid('a release is named by its number');
 }
 
 function readRollback({ caller }: Call, body: JsonFields): RollbackRequest {
   const [To, Before] = [body.count('To') || undefined, body.count('Before')];
   const [Data, Undo] = [body.flag('Data'), body.flag('Undo')];
   if (Data) requireRole(caller, 'admin', "rolling back a stack's data");
-  if ((Undo || Before) && !Data)
-    throw new ShoalError('invalidArgument', '--before and --undo need --data');
-  if (Undo && (Before || To)) throw new ShoalError('invalidArgument', '--undo takes no release');
+  if ((Undo || Before) && !Data) throw invalid('--before and --undo need --data');
+  if (Undo && (Before || To)) throw invalid('--undo takes no release');
   return { ...readReleaseOptions(body), To, Data, Before, Undo, PlanOnly: body.flag('PlanOnly') };
 }
 
@@ -143,8 +142,7 @@ function removalRoutes(
       const body = await call.body();
       const verbs = ['stop', 'start', 'restart', 'remove', 'down'] as const;
       const Verb = verbs.find((one) => one === body.text('Verb'));
-      if (Verb === undefined)
-        throw new ShoalError('invalidArgument', `Verb must be one of ${verbs.join(', ')}`);
+      if (Verb === undefined) throw invalid(`Verb must be one of ${verbs.join(', ')}`);
       const [StopSeconds, Volumes] = [body.optionalCount('StopSeconds'), body.flag('Volumes')];
       if (Volumes) requireRole(call.caller, 'admin', "removing a stack's volumes");
       const request = { Verb, Waves: body.textLists('Waves'), StopSeconds, Volumes };

@@ -1,6 +1,6 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { apiRoles, isApiRole } from '../../../common/pure/api-roles.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { invalid } from '../../../common/pure/errors.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { TokenRequest, TokenView } from '../../../proto/ports/token-api.ts';
 import type { JsonFields } from '../../../common/pure/json-fields.ts';
@@ -30,7 +30,7 @@ export function tokenRoutes({ control }: ApiParts): readonly Route[] {
     shoalRoute('POST /shoal/tokens', async ({ context, body }) => {
       const fields: JsonFields = await body();
       if (fields.has('Stacks') || fields.has('Grants'))
-        throw new ShoalError('invalidArgument', 'Stacks and Grants need POST /shoal/stack-tokens');
+        throw invalid('Stacks and Grants need POST /shoal/stack-tokens');
       return await create(context, readTokenRequest(fields));
     }),
     shoalRoute('POST /shoal/stack-tokens', async ({ context, body }) => {
@@ -46,11 +46,10 @@ export function tokenRoutes({ control }: ApiParts): readonly Route[] {
 
 function readTokenRequest(fields: JsonFields<keyof NewTokenRequest>): TokenRequest {
   const role = fields.text('Role');
-  if (!isApiRole(role))
-    throw new ShoalError('invalidArgument', `Role must be one of ${apiRoles.join(', ')}`);
+  if (!isApiRole(role)) throw invalid(`Role must be one of ${apiRoles.join(', ')}`);
   const kind = fields.text('Kind') || 'bearer';
   if (kind !== 'bearer' && kind !== 'certificate')
-    throw new ShoalError('invalidArgument', 'Kind must be bearer or certificate');
+    throw invalid('Kind must be bearer or certificate');
   return {
     name: fields.text('Name'),
     role,

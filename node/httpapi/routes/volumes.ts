@@ -1,5 +1,5 @@
 import type { VolumeApi, VolumeQuery, VolumeRequest } from '../../../proto/ports/volume-api.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { invalid } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { JsonFields } from '../../../common/pure/json-fields.ts';
 import type { VolumeMove } from '../../../proto/http/volume-moves.ts';
@@ -65,14 +65,13 @@ async function move(
   const fields = await body();
   const [name, nodeRef] = [fields.text('Name'), fields.text('Node')];
   const [overwrite, isDryRun] = [fields.flag('Overwrite'), fields.flag('DryRun')];
-  if (name === '') throw new ShoalError('invalidArgument', 'Name must name a volume');
+  if (name === '') throw invalid('Name must name a volume');
   const { volumeMoves } = control.cluster();
   if (fields.flag('Cancel')) {
-    if (nodeRef !== '' || overwrite || isDryRun)
-      throw new ShoalError('invalidArgument', 'Cancel goes only with Name');
+    if (nodeRef !== '' || overwrite || isDryRun) throw invalid('Cancel goes only with Name');
     return await volumeMoves.cancel(context, name);
   }
-  if (nodeRef === '') throw new ShoalError('invalidArgument', 'Node must name the destination');
+  if (nodeRef === '') throw invalid('Node must name the destination');
   if (overwrite) requireRole(caller, 'admin', 'a move that overwrites a copy');
   return await volumeMoves.begin(context, { name, nodeRef, overwrite, isDryRun });
 }
@@ -89,14 +88,14 @@ function requestOf(body: JsonFields<keyof VolumeChange>): VolumeRequest {
 
 function required(body: JsonFields<keyof VolumeChange>, field: 'Name' | 'Node'): string {
   if (body.text(field) !== '') return body.text(field);
-  throw new ShoalError('invalidArgument', `${field} must not be empty`);
+  throw invalid(`${field} must not be empty`);
 }
 
 /** Reads `?name=`. The name is not part of the path, because that of a host path has slashes. */
 export function volumeNameOf({ query }: { readonly query: Query<'name'> }): string {
   const name = query.get('name') ?? '';
   if (name !== '') return name;
-  throw new ShoalError('invalidArgument', 'give the volume or host path as ?name=');
+  throw invalid('give the volume or host path as ?name=');
 }
 
 function queryOf(query: Query<'size'>): VolumeQuery {

@@ -1,4 +1,4 @@
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, ShoalError } from '../../../common/pure/errors.ts';
 import type { JsonFields } from '../../../common/pure/json-fields.ts';
 import type { ReleaseGroup } from '../../../proto/http/release-request.ts';
 
@@ -15,8 +15,7 @@ export function readGroup(fields: JsonFields | undefined): ReleaseGroup | undefi
     Role: link.choice('Role', 'role', roles, 'member'),
     Reason: link.text('Reason'),
   }));
-  if (Links.some(({ Key }) => Key === ''))
-    throw new ShoalError('invalidArgument', 'each of Group.Links needs a Key');
+  if (Links.some(({ Key }) => Key === '')) throw invalid('each of Group.Links needs a Key');
   if (JSON.stringify(Links).length > linksLengthMax)
     throw new ShoalError(
       'limitExceeded',

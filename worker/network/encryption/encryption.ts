@@ -1,6 +1,6 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { Log } from '../../../common/ports/log.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, refused } from '../../../common/pure/errors.ts';
 import { orUndefined } from '../../../common/run/failures.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { hasMesh, type NodePlan } from '../../dataplane/kernel/node-plan.ts';
@@ -109,8 +109,7 @@ export class Encryption {
 
   /** @throws ShoalError `failedPrecondition` with the reason when the node cannot run encrypted networks */
   requireCapable(): void {
-    if (this.#error !== '')
-      throw new ShoalError('failedPrecondition', `encryption is not available: ${this.#error}`);
+    if (this.#error !== '') throw refused(`encryption is not available: ${this.#error}`);
   }
 
   /**

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { invalid } from '../../../common/pure/errors.ts';
 import { copyDeviceName } from '../../../common/pure/standby-paths.ts';
 import type { CopySpec, PairLink } from '../../../proto/ports/standby-host.ts';
 import { scriptPath } from './run-files.ts';
@@ -52,8 +52,7 @@ resource ${name} {
 }
 
 function endpoint(address: string): string {
-  if (isIP(address) === 0)
-    throw new ShoalError('invalidArgument', `${JSON.stringify(address)} is no IP address`);
+  if (isIP(address) === 0) throw invalid(`${JSON.stringify(address)} is no IP address`);
   return isIP(address) === 6 ? `ipv6 [${address}]` : `ipv4 ${address}`;
 }
 

@@ -2,7 +2,7 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import type { ByteStream, StreamHandler } from '../../../common/ports/streams.ts';
 import type { CopyLink, VolumeCopier } from '../../../proto/ports/volume-copier.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
-import { refused, ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, refused, ShoalError } from '../../../common/pure/errors.ts';
 import { MoveChannel } from '../../../proto/streams/move-channel.ts';
 import {
   decodeMoveEndRequest,
@@ -56,8 +56,7 @@ export class MoveEnd {
     { request, stream }: { readonly request: MoveEndRequest; readonly stream: ByteStream },
     job: (end: MoveEnd) => Promise<void>,
   ): Promise<void> {
-    if (request.name.includes('/'))
-      throw new ShoalError('invalidArgument', 'Shoal does not move host paths');
+    if (request.name.includes('/')) throw invalid('Shoal does not move host paths');
     // A late request must not preempt the work of the newer home.
     refuseIfLate(await parts.copies.host.find(request.name, stream.signal), request);
     const options = { activity: 'preparing a move', preempt: request.urgent };
