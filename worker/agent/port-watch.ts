@@ -1,7 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { TaskSockets } from '../../common/ports/task-sockets.ts';
-import { isShoalError } from '../../common/pure/errors.ts';
 import type { Listener } from '../../common/pure/listeners.ts';
+import { errorOf } from '../../common/run/failures.ts';
 import { pollDelayMs } from '../../common/run/poll-delay.ts';
 import type { Assignment, EndpointSet } from '../../proto/gen/dispatcher.ts';
 import { PortProtocol } from '../../proto/gen/specs.ts';
@@ -78,10 +78,8 @@ export class PortWatch {
       for (const id of this.#checks.keys()) if (!ids.has(id)) this.#checks.delete(id);
       for (const [index, id] of [...ids].entries()) {
         if (index > 0) await clock.sleep(checkPauseMs, signal);
-        await this.#check(id, signal).catch((error: unknown) => {
-          if (!isShoalError(error)) throw error;
-          this.#checks.delete(id);
-        });
+        const error = await errorOf(this.#check(id, signal));
+        if (error !== undefined) this.#checks.delete(id);
       }
       await clock.sleep(Math.max(0, endMs - clock.nowMs()), signal);
     }

@@ -3,7 +3,7 @@ import type { DiskReading, GarbageKind } from '../../common/ports/disk-room.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { excessOf, nothing, type Amount } from '../../common/pure/amount.ts';
 import { diskMarginPercent } from '../../common/pure/disk-threshold.ts';
-import { isShoalError } from '../../common/pure/errors.ts';
+import { errorOf } from '../../common/run/failures.ts';
 import { pollDelayMs } from '../../common/run/poll-delay.ts';
 import type { DiskOwner, Place } from './disk-owner.ts';
 import { freeBelow, roomRules, spareOf } from './room-rules.ts';
@@ -57,10 +57,8 @@ export class ThresholdWatch {
     const { clock, log } = this.#parts;
     for (;;) {
       await clock.sleep(pollDelayMs(clock, pollMs), signal);
-      await this.#poll(signal).catch((error: unknown) => {
-        if (signal.aborted || !isShoalError(error)) throw error;
-        log.at('debug', 'cannot check the disks', { error });
-      });
+      const error = await errorOf(this.#poll(signal), signal);
+      if (error !== undefined) log.at('debug', 'cannot check the disks', { error });
     }
   }
 

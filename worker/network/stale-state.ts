@@ -1,7 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Commands } from '../../common/ports/commands.ts';
 import type { Log } from '../../common/ports/log.ts';
-import { isShoalError } from '../../common/pure/errors.ts';
+import { errorOf } from '../../common/run/failures.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { Change } from '../dataplane/kernel/entries.ts';
 import { addressWithin, type NodePlan } from '../dataplane/kernel/node-plan.ts';
@@ -81,14 +81,11 @@ export class StaleState {
 
   /** Logs a failure, unless it repeats the last one. */
   async #attempt(work: Promise<void>): Promise<void> {
-    try {
-      await work;
-    } catch (error) {
-      if (!isShoalError(error)) throw error;
-      if (error.message !== this.#lastError)
-        this.#parts.log.at('warn', 'cannot remove stale flows or ARP entries', { error });
-      this.#lastError = error.message;
-    }
+    const error = await errorOf(work);
+    if (error === undefined) return;
+    if (error.message !== this.#lastError)
+      this.#parts.log.at('warn', 'cannot remove stale flows or ARP entries', { error });
+    this.#lastError = error.message;
   }
 }
 

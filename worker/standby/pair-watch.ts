@@ -1,6 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { errorOf } from '../../common/run/failures.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { PairChange, type Pair, type PairEpoch, type PairList } from '../../proto/gen/standby.ts';
 import type { StandbysClient } from '../../proto/rpc/standby.ts';
@@ -61,13 +62,10 @@ export class PairWatch {
     const { clock, log } = this.#parts;
     for (;;) {
       let pauseMs = retryMs;
-      try {
-        await this.#follow(signal);
-      } catch (error) {
-        if (!isShoalError(error)) throw error;
-        if (error.code === 'notImplemented') pauseMs = olderManagerMs;
-        if (this.#watch !== undefined) log.at('debug', 'the watch of standbys ended', { error });
-      }
+      const error = await errorOf(this.#follow(signal));
+      if (error?.code === 'notImplemented') pauseMs = olderManagerMs;
+      if (error !== undefined && this.#watch !== undefined)
+        log.at('debug', 'the watch of standbys ended', { error });
       this.#watch = undefined;
       await clock.sleep(pauseMs, signal);
     }
