@@ -173,6 +173,8 @@ export class User {
       this.#cluster.fail('C2', 'a command', `shoal ${words.join(' ')} does not end`);
     if (defect !== undefined && outcome.code === 0) this.withBadVersion.add(stack);
     this.#cluster.spawn('a change', async () => {
+      const mayGoOn = outcome.code !== 0 && words.join(' ') === 'compose restart';
+      while (mayGoOn && (await this.#hasCommand(stack))) await this.#cluster.sleep(pollMs);
       while (!(await this.#isAtRest())) await this.#cluster.sleep(pollMs);
       command.overMs = this.#cluster.nowMs();
       for (const end of ends) end();
@@ -377,6 +379,12 @@ export class User {
   async #setRepository(flags: readonly string[]): Promise<void> {
     const words = ['volume', 'repository', 'set', this.#cluster.repository, ...flags];
     if ((await this.run(words, { saysYes: true })).code === 0) this.#hasRepository = true;
+  }
+
+  /** A restart that waits for a job goes on without its client. */
+  async #hasCommand(stack: string): Promise<boolean> {
+    const commands = (await this.#cluster.get(`/shoal/stacks/${stack}`))?.Commands ?? [];
+    return commands.some(({ Pending }) => Pending.length > 0);
   }
 
   /** True if the cluster says that it has no release and no volume operation in progress. */
