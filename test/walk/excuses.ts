@@ -138,6 +138,8 @@ const excuses = {
       /^worker failed: .* code 9 .*order: stop-first/.test(text),
     'it has changed nothing, and asks a question first': ({ text }) =>
       /^nothing was changed.*repeat the command with --accept/.test(text),
+    'it has waited for a move, changed nothing, and names the way back': ({ text }) =>
+      /^nothing was changed, because volume \S+ has moved .*"shoal volume move /.test(text),
     'a later command has cancelled it': ({ text, hasOverlap }) =>
       hasOverlap && codeOf(text) === 'cancelled',
     'it has returned to a version that does not work': ({ text, isGood }) =>
