@@ -1,21 +1,12 @@
 // Derives from the store what the stacks and their volumes are doing.
-import { clusterLockMs, clusterLockName } from '../../common/pure/cluster-lock.ts';
-import { asId } from '../../common/pure/ids.ts';
 import { shellQuote } from '../../common/pure/shell-quote.ts';
 import { DataPhase, type Release, type VolumeOperation, Table } from '../../proto/gen/objects.ts';
 import { deadlines } from '../deadlines.ts';
 import { isHeldByData } from '../specs/data-hold.ts';
-import { asksForReboot, isPatientDrain } from '../specs/reboot.ts';
-import {
-  activeRelease,
-  partsOf,
-  releaseTitle,
-  servicesOfStack,
-  stackOf,
-  oneOffsOfStack,
-} from '../specs/stack.ts';
-import type { NodeRow } from '../store/rows.ts';
-import type { StackRow } from '../store/tables/stacks.ts';
+import { asksForReboot, isPatientDrain, liveClusterLock } from '../specs/reboot.ts';
+import { activeRelease, partsOf, releaseTitle } from '../specs/stack.ts';
+import type { NodeRow, ServiceRow } from '../store/rows.ts';
+import { type StackRow, stackKey } from '../store/tables/stacks.ts';
 import { type VolumeRow, homeKey } from '../store/tables/volumes.ts';
 import { isLive } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
@@ -61,26 +52,23 @@ function ofStack(view: StoreView, row: StackRow): readonly Activity[] {
   const { lock, hold, commands, preview } = row.releases;
   const [stack, release] = [row.id, activeRelease(row)];
   const all: Activity[] = release ? [ofRelease(view, row, release)] : [];
-  const add = (kind: ActivityKind, title: string, more?: Partial<Activity>): void =>
-    void all.push({
-      kind,
-      id: '',
-      title: `${title} of ${stack}`,
-      stack,
-      sinceMs: row.updatedAtMs,
-      ...more,
-    });
+  const about = { id: lock?.id ?? '', stack, sinceMs: row.updatedAtMs };
+  const add = (kind: ActivityKind, title: string, stops?: readonly string[]): void =>
+    void all.push({ ...about, kind, title: `${title} of ${stack}`, ...(stops && { stops }) });
   if (preview?.removingSinceMs) add('expiry', 'the expiry');
-  if (lock) add((lock.purpose || 'staging') as LockPurpose, 'a change', { id: lock.id });
-  const restarts = commands.filter(({ verb }) => verb === 'restart').flatMap(({ steps }) => steps);
+  if (lock) add((lock.purpose || 'staging') as LockPurpose, 'a change');
+  const restarts = commands.flatMap(({ verb, steps }) => (verb === 'restart' ? steps : []));
+  const restarted = restarts.map(({ serviceId }) => serviceId);
   if (commands.some(({ steps }) => steps.length > 0))
-    add('command', 'a Compose command', { stops: restarts.map(({ serviceId }) => serviceId) });
-  if (hold && !release) {
-    const held = [...servicesOfStack(view, stack), ...oneOffsOfStack(view, stack)].filter((one) =>
-      isHeldByData(view, one, one.current),
-    );
-    add('held', 'the unfinished data rollback', { stops: held.map(({ id }) => id) });
-  }
+    add('command', 'a Compose command', restarted);
+  const isHeld = (one: ServiceRow): boolean => isHeldByData(view, one, one.current);
+  const held =
+    hold &&
+    view
+      .rowsBy(Table.services, stackKey(stack))
+      .filter(isHeld)
+      .map(({ id }) => id);
+  if (held && !release) add('held', 'the unfinished data rollback', held);
   return all;
 }
 
@@ -144,31 +132,19 @@ function waitingDrain(
   node: NodeRow,
   all: readonly Activity[],
 ): Activity | undefined {
-  const { id } = node;
-  const work = view.tasksOfNode(id).some(isLive)
-    ? all.find(({ nodeIds }) => nodeIds?.includes(id))
-    : undefined;
+  const [{ id }, tasks] = [node, view.tasksOfNode(node.id).filter(isLive)];
+  const work = tasks[0] && all.find(({ nodeIds }) => nodeIds?.includes(id));
   if (work === undefined) return undefined;
   const title = `the drain of node ${nodeName(node)}`;
-  const stops = view
-    .tasksOfNode(id)
-    .filter(isLive)
-    .map(({ serviceId }) => serviceId);
-  const isOfData = (one: string): boolean => hasData(view, view.service(asId<'service'>(one)));
-  return {
-    kind: 'waiting',
-    id,
-    title,
-    sinceMs: work.sinceMs,
-    stops: stops.filter(isOfData),
-    nodeIds: [id],
-  };
+  const stops = tasks.flatMap(({ serviceId }) =>
+    hasData(view, view.service(serviceId)) ? serviceId : [],
+  );
+  return { kind: 'waiting', id, title, sinceMs: work.sinceMs, stops, nodeIds: [id] };
 }
 
 function ofMaintenance(view: StoreView, nowMs: number): readonly Activity[] {
-  const [lock] = view.named(Table.configs, clusterLockName);
-  // A stack token can deploy a config with that name.
-  if (!lock || stackOf(lock.spec) !== '' || nowMs - lock.updatedAtMs > clusterLockMs) return [];
+  const lock = liveClusterLock(view, nowMs);
+  if (lock === undefined) return [];
   const about = { id: lock.id, sinceMs: lock.createdAtMs };
   const reboots = view
     .nodes()

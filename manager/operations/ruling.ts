@@ -1,11 +1,12 @@
 // Applies the table to what is going on.
+import { asId } from '../../common/pure/ids.ts';
 import type { Read } from '../../proto/gen/changeset.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import { shortList } from '../../proto/http/doctor-report.ts';
 import { readReleases, stackOf } from '../specs/stack.ts';
 import { serviceBucket, servicesBucket } from '../store/buckets.ts';
 import { readBucket, homeOf, readOf } from '../store/ops.ts';
-import type { StackRow } from '../store/tables/stacks.ts';
+import { stackKey } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 import { readVolume } from '../volumes/rules/changes.ts';
 import { activitiesOf } from './activities.ts';
@@ -13,11 +14,9 @@ import type { Activity, Wanted } from './activity.ts';
 import { type OperationKind, type Outcome, outcomeOf } from './table.ts';
 import { isAtWork, usersOfVolumes } from './work.ts';
 
+/** The activities that a wanted operation meets, by their cells. It proceeds if none refuses it and it awaits none. */
 export interface Ruling {
-  /** The strictest outcome among the activities that the operation meets. */
-  readonly outcome: Outcome;
-  /** The first activity that refuses the operation, or else the first that it waits for. */
-  readonly obstacle: Activity | undefined;
+  readonly refuser: Activity | undefined;
   readonly awaited: readonly Activity[];
   readonly interrupted: readonly Activity[];
 }
@@ -27,19 +26,15 @@ const stoppers: readonly OperationKind[] = ['move', 'restore', 'backup', 'drain'
 
 /** @param nowMs cluster time */
 export function rulingOn(view: StoreView, wanted: Wanted, nowMs: number = view.clusterMs): Ruling {
-  const met = Map.groupBy(
-    activitiesOf(view, nowMs).filter(
+  const all = activitiesOf(view, nowMs);
+  const met = (outcome: Outcome): readonly Activity[] =>
+    all.filter(
       (one) =>
-        outcomeOf(one.kind, wanted.kind) !== 'proceed' &&
+        outcomeOf(one.kind, wanted.kind) === outcome &&
         meets(view, one, wanted) &&
         !wanted.owns?.(one),
-    ),
-    ({ kind }) => outcomeOf(kind, wanted.kind),
-  );
-  const [awaited, interrupted] = [met.get('wait') ?? [], met.get('interrupt') ?? []];
-  const outcome =
-    (['refuse', 'wait', 'interrupt'] as const).find((one) => met.has(one)) ?? 'proceed';
-  return { outcome, obstacle: met.get('refuse')?.[0] ?? awaited[0], awaited, interrupted };
+    );
+  return { refuser: met('refuse')[0], awaited: met('wait'), interrupted: met('interrupt') };
 }
 
 /** False if the two concern different data, so that neither has to give way. */
@@ -65,12 +60,9 @@ export function readsOf(
   view: StoreView,
   { stacks, volumes = [], stops = [] }: Wanted,
 ): readonly Read[] {
-  const jobs = view
-    .services()
-    .filter(
-      ({ id, job, current }) =>
-        job && (stops.includes(id) || stacks.includes(stackOf(current.spec))),
-    );
+  const ofStacks = stacks.flatMap((name) => view.rowsBy(Table.services, stackKey(name)));
+  const stopped = stops.flatMap((id) => view.service(asId<'service'>(id)) ?? []);
+  const jobs = [...new Set([...ofStacks, ...stopped])].filter(({ job }) => job);
   const buckets = [servicesBucket, ...jobs.map(({ id }) => serviceBucket(id))];
   return [
     ...stacks.flatMap((name) => view.row(Table.stacks, name) ?? []).map(readReleases),
@@ -100,12 +92,11 @@ export function onVolumes(
   volumes: readonly string[],
 ): Wanted {
   const users = usersOfVolumes(view, volumes);
-  const isCopied = (stack: StackRow): boolean =>
-    overlap(volumes, [...stack.memory.volumes, ...(stack.memory.copy?.unfilled.values() ?? [])]);
   const owners = view
     .rows(Table.stacks)
-    .filter(isCopied)
-    .map(({ id }) => id);
+    .flatMap(({ id, memory }) =>
+      overlap(volumes, [...memory.volumes, ...(memory.copy?.unfilled.values() ?? [])]) ? id : [],
+    );
   const stacks = new Set([...owners, ...users.map(({ current }) => stackOf(current.spec))]);
   return { kind, volumes, stacks: [...stacks].filter(Boolean), stops: users.map(({ id }) => id) };
 }
@@ -116,6 +107,5 @@ export function refuserOf(
   kind: OperationKind,
   volumes: readonly string[],
 ): Activity | undefined {
-  const { outcome, obstacle } = rulingOn(view, onVolumes(view, kind, volumes));
-  return outcome === 'refuse' ? obstacle : undefined;
+  return rulingOn(view, onVolumes(view, kind, volumes)).refuser;
 }

@@ -16,9 +16,9 @@ import { isAtWork, needsOf, stoppedByRelease } from './work.ts';
 
 export function releaseKind({
   data,
-  rollbackTo,
+  rollbackTo = 0,
   isScheduled,
-}: Pick<Release, 'data' | 'rollbackTo' | 'isScheduled'>): OperationKind {
+}: Partial<Release>): OperationKind {
   if (data) return 'data-rollback';
   return isScheduled ? 'update' : rollbackTo > 0 ? 'rollback' : 'deploy';
 }
@@ -26,12 +26,9 @@ export function releaseKind({
 /** The work of a release on a stack, whose own lock and release are not in its way. */
 export function releaseWork(
   view: StoreView,
-  {
-    kind,
-    stack,
-    stops,
-  }: { readonly kind: OperationKind; readonly stack: string; readonly stops: readonly string[] },
-  more: readonly string[] = [],
+  kind: OperationKind,
+  stack: string,
+  stops: readonly string[],
 ): Wanted {
   const row = view.row(Table.stacks, stack);
   const own = servicesOfStack(view, stack).flatMap((one) => volumesOfService(view, one));
@@ -42,18 +39,19 @@ export function releaseWork(
     last?.state === ReleaseState.releaseFailed &&
     last.startedAtMs <= sinceMs &&
     sinceMs <= last.endedAtMs;
-  const volumes = [...new Set([...own, ...(row?.memory.volumes ?? []), ...more])];
+  const { volumes: known = [], copy } = row?.memory ?? {};
+  const volumes = [...new Set([...own, ...known, ...(copy?.unfilled.values() ?? [])])];
   return { kind, stacks: [], stops, volumes, owns: isAbandoned };
 }
 
 /** The first step of a stored release. */
 export function firstStepOf(view: StoreView, stack: StackRow, release: Release): Wanted {
-  const [kind, stops] = [releaseKind(release), stoppedByRelease(view, stack.id, release)];
-  const copied = [
-    ...(stack.memory.copy?.unfilled.values() ?? []),
-    ...(release.checkpoint?.volumes ?? []).map(({ name }) => name),
-  ];
-  return releaseWork(view, { kind, stack: stack.id, stops }, copied);
+  return releaseWork(
+    view,
+    releaseKind(release),
+    stack.id,
+    stoppedByRelease(view, stack.id, release),
+  );
 }
 
 /** What a release waits for before its checkpoint. */
@@ -86,13 +84,8 @@ export function awaitedByJob(
     one.kind === 'held'
       ? !one.stops?.includes(job.id)
       : isOfRelease && (one.release !== undefined || one.kind === 'resuming');
-  const wanted = {
-    kind: spec.oneOff ? 'one-off' : kind,
-    stacks: [],
-    needs: needsOf(view, job),
-    owns,
-  } as const;
-  return rulingOn(view, wanted, nowMs).awaited[0];
+  const wanted = { kind: spec.oneOff ? 'one-off' : kind, stacks: [], owns } as const;
+  return rulingOn(view, { ...wanted, needs: needsOf(view, job) }, nowMs).awaited[0];
 }
 
 /** The work for which a drain of the node waits, or would wait, before it stops the service's tasks. */

@@ -14,18 +14,12 @@ import { isScheduled } from '../specs/cron-labels.ts';
 import { isHeldByData } from '../specs/data-hold.ts';
 import { isDeployed } from '../specs/deployed.ts';
 import { isSameVersion } from '../specs/same-container.ts';
-import {
-  isChanged,
-  oneOffsOfStack,
-  partsOf,
-  serviceOfPart,
-  servicesOfStack,
-  stackOf,
-} from '../specs/stack.ts';
+import { isChanged, partsOf, serviceOfPart, servicesOfStack, stackOf } from '../specs/stack.ts';
 import { isActiveRun, isJobSpec } from '../store/job.ts';
 import { isDown, nodeIs } from '../store/node-status.ts';
 import { isStopped } from '../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
+import { stackKey } from '../store/tables/stacks.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
 import { isLive, isPlaced, taskError } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
@@ -39,18 +33,14 @@ import type { Activity } from './activity.ts';
 export function isAtWork(view: StoreView, release: Release): boolean {
   const { beganAtMs, checkpoint, data } = release;
   if (beganAtMs > 0 || partsOf(view, release).some(({ step }) => step)) return true;
-  return (
-    Boolean(data?.phase) ||
-    (checkpoint?.state ?? CheckpointState.checkpointWanted) !== CheckpointState.checkpointWanted
-  );
+  const isCopying = checkpoint && checkpoint.state !== CheckpointState.checkpointWanted;
+  return Boolean(data?.phase) || isCopying === true;
 }
 
 /** The nodes that run the stack's tasks, and from which no drain has begun to move them. */
 export function nodesOfStack(view: StoreView, stack: string): readonly string[] {
-  return nodesOf(
-    view,
-    servicesOfStack(view, stack).map(({ id }) => id),
-  );
+  const ids = servicesOfStack(view, stack).map(({ id }) => id);
+  return nodesOf(view, ids);
 }
 
 function nodesOf(view: StoreView, serviceIds: readonly string[]): readonly string[] {
@@ -92,7 +82,7 @@ export function stoppedByRelease(
 
 /** The ids of the stack's services and one-offs. */
 export function everyService(view: StoreView, stack: string): readonly string[] {
-  return [...servicesOfStack(view, stack), ...oneOffsOfStack(view, stack)].map(({ id }) => id);
+  return view.rowsBy(Table.services, stackKey(stack)).map(({ id }) => id);
 }
 
 /** The jobs and one-offs that have a task at work. */

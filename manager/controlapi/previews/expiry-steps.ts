@@ -27,7 +27,7 @@ export function beginStep(
   nowMs: number,
 ): Write | undefined {
   const { id, releases } = stack;
-  if (preview.removingSinceMs > 0 || rulingOn(view, onStack('expiry', id)).obstacle)
+  if (preview.removingSinceMs > 0 || rulingOn(view, onStack('expiry', id)).awaited[0])
     return undefined;
   const reads = [readReleases(stack)];
   if (releases.history.length === 0 && servicesOfStack(view, id).length > 0) {

@@ -17,15 +17,8 @@ import { volumeRow } from '../../volumes/rules/users.ts';
 import type { Planned } from './plan.ts';
 
 /** What keeps a request from being stored now. Besides a refusal that is any release, because a stack has one at a time. */
-export function requestObstacle({
-  outcome,
-  obstacle,
-  awaited,
-  interrupted,
-}: Ruling): Activity | undefined {
-  return outcome === 'refuse'
-    ? obstacle
-    : [...awaited, ...interrupted].find(({ release }) => release);
+export function requestObstacle({ refuser, awaited, interrupted }: Ruling): Activity | undefined {
+  return refuser ?? [...awaited, ...interrupted].find(({ release }) => release);
 }
 
 export function busyText(
@@ -51,20 +44,16 @@ export function busyText(
 /** @throws ShoalError `conflict` if the table refuses the operation */
 export function admitted(view: StoreView, wanted: Wanted, nowMs: number): Ruling {
   const ruling = rulingOn(view, wanted, nowMs);
-  if (ruling.outcome === 'refuse' && ruling.obstacle)
-    throw new ShoalError('conflict', busyText(view, ruling.obstacle, nowMs));
+  if (ruling.refuser) throw new ShoalError('conflict', busyText(view, ruling.refuser, nowMs));
   return ruling;
 }
 
 /** What a plan says about the operations and jobs that its release meets. */
 export function turnWarnings({ awaited, interrupted }: Ruling): StackPlan['Warnings'] {
   const lasting = awaited.filter(({ kind }) => kind !== 'resuming');
-  return [
-    ...(lasting.length > 0
-      ? [{ Message: `the release first waits for ${titlesOf(lasting)}` }]
-      : []),
-    ...(interrupted.length > 0 ? [{ Message: `this interrupts ${titlesOf(interrupted)}` }] : []),
-  ];
+  const waits = lasting[0] && `the release first waits for ${titlesOf(lasting)}`;
+  const cuts = interrupted[0] && `this interrupts ${titlesOf(interrupted)}`;
+  return [waits, cuts].flatMap((Message) => (Message ? { Message } : []));
 }
 
 export function withTurnWarnings(
@@ -75,15 +64,11 @@ export function withTurnWarnings(
   if (plan.Unchanged || services.some(({ spec }) => spec.oneOff)) return plan;
   const stopped = services.flatMap(({ action, before, spec }) => {
     if (!before || action === 'unchanged' || action === 'orphan') return [];
-    return stopsService(
-      before.current.spec,
-      action === 'update' || action === 'restart' ? spec : undefined,
-    )
-      ? before.id
-      : [];
+    const next = action === 'update' || action === 'restart' ? spec : undefined;
+    return stopsService(before.current.spec, next) ? before.id : [];
   });
   const stops = kind === 'data-rollback' ? everyService(view, plan.Stack) : stopped;
-  const wanted = releaseWork(view, { kind, stack: plan.Stack, stops });
+  const wanted = releaseWork(view, kind, plan.Stack, stops);
   // The release goes first, so its author must know what follows.
   const restores = (kind === 'data-rollback' ? [] : (wanted.volumes ?? [])).flatMap((name) => {
     const operation = activeOperation(volumeRow(view, name));
@@ -92,8 +77,6 @@ export function withTurnWarnings(
       Message: `the restore of volume ${name} waits, and will then replace what this release writes: "shoal volume restore ${shellQuote(name)} --cancel" ends it`,
     };
   });
-  return {
-    ...plan,
-    Warnings: [...plan.Warnings, ...turnWarnings(rulingOn(view, wanted)), ...restores],
-  };
+  const Warnings = [...plan.Warnings, ...turnWarnings(rulingOn(view, wanted)), ...restores];
+  return { ...plan, Warnings };
 }

@@ -110,10 +110,9 @@ function commandChange(
     verb === 'start' || verb === 'restart'
       ? { ...onStack(verb, stack), needs: ids }
       : onStack('stop', stack, verb === 'down' ? everyService(now, stack) : ids);
-  const { outcome, interrupted } = rulingOn(now, wanted);
+  const { refuser, interrupted } = rulingOn(now, wanted);
   // Only a release starts what a failed data rollback keeps stopped.
-  if (outcome === 'refuse')
-    throw new ShoalError('conflict', `${heldText(now, row)}: see "shoal status"`);
+  if (refuser) throw new ShoalError('conflict', `${heldText(now, row)}: see "shoal status"`);
   const history = row?.releases.history.map((one) =>
     interrupted.some(({ id }) => id === one.id) ? afterCommand(now, one, command) : one,
   );

@@ -343,12 +343,8 @@ export class StackControl implements StackApi {
     options: http.ReleaseOptions,
   ): Promise<http.ReleaseStart> {
     const { plan } = checked;
-    await this.#planner.admit(
-      context,
-      checked,
-      options,
-      releaseKind({ data: checked.data, rollbackTo: checked.rollbackTo, isScheduled: false }),
-    );
+    const kind = releaseKind({ data: checked.data, rollbackTo: checked.rollbackTo });
+    await this.#planner.admit(context, checked, options, kind);
     if (plan.Unchanged) {
       if (plan.Preview)
         await submitChange(this.#parts, context, (view) =>
@@ -402,12 +398,9 @@ export class StackControl implements StackApi {
     await authorizeStop(view, caller, active);
     const checkStoppable = (now: StoreView): void => {
       const row = now.row(Table.stacks, name);
-      const { outcome } = rulingOn(now, {
-        ...onStack('rollback', name),
-        owns: ({ id }) => id !== active.id,
-      });
+      const { refuser } = rulingOn(now, onStack('rollback', name));
       const why =
-        row && outcome === 'refuse'
+        row && refuser?.release
           ? swapText(now, row)
           : whyUnstoppable(now, row, this.#planner.nowMs());
       if (why) throw new ShoalError('conflict', `${releaseTitle(name, active)} ${why}`);

@@ -245,7 +245,7 @@ export function startRelease(
     if (isRestoring(view))
       throw new ShoalError('conflict', 'the cluster is still being restored: see "shoal status"');
     const ruling = rulingOn(view, onStack(kind, plan.Stack), parts.nowMs());
-    const obstacle = isScheduled ? ruling.obstacle : requestObstacle(ruling);
+    const obstacle = isScheduled ? ruling.awaited[0] : requestObstacle(ruling);
     if (obstacle) throw new ShoalError('conflict', busyText(view, obstacle, parts.nowMs()));
     checkBasis(view);
     return stack?.releases.history ?? [];

@@ -142,7 +142,7 @@ export class ArchiveControl implements VolumeArchiveApi {
     const row = volumeRow(view, name);
     const wanted = onVolumes(view, 'restore', [name]);
     const stopsNow =
-      row === undefined || (row.home.nodeId === node.id && !rulingOn(view, wanted).obstacle);
+      row === undefined || (row.home.nodeId === node.id && !rulingOn(view, wanted).awaited[0]);
     const operation = newVolumeOperation({
       id,
       kind: VolumeOperationKind.operationRestore,

@@ -2,7 +2,7 @@ import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { refused } from '../../../common/pure/errors.ts';
 import type { VolumeRequest } from '../../../proto/ports/volume-api.ts';
-import { CopyState, Table } from '../../../proto/gen/objects.ts';
+import { CopyState } from '../../../proto/gen/objects.ts';
 import type { HomeChange, VolumeCopyInfo } from '../../../proto/http/volumes.ts';
 import { beginSeries } from '../../volumes/rules/backups.ts';
 import {
@@ -10,6 +10,7 @@ import {
   failOperation,
   readVolume,
   withHomeFields,
+  volumesOfOperation,
 } from '../../volumes/rules/changes.ts';
 import { copyOn, nodeName, nodeRef } from '../../volumes/rules/copies.ts';
 import { isBound } from '../../volumes/rules/mounts.ts';
@@ -176,9 +177,7 @@ function homeChange(
   const verb = from === undefined ? 'adopt' : 'recover';
   const nowMs = Math.max(view.clusterMs, wallMs);
   const active = activeOperation(volumeRow(view, name));
-  const cancelled = view
-    .rows(Table.volumes)
-    .filter((row) => active !== undefined && activeOperation(row)?.id === active.id);
+  const cancelled = active ? volumesOfOperation(view, active.id) : [];
   const failures = cancelled.flatMap((row) =>
     // `setPlainHome` raises this volume's generation itself, so only the operation's op is needed.
     failOperation(

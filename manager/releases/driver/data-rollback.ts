@@ -95,8 +95,8 @@ function mayRecover({ view, release, nowMs }: Scope, on: { readonly nodeId: stri
 function begin({ view, stack, release, nowMs }: Scope, data: DataRollback): Draft | undefined {
   const rows = data.volumes.flatMap(({ name }) => volumeRow(view, name) ?? []);
   const wanted = { ...firstStepOf(view, stack, release), volumes: rows.map(({ id }) => id) };
-  const { obstacle, interrupted } = rulingOn(view, wanted, nowMs);
-  if (obstacle) return undefined;
+  const { awaited, interrupted } = rulingOn(view, wanted, nowMs);
+  if (awaited.length > 0) return undefined;
   const reads = [readReleases(stack), ...rows.flatMap(({ id }) => readVolume(view, id))];
   const yielding = interrupted
     .filter(({ volumes }) => volumes)

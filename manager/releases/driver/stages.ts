@@ -51,12 +51,8 @@ export function failing(
   all?: readonly PartProgress[],
 ): Draft {
   const failed = afterFailure(release, fault, nowMs);
-  return withTried(
-    view,
-    stack,
-    refuses,
-    verdictDraft(stack, all ? withFinalTally(failed, all) : failed),
-  );
+  const verdict = verdictDraft(stack, all ? withFinalTally(failed, all) : failed);
+  return withTried(view, stack, refuses, verdict);
 }
 
 export function fatal(cause: string, service = ''): [ReleaseEvidence] {
@@ -70,11 +66,9 @@ export function unfinished(cause: string, deadlineMs: number = Infinity): [Relea
 
 /** A wait that only a timeout which the user has given ends. */
 export function untilTimeout({ view, release, nowMs }: Scope, doing: string): [ReleaseEvidence] {
+  const cause = unchangedBecause(`it was still ${doing} after ${release.timeoutMs / 1000} s`);
   const deadlineMs = release.isExtensible ? Infinity : deadlineOf(view, release, [], nowMs).atMs();
-  return unfinished(
-    unchangedBecause(`it was still ${doing} after ${release.timeoutMs / 1000} s`),
-    deadlineMs,
-  );
+  return unfinished(cause, deadlineMs);
 }
 
 /** Waits until the table of operations lets the release begin its work. */
@@ -83,7 +77,6 @@ export function takeTurn(scope: Scope): ReturnType<Stage> {
   const awaited = awaitedByRelease(view, stack, release, nowMs);
   if (awaited) return untilTimeout(scope, `waiting for ${awaited.title}`);
   if (isAtWork(view, release) || !hasFeature(view, 'waitingOperations')) return [];
-
   const nodeIds = nodesOfStack(view, stack.id);
   const ops = [putRelease(stack, { ...release, beganAtMs: nowMs, nodeIds })];
   const reads = [readReleases(stack), ...readsOf(view, firstStepOf(view, stack, release))];
@@ -92,7 +85,7 @@ export function takeTurn(scope: Scope): ReturnType<Stage> {
 
 /** Holds the first step until the checkpoint is taken or given up. */
 export function awaitCheckpoint(scope: Scope): ReturnType<Stage> {
-  const { stack, release } = scope;
+  const { view, stack, release, nowMs } = scope;
   const { state, isDemanded, reason } = release.checkpoint ?? {};
   if (state === CheckpointState.checkpointWanted)
     return checkpointDraft(stack, release, { state: CheckpointState.checkpointTaking });
@@ -101,10 +94,7 @@ export function awaitCheckpoint(scope: Scope): ReturnType<Stage> {
     if (!isDemanded) return unfinished('it was taking its checkpoint');
     if (!release.isExtensible) return untilTimeout(scope, 'taking its checkpoint');
     const why = `the checkpoint has not advanced for ${release.timeoutMs / 1000} s: repeat the command, which continues the copy`;
-    return unfinished(
-      unchangedBecause(why),
-      deadlineOf(scope.view, release, [], scope.nowMs).atMs(),
-    );
+    return unfinished(unchangedBecause(why), deadlineOf(view, release, [], nowMs).atMs());
   }
   const isSkipped = state === CheckpointState.checkpointSkipped;
   const lacking = release.isScheduled ? leftOutText(release.checkpoint) : undefined;

@@ -35,8 +35,8 @@ export function whyScheduleWaits(
   const stops = oneOffsOfStack(view, stack).map(({ id }) => id);
   // It asks again while it holds the lock.
   const owns = ({ kind, release }: Activity): boolean => kind === 'update-start' && !release;
-  const wanted = { ...releaseWork(view, { kind: 'update', stack, stops }), stacks: [stack], owns };
-  const { obstacle } = rulingOn(view, wanted, nowMs);
+  const wanted = { ...releaseWork(view, 'update', stack, stops), stacks: [stack], owns };
+  const [obstacle] = rulingOn(view, wanted, nowMs).awaited;
   if (obstacle?.kind === 'held') return "the stack's last release has failed";
   return obstacle && (obstacle.kind === 'one-off' ? 'a "compose run" is in progress' : '');
 }

@@ -1,23 +1,17 @@
-import {
-  clusterLockMs,
-  clusterLockName,
-  formerHeartbeatLabel,
-} from '../../../common/pure/cluster-lock.ts';
+import { formerHeartbeatLabel } from '../../../common/pure/cluster-lock.ts';
 import { asId } from '../../../common/pure/ids.ts';
-import { Table } from '../../../proto/gen/objects.ts';
 import { groupProblems } from '../../../proto/http/problem-groups.ts';
 import type { Problem } from '../../../proto/http/problems.ts';
-import { stackOf } from '../../specs/stack.ts';
+import { liveClusterLock } from '../../specs/reboot.ts';
 import { clusterSubject, nodeSubject, type Finding, type ProblemSources } from './finding.ts';
 
 /** The node that a live `cluster reboot` or `upgrade` works on. Without a leader, nothing goes to plan. */
 export function maintenanceFindings({ view, nowMs, hasLeader }: ProblemSources): Finding[] {
-  const [lock] = view.named(Table.configs, clusterLockName);
-  // A stack token can deploy a config, and must not silence a node with it.
-  if (!hasLeader || lock === undefined || stackOf(lock.spec) !== '') return [];
+  const lock = liveClusterLock(view, nowMs);
+  if (!hasLeader || lock === undefined) return [];
   const { verb, holder, node: id = '' } = Object.fromEntries(lock.spec.labels);
   const node = view.node(asId<'node'>(id));
-  if (node === undefined || verb === 'rm' || nowMs - lock.updatedAtMs > clusterLockMs) return [];
+  if (node === undefined || verb === 'rm') return [];
   const subject = nodeSubject(node);
   const cause = `${holder} is working on node ${subject.Name}`;
   return [{ kind: 'maintenance', subject, cause, remedy: '', sinceMs: lock.createdAtMs }];
@@ -26,9 +20,7 @@ export function maintenanceFindings({ view, nowMs, hasLeader }: ProblemSources):
 /** A killed `cluster upgrade` leaves the longer heartbeat period behind. */
 export function killedUpgradeFindings({ view, nowMs }: ProblemSources): Finding[] {
   if (view.cluster()?.spec.labels.has(formerHeartbeatLabel) !== true) return [];
-  const [lock] = view.named(Table.configs, clusterLockName);
-  const isUpgrade = lock?.spec.labels.get('verb') === 'upgrade' && stackOf(lock.spec) === '';
-  if (isUpgrade && nowMs - lock.updatedAtMs <= clusterLockMs) return [];
+  if (liveClusterLock(view, nowMs)?.spec.labels.get('verb') === 'upgrade') return [];
   const cause =
     '"shoal cluster upgrade" ended before it reset the heartbeat period, so failovers may take two minutes';
   const remedy = 'run "shoal cluster upgrade" again';

@@ -40,18 +40,12 @@ export function waitFindings({ view, nowMs }: ProblemSources): readonly Finding[
     if (name !== undefined)
       return finding(one, volumeSubject(name), awaitedByVolume(view, volumeRow(view, name)));
     const node = view.node(asId<'node'>(one.id));
-    const tasks = node
-      ? view
-          .tasksOfNode(node.id)
-          .filter((task) => isLive(task) && courseOf(view, task).cause === 'work')
-      : [];
-    return node
-      ? finding(
-          one,
-          nodeSubject(node),
-          tasks[0] && awaitedByDrain(view, node.id, view.service(tasks[0].serviceId)),
-        )
-      : [];
+    if (node === undefined) return [];
+    const kept = view
+      .tasksOfNode(node.id)
+      .find((task) => isLive(task) && courseOf(view, task).cause === 'work');
+    const first = kept && awaitedByDrain(view, node.id, view.service(kept.serviceId));
+    return finding(one, nodeSubject(node), first);
   });
 }
 

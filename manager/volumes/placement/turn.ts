@@ -1,5 +1,4 @@
 // When a stored move, restore or backup waits for work on its data.
-import type { Op } from '../../../proto/gen/changeset.ts';
 import {
   type Release,
   type VolumeOperation,
@@ -24,7 +23,6 @@ import { isLive, isUnplaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import {
   activeOperation,
-  failOperation,
   operationKindOf,
   putOperation,
   stopsTasks,
@@ -50,14 +48,9 @@ function awaitedByOperation(
   // A release has begun these for itself.
   if (operation.rollbackOf !== '' || operation.source !== undefined) return undefined;
   const rows = volumesOfOperation(view, operation.id);
-  const kind = rows.some((row) => isWayOut(view, row, operation))
-    ? 'way-out'
-    : operationKindOf(operation);
-  const wanted = onVolumes(
-    view,
-    kind,
-    rows.map(({ id }) => id),
-  );
+  const names = rows.map(({ id }) => id);
+  const isUrgent = rows.some((row) => isWayOut(view, row, operation));
+  const wanted = onVolumes(view, isUrgent ? 'way-out' : operationKindOf(operation), names);
   const { awaited } = rulingOn(view, { ...wanted, owns: ({ id }) => id === operation.id });
   const isNeeded = ({ release }: Activity): boolean =>
     release !== undefined && rows.some((row) => isNeededBy(view, release, row));
@@ -118,39 +111,31 @@ export function turnChange(
   const operation = rows[0]?.operation;
   if (operation === undefined || rows.every(stopsTasks)) return undefined;
   const names = rows.map((row) => row.id);
-  const draft = (reason: string, change: (row: VolumeRow) => readonly Op[]): Draft => ({
-    reason,
+  const draft = (action: string, fields: Partial<VolumeOperation>, detail = ''): Draft => ({
+    reason: reasonWith(action, names.join(', ') + detail),
     reads: readsOf(view, onVolumes(view, operationKindOf(operation), names)),
     claims: [],
-    ops: rows.flatMap(change),
+    ops: rows.map((row) => putOperation(row.id, { ...(row.operation ?? operation), ...fields })),
   });
-  const put = (reason: string, fields: Partial<VolumeOperation>): Draft =>
-    draft(reason, (row) =>
-      row.operation ? [putOperation(row.id, { ...row.operation, ...fields })] : [],
-    );
-  const [isWaiting, list] = [operation.waitingSinceMs > 0, names.join(', ')];
+  const [isWaiting, wasReady] = [operation.waitingSinceMs > 0, stops || operation.wasReady];
   // Below level 7 no wait can be stored.
   const awaited =
-    hasFeature(view, 'waitingOperations') &&
-    awaitedByOperation(view, operation, stops || operation.wasReady);
+    hasFeature(view, 'waitingOperations') && awaitedByOperation(view, operation, wasReady);
   if (awaited && nowMs >= givesUpAtMs(rows[0])) {
     const error = `it gave up waiting for ${awaited.title}, which "${awaited.ending}" ends`;
-    return draft(reasonWith('volume backup failed', list), (row) =>
-      failOperation(view, row, { code: 'failed', error }, nowMs),
-    );
+    const state = VolumeOperationState.operationFailed;
+    return draft('volume backup failed', { state, error, errorCode: 'failed', endedAtMs: nowMs });
   }
+  if (awaited && isWaiting) return undefined;
   if (awaited)
-    return isWaiting
-      ? undefined
-      : put(reasonWith('volume waits', `${list} waits for ${awaited.title}`), {
-          waitingSinceMs: nowMs,
-          wasReady: stops || operation.wasReady,
-        });
-  if (isWaiting) return put(reasonWith('volume goes on', list), { waitingSinceMs: 0 });
+    return draft(
+      'volume waits',
+      { waitingSinceMs: nowMs, wasReady },
+      ` waits for ${awaited.title}`,
+    );
+  if (isWaiting) return draft('volume goes on', { waitingSinceMs: 0 });
   const state = VolumeOperationState.operationStopping;
-  return stops
-    ? put(reasonWith('tasks stop for volume', list), { state, stoppedAtMs: nowMs })
-    : undefined;
+  return stops ? draft('tasks stop for volume', { state, stoppedAtMs: nowMs }) : undefined;
 }
 
 /** Only a scheduled backup gives up. */
