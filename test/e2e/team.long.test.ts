@@ -5,6 +5,7 @@ import { Cluster } from './lib/project-cluster.ts';
 import { admitSteps } from './team/admit-steps.ts';
 import { buildSteps } from './team/build-steps.ts';
 import { heldSteps } from './team/held-steps.ts';
+import { overlapSteps } from './team/overlap-steps.ts';
 import { pauseSteps } from './team/pause-steps.ts';
 import { previewSteps } from './team/preview-steps.ts';
 import { queueSteps } from './team/queue-steps.ts';
@@ -54,6 +55,10 @@ describe('a bad migration', () => {
 
 describe('a queue in Redis', { tags: ['long'] }, () => {
   queueSteps(cluster);
+});
+
+describe('commands that overlap', () => {
+  overlapSteps(cluster);
 });
 
 describe('image updates', () => {

@@ -10,6 +10,7 @@ import { Testbed } from '../../integration/testbed/testbed.ts';
 import { unpackRelease, type Release } from '../../lib/releases.ts';
 import { outputOf, runCommand, type CommandResult } from './clients.ts';
 import { eventually } from './shoal-node.ts';
+import { Typed } from './typed.ts';
 
 export const patience = { timeout: 90_000, interval: 500 };
 
@@ -48,17 +49,12 @@ export class Cluster {
 
   /** Runs a shell command as a user of the first host would: with that host's version of `shoal`, and `DOCKER_HOST` at Shoal's socket. */
   async run(line: string, folder = '.'): Promise<CommandResult> {
-    const { program, socketPath } = this.bed.host(1).node;
-    return await runCommand(
-      ['env', '-C', this.path(folder), 'sh', '-ec', line],
-      {
-        PATH: `${dirname(program)}:${process.env['PATH']}`,
-        SHOAL_HOST: `unix://${socketPath}`,
-        DOCKER_HOST: `unix://${socketPath}`,
-        REGISTRY: this.registry,
-      },
-      240_000,
-    );
+    return await runCommand(...this.#asUser(line, folder), 240_000);
+  }
+
+  /** Like `run`, but returns while the command runs. */
+  start(line: string, folder = '.'): Typed {
+    return new Typed(...this.#asUser(line, folder)).end();
   }
 
   /** Like `run`. @throws unless the command exits with 0 */
@@ -115,6 +111,19 @@ export class Cluster {
     const problem = expect.objectContaining({ Kind, Cause: expect.stringContaining(text) });
     // The global `expect.poll` fails in a concurrent test once another has ended.
     await vi.waitFor(async () => expect(await this.problems()).toContainEqual(problem), patience);
+  }
+
+  #asUser(line: string, folder: string): [string[], Record<string, string>] {
+    const { program, socketPath } = this.bed.host(1).node;
+    return [
+      ['env', '-C', this.path(folder), 'sh', '-ec', line],
+      {
+        PATH: `${dirname(program)}:${process.env['PATH']}`,
+        SHOAL_HOST: `unix://${socketPath}`,
+        DOCKER_HOST: `unix://${socketPath}`,
+        REGISTRY: this.registry,
+      },
+    ];
   }
 
   async #form(release: Release | undefined): Promise<void> {
