@@ -56,7 +56,11 @@ const ofMachines: Record<string, Excuse> = {
   'a node was removed': blames('node lost', ['removal']),
   'a node is named as impaired, and was': blames('node impaired', ['slow', 'engine', 'disk']),
   'an engine was stalled': blames('engine', ['engine', 'containers', 'freeze', 'disk'], stalledMs),
-  'a disk was full': blames('disk full', ['full']),
+  // Another part of the text may name a node with another fault.
+  'a disk was full': (facts) => {
+    const text = facts.text?.replace(/^.*; (?=a new task could not start)/, '');
+    return blames('disk full', ['full'])({ ...facts, text });
+  },
   'the registry did not serve the image': blames('pull', ['registry']),
   'a fault ended a container of the service that failed': (facts) =>
     ['task', 'killed'].includes(codeOf(facts.text)) && crashed(facts),
