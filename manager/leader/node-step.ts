@@ -91,8 +91,12 @@ export async function runStep<Result>(
         blockedMs = Infinity;
       if (hasBlockedTooLong())
         throw givenUp(error, `${deadlines.blockingStallMs / 1000} s with tasks stopped`);
+      const stalled = stalledNode(parts, step);
+      const cause = stalled
+        ? `, while node ${nodeName(stalled)} is impaired: ${describeImpairment(stalled)}`
+        : '';
       if (clock.nowMs() - sinceMs >= retryTimeMs(error))
-        throw givenUp(error, `${attempts} attempts`);
+        throw givenUp(error, `${attempts} attempts${cause}`);
       step.retrying?.(error);
     }
   }

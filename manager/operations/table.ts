@@ -53,7 +53,7 @@ export const table: Readonly<Record<ActivityKind, Row>> = {
   //                 |  |  |  |     |  |  |     |  |  |  |  expiry|  |  |  |  delete
   //                 |  |  |  |     |  |  |     |  |  |  |  |     |  |  |  |  |  way-out
   staging:          [R, W, R, R,    R, _, _,    W, W, W, R, W,    _, _, _, _, _, _],
-  removal:          [R, W, R, R,    R, _, _,    W, W, W, R, W,    W, W, W, _, _, _],
+  removal:          [R, W, R, R,    R, _, _,    W, W, W, R, W,    R, R, W, _, _, _],
   expiry:           [R, W, R, R,    R, _, _,    _, _, _, R, _,    _, _, _, _, _, _],
   'update-start':   [I, W, I, I,    W, W, W,    I, W, W, I, W,    W, W, W, W, _, I],
   update:           [W, W, I, R,    W, W, W,    I, W, W, I, W,    W, W, W, W, _, I],

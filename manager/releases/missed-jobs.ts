@@ -40,11 +40,25 @@ export function migrationsOf(view: StoreView, stack: string): readonly Migration
 }
 
 /** Also finds a job that has left the project for a few releases. */
-export function asMigration(view: StoreView, { id, current }: ServiceRow): Migration | undefined {
-  const stack = view.row(Table.stacks, stackOf(current.spec));
-  return (stack === undefined ? [] : keptReleases(stack.releases))
+export function asMigration(view: StoreView, job: ServiceRow): Migration | undefined {
+  const stack = view.row(Table.stacks, stackOf(job.current.spec));
+  const [kept, run] = [stack ? keptReleases(stack.releases) : [], latestRun(job)];
+  // A first release that has failed stays in place, and keeps no record of its dependencies.
+  if (
+    stack &&
+    kept.length === 0 &&
+    run?.state === JobRunState.runComplete &&
+    !isScheduled(job.current.spec)
+  )
+    return {
+      job,
+      runId: `${job.id}/${run.iteration}`,
+      endedAtMs: run.endedAtMs,
+      volumes: stack.memory.volumes,
+    };
+  return kept
     .flatMap((release) => migrationsIn(view, release))
-    .findLast(({ job }) => job.id === id);
+    .findLast((one) => one.job.id === job.id);
 }
 
 function migrationsIn(view: StoreView, release: Release | undefined): readonly Migration[] {

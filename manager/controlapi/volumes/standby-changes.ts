@@ -149,8 +149,9 @@ function checkOneHome(view: StoreView, [first, ...rest]: readonly VolumeRow[]): 
 }
 
 function checkIdle(view: StoreView, names: readonly string[]): void {
-  const [busy] = refuserOf(view, 'move', names)?.volumes ?? [];
-  if (busy === undefined) return;
+  const refuser = refuserOf(view, 'move', names);
+  if (refuser === undefined) return;
+  const [busy] = refuser.volumes ?? names;
   throw refused(
     `a move, conversion, restore or backup of volume ${busy} is under way: wait for it, or end a move or conversion with "shoal volume move --cancel ${busy}"`,
   );

@@ -132,9 +132,9 @@ function whyNotMovable(
 ): string | undefined {
   if (volume.home.nodeId === node.id) return 'that node is its home already';
   if (isHostPath(volume.id)) return 'copy it yourself, then use shoal volume adopt';
-  const [busy] = refuserOf(view, 'move', namesOf(group))?.volumes ?? [];
+  const busy = refuserOf(view, 'move', namesOf(group));
   if (busy !== undefined)
-    return `a move, restore or backup of volume ${busy} is under way; wait for it, or end a move with --cancel`;
+    return `${busy.title} is under way; wait for it${busy.ending ? `, or run "${busy.ending}"` : ''}`;
   if (!isReporting(homeNode(view, volume)))
     return `its home, node ${homeName(view, volume)}, is unavailable; wait for it, or see shoal ${volume.home.standby ? 'status' : 'volume recover'}`;
   const refusal = checkVolumes(view, 'move', namesOf(group)).find(

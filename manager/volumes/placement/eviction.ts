@@ -1,5 +1,5 @@
 import type { Op } from '../../../proto/gen/changeset.ts';
-import { VolumeOperationKind, VolumeOperationState } from '../../../proto/gen/objects.ts';
+import { VolumeOperationKind, VolumeOperationState, Table } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import {
   activeOperation,
@@ -16,7 +16,7 @@ import { remainingMs } from '../../orchestrator/slot/decision-time.ts';
 import { readNode } from '../../orchestrator/slot/drafts.ts';
 import { noDecision, placeholderId, type DecideTime, type Decision } from '../../store/decider.ts';
 import { deleteFacetOp, homeOf } from '../../store/ops.ts';
-import type { NodeRow } from '../../store/rows.ts';
+import type { NodeRow, TaskRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
@@ -31,6 +31,8 @@ import { asId } from '../../../common/pure/ids.ts';
 import { describeImpairment, healthOf, isStalled } from '../../lifecycle/node-health.ts';
 import { onVolumes, rulingOn } from '../../operations/ruling.ts';
 import { wouldFit } from '../../scheduler/has-room.ts';
+import { stackOf } from '../../specs/stack.ts';
+import { isTerminal } from '../../store/task-state.ts';
 import { checkVolumes } from '../transition/check.ts';
 
 /** The pause after an automatic move has failed. It grows with each further failure. */
@@ -126,6 +128,15 @@ export function whyMoveWaits(group: Group): string | undefined {
   const targets =
     typeof target === 'string' ? view.nodes().filter(isAway).filter(mayFit) : [target];
   const awaited = [...source, ...targets].find(isAway);
+  // A node creates no network of the same name until the tasks on the removed one have ended.
+  const isLeftOver = (task: TaskRow): boolean =>
+    !isTerminal(task) &&
+    usersOf(view, volumes).some(
+      ({ current }) => stackOf(current.spec) === stackOf(task.revision.spec),
+    ) &&
+    task.revision.spec.task?.networks.some((one) => !view.row(Table.networks, one.target)) === true;
+  if (!awaited && typeof target !== 'string' && view.tasksOfNode(target.id).some(isLeftOver))
+    return `it waits for ${nodeName(target)}: tasks of a removed network are still stopping there`;
   return (
     awaited &&
     `it waits for ${nodeName(awaited)}: ${describeImpairment(awaited) || 'that node does not answer'}`

@@ -51,7 +51,9 @@ function awaitedByOperation(
   const names = rows.map(({ id }) => id);
   const isUrgent = rows.some((row) => isWayOut(view, row, operation));
   const wanted = onVolumes(view, isUrgent ? 'way-out' : operationKindOf(operation), names);
-  const { awaited } = rulingOn(view, { ...wanted, owns: ({ id }) => id === operation.id });
+  const ruling = rulingOn(view, { ...wanted, owns: ({ id }) => id === operation.id });
+  // It was accepted already, so it waits for what would refuse it now.
+  const awaited = [ruling.refuser ?? [], ruling.awaited].flat();
   const isNeeded = ({ release }: Activity): boolean =>
     release !== undefined && rows.some((row) => isNeededBy(view, release, row));
   if (!awaited.some(isNeeded)) return awaited.find(({ needs }) => stops || !needs);
