@@ -46,12 +46,8 @@ export function releaseWork(
 
 /** The first step of a stored release. */
 export function firstStepOf(view: StoreView, stack: StackRow, release: Release): Wanted {
-  return releaseWork(
-    view,
-    releaseKind(release),
-    stack.id,
-    stoppedByRelease(view, stack.id, release),
-  );
+  const stops = stoppedByRelease(view, stack.id, release);
+  return releaseWork(view, releaseKind(release), stack.id, stops);
 }
 
 /** What a release waits for before its checkpoint. */

@@ -26,7 +26,7 @@ import type { StoreView } from '../store/view.ts';
 import { activeOperation } from '../volumes/rules/changes.ts';
 import { homeNode } from '../volumes/rules/copies.ts';
 import { isDatabaseServer } from '../volumes/rules/one-offs.ts';
-import { slotsUsing, volumeRow, volumesOfService } from '../volumes/rules/users.ts';
+import { slotsUsing, volumeRow, volumesOfService, tasksMounting } from '../volumes/rules/users.ts';
 import type { Activity } from './activity.ts';
 
 /** False while the release only fetches images and waits for its turn. Below level 7, only its progress tells. */
@@ -186,4 +186,8 @@ export function hasStartingTasks(view: StoreView, row: VolumeRow): boolean {
       (one) => !one.job && !isStopped(one.current.spec) && !isHeldByData(view, one, one.current),
     )
     .some(({ id }) => view.tasksOfService(id).some(isStarting));
+}
+
+export function isServing(view: StoreView, row: VolumeRow): boolean {
+  return tasksMounting(view, row.id, row.home.nodeId).some(isLive);
 }

@@ -31,6 +31,14 @@ async function withRunningJob(scene, command = 'job run shop_audit') {
   return await hold(scene, 'audit', () => scene.shoal(command));
 }
 
+test('a backup does not stop a database on a paused node', () =>
+  inScene(async (scene) => {
+    await scene.open();
+    await scene.shoal(`node update --availability pause ${await home(scene)}`);
+    const { code, text } = await scene.shoal(`volume backup ${volume}`);
+    expect([code, text]).toEqual([1, expect.stringContaining('its node is paused')]);
+  }));
+
 describe('behind a job', () => {
   test('cron is held back while a move waits, and fires once when the database is back', () =>
     inScene(async (scene) => {

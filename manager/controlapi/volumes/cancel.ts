@@ -26,11 +26,7 @@ export function cancelChange(
   wallMs: number,
 ): Change<readonly VolumeRow[]> {
   const [row, operation] = [volumeRow(view, name), activeOperation(volumeRow(view, name))];
-  const doing = {
-    move: 'moving',
-    restore: 'being restored',
-    backup: 'being backed up with stopped tasks',
-  };
+  const doing = { move: 'moving', restore: 'being restored', backup: 'in a stopping backup' };
   if (!row || !operation || operationKindOf(operation) !== kind)
     throw refused(`${describeVolume(name)} is not ${doing[kind]}`);
   const volumes = volumesOfOperation(view, operation.id);
@@ -48,10 +44,8 @@ export function cancelChange(
       `the restore of volume ${name} is already swapping the content, and cannot be cancelled${undo}`,
     );
   }
-  const [failure, nowMs] = [
-    { code: 'cancelled', error: 'it was cancelled' } as const,
-    Math.max(view.clusterMs, Math.floor(wallMs)),
-  ];
+  const failure = { code: 'cancelled', error: 'it was cancelled' } as const;
+  const nowMs = Math.max(view.clusterMs, Math.floor(wallMs));
   return {
     reason: reasonWith(`volume ${kind} cancelled`, volumes.map(({ id }) => id).join(', ')),
     reads: volumes.flatMap(({ id }) => readVolume(view, id)),

@@ -52,16 +52,14 @@ export function wayBack(view: StoreView, volumes: readonly Place[]): string {
       `volume move ${shellQuote(name)} ${ref}`,
     ];
   });
-  return commands.length === 0
-    ? ''
-    : `run ${[...new Set(commands)].map((one) => `"shoal ${one}"`).join(' and ')}`;
+  const list = [...new Set(commands)].map((one) => `"shoal ${one}"`).join(' and ');
+  return list && `run ${list}`;
 }
 
 function hasLeft(row: VolumeRow | undefined, { nodeId }: Place): boolean {
   const operation = activeOperation(row);
-  const next =
-    operation?.kind === VolumeOperationKind.operationMove ? operation.toNodeId : undefined;
-  return row !== undefined && (row.home.nodeId !== nodeId || (next ?? nodeId) !== nodeId);
+  const next = operation?.kind === VolumeOperationKind.operationMove ? operation.toNodeId : nodeId;
+  return row !== undefined && (row.home.nodeId !== nodeId || next !== nodeId);
 }
 
 /** What a move of the volume means for the undo of a failed migration. */

@@ -67,14 +67,8 @@ export function planEviction(view: StoreView, volume: VolumeRow, now: DecideTime
   const hasGrown = own.volumes.some((row) => leftOutOfMove(view, row));
   if (!mustLeave(group) || hasStalledTarget || hasGrown) return withdraw(group);
   // The move waits for releases and jobs later, as an operation of its own.
-  const { awaited } = rulingOn(
-    view,
-    onVolumes(
-      view,
-      'drain',
-      group.volumes.map(({ id }) => id),
-    ),
-  );
+  const names = group.volumes.map(({ id }) => id);
+  const { awaited } = rulingOn(view, onVolumes(view, 'drain', names));
   if (awaited.some(({ volumes }) => volumes)) return noDecision;
   const failed = group.volumes.find(isStranded)?.operation;
   const hasTried = failed !== undefined && failed.toNodeId !== '';

@@ -10,6 +10,7 @@ import { deadlines } from '../../deadlines.ts';
 import { isExcludedBy } from '../../lifecycle/fitness.ts';
 import type { Activity } from '../../operations/activity.ts';
 import { onVolumes, readsOf, rulingOn } from '../../operations/ruling.ts';
+import { isServing } from '../../operations/work.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { partsOf, serviceOfPart } from '../../specs/stack.ts';
 import { taskCode } from '../../specs/task-code.ts';
@@ -19,7 +20,7 @@ import { hasFeature } from '../../store/levels.ts';
 import { awaitsEngine, nodeIs } from '../../store/node-status.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
-import { isLive, isUnplaced } from '../../store/task-state.ts';
+import { isUnplaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import {
   activeOperation,
@@ -33,7 +34,7 @@ import { homeNode } from '../rules/copies.ts';
 import { homedRows } from '../rules/gate.ts';
 import { boundUses } from '../rules/mounts.ts';
 import { activeStandby, liveReports } from '../rules/standby/pairs.ts';
-import { slotsBoundTo, tasksMounting } from '../rules/users.ts';
+import { slotsBoundTo } from '../rules/users.ts';
 import { hasVanished } from '../rules/vanished.ts';
 
 /**
@@ -58,8 +59,9 @@ function awaitedByOperation(
     release !== undefined && rows.some((row) => isNeededBy(view, release, row));
   if (!awaited.some(isNeeded)) return awaited.find(({ needs }) => stops || !needs);
   // As a part of the release it cuts one-offs. It still waits for the jobs that use a running server, such as the release's own.
-  const isServing = rows.some((row) => tasksMounting(view, row.id, row.home.nodeId).some(isLive));
-  return awaited.find((one) => one.kind === 'job' && stops && isServing);
+  return awaited.find(
+    (one) => one.kind === 'job' && stops && rows.some((row) => isServing(view, row)),
+  );
 }
 
 /** What an operation that is stored as waiting waits for. */
@@ -89,12 +91,9 @@ function isNeededBy(view: StoreView, release: Release, row: VolumeRow): boolean 
   );
   if (home && users.some((one) => written.includes(one) && isExcludedBy(one.current, home)))
     return true;
-  if (
-    !activeStandby(row) &&
-    users.some(({ current }) => current.spec.volumes?.standbys.has(row.id))
-  )
-    return true;
-  const isIdle = !tasksMounting(view, row.id, row.home.nodeId).some(isLive);
+  const wantsStandby = users.some(({ current }) => current.spec.volumes?.standbys.has(row.id));
+  if (wantsStandby && !activeStandby(row)) return true;
+  const isIdle = !isServing(view, row);
   const isPaused = home?.spec.availability === NodeAvailability.pause;
   const isSplit = (task: TaskRow): boolean =>
     homedRows(view, boundUses(view, task)).some((one) => one.home.nodeId !== row.home.nodeId);
@@ -129,12 +128,8 @@ export function turnChange(
     return draft('volume backup failed', { state, error, errorCode: 'failed', endedAtMs: nowMs });
   }
   if (awaited && isWaiting) return undefined;
-  if (awaited)
-    return draft(
-      'volume waits',
-      { waitingSinceMs: nowMs, wasReady },
-      ` waits for ${awaited.title}`,
-    );
+  const parked = { waitingSinceMs: nowMs, wasReady };
+  if (awaited) return draft('volume waits', parked, ` waits for ${awaited.title}`);
   if (isWaiting) return draft('volume goes on', { waitingSinceMs: 0 });
   const state = VolumeOperationState.operationStopping;
   return stops ? draft('tasks stop for volume', { state, stoppedAtMs: nowMs }) : undefined;
