@@ -92,7 +92,9 @@ export class JobCuts {
     if (active && active.id !== open?.release.id)
       this.#releases.push({ release: active, stack, beganMs: nowMs, endedMs: Infinity });
     if (open === undefined) return;
-    open.release = after?.releases.history.find(({ id }) => id === open.release.id) ?? open.release;
+    const { history = [], removed = [] } = after?.releases ?? {};
+    open.release =
+      [...history, ...removed].find(({ id }) => id === open.release.id) ?? open.release;
     if (open.release.id === active?.id) return;
     open.endedMs = nowMs;
     if (open.release.state === ReleaseState.releaseRolledBack) this.#checkExited(open);
