@@ -406,6 +406,7 @@ export class User {
     return {
       sinceMs,
       hasOverlap: open.length > 1,
+      isDraining: this.drained !== undefined,
       isGood: hasSchema && !open.some(({ stack }) => this.withBadVersion.has(stack)),
     };
   }
