@@ -53,7 +53,7 @@ export async function inScene<Result>(
 
 /** No port is called under a stack's lock, so these points lie before some of the writes. */
 function holdWrites(points: Points): Disposable {
-  const { submit } = Proposer.prototype;
+  const submit = Reflect.get(Proposer.prototype, 'submit');
   Proposer.prototype.submit = function (set, signal) {
     const write = () => submit.call(this, set, signal);
     const point = set.ops.map(({ op }) => pointOf(op)).find(Boolean);

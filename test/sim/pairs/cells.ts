@@ -5,7 +5,6 @@ import {
   table,
   type Outcome,
 } from '../../../manager/operations/table.ts';
-import { drivers } from './drivers.ts';
 import { holds } from './holds.ts';
 
 export type Pair = readonly [first: string, second: string];
@@ -23,6 +22,8 @@ const chosen = [
   'copying:restore move',
   'finishing:restore move',
   'waiting:restore move',
+  'waiting:restore drain',
+  'command:database cron',
   'copying:backup data-rollback',
   'finishing:backup data-rollback',
   'reboot deploy:application',
@@ -42,9 +43,25 @@ export const mainPairs = pairsOf(Object.keys(table), operationKinds).map(
   (cell) => chosen.find((pair) => pair.map(kindOf).join() === cell.join()) ?? cell,
 );
 
-export const otherPairs = pairsOf(Object.keys(holds), Object.keys(drivers))
-  .filter((pair) => !pair.every((name) => name.includes(':')))
-  .filter((pair) => !mainPairs.some((one) => one.join() === pair.join()));
+/** The holds against which each variant of a driver is tried. */
+const opponents = {
+  'deploy:application': ['copying', 'finishing', 'finishing:drain', 'resuming'],
+  'remove:down': ['update', 'release', 'job', 'one-off', 'finishing'],
+  'remove:volumes': ['release', 'job'],
+  'way-out:cancel-move': ['copying', 'finishing', 'waiting'],
+  'way-out:cancel-restore': ['copying:restore', 'waiting:restore', 'data-rollback'],
+  'way-out:cancel-backup': ['copying:backup', 'waiting:backup'],
+  'way-out:recover': ['release', 'job'],
+};
+
+export const otherPairs = [
+  // A database that is held at its start delays whatever stops it, which says nothing about the table.
+  ...pairsOf(
+    Object.keys(holds).filter((name) => name !== 'command:database'),
+    operationKinds,
+  ),
+  ...Object.entries(opponents).flatMap(([second, firsts]) => pairsOf(firsts, [second])),
+].filter((pair) => !mainPairs.some((one) => one.join() === pair.join()));
 
 /** Changes cells to `proceed` until the result is disposed. */
 export function openCells(cells: readonly Pair[]): Disposable {
@@ -59,8 +76,8 @@ export function openCells(cells: readonly Pair[]): Disposable {
 
 /** The cell by which the job that keeps a first operation waiting would decide for the second too. */
 export function cellsOfBlocker([first, second]: Pair): readonly Pair[] {
-  const { blocker, driver } = holds[first];
-  return blocker && driver !== drivers[kindOf(second)] ? [['job', kindOf(second)]] : [];
+  const { waitsAs } = holds[first];
+  return waitsAs && waitsAs !== kindOf(second) ? [['job', kindOf(second)]] : [];
 }
 
 /** The strictest outcome among the rows of the hold. */
@@ -70,10 +87,12 @@ export function outcomeOfPair([first, second]: Pair): Outcome {
   return ['refuse', 'wait', 'interrupt'].find((one) => outcomes.includes(one)) ?? 'proceed';
 }
 
-/** The other cells that a pair meets. A cron run is then a job, and a drain causes a move. */
+/** The other cells that a pair meets. A cron run that has fired is a job. */
 export function cellsBeside([first, second]: Pair): readonly Pair[] {
   const [row, column] = [kindOf(first), kindOf(second)];
   const rows = [row, holds[first].also].filter(Boolean);
-  const columns = [column, { cron: 'job', drain: 'move' }[column]].filter(Boolean);
-  return pairsOf(rows, columns).filter((cell) => cell.join() !== [row, column].join());
+  const columns = column === 'cron' ? [column, 'job'] : [column];
+  // The first operation must go on waiting for its blocker.
+  const kept = [`${row},${column}`, `job,${holds[first].waitsAs}`];
+  return pairsOf(rows, columns).filter((cell) => !kept.includes(cell.join()));
 }

@@ -1,4 +1,5 @@
 // Starts each operation as a user or a schedule does.
+import { isDown } from '../../../manager/store/node-status.ts';
 import { ReleaseState } from '../../../proto/gen/objects.ts';
 import type { Outcome } from '../../walk/cluster.ts';
 import { applyAtOnce } from '../compose/update-plan.ts';
@@ -45,7 +46,9 @@ function job(kind: string, schedule: string): Omit<Driver, 'run'> {
   return {
     declare: ({ project }, place) => {
       const labels = { 'shoal.cron.schedule': schedule };
-      project.services[`${kind}-${place}`] = work(`${kind}-${place}`, { labels });
+      // A drain of the home must not reach a blocker.
+      const constraints = place === 'blocker' ? ['node.role==manager'] : undefined;
+      project.services[`${kind}-${place}`] = work(`${kind}-${place}`, { labels, constraints });
     },
     effect: ({ points }, place) => points.count(`start ${kind}-${place}`),
   };
@@ -145,5 +148,13 @@ export const drivers = {
   'way-out:cancel-move': { run: command(`volume move ${volume} --cancel`) },
   'way-out:cancel-restore': { run: command(`volume restore ${volume} --cancel`) },
   'way-out:cancel-backup': { run: command(`volume backup ${volume} --cancel`) },
-  'way-out:recover': { run: command(`volume recover ${volume} --to OTHER --from empty`) },
+  'way-out:recover': {
+    dueInMs: () => 30_000,
+    run: async (scene) => {
+      const { world, home } = scene;
+      world.losePower(home);
+      await scene.until(() => isDown(world.manager.view.node(home.nodeId)));
+      return await command(`volume recover ${volume} --to OTHER --from empty`)(scene);
+    },
+  },
 } satisfies Record<string, Driver>;

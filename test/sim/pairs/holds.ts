@@ -11,6 +11,8 @@ export interface Hold {
   readonly point: string;
   /** The job that stays at `point` in its place, so that the operation waits. */
   readonly blocker?: Driver;
+  /** The column in which the operation waits for `blocker`. */
+  readonly waitsAs?: string;
   /** Another row of the table that is true at the same time. */
   readonly also?: ActivityKind;
 }
@@ -40,6 +42,16 @@ const slowRestart: Driver = {
   run: (scene) => scene.shoal('compose restart slow next'),
 };
 
+const scheduledBackup: Driver = {
+  declare: ({ project }) => Object.assign(project.labels, { 'shoal.backup.schedule': '* * * * *' }),
+  dueInMs: ({ world }) => 60_000 - (world.clock.wallMs() % 60_000),
+  run: async (scene) => {
+    const before = drivers.backup.effect(scene);
+    await scene.until(() => drivers.backup.effect(scene) > before);
+    return done;
+  },
+};
+
 /** The requests of `cluster upgrade` or `cluster reboot` around their work over ssh. */
 function maintenance(verb: 'upgrade' | 'reboot'): Driver {
   const run = async ({ api, world, home, points }: Scene) => {
@@ -64,6 +76,7 @@ const at = (name: keyof typeof drivers, point: string, also?: ActivityKind): Hol
 });
 const behindJob = (name: keyof typeof drivers): Hold => ({
   ...at(name, 'job-blocker', 'job'),
+  waitsAs: name,
   blocker: drivers.job,
 });
 
@@ -71,10 +84,8 @@ const behindJob = (name: keyof typeof drivers): Hold => ({
 export const holds = {
   staging: at('deploy', 'staging'),
   removal: at('remove', 'remember'),
-  'removal:volumes': at('remove:volumes', 'delete'),
   expiry: at('expiry', 'remove service'),
   'update-start': at('update', 'live copy'),
-  'update-start:staging': at('update', 'staging'),
   update: at('update', 'migration', 'job'),
   release: at('deploy', 'migration', 'job'),
   'release:application': at('deploy:application', 'migration', 'job'),
@@ -83,6 +94,10 @@ export const holds = {
   swap: at('data-rollback', 'swap', 'finishing'),
   held: { driver: failedSwap, point: 'failed' },
   command: { driver: slowRestart, point: 'health' },
+  'command:database': {
+    driver: { run: (scene) => scene.shoal('compose restart db web') },
+    point: 'start',
+  },
   job: at('job', 'job-first'),
   'job:cron': at('cron', 'cron-first'),
   'one-off': at('one-off', 'one-off-first'),
@@ -97,7 +112,8 @@ export const holds = {
   waiting: behindJob('move'),
   'waiting:restore': behindJob('restore'),
   'waiting:drain': behindJob('drain'),
-  'waiting-backup': behindJob('backup'),
+  'waiting:backup': behindJob('backup'),
+  'waiting-backup': { ...behindJob('backup'), driver: scheduledBackup },
   reboot: { driver: maintenance('reboot'), point: 'ssh', also: 'maintenance' },
   maintenance: { driver: maintenance('upgrade'), point: 'ssh' },
 } satisfies Record<string, Hold>;

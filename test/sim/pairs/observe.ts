@@ -19,25 +19,36 @@ type Ends = Partial<Record<Place, Outcome>>;
 export interface Observation extends Ends {
   /** What the second operation did while the first was held. */
   readonly response: 'acted' | 'waited' | 'failed';
+  /** Only in a brief observation. */
+  readonly begun?: string;
   /** The first operation was cut, has failed or has not ended. */
-  readonly isHarmed: boolean;
+  readonly isHarmed?: boolean;
   /** The jobs that were stopped, or that lost their database. */
-  readonly cutJobs: readonly string[];
+  readonly cutJobs?: readonly string[];
   /** The stack's last release has a checkpoint. */
-  readonly hasCheckpoint: boolean;
+  readonly hasCheckpoint?: boolean;
 }
 
+/** A brief observation ends with the response, and lets neither operation finish. */
 export function observe(
   first: keyof typeof holds,
   second: keyof typeof drivers,
-  traceSink?: (line: string) => void,
+  { traceSink, isBrief = false }: { traceSink?: (line: string) => void; isBrief?: boolean } = {},
 ): Promise<Observation> {
   // T10 knows no reboot, whose drain stops containers and keeps their tasks.
   const tolerates = ({ invariant }) => invariant === 'T10' && first === 'reboot';
-  return inScene((scene) => meet(scene, holds[first], drivers[second]), { tolerates, traceSink });
+  return inScene((scene) => meet(scene, holds[first], drivers[second], isBrief), {
+    tolerates,
+    traceSink,
+  });
 }
 
-async function meet(scene: Scene, hold: Hold, second: Driver): Promise<Observation> {
+async function meet(
+  scene: Scene,
+  hold: Hold,
+  second: Driver,
+  isBrief: boolean,
+): Promise<Observation> {
   const { points, world } = scene;
   const cast = { blocker: hold.blocker, first: hold.driver, second };
   const places = Object.keys(cast).filter((place) => cast[place]);
@@ -55,7 +66,7 @@ async function meet(scene: Scene, hold: Hold, second: Driver): Promise<Observati
   await scene.until(() => points.isHolding || ends.first, endMs);
   if (!points.isHolding) throw new Error(`no operation is at "${hold.point}": ${ends.first?.text}`);
   if (hold.blocker) begin('first');
-  await world.sleep(hold.blocker ? 4000 : 1000);
+  await world.sleep(hold.blocker ? (hold.driver.dueInMs?.(scene) ?? 0) + 4000 : 1000);
 
   const isFirstHeld = !hold.blocker && !ends.first;
   const before = second.effect?.(scene, 'second');
@@ -63,6 +74,7 @@ async function meet(scene: Scene, hold: Hold, second: Driver): Promise<Observati
   begin('second');
   await scene.until(() => hasActed() || ends.second, Math.max(effectMs, dueInMs() + 10_000));
   const response = hasActed() ? 'acted' : ends.second ? 'failed' : 'waited';
+  if (isBrief) return { ...ends, response, begun: scene.begun };
   if (hasActed()) await world.sleep(harmMs);
 
   points.release();
@@ -79,6 +91,7 @@ async function meet(scene: Scene, hold: Hold, second: Driver): Promise<Observati
 
 /** In the words of the table. */
 export function outcomeSeen({ response, isHarmed }: Observation): string {
-  if (isHarmed) return 'interrupt';
-  return { acted: 'proceed', waited: 'wait', failed: 'refuse' }[response];
+  const outcome = { acted: 'proceed', waited: 'wait', failed: 'refuse' }[response];
+  if (!isHarmed) return outcome;
+  return response === 'acted' ? 'interrupt' : `${outcome}, then interrupt`;
 }

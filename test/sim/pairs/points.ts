@@ -75,9 +75,8 @@ export function withPoints(points: Points): PlantedParts {
     ...noPlantedParts,
     engine: (engine) => watched(engine, { startContainer: () => 'start' }),
     managerParts: { calendar: { ...minuteCalendar, next } },
-    volumeParts: ({ volumeCopier, volumeHost, backupPorts, ...rest }) => ({
+    volumeParts: ({ volumeCopier, backupPorts, ...rest }) => ({
       ...rest,
-      volumeHost: watched(volumeHost, { remove: () => 'delete' }),
       volumeCopier: override(volumeCopier, {
         sender: (volume) =>
           watched(volumeCopier.sender(volume), {

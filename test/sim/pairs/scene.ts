@@ -17,7 +17,7 @@ const { signal } = new AbortController();
 
 /** A job that passes the points `start NAME` and `NAME`. It commits to the database before and after the second. */
 export function work(name: string, more = {}): object {
-  return { image: 'sidecar:1', entrypoint: ['/work'], command: [name], ...more };
+  return { image: 'sidecar:1', entrypoint: ['/commit'], command: [name], ...more };
 }
 
 /** A service that a release writes only after its migration. */
@@ -67,7 +67,7 @@ export class Scene {
     for (const node of world.nodes)
       node.engine.observe(({ kind, container }) => {
         const program = kind === 'started' && container.body.Entrypoint?.[0];
-        if (program === '/work') world.spawn(program, () => this.#work(node, container));
+        if (program === '/commit') world.spawn(program, () => this.#work(node, container));
         if (program === '/slow') world.spawn(program, () => this.#turnHealthy(node, container));
       });
   }
@@ -75,6 +75,13 @@ export class Scene {
   /** Undefined once the stack is gone. */
   get releases() {
     return this.world.manager.view.row(Table.stacks, 'shop')?.releases;
+  }
+
+  /** Which releases and which operation of the volume are stored, and whether each has begun. */
+  get begun(): string {
+    const { operation } = this.world.manager.view.row(Table.volumes, volume) ?? {};
+    const releases = this.releases?.history.map(({ state, beganAtMs }) => [state, beganAtMs > 0]);
+    return JSON.stringify([releases, operation?.kind, operation?.waitingSinceMs > 0]);
   }
 
   service(name: string) {
@@ -107,7 +114,7 @@ export class Scene {
   request(method: string, path: string, query = {}): Promise<Outcome> {
     return this.api.call({ method, path, query }, signal).then(
       () => ({ code: 0, text: '' }),
-      ({ message }) => ({ code: 1, text: message }),
+      (error: unknown) => ({ code: 1, text: String(error) }),
     );
   }
 
@@ -142,12 +149,13 @@ export class Scene {
       web: { ...site, environment },
       ...this.project.services,
     };
-    const placement = { constraints: this.project.constraints };
     const services = Object.fromEntries(
-      Object.entries(all).map(([name, { labels, ...one }]) => [
-        name,
-        { ...one, deploy: { placement, labels } },
-      ]),
+      Object.entries(all).map(
+        ([name, { labels, constraints = this.project.constraints, ...one }]) => [
+          name,
+          { ...one, deploy: { placement: { constraints }, labels } },
+        ],
+      ),
     );
     const volumes = { data: {} };
     return JSON.stringify({ name: 'shop', services, volumes, 'x-shoal': this.project.extension });
