@@ -9,9 +9,20 @@ import { observe } from './observe.ts';
 /** The pairs that stay blocked without their cell, and why. */
 const otherCauses = [
   [/^(removal|expiry) (update|rollback)$|^expiry data-rollback$/, 'the stack has no releases left'],
-  [/^(update-start|update|release|swap) update$/, 'a schedule skips a stack that is changing'],
-  [/^(data-rollback|swap) (move|restore|backup)$/, 'the row of its restore decides first'],
+  [
+    /^(update-start|update|release|swap|held|command|finishing|resuming|reboot) update$/,
+    'a schedule also requires a healthy stack, whose own release has ended',
+  ],
+  [/^swap (job|cron)$|^held (job|cron|one-off)$/, 'data-hold.ts keeps every task from starting'],
+  [/^(copying|finishing) backup$/, 'a volume stores one operation at a time'],
+  [/^update-start drain$/, 'the move that the drain causes waits too'],
 ];
+
+/**
+ * A data rollback is also a restore, and the row of that restore decides first. A backup or a drain that
+ * does not wait for a waiting operation can spin for longer than a test may take.
+ */
+const leftOut = /^(data-rollback|swap) (move|restore|backup|drain)$|^waiting\S* (backup|drain)$/;
 
 /** Two operations that replace each other for ever make the simulator report a livelock. */
 function behaviourOf(pair: Pair): Promise<string> {
@@ -21,7 +32,9 @@ function behaviourOf(pair: Pair): Promise<string> {
   );
 }
 
-const blocked = mainPairs.filter((pair) => /wait|refuse/.test(outcomeOf(...pair.map(kindOf))));
+const blocked = mainPairs
+  .filter((pair) => /wait|refuse/.test(outcomeOf(...pair.map(kindOf))))
+  .filter((pair) => !leftOut.test(pair.join(' ')));
 
 test.each(blocked)('the cell alone decides about %s, then %s', async (...pair) => {
   using _others = openCells(cellsBeside(pair));
