@@ -60,7 +60,9 @@ echo shoal-ssh-start
 case $last in *'exec cat'*) exec cat; esac
 exec ${process.execPath} -e '${relay}' $s\n`;
   await writeFile(`${home}/ssh`, ssh, { mode: 0o755 });
-  await live.shoal('init', '--listen-addr', live.address, '--advertise-addr', live.address);
+  const addresses = ['--listen-addr', live.address, '--advertise-addr', live.address];
+  const { code, stderr } = await live.shoal('init', ...addresses);
+  if (code !== 0) throw new Error(`init: ${stderr}`);
   await trial.init();
   for (const daemon of [live, trial])
     await daemon.shoal('env', 'set', '-p', 'shop', `WHERE=${daemon.name}`, 'CLUSTER=production');
