@@ -140,8 +140,6 @@ const excuses = {
       isNoisy && /given up after (?:\d\d+ attempts|40 s with tasks stopped)/.test(text),
     'it has returned a singleton to start-first, and says so': ({ text }) =>
       /^worker failed: .* code 9 .*order: stop-first/.test(text),
-    'a drain has started a singleton beside its predecessor': ({ text, isDraining }) =>
-      isDraining && /^worker failed: .* code 9\b/.test(text),
     'it has changed nothing, and asks a question first': ({ text }) =>
       /^nothing was changed.*repeat the command with --accept/.test(text),
     'it has waited for a move, changed nothing, and names the way back': ({ text }) =>

@@ -11,7 +11,6 @@ export interface Activity {
   readonly hasOverlap: boolean;
   /** No release to which a rollback could return has a defect, or lacks its schema. */
   readonly isGood: boolean;
-  readonly isDraining: boolean;
 }
 
 /** Checks invariant C15: a backup, move, restore, checkpoint or rollback that was accepted succeeds. It reads the cluster's records, because the client may have vanished. */

@@ -406,7 +406,6 @@ export class User {
     return {
       sinceMs,
       hasOverlap: open.length > 1,
-      isDraining: this.drained !== undefined,
       isGood: hasSchema && !open.some(({ stack }) => this.withBadVersion.has(stack)),
     };
   }
