@@ -1,11 +1,12 @@
 // Derives from the store what the stacks and their volumes are doing.
 import { shellQuote } from '../../common/pure/shell-quote.ts';
 import { DataPhase, type Release, type VolumeOperation, Table } from '../../proto/gen/objects.ts';
+import { NodeAvailability } from '../../proto/gen/specs.ts';
 import { deadlines } from '../deadlines.ts';
-import { isHeldByData } from '../specs/data-hold.ts';
+import { isHeldByData, stopsStack } from '../specs/data-hold.ts';
 import { asksForReboot, isPatientDrain, liveClusterLock } from '../specs/reboot.ts';
 import { activeRelease, partsOf, releaseTitle } from '../specs/stack.ts';
-import type { NodeRow, ServiceRow } from '../store/rows.ts';
+import type { NodeRow } from '../store/rows.ts';
 import { type StackRow, stackKey } from '../store/tables/stacks.ts';
 import { type VolumeRow, homeKey } from '../store/tables/volumes.ts';
 import { isLive } from '../store/task-state.ts';
@@ -17,7 +18,7 @@ import {
   stopsTasks,
   isScheduledBackup,
 } from '../volumes/rules/changes.ts';
-import { nodeName } from '../volumes/rules/copies.ts';
+import { homeNode, nodeName } from '../volumes/rules/copies.ts';
 import { describeVolume } from '../volumes/rules/policy.ts';
 import type { Activity } from './activity.ts';
 import type { ActivityKind } from './table.ts';
@@ -25,6 +26,7 @@ import {
   hasData,
   hasStartingTasks,
   isAtWork,
+  isServing,
   nodesOfStack,
   runningJobs,
   stoppedByRelease,
@@ -39,7 +41,9 @@ export function activitiesOf(view: StoreView, nowMs: number): readonly Activity[
   ];
   return [
     ...work,
-    ...view.rows(Table.volumes).flatMap((row) => ofVolume(view, row, nowMs) ?? []),
+    ...view
+      .rows(Table.volumes)
+      .flatMap((row) => [ofVolume(view, row, nowMs) ?? [], ofHome(view, row) ?? []].flat()),
     ...view
       .nodes()
       .filter(isPatientDrain)
@@ -61,14 +65,13 @@ function ofStack(view: StoreView, row: StackRow): readonly Activity[] {
   const restarted = restarts.map(({ serviceId }) => serviceId);
   if (commands.some(({ steps }) => steps.length > 0))
     add('command', 'a Compose command', restarted);
-  const isHeld = (one: ServiceRow): boolean => isHeldByData(view, one, one.current);
-  const held =
-    hold &&
-    view
-      .rowsBy(Table.services, stackKey(stack))
-      .filter(isHeld)
-      .map(({ id }) => id);
-  if (held && !release) add('held', 'the unfinished data rollback', held);
+  if (!hold && !stopsStack(row)) return all;
+  // During a release, only the held jobs meet this row, and the release's row answers the other operations.
+  const stops = view
+    .rowsBy(Table.services, stackKey(stack))
+    .flatMap((one) => (isHeldByData(view, one, one.current) ? one.id : []));
+  const title = `the unfinished data rollback of ${stack}`;
+  all.push({ ...about, kind: 'held', title, stops, stack: release ? undefined : stack });
   return all;
 }
 
@@ -110,6 +113,15 @@ function ofVolume(view: StoreView, row: VolumeRow, nowMs: number): Activity | un
       return usersOfVolumes(view, [name]).map(({ id }) => id);
     },
   };
+}
+
+/** Until a drain has moved the volume, tasks that stop could not start again. */
+function ofHome(view: StoreView, row: VolumeRow): Activity | undefined {
+  const home = homeNode(view, row);
+  const isDrained = home?.spec.availability === NodeAvailability.drain;
+  if (!isDrained || activeOperation(row) || !isServing(view, row)) return undefined;
+  const title = `the drain of node ${nodeName(home)}`;
+  return { kind: 'draining', id: home.id, title, sinceMs: home.updatedAtMs, volumes: [row.id] };
 }
 
 function volumeActivity(

@@ -33,6 +33,7 @@ export type ActivityKind =
   | 'resuming'
   | 'waiting'
   | 'waiting-backup'
+  | 'draining'
   | 'reboot'
   | 'maintenance';
 
@@ -69,6 +70,7 @@ export const table: Readonly<Record<ActivityKind, Row>> = {
   resuming:         [W, W, _, _,    W, W, W,    _, _, _, _, _,    _, _, W, _, _, _],
   waiting:          [_, W, _, I,    _, _, W,    _, _, _, _, _,    R, R, W, W, R, I],
   'waiting-backup': [_, W, _, I,    _, _, W,    _, _, _, _, _,    I, I, _, W, R, I],
+  draining:         [_, W, _, _,    _, _, _,    _, _, _, _, _,    _, _, W, _, _, _],
   reboot:           [W, W, _, _,    _, _, _,    _, _, _, _, _,    _, _, _, _, _, _],
   maintenance:      [_, W, _, _,    _, _, _,    _, _, _, _, _,    _, _, _, _, _, _],
 };

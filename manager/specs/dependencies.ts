@@ -52,7 +52,9 @@ export function placementHold(
   clusterMs: number,
 ): Hold | undefined {
   if (isHeldByRestore(view, service.id)) return holdFor(['the restore of the cluster']);
-  if (isHeldByData(view, service, revision)) return holdFor(["the rollback of its stack's data"]);
+  // The table of operations holds the current tasks of a job.
+  if (!(service.job && revision === service.current) && isHeldByData(view, service, revision))
+    return holdFor(["the rollback of its stack's data"]);
   const reason = isRehearsal(view) ? whyNotRehearsed(revision.spec) : undefined;
   if (reason !== undefined) return { reason, restMs: undefined };
   const image = lostImage(view, revision.spec);

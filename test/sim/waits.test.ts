@@ -31,13 +31,21 @@ async function withRunningJob(scene, command = 'job run shop_audit') {
   return await hold(scene, 'audit', () => scene.shoal(command));
 }
 
-test('a backup does not stop a database on a paused node', () =>
-  inScene(async (scene) => {
-    await scene.open();
-    await scene.shoal(`node update --availability pause ${await home(scene)}`);
-    const { code, text } = await scene.shoal(`volume backup ${volume}`);
-    expect([code, text]).toEqual([1, expect.stringContaining('its node is paused')]);
-  }));
+test.each(['before it begins', 'while it waits'])(
+  'a backup does not stop a database whose node is paused %s',
+  (when) =>
+    inScene(async (scene) => {
+      const backUp = () => scene.shoal(`volume backup ${volume}`);
+      await withRunningJob(scene);
+      const waiting = when === 'while it waits' && backUp();
+      await scene.world.sleep(10_000);
+      await scene.shoal(`node update --availability pause ${await home(scene)}`);
+      scene.points.release();
+      const { code, text } = await (waiting || backUp());
+      expect([code, text]).toEqual([1, expect.stringContaining('its node is paused')]);
+      expect(scene.points.count('last upload')).toBe(0);
+    }),
+);
 
 describe('behind a job', () => {
   test('cron is held back while a move waits, and fires once when the database is back', () =>

@@ -8,6 +8,7 @@ import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import type { ReleaseAuthor, ReleaseCaller } from '../../../proto/ports/stack-api.ts';
 import type { UpdateApi } from '../../../proto/ports/update-api.ts';
 import { deadlines } from '../../deadlines.ts';
+import { onStack, rulingOn } from '../../operations/ruling.ts';
 import { submitAnyway } from '../../proposer/submit.ts';
 import { currentRelease } from '../../specs/stack.ts';
 import {
@@ -246,7 +247,7 @@ function updatableStack(view: StoreView, name: string): StackRow {
     throw refused(
       `stack ${name} does not run a release that has succeeded: use "shoal deploy --pull"`,
     );
-  if (stack.releases.commands.some(({ steps }) => steps.length > 0))
+  if (rulingOn(view, onStack('update', name)).awaited.some(({ kind }) => kind === 'command'))
     throw new ShoalError(
       'conflict',
       `a compose command is still changing the stack ${name}: wait for it`,

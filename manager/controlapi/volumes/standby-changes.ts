@@ -151,10 +151,8 @@ function checkOneHome(view: StoreView, [first, ...rest]: readonly VolumeRow[]): 
 function checkIdle(view: StoreView, names: readonly string[]): void {
   const refuser = refuserOf(view, 'move', names);
   if (refuser === undefined) return;
-  const [busy] = refuser.volumes ?? names;
-  throw refused(
-    `a move, conversion, restore or backup of volume ${busy} is under way: wait for it, or end a move or conversion with "shoal volume move --cancel ${busy}"`,
-  );
+  const ending = refuser.ending ? `, or end it with "${refuser.ending}"` : '';
+  throw refused(`${refuser.title} is under way: wait for it${ending}`);
 }
 
 function unchanged(fields: Partial<StandbyChange>): Change<StandbyChange> {

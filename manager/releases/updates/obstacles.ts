@@ -23,7 +23,6 @@ const illKinds: ReadonlySet<ProblemKind> = new Set([
   'update-paused',
   'job-undone',
   'job-stuck',
-  'command-unfinished',
 ]);
 
 /** Says why the table of operations holds the stack's schedule back. The text is empty unless only a person can end that. */

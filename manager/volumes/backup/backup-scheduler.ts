@@ -4,7 +4,6 @@ import { withDeadline } from '../../../common/run/deadline.ts';
 import type { TaskGroup } from '../../../common/run/task-group.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { Table, VolumeOperationKind, type BackupState } from '../../../proto/gen/objects.ts';
-import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import {
   backupCoverage,
   clusterSchedule,
@@ -46,10 +45,8 @@ import { standbyGroup } from '../rules/standby/pairs.ts';
 import { readsStandby, type Batch } from './standby-backups.ts';
 import { deadlines } from '../../deadlines.ts';
 import { onVolumes, rulingOn } from '../../operations/ruling.ts';
-import { isServing } from '../../operations/work.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { backupMethod } from '../rules/backup-method.ts';
-import { homeNode } from '../rules/copies.ts';
 
 /** Backups that the leader runs at once. Fewer than `maxVolumeOperations`, so that a move need not wait for them. */
 const maxVolumeBackups = 3;
@@ -231,9 +228,7 @@ export class BackupScheduler {
   #hasToWait(name: string): boolean {
     const [view, row] = [this.#view, volumeRow(this.#view, name)];
     if (!begunOperation(row) && backupMethod(view, name).mode !== 'stop') return false;
-    // Until a drain has moved the volume, stopped tasks could not start again.
-    const isDrained = row && homeNode(view, row)?.spec.availability === NodeAvailability.drain;
-    if (isDrained && isServing(view, row)) return true;
+
     return rulingOn(view, onVolumes(view, 'backup', [name]), this.#writer.nowMs).awaited.some(
       ({ volumes, release }) => volumes ?? (release && !hasFeature(view, 'waitingOperations')),
     );

@@ -7,7 +7,6 @@ import {
   VolumeOperationKind,
   VolumeOperationState,
 } from '../../../proto/gen/objects.ts';
-import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { distrustsParent } from '../rules/backup-checks.ts';
 import { backupMethod, extraDumpSeries, recordsFiles } from '../rules/backup-method.ts';
 import { retentionInForce, type BackupSource, type Taken } from '../rules/backups.ts';
@@ -31,8 +30,6 @@ import { activeStandby } from '../rules/standby/pairs.ts';
 import { backUpPair, type Batch } from './standby-backups.ts';
 import { seriesOf } from '../../store/tables/volumes.ts';
 import { deadlines } from '../../deadlines.ts';
-import { isServing } from '../../operations/work.ts';
-import { homeNode } from '../rules/copies.ts';
 import { storedUnsaved } from '../rules/unsaved-data.ts';
 
 type ExtraDump = Pick<NewSnapshots, 'extraDump'> & Pick<Taken, 'dumpError'>;
@@ -153,14 +150,12 @@ export class VolumeBackups {
     signal: AbortSignal,
   ): Promise<BackupResult> {
     const begun = activeOperation(volume);
-    if (begun?.kind === VolumeOperationKind.operationBackup || (begun && !begun.waitingSinceMs))
+    if (begun?.kind === VolumeOperationKind.operationBackup)
       return await this.#awaitOperation(volume.id, begun.id, signal);
     const vanished = whichVanished(this.#view, [volume]);
     if (vanished !== undefined) throw refused(vanished);
     const { mode, source } = backupMethod(this.#view, volume.id);
-    const isPaused = homeNode(this.#view, volume)?.spec.availability === NodeAvailability.pause;
-    if (mode === 'stop' && isPaused && isServing(this.#view, volume))
-      throw refused('its node is paused, so the tasks that it stops could not start again');
+
     if (mode === 'stop')
       return await this.#awaitOperation(volume.id, await this.#begin(volume.id, signal), signal);
     if (mode === 'command' && source !== undefined)

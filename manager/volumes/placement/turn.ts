@@ -122,8 +122,8 @@ export function turnChange(
   // Below level 7 no wait can be stored.
   const awaited =
     hasFeature(view, 'waitingOperations') && awaitedByOperation(view, operation, wasReady);
-  if (awaited && nowMs >= givesUpAtMs(rows[0])) {
-    const error = `it gave up waiting for ${awaited.title}, which "${awaited.ending}" ends`;
+  const error = rows[0] && whyGivesUp(view, rows[0], awaited || undefined, nowMs);
+  if (error) {
     const state = VolumeOperationState.operationFailed;
     return draft('volume backup failed', { state, error, errorCode: 'failed', endedAtMs: nowMs });
   }
@@ -135,7 +135,25 @@ export function turnChange(
   return stops ? draft('tasks stop for volume', { state, stoppedAtMs: nowMs }) : undefined;
 }
 
-/** Only a scheduled backup gives up. */
+function whyGivesUp(
+  view: StoreView,
+  row: VolumeRow,
+  awaited: Activity | undefined,
+  nowMs: number,
+): string {
+  if (awaited)
+    return nowMs < givesUpAtMs(row)
+      ? ''
+      : `it gave up waiting for ${awaited.title}, which "${awaited.ending}" ends`;
+  const isPaused = homeNode(view, row)?.spec.availability === NodeAvailability.pause;
+  return isPaused &&
+    row.operation?.kind === VolumeOperationKind.operationBackup &&
+    isServing(view, row)
+    ? 'its node is paused, so the tasks that it stops could not start again'
+    : '';
+}
+
+/** Only a scheduled backup gives up waiting. */
 export function givesUpAtMs(row: VolumeRow | undefined): number {
   const sinceMs = isScheduledBackup(row) && row?.operation?.waitingSinceMs;
   return sinceMs ? sinceMs + deadlines.backupWaitMs : Infinity;

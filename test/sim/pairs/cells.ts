@@ -57,7 +57,9 @@ const opponents = {
 export const otherPairs = [
   // A database that is held at its start delays whatever stops it, which says nothing about the table.
   ...pairsOf(
-    Object.keys(holds).filter((name) => name !== 'command:database'),
+    Object.keys(holds).filter(
+      (name) => !['command:database', 'data-rollback:start'].includes(name),
+    ),
     operationKinds,
   ),
   ...Object.entries(opponents).flatMap(([second, firsts]) => pairsOf(firsts, [second])),
@@ -82,7 +84,7 @@ export function cellsOfBlocker([first, second]: Pair): readonly Pair[] {
 
 /** The strictest outcome among the rows of the hold. */
 export function outcomeOfPair([first, second]: Pair): Outcome {
-  const rows = [kindOf(first), holds[first].also].filter(Boolean);
+  const rows = [kindOf(first), ...(holds[first].also ?? [])];
   const outcomes = rows.map((row) => outcomeOf(row, kindOf(second)));
   return ['refuse', 'wait', 'interrupt'].find((one) => outcomes.includes(one)) ?? 'proceed';
 }
@@ -90,7 +92,7 @@ export function outcomeOfPair([first, second]: Pair): Outcome {
 /** The other cells that a pair meets. A cron run that has fired is a job. */
 export function cellsBeside([first, second]: Pair): readonly Pair[] {
   const [row, column] = [kindOf(first), kindOf(second)];
-  const rows = [row, holds[first].also].filter(Boolean);
+  const rows = [row, ...(holds[first].also ?? [])];
   const columns = column === 'cron' ? [column, 'job'] : [column];
   // The first operation must go on waiting for its blocker.
   const kept = [`${row},${column}`, `job,${holds[first].waitsAs}`];

@@ -1,6 +1,6 @@
 // Starts each operation as a user or a schedule does.
 import { isDown } from '../../../manager/store/node-status.ts';
-import { ReleaseState } from '../../../proto/gen/objects.ts';
+import { ReleaseState, Table } from '../../../proto/gen/objects.ts';
 import type { Outcome } from '../../walk/cluster.ts';
 import { applyAtOnce } from '../compose/update-plan.ts';
 import { cronMs, oftenPattern } from './points.ts';
@@ -79,6 +79,27 @@ const update: Driver = {
   effect: specOf('db'),
 };
 
+/** The schedule of another stack, which stays healthy whatever happens to the first. */
+const otherUpdate: Driver = {
+  prepare: (scene) => {
+    const app = {
+      image: 'worker:1',
+      restart: 'always',
+      deploy: { placement: { constraints: ['node.role==manager'] } },
+    };
+    const project = { name: 'other', services: { app }, 'x-shoal': { updates: applyAtOnce } };
+    return scene.must(scene.shoal('deploy other', JSON.stringify(project)));
+  },
+  run: async (scene) => {
+    const last = () => scene.world.manager.view.row(Table.stacks, 'other').releases.history[1];
+    scene.world.registry.publish('worker:1');
+    await scene.shoal('outdated other');
+    await scene.until(() => last()?.endedAtMs);
+    return outcome(last().state === ReleaseState.releaseSucceeded, last().failure?.cause);
+  },
+  effect: ({ world }) => world.manager.view.row(Table.stacks, 'other').releases.history.length,
+};
+
 const remove: Driver = { run: command('stack rm shop'), effect: (scene) => !scene.service('db') };
 const backup: Driver = { run: command(`volume backup ${volume}`), effect: passing('last upload') };
 
@@ -90,6 +111,7 @@ export const drivers = {
     effect: specOf('migrate'),
   },
   update,
+  'update:other': otherUpdate,
   rollback: { prepare: secondRelease, run: command('stack rollback shop'), effect: specOf('db') },
   'data-rollback': {
     prepare: secondRelease,
@@ -135,6 +157,13 @@ export const drivers = {
   },
   backup,
   drain: { run: command('node drain --wait HOME'), effect: passing('last pass') },
+  // It meets a service without data, so the cell of the move plays no part.
+  'drain:bystander': {
+    declare: ({ project }) =>
+      (project.services.idle = { ...bystander, constraints: ['node.role==manager'] }),
+    run: (scene) => scene.shoal(`node drain --wait ${scene.world.nodes[0].name}`),
+    effect: (scene) => scene.world.manager.view.tasksOfService(scene.service('idle').id).length,
+  },
   delete: {
     // The table is asked first, so this refusal means that it has let the removal pass.
     run: async (scene) => {

@@ -21,8 +21,8 @@ const outcomes: Exceptions = [
   // These do not meet: the first leaves alone the services that the second needs or starts.
   [/^(update-start|update|release|release:application) start$/, 'proceed'],
   [/^(release:application job|release:application cron|command cron)$/, 'proceed'],
-  // A move to the same node joins the first.
-  [/^(copying|finishing|finishing:drain|waiting) move$/, 'wait'],
+  // A move to the same node joins the first, and so does a second drain.
+  [/^(copying|finishing|finishing:drain|waiting) move$|^draining drain$/, 'wait'],
   // The plan finds no node for the database.
   [/^reboot (deploy|rollback|data-rollback)$/, 'refuse'],
 ];
@@ -33,7 +33,7 @@ const failures: Exceptions = [
   [/^(copying|finishing|finishing:drain) data-rollback$/, 'has moved to'],
 ];
 
-export function find(exceptions: Exceptions, pair: Pair): string | undefined {
+function find(exceptions: Exceptions, pair: Pair): string | undefined {
   return exceptions.find(([pattern]) => pattern.test(pair.join(' ')))?.[1];
 }
 

@@ -2,8 +2,9 @@
 import { ClusterLock } from '../../../cli/commands/cluster/lock.ts';
 import { writeState } from '../../../cli/commands/cluster/reboot-state.ts';
 import type { ActivityKind } from '../../../manager/operations/table.ts';
+import { Table } from '../../../proto/gen/objects.ts';
 import { drivers, type Driver } from './drivers.ts';
-import { bystander, slowStarter, type Scene } from './scene.ts';
+import { bystander, slowStarter, volume, type Scene } from './scene.ts';
 
 export interface Hold {
   readonly driver: Driver;
@@ -13,8 +14,8 @@ export interface Hold {
   readonly blocker?: Driver;
   /** The column in which the operation waits for `blocker`. */
   readonly waitsAs?: string;
-  /** Another row of the table that is true at the same time. */
-  readonly also?: ActivityKind;
+  /** The other rows of the table that are true at the same time. */
+  readonly also?: readonly ActivityKind[];
 }
 
 const { signal } = new AbortController();
@@ -29,6 +30,19 @@ const failedSwap: Driver = {
     scene.points.broken = '';
     await scene.points.pass('failed');
     if (scene.releases?.hold) await drivers['data-rollback'].run(scene);
+    return done;
+  },
+};
+
+/** A drain whose move has failed, and is tried again once the link works. */
+const failedDrain: Driver = {
+  run: async (scene) => {
+    const { points, home, world } = scene;
+    points.broken = 'live pass';
+    await scene.shoal(`node update --availability drain ${home.name}`);
+    await scene.until(() => world.manager.view.row(Table.volumes, volume).operation?.error);
+    points.broken = '';
+    await points.pass('failed');
     return done;
   },
 };
@@ -69,7 +83,7 @@ function maintenance(verb: 'upgrade' | 'reboot'): Driver {
   return { run };
 }
 
-const at = (name: keyof typeof drivers, point: string, also?: ActivityKind): Hold => ({
+const at = (name: keyof typeof drivers, point: string, ...also: ActivityKind[]): Hold => ({
   driver: drivers[name],
   point,
   also,
@@ -91,7 +105,9 @@ export const holds = {
   'release:application': at('deploy:application', 'migration', 'job'),
   'release:checkpoint': at('deploy', 'live copy'),
   'data-rollback': at('data-rollback', 'stage', 'copying'),
-  swap: at('data-rollback', 'swap', 'finishing'),
+  swap: at('data-rollback', 'swap', 'finishing', 'held'),
+  'data-rollback:start': at('data-rollback', 'start', 'resuming'),
+
   held: { driver: failedSwap, point: 'failed' },
   command: { driver: slowRestart, point: 'health' },
   'command:database': {
@@ -114,6 +130,7 @@ export const holds = {
   'waiting:drain': behindJob('drain'),
   'waiting:backup': behindJob('backup'),
   'waiting-backup': { ...behindJob('backup'), driver: scheduledBackup },
-  reboot: { driver: maintenance('reboot'), point: 'ssh', also: 'maintenance' },
+  draining: { driver: failedDrain, point: 'failed' },
+  reboot: { driver: maintenance('reboot'), point: 'ssh', also: ['maintenance'] },
   maintenance: { driver: maintenance('upgrade'), point: 'ssh' },
 } satisfies Record<string, Hold>;

@@ -5,6 +5,7 @@ import { inScene } from './calm-world.ts';
 import { drivers, type Driver, type Place } from './drivers.ts';
 import { holds, type Hold } from './holds.ts';
 import type { Scene } from './scene.ts';
+import { whyScheduleWaits } from '../../../manager/releases/updates/obstacles.ts';
 
 /** How long a second operation gets to take effect, and how long its effect gets to harm the first. */
 const [effectMs, harmMs] = [20_000, 5000];
@@ -21,6 +22,8 @@ export interface Observation extends Ends {
   readonly response: 'acted' | 'waited' | 'failed';
   /** Only in a brief observation. */
   readonly begun?: string;
+  /** Only in a brief observation: the table holds the stack's schedule back. */
+  readonly isScheduleHeld?: boolean;
   /** The first operation was cut, has failed or has not ended. */
   readonly isHarmed?: boolean;
   /** The jobs that were stopped, or that lost their database. */
@@ -74,7 +77,9 @@ async function meet(
   begin('second');
   await scene.until(() => hasActed() || ends.second, Math.max(effectMs, dueInMs() + 10_000));
   const response = hasActed() ? 'acted' : ends.second ? 'failed' : 'waited';
-  if (isBrief) return { ...ends, response, begun: scene.begun };
+  const { view } = world.manager;
+  const isScheduleHeld = whyScheduleWaits(view, 'shop', view.clusterMs) !== undefined;
+  if (isBrief) return { ...ends, response, begun: scene.begun, isScheduleHeld };
   if (hasActed()) await world.sleep(harmMs);
 
   points.release();

@@ -3,43 +3,52 @@ import { expect, test } from 'vitest';
 
 import { outcomeOf } from '../../../manager/operations/table.ts';
 import { cellsBeside, kindOf, mainPairs, openCells, type Pair } from './cells.ts';
-import { find } from './expectations.ts';
 import { observe } from './observe.ts';
 
-/** The pairs that stay blocked without their cell, and why. */
-const otherCauses = [
-  [/^(removal|expiry) (update|rollback)$|^expiry data-rollback$/, 'the stack has no releases left'],
-  [
-    /^(update-start|update|release|swap|held|command|finishing|resuming|reboot) update$/,
-    'a schedule also requires a healthy stack, whose own release has ended',
-  ],
-  [/^swap (job|cron)$|^held (job|cron|one-off)$/, 'data-hold.ts keeps every task from starting'],
-  [/^(copying|finishing) backup$/, 'a volume stores one operation at a time'],
-  [/^update-start drain$/, 'the move that the drain causes waits too'],
-];
+/** The variants in which nothing but the cell stands in the way. A stack is not healthy during its own release. */
+const variants = [
+  'update-start update:other',
+  'update update:other',
+  'release:checkpoint update',
+  'swap update:other',
+  'update-start drain:bystander',
+  'data-rollback drain:bystander',
+  'data-rollback:start move',
+  'data-rollback:start restore',
+  'data-rollback:start backup',
+].map((pair) => pair.split(' '));
 
-/**
- * A data rollback is also a restore, and the row of that restore decides first. A backup or a drain that
- * does not wait for a waiting operation can spin for longer than a test may take.
- */
-const leftOut = /^(data-rollback|swap) (move|restore|backup|drain)$|^waiting\S* (backup|drain)$/;
+/** A removal begins by deleting the stack's releases, so nobody can want these. */
+const impossible = /^(removal|expiry) (update|rollback)$|^expiry data-rollback$/;
+/** A schedule also requires that all services run. Only its ruling shows these cells. */
+const unhealthy = /^(held|command|finishing|resuming|draining|reboot) update$/;
+/** A swap is the last step of a restore, whose row blocks these too. Both cells are opened together. */
+const doubled = /^swap (move|restore|backup|drain)$/;
+/** More lines of the trace than this in one instant are a loop. */
+const spinLines = 1000;
 
-/** Two operations that replace each other for ever make the simulator report a livelock. */
-function behaviourOf(pair: Pair): Promise<string> {
-  return observe(...pair, { isBrief: true }).then(
-    ({ response, begun, first }) => `${response} ${begun} ${first?.code}`,
-    (error: unknown) => (String(error).includes('livelock') ? 'livelock' : Promise.reject(error)),
-  );
+/** An operation that no longer waits may retry without a pause. Closing its cell again ends that. */
+async function behaviourOf(pair: Pair, cells: readonly Pair[]): Promise<string> {
+  using opened = openCells(cells);
+  let [atMs, lines, hasSpun] = [0, 0, false];
+  const traceSink = (line: string) => {
+    [atMs, lines] = [parseFloat(line), parseFloat(line) === atMs ? lines + 1 : 0];
+    if (lines > spinLines) opened[Symbol.dispose]();
+    hasSpun ||= lines > spinLines;
+  };
+  const seen = await observe(...pair, { isBrief: true, traceSink });
+  const ruling = unhealthy.test(pair.join(' ')) && seen.isScheduleHeld;
+  return hasSpun ? 'spun' : `${seen.response} ${seen.begun} ${seen.first?.code} ${ruling}`;
 }
 
 const blocked = mainPairs
   .filter((pair) => /wait|refuse/.test(outcomeOf(...pair.map(kindOf))))
-  .filter((pair) => !leftOut.test(pair.join(' ')));
+  .filter((pair) => !impossible.test(pair.join(' ')))
+  .map((pair) => variants.find((one) => one.map(kindOf).join() === pair.join()) ?? pair);
 
 test.each(blocked)('the cell alone decides about %s, then %s', async (...pair) => {
-  using _others = openCells(cellsBeside(pair));
-  const usual = await behaviourOf(pair);
+  const others = cellsBeside(pair);
+  const usual = await behaviourOf(pair, doubled.test(pair.join(' ')) ? [] : others);
   expect(usual).toMatch(/^(waited|failed)/);
-  using _own = openCells([pair.map(kindOf)]);
-  expect((await behaviourOf(pair)) === usual).toBe(find(otherCauses, pair) !== undefined);
+  expect(await behaviourOf(pair, [...others, pair.map(kindOf)])).not.toBe(usual);
 });

@@ -106,8 +106,8 @@ export class Scene {
   }
 
   /** Runs a command, and answers yes to its questions. */
-  shoal(line: string): Promise<Outcome> {
-    const session = { file: this.#file(), answer: () => true };
+  shoal(line: string, file = this.#file()): Promise<Outcome> {
+    const session = { file, answer: () => true };
     return runShoal(this.world, this.api, line.trim().split(' '), session);
   }
 

@@ -22,6 +22,7 @@ const firsts = {
   resuming: 'The tasks start again after that, for at most two minutes',
   waiting: 'A move, restore, drain or requested backup waits',
   'waiting-backup': 'A scheduled backup waits',
+  draining: 'A drain has yet to move a volume whose tasks run',
   reboot: "`cluster reboot` has drained the node of the stack's data",
   maintenance: '`cluster reboot`, `upgrade` or `rm` is in progress',
 };
