@@ -410,6 +410,7 @@ export class DockerExecutor implements Executor {
       this.#table.remove(taskId, containerId);
     });
     await this.#parts.resolvConf?.remove(taskId);
+    await this.#logRotation.tidy(signal);
   }
 
   async list(signal: AbortSignal): Promise<readonly ContainerView[]> {

@@ -19,11 +19,14 @@ interface LogRotationParts {
  */
 export class LogRotation {
   readonly #parts: LogRotationParts;
+  readonly #name: string;
   readonly #probing = new SingleFlight<boolean>();
   #hasOwnSetting: boolean | undefined;
+  #mayHaveContainer = false;
 
   constructor(parts: LogRotationParts) {
     this.#parts = parts;
+    this.#name = `${logProbePrefix}${parts.nodeId}`;
   }
 
   /** Call when the engine may have restarted with another configuration. */
@@ -48,20 +51,26 @@ export class LogRotation {
     return { ...body, HostConfig: { ...body.HostConfig, LogConfig: rotated } };
   }
 
+  /** Removes the container of an interrupted probe, whose task may never ask again. */
+  async tidy(signal: AbortSignal): Promise<void> {
+    if (this.#mayHaveContainer && !this.#probing.has('')) await this.#remove(signal);
+  }
+
   async #probe(image: string, signal: AbortSignal): Promise<boolean> {
-    const { engine, nodeId } = this.#parts;
-    const name = `${logProbePrefix}${nodeId}`;
-    // An interrupted probe may have left its container, with the settings of that time.
-    await this.#remove(name, signal);
+    const [{ engine }, name] = [this.#parts, this.#name];
+    // An earlier daemon may have left its container, with the settings of that time.
+    await this.#remove(signal);
+    this.#mayHaveContainer = true;
     const body = { Image: image, Cmd: ['true'], HostConfig: { NetworkMode: 'none' } };
     await engine.createContainer(name, body, signal);
     const { LogConfig: found } = await engine.inspectContainer(name, signal);
-    await this.#remove(name, signal);
+    await this.#remove(signal);
     return found?.Type !== rotated.Type || Object.keys(found.Config).length > 0;
   }
 
-  async #remove(name: string, signal: AbortSignal): Promise<void> {
+  async #remove(signal: AbortSignal): Promise<void> {
     const options = { force: false, volumes: true };
-    await unlessCode('notFound', this.#parts.engine.removeContainer(name, options, signal));
+    await unlessCode('notFound', this.#parts.engine.removeContainer(this.#name, options, signal));
+    this.#mayHaveContainer = false;
   }
 }
