@@ -20,7 +20,7 @@ import { isTerminal, taskError, isPlaced, isRestarting } from '../store/task-sta
 import type { StoreView } from '../store/view.ts';
 import { engineDoubt } from '../reports/timeline/engine-outage.ts';
 import { counted } from '../reports/timeline/names.ts';
-import { isStoppedForReboot, lastExitOf, upSinceMs } from '../specs/exits.ts';
+import { isStoppedForReboot, lastExitOf, upSinceMs, wasInterrupted } from '../specs/exits.ts';
 import { exitsSince } from '../../common/pure/restart-rules.ts';
 import { isInCrashLoop } from '../orchestrator/restart/backoff.ts';
 import { withoutEnvDetails } from '../../common/pure/private-text.ts';
@@ -305,7 +305,8 @@ function endingOf(tasks: readonly TaskRow[]): string {
   if (reportedState === TaskState.shutdown) return 'was stopped';
   const code = task && reportedCode(task);
   const isPlainExit = error === '' || code === 'exited' || (code === 'unhealthy' && exitCode !== 0);
-  return isPlainExit ? `exited with code ${exitCode}` : `failed (${withoutEnvDetails(error)})`;
+  if (!isPlainExit) return `failed (${withoutEnvDetails(error)})`;
+  return `exited with code ${exitCode}${task && wasInterrupted(task) ? ' when its engine stopped' : ''}`;
 }
 
 type Obstacle = readonly [cause: ConditionCause, text: string];

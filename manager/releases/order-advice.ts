@@ -22,9 +22,9 @@ export function withOrderAdvice(
   const exit = blamed && (lastExitOf(blamed) ?? blamed);
   if (exit === undefined || exit.exitCode > ownExitCodeMax) return condition;
   const hasExited = exit.reportedState === TaskState.complete || reportedCode(exit) === 'exited';
+  // A drain starts a successor of the same version.
   const isBeside = tasks.some(
-    (old) =>
-      old.revision.version < exit.revision.version && old.reportedState === TaskState.running,
+    (old) => old.createdAtMs < exit.createdAtMs && old.reportedState === TaskState.running,
   );
   if (!hasExited || !isBeside) return condition;
   const advice =

@@ -137,7 +137,10 @@ const excuses = {
     ...ofMachines,
     'a fault outlasted the stated limit': blames('timeout', [...disabling, 'slow'], stalledMs),
     'calls broke all the time, and it used up its attempts or its budget': ({ text, isNoisy }) =>
-      isNoisy && /given up after (?:\d\d+ attempts|40 s with tasks stopped)/.test(text),
+      isNoisy &&
+      /given up after (?:\d\d+ attempts|40 s with tasks stopped)|An attempt had failed: .*connection/.test(
+        text,
+      ),
     'it has returned a singleton to start-first, and says so': ({ text }) =>
       /^worker failed: .* code 9 .*order: stop-first/.test(text),
     'it has changed nothing, and asks a question first': ({ text }) =>

@@ -129,7 +129,8 @@ export class User {
     );
     const known = { ...deploy, hasWarned, specs: isAlone && !wasUpdated ? specs : undefined };
     const isOverruled = overruling.includes(rival?.kind);
-    // An operation that has waited for the release stops the database now.
+    // An operation that has waited for the release stops the database now. A rare visitor could miss that the site served in between.
+    if (rival) await clients.page();
     if (!isOverruled) await rival?.join();
     await judgeVerdict(cluster, clients, { ...known, isOverruled }, verdictOf(outcome));
     if (advisesStopFirst(project, verdictOf(outcome)))
@@ -244,7 +245,10 @@ export class User {
         const stack = action.kind === 'removeAll' ? production : preview;
         const wasServing = this.clients.get(stack)?.isExpected('web') === true;
         this.giveUp(stack);
-        await this.run(['stack', 'rm', '--volumes', stack], manner, { stack });
+        const remove = () => this.run(['stack', 'rm', '--volumes', stack], manner, { stack });
+        let { text } = await remove();
+        for (let round = 0; round < 3 && /was kept: the connection/.test(text); round += 1)
+          ({ text } = await remove());
         if (this.commands.at(-1).isDeclined) this.clients.get(stack)?.expect('web', wasServing);
         return this.clients.get(stack)?.ledger.note('down');
       }

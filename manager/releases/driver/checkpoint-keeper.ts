@@ -119,12 +119,14 @@ export class CheckpointKeeper {
   async #settle(name: string, release: Release, signal: AbortSignal): Promise<void> {
     const durationMs = checkpointLimits(release.checkpoint).copyLimitMs;
     const text = `it took more than ${durationMs / 1000} s: x-shoal.checkpoint-timeout sets this limit`;
-    const late = (): Error => new ShoalError('timeout', text);
+    let last = '';
+    const late = (): Error => new ShoalError('timeout', text + last);
+    const retrying = ({ message }: Error): string => (last = `. An attempt had failed: ${message}`);
     const limit = { ...this.#parts, durationMs, signal, error: late };
     let outcome: Partial<Checkpoint>;
     try {
       await using group = new TaskGroup(signal);
-      const take = this.#take.bind(this, name, release);
+      const take = this.#take.bind(this, name, release, retrying);
       // The release's deadline ends a checkpoint that it demands. The default one moves while the copy advances.
       const { isDemanded = false } = release.checkpoint ?? {};
       if (isDemanded && release.isExtensible)
@@ -162,7 +164,12 @@ export class CheckpointKeeper {
     }
   }
 
-  async #take(stack: string, release: Release, signal: AbortSignal): Promise<Partial<Checkpoint>> {
+  async #take(
+    stack: string,
+    release: Release,
+    retrying: (error: Error) => void,
+    signal: AbortSignal,
+  ): Promise<Partial<Checkpoint>> {
     const { proposer, clock } = this.#parts;
     const { isDemanded = false } = release.checkpoint ?? {};
     const scope = (): CheckpointScope => scopeOfRelease(proposer.view, stack, release);
@@ -173,7 +180,8 @@ export class CheckpointKeeper {
     )
       await clock.sleep(operationPollMs, signal);
     const nodes = scope().volumes;
-    const step = { ...repeatable, nodes, conflictRetries: isDemanded ? 10 : 1, signal };
+
+    const step = { ...repeatable, nodes, conflictRetries: isDemanded ? 10 : 1, retrying, signal };
     let attempts = 0;
     return await runStep(this.#parts, step, async () => {
       const { volumes, omitted, obstacle } = scope();

@@ -1,7 +1,9 @@
 import { TaskState, VolumeOperationKind } from '../../../proto/gen/objects.ts';
+import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { explainService, waitingTasks, type Waiting } from '../explain/explain-service.ts';
 import { endOf, type WaitScope } from '../explain/waits.ts';
 import { stopsTasks } from '../../volumes/rules/changes.ts';
+import { homeNode } from '../../volumes/rules/copies.ts';
 import { volumeHoldOf } from '../../volumes/rules/gate.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { hasBackedOff, crashedEarly } from '../../orchestrator/restart/backoff.ts';
@@ -179,10 +181,11 @@ function patienceOf(
   return Math.min(downPatienceMs, outagePatienceMs + task.delayMs);
 }
 
-/** A backup does not count, because its schedule would raise an alert every night. */
+/** A backup does not count, because its schedule would raise an alert every night. On a drained node the task has stopped for the move. */
 function awaitsOperation({ view }: WaitScope, task: TaskRow): boolean {
   const hold = volumeHoldOf(view, task);
   const row = hold && volumeRow(view, hold.volume);
+  if (row && homeNode(view, row)?.spec.availability === NodeAvailability.drain) return true;
   return stopsTasks(row) && row?.operation?.kind !== VolumeOperationKind.operationBackup;
 }
 

@@ -18,6 +18,7 @@ import type { SimClock } from '../runner/sim-clock.ts';
 import { MemoryFiles } from '../../lib/fakes/memory-files.ts';
 import { NodeCopies } from '../volumes/node-copies.ts';
 import type { ContainerProbe } from '../../../proto/ports/container-probe.ts';
+import { override } from '../planted/override.ts';
 
 export interface SimNodeParts {
   readonly index: number;
@@ -97,7 +98,8 @@ export class SimNode implements Machine {
     this.#network = network;
     network.host(this.name, [this.address]);
     this.engine = new FakeEngine({
-      clock,
+      // An engine reads the clock of its machine.
+      clock: override(clock, { wallMs: () => Math.floor(clock.wallMs() + (this.skewMs ?? 0)) }),
       random: this.random.fork('engine'),
       hostname: this.name,
       images: options.composeSteps > 0 ? composeImages : simImages,
