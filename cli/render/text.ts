@@ -1,3 +1,5 @@
+import { compareText } from '../../common/pure/text.ts';
+
 /** The length to which tables truncate an id. */
 const shortIdLength = 12;
 
@@ -76,11 +78,6 @@ function compareParts(left: string, right: string): number {
   const leftNumber = left.replace(/^0+(?=\d)/, '');
   const rightNumber = right.replace(/^0+(?=\d)/, '');
   return leftNumber.length - rightNumber.length || compareText(leftNumber, rightNumber);
-}
-
-function compareText(left: string, right: string): number {
-  if (left === right) return 0;
-  return left < right ? -1 : 1;
 }
 
 /** The entries of a map such as labels, sorted by key. */

@@ -63,3 +63,8 @@ function civilFromDays(daysSince: number): { year: number; month: number; day: n
   const month = shiftedMonth < 10 ? shiftedMonth + 3 : shiftedMonth - 9;
   return { year: yearOfEra + era * 400 + (month <= 2 ? 1 : 0), month, day };
 }
+
+/** A stored time of 0 means that there is none. */
+export function optionalTime(atMs = 0): string | undefined {
+  return atMs === 0 ? undefined : formatRfc3339(atMs);
+}

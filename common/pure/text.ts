@@ -2,7 +2,7 @@
  * The decoder for all text that users supply: files, standard input, variables and arguments.
  * Its errors never quote the text, which may be a password.
  */
-import { ShoalError } from './errors.ts';
+import { refuseInput } from './errors.ts';
 import { readUtf8 } from './utf8.ts';
 
 const lineFeed = 0x0a;
@@ -19,12 +19,12 @@ export function decodeText(bytes: Uint8Array): string {
   const text = withLineFeeds(readUnicode(bytes)).replace(/(?<=^|\n)\uFEFF+/g, '');
   if (text.includes('\0')) {
     const line = lineAfter(text.slice(0, text.indexOf('\0')));
-    throw refusal(`line ${line} has a NUL byte, as binary data or mixed encodings do; ${advice}`);
+    refuseInput(`line ${line} has a NUL byte, as binary data or mixed encodings do; ${advice}`);
   }
   // UTF-16 in an alphabet such as Cyrillic is also valid UTF-8, with a control character for each letter.
   const controls = text.replace(/[\P{Cc}\s]+/gu, '').length;
   if (controls * 3 > text.length)
-    throw refusal(`it is binary data, or UTF-16 without a byte order mark; ${advice}`);
+    refuseInput(`it is binary data, or UTF-16 without a byte order mark; ${advice}`);
   return text;
 }
 
@@ -37,7 +37,7 @@ export function decodeText(bytes: Uint8Array): string {
 export function decodeValue(name: string, value: string): string {
   // Node.js has already replaced the invalid bytes, so that different values would read the same.
   if (value.includes('\uFFFD'))
-    throw refusal(`${name} is not UTF-8; convert the file or the terminal that it comes from`);
+    refuseInput(`${name} is not UTF-8; convert the file or the terminal that it comes from`);
   return bareValue(value);
 }
 
@@ -57,23 +57,23 @@ export function decodeSetting(name: string, value: string): string {
   const hidden = /[\p{Cc}\u200B\u2028\u2029\u202A-\u202E\u2060\uFEFF]/u.exec(text)?.[0];
   if (hidden !== undefined) {
     const code = hidden.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
-    throw refusal(`${name} contains the invisible character U+${code}; remove it`);
+    refuseInput(`${name} contains the invisible character U+${code}; remove it`);
   }
-  if (/^["'“‘].*["'”’]$/.test(text)) throw refusal(`${name} includes its quotes; remove them`);
+  if (/^["'“‘].*["'”’]$/.test(text)) refuseInput(`${name} includes its quotes; remove them`);
   return text;
 }
 
 function readUnicode(bytes: Uint8Array): string {
   const startsWith = (...mark: number[]): boolean => mark.every((byte, at) => bytes[at] === byte);
   if (startsWith(0xff, 0xfe, 0, 0) || startsWith(0, 0, 0xfe, 0xff))
-    throw refusal(`it is UTF-32; ${advice}`);
+    refuseInput(`it is UTF-32; ${advice}`);
   if (startsWith(0xff, 0xfe)) return readUtf16(bytes, 1);
   if (startsWith(0xfe, 0xff)) return readUtf16(bytes, 0);
   const high = ([1, 0] as const).find((index) => isUnmarkedUtf16(bytes, index));
   if (high !== undefined) return readUtf16(bytes, high);
   const text = readUtf8(bytes, 0, bytes.length);
   if (text !== undefined) return text;
-  throw refusal(`line ${firstInvalidLine(bytes)} is not UTF-8; ${advice}`);
+  refuseInput(`line ${firstInvalidLine(bytes)} is not UTF-8; ${advice}`);
 }
 
 /**
@@ -94,13 +94,13 @@ function readUtf16(bytes: Uint8Array, high: 0 | 1): string {
   // A line that a shell has appended in UTF-8 would read as other characters.
   const endsInUtf8 = bytes.at(-1) === lineFeed && isAsciiText(bytes.at(-2));
   if (bytes.length % 2 === 1 || endsInUtf8)
-    throw refusal(`it starts as UTF-16, but is truncated or ends in another encoding; ${advice}`);
+    refuseInput(`it starts as UTF-16, but is truncated or ends in another encoding; ${advice}`);
   let text = '';
   for (let at = 0; at < bytes.length; at += 2)
     text += String.fromCharCode(((bytes[at + high] ?? 0) << 8) | (bytes[at + 1 - high] ?? 0));
   const invalid = text.search(/[\p{Cs}\uFFFE]/u);
   if (invalid === -1) return text;
-  throw refusal(`line ${lineAfter(text.slice(0, invalid))} is not valid UTF-16; ${advice}`);
+  refuseInput(`line ${lineAfter(text.slice(0, invalid))} is not valid UTF-16; ${advice}`);
 }
 
 function isAsciiText(byte = 0): boolean {
@@ -127,6 +127,8 @@ function withLineFeeds(text: string): string {
   return text.replace(/\r\r?\n|\r/g, '\n');
 }
 
-function refusal(message: string): ShoalError {
-  return new ShoalError('invalidArgument', message);
+/** Compares by UTF-16 code unit, whatever the locale. */
+export function compareText(left: string, right: string): number {
+  if (left === right) return 0;
+  return left < right ? -1 : 1;
 }

@@ -1,5 +1,6 @@
 import type { Problem } from '../../proto/http/problems.ts';
 import {
+  isOperating,
   operationName,
   standbyStateText,
   type ClusterVolume,
@@ -43,10 +44,6 @@ const operationVerbs = {
   import: 'Importing',
   backup: 'Backing up',
 } as const;
-
-export function isOperating({ Operation }: ClusterVolume): boolean {
-  return Operation?.State === 'preparing' || Operation?.State === 'stopping';
-}
 
 /** The operation in progress, or else the kind of the volume's problem, or else whether a service uses it. */
 export function volumeHealth(volume: ClusterVolume, problem: Problem | undefined): Health {

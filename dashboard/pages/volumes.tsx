@@ -2,7 +2,7 @@ import { useSignal } from '@preact/signals';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 
-import { standbyStateText, type ClusterVolume } from '../../proto/http/volumes.ts';
+import { isOperating, standbyStateText, type ClusterVolume } from '../../proto/http/volumes.ts';
 import { useRoute } from '../api/use-live.ts';
 import { useLoaded } from '../api/use-loaded.ts';
 import { Badge } from '../components/badge.tsx';
@@ -16,7 +16,7 @@ import { type Cluster, servicesNamed } from '../model/cluster.ts';
 import { compareNames, count } from '../model/format.ts';
 import type { Health } from '../model/health.ts';
 import { namedHref } from '../model/route.ts';
-import { isOperating, sizeText, volumeHealth, volumePollMs } from '../model/volumes.ts';
+import { sizeText, volumeHealth, volumePollMs } from '../model/volumes.ts';
 
 /** The local volumes of all nodes. Measuring is slow, so the sizes come in a second request. */
 export function VolumesPage({ cluster }: { readonly cluster: Cluster }): VNode {

@@ -43,7 +43,7 @@ export function activitiesOf(view: StoreView, nowMs: number): readonly Activity[
     ...work,
     ...view
       .rows(Table.volumes)
-      .flatMap((row) => [ofVolume(view, row, nowMs) ?? [], ofHome(view, row) ?? []].flat()),
+      .flatMap((row) => ofVolume(view, row, nowMs) ?? ofHome(view, row) ?? []),
     ...view
       .nodes()
       .filter(isPatientDrain)

@@ -14,8 +14,7 @@ import { toPem } from '../../manager/ca/pem.ts';
 import { newestLevel } from '../../manager/store/levels.ts';
 import { newJoinRequest, newRootRequest, newTrust } from '../../proto/gen/managers.ts';
 import type { JoinResponse } from '../../proto/gen/managers.ts';
-import { NodeRole } from '../../proto/gen/specs.ts';
-import type { NodeAvailability } from '../../proto/gen/specs.ts';
+import { NodeRole, type NodeAvailability } from '../../proto/gen/specs.ts';
 import { joiningClient } from '../../proto/rpc/managers.ts';
 import {
   certificateDer,
@@ -33,8 +32,9 @@ import {
   invalidField,
   parseListenAddress,
   parseRemoteAddress,
+  type HostPort,
+  type Interfaces,
 } from './addresses.ts';
-import type { HostPort, Interfaces } from './addresses.ts';
 import { clockFault, clockFaultOfTls, isClockFault } from './certificates/clock-fault.ts';
 import type { ClusterNets } from './cluster-net.ts';
 import { maxJoinRemotes } from './config.ts';

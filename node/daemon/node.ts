@@ -13,7 +13,7 @@ import type {
   RestoreRequest,
   SwarmState,
 } from '../../proto/ports/node-control.ts';
-import { isShoalError, refused, ShoalError } from '../../common/pure/errors.ts';
+import { messageOf, isShoalError, refused, ShoalError } from '../../common/pure/errors.ts';
 import { parseUnlockKey } from '../../common/pure/unlock-key.ts';
 import { withStallLimit } from '../../common/run/deadline.ts';
 import { EventHistory } from '../../manager/controlapi/events/event-history.ts';
@@ -656,8 +656,4 @@ export class Node implements NodeControl, AsyncDisposable {
 
 function swarmState(state: LifecycleState): SwarmState {
   return state.kind === 'leaving' ? 'active' : state.kind;
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -13,8 +13,8 @@ import {
   hostPortText,
   parseListenAddress,
   readHostPort,
+  type Interfaces,
 } from './addresses.ts';
-import type { Interfaces } from './addresses.ts';
 
 interface LogParts {
   readonly disk: Disk;

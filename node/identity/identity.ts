@@ -1,8 +1,7 @@
 import { dirname } from 'node:path';
 
 import { ShoalError } from '../../common/pure/errors.ts';
-import { asId } from '../../common/pure/ids.ts';
-import type { NodeId } from '../../common/pure/ids.ts';
+import { asId, type NodeId } from '../../common/pure/ids.ts';
 import type { Disk } from '../../common/ports/disk.ts';
 import { unlessCode } from '../../common/run/failures.ts';
 import { replaceFile } from '../../common/run/replace-file.ts';

@@ -265,3 +265,7 @@ export function standbyCheckText(
 export function keepOffText(node: string): string {
   return `Switch ${node} off first, and keep it off until it can reach the managers: its containers may still run, and accept writes that the new home never gets.`;
 }
+
+export function isOperating({ Operation }: ClusterVolume): boolean {
+  return Operation?.State === 'preparing' || Operation?.State === 'stopping';
+}

@@ -13,19 +13,16 @@ import {
   newEndpointsRequest,
   newHeartbeatRequest,
   newSessionRequest,
-} from '../../proto/gen/dispatcher.ts';
-import type {
-  Assignment,
-  AssignmentsMessage,
-  EndpointsMessage,
-  HeartbeatRequest,
-  NetworkUpdate,
-  ProbeReport,
-  SessionMessage,
+  type Assignment,
+  type AssignmentsMessage,
+  type EndpointsMessage,
+  type HeartbeatRequest,
+  type NetworkUpdate,
+  type ProbeReport,
+  type SessionMessage,
 } from '../../proto/gen/dispatcher.ts';
 import type { NodeDescription, Machine } from '../../proto/gen/objects.ts';
-import { dispatcherClient } from '../../proto/rpc/dispatcher.ts';
-import type { DispatcherClient } from '../../proto/rpc/dispatcher.ts';
+import { dispatcherClient, type DispatcherClient } from '../../proto/rpc/dispatcher.ts';
 import type { HeldImages } from '../executor/pushed/held-images.ts';
 import { mergeEndpointsMessages } from './merge-endpoints.ts';
 import { LatestValueSender } from './latest-value-sender.ts';

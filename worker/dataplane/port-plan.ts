@@ -6,6 +6,7 @@ import {
   portProtocolName,
   PublishMode,
 } from '../../proto/gen/specs.ts';
+import { compareText } from '../../common/pure/text.ts';
 
 /** A backend (task address and port) that the proxy can forward a connection to. */
 export interface Target {
@@ -121,9 +122,4 @@ function newFailure(config: PortConfig, error: string): PortFailure {
     protocol: portProtocolName(config.protocol),
     error,
   });
-}
-
-function compareText(left: string, right: string): number {
-  if (left === right) return 0;
-  return left < right ? -1 : 1;
 }

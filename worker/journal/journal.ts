@@ -11,12 +11,10 @@ import {
   encodeJournalRecord,
   newJournalMark,
   newJournalRecord,
-} from '../../proto/gen/node.ts';
-import type {
-  ContainerLocation,
-  JournalMark,
-  JournalRecord,
-  PeerMemory,
+  type ContainerLocation,
+  type JournalMark,
+  type JournalRecord,
+  type PeerMemory,
 } from '../../proto/gen/node.ts';
 import { withoutCredentials } from './without-credentials.ts';
 import { TaskState } from '../../proto/gen/objects.ts';

@@ -2,7 +2,7 @@ import { useSignal } from '@preact/signals';
 import type { VNode } from 'preact';
 
 import type { VolumeMove, VolumeMoveRequest } from '../../../proto/http/volume-moves.ts';
-import { operationName, type ClusterVolume } from '../../../proto/http/volumes.ts';
+import { isOperating, operationName, type ClusterVolume } from '../../../proto/http/volumes.ts';
 import type { Client } from '../../api/client.ts';
 import { useSession } from '../../api/session.ts';
 import { useLoaded } from '../../api/use-loaded.ts';
@@ -13,7 +13,6 @@ import { TimeAgo } from '../../components/time-ago.tsx';
 import type { Cluster } from '../../model/cluster.ts';
 import { bytes, capitalize } from '../../model/format.ts';
 import { nodeHealth } from '../../model/health.ts';
-import { isOperating } from '../../model/volumes.ts';
 
 interface MoveProps {
   readonly cluster: Cluster;

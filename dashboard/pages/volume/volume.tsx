@@ -2,6 +2,7 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 
 import {
+  isOperating,
   operationName,
   replacedBytes,
   type ClusterVolume,
@@ -23,7 +24,6 @@ import { type Cluster, servicesNamed } from '../../model/cluster.ts';
 import { bytes, capitalize } from '../../model/format.ts';
 import { hrefOf } from '../../model/route.ts';
 import {
-  isOperating,
   sizeText,
   standbyHealth,
   volumeFacts,

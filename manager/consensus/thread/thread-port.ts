@@ -4,6 +4,7 @@ import { invariant } from '../../../common/pure/invariant.ts';
 import type { ConsensusPort, FromConsensus, ToConsensus } from '../port.ts';
 import { MessageBatch } from './message-batch.ts';
 import type { ThreadConfig } from './thread-config.ts';
+import { messageOf } from '../../../common/pure/errors.ts';
 
 /** The consensus thread's entry file: `main.ts` when run from source, `main.js` in a build. */
 const entry = new URL(import.meta.url.endsWith('.ts') ? './main.ts' : './main.js', import.meta.url);
@@ -36,7 +37,7 @@ export class ThreadConsensusPort implements ConsensusPort, AsyncDisposable {
       for (const message of messages) this.#take(message);
     });
     this.#worker.on('error', (error) => {
-      this.#take({ kind: 'failed', code: 'internal', message: textOf(error) });
+      this.#take({ kind: 'failed', code: 'internal', message: messageOf(error) });
     });
     this.#worker.on('exit', () => {
       this.#take({ kind: 'failed', code: 'internal', message: 'the consensus thread ended' });
@@ -86,8 +87,4 @@ export class ThreadConsensusPort implements ConsensusPort, AsyncDisposable {
     if (this.#handler === undefined) this.#early.push(message);
     else this.#handler(message);
   }
-}
-
-function textOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -14,7 +14,7 @@ import type {
   UndoResponse,
 } from '../../../proto/http/volume-restores.ts';
 import { activeOperation } from '../../volumes/rules/changes.ts';
-import { cleanPath } from '../../volumes/rules/policy.ts';
+import { cleanPath, describeVolume } from '../../volumes/rules/policy.ts';
 import { slotUsesOf, volumeRow } from '../../volumes/rules/users.ts';
 import { volumeProblems } from '../../reports/problems/volume-problems.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -28,7 +28,6 @@ import { surveyVolume, surveyVolumes, type VolumeParts } from './survey.ts';
 import { undoRestore } from './undo-restore.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { submitAnyway } from '../../proposer/submit.ts';
-import { describeVolume } from '../../volumes/rules/policy.ts';
 import { ownsVolume } from '../../releases/owners.ts';
 import { freshView } from '../fresh-view.ts';
 import { foreignNameMask } from '../limits/masks.ts';

@@ -1,6 +1,6 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { replacedAtMs } from '../../../common/pure/replaced-content.ts';
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { optionalTime, formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import {
   Conversion,
   NodeState,
@@ -211,7 +211,7 @@ function copyView(found: FoundCopy, State: CopyStanding): VolumeCopyInfo {
     Unreachable: found.unreachable,
     Empty: copy.empty,
     Size: usage?.sizeBytes,
-    ChangedAt: timeText(usage?.changedAtMs ?? 0),
+    ChangedAt: optionalTime(usage?.changedAtMs ?? 0),
     Container: copy.foreignContainer || undefined,
     Replaced: replaced.length === 0 ? undefined : replaced.map(replacedView),
     Activity: activity && {
@@ -228,7 +228,7 @@ function replacedView({ id, usage }: ReplacedContent): ReplacedContentInfo {
     ID: id,
     Time: formatRfc3339(replacedAtMs(id) ?? 0),
     Size: usage?.sizeBytes,
-    ChangedAt: timeText(usage?.changedAtMs ?? 0),
+    ChangedAt: optionalTime(usage?.changedAtMs ?? 0),
   };
 }
 
@@ -274,14 +274,10 @@ function operationView(
     To: to === undefined ? toNodeId : nodeName(to),
     Automatic: operation.automatic,
     StartedAt: formatRfc3339(operation.startedAtMs),
-    StoppedAt: timeText(operation.stoppedAtMs),
-    EndedAt: timeText(operation.endedAtMs),
+    StoppedAt: optionalTime(operation.stoppedAtMs),
+    EndedAt: optionalTime(operation.endedAtMs),
     Error: operation.error,
     Awaits: awaitedByVolume(view, row)?.title,
     Notes: Notes.length > 0 ? Notes : undefined,
   };
-}
-
-function timeText(atMs: number): string | undefined {
-  return atMs === 0 ? undefined : formatRfc3339(atMs);
 }

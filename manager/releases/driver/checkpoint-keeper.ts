@@ -180,7 +180,6 @@ export class CheckpointKeeper {
     )
       await clock.sleep(operationPollMs, signal);
     const nodes = scope().volumes;
-
     const step = { ...repeatable, nodes, conflictRetries: isDemanded ? 10 : 1, retrying, signal };
     let attempts = 0;
     return await runStep(this.#parts, step, async () => {

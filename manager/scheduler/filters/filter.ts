@@ -1,6 +1,5 @@
 import type { Capability } from '../../../common/pure/capabilities.ts';
-import type { TaskSpec } from '../../../proto/gen/specs.ts';
-import type { PortConfig } from '../../../proto/gen/specs.ts';
+import type { TaskSpec, PortConfig } from '../../../proto/gen/specs.ts';
 import type { NodeRow } from '../../store/rows.ts';
 
 /** The placement requirements shared by the tasks of one service and spec revision. */

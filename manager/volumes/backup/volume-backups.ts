@@ -15,7 +15,7 @@ import { activeOperation, beginOperation, readVolume, begunOperation } from '../
 import { reportedStorage } from '../rules/own-storage.ts';
 import { tasksMounting, volumeRow } from '../rules/users.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
-import type { VolumeRow } from '../../store/tables/volumes.ts';
+import { type VolumeRow, seriesOf } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { OperationRun } from '../operation.ts';
 import type { LeaderWriter, Write } from '../../leader/leader-writer.ts';
@@ -28,7 +28,6 @@ import { whichVanished } from '../rules/vanished.ts';
 import { pauseOf } from './pauses.ts';
 import { activeStandby } from '../rules/standby/pairs.ts';
 import { backUpPair, type Batch } from './standby-backups.ts';
-import { seriesOf } from '../../store/tables/volumes.ts';
 import { deadlines } from '../../deadlines.ts';
 import { storedUnsaved } from '../rules/unsaved-data.ts';
 

@@ -122,7 +122,10 @@ export function turnChange(
   // Below level 7 no wait can be stored.
   const awaited =
     hasFeature(view, 'waitingOperations') && awaitedByOperation(view, operation, wasReady);
-  const error = rows[0] && whyGivesUp(view, rows[0], awaited || undefined, nowMs);
+  const isLate = awaited && nowMs >= givesUpAtMs(rows[0]);
+  const error = isLate
+    ? `it gave up waiting for ${awaited.title}, which "${awaited.ending}" ends`
+    : !awaited && rows[0] && whyNoBackup(view, rows[0]);
   if (error) {
     const state = VolumeOperationState.operationFailed;
     return draft('volume backup failed', { state, error, errorCode: 'failed', endedAtMs: nowMs });
@@ -135,22 +138,11 @@ export function turnChange(
   return stops ? draft('tasks stop for volume', { state, stoppedAtMs: nowMs }) : undefined;
 }
 
-function whyGivesUp(
-  view: StoreView,
-  row: VolumeRow,
-  awaited: Activity | undefined,
-  nowMs: number,
-): string {
-  if (awaited)
-    return nowMs < givesUpAtMs(row)
-      ? ''
-      : `it gave up waiting for ${awaited.title}, which "${awaited.ending}" ends`;
+function whyNoBackup(view: StoreView, row: VolumeRow): string {
   const isPaused = homeNode(view, row)?.spec.availability === NodeAvailability.pause;
-  return isPaused &&
-    row.operation?.kind === VolumeOperationKind.operationBackup &&
-    isServing(view, row)
-    ? 'its node is paused, so the tasks that it stops could not start again'
-    : '';
+  if (!isPaused || row.operation?.kind !== VolumeOperationKind.operationBackup) return '';
+  const text = 'its node is paused, so the tasks that it stops could not start again';
+  return isServing(view, row) ? text : '';
 }
 
 /** Only a scheduled backup gives up waiting. */

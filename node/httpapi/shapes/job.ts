@@ -1,4 +1,4 @@
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { optionalTime } from '../../../common/pure/rfc3339.ts';
 import type { ServiceView } from '../../../proto/ports/cluster-api.ts';
 import { JobRunState, JobTrigger, type JobRun } from '../../../proto/gen/objects.ts';
 import type { Job, JobRunInfo } from '../../../proto/http/jobs.ts';
@@ -25,9 +25,9 @@ export function writeJob({ meta, spec, job, cron }: ServiceView): Job {
       Schedule: cron.pattern,
       TimeZone: cron.timeZone,
       Overlap: cron.overlap,
-      NextRunAt: writeTime(job?.nextRunAtMs),
+      NextRunAt: optionalTime(job?.nextRunAtMs),
       SkippedRuns: job?.skippedRuns ?? 0,
-      LastSkippedAt: writeTime(job?.lastSkippedAtMs),
+      LastSkippedAt: optionalTime(job?.lastSkippedAtMs),
     },
     Runs: (job?.runs ?? []).map(writeRun),
   };
@@ -38,12 +38,8 @@ function writeRun(run: JobRun): JobRunInfo {
     Iteration: run.iteration,
     Trigger: triggerNames[run.trigger],
     State: runStateNames[run.state],
-    ScheduledAt: writeTime(run.scheduledAtMs),
-    StartedAt: writeTime(run.startedAtMs),
-    EndedAt: writeTime(run.endedAtMs),
+    ScheduledAt: optionalTime(run.scheduledAtMs),
+    StartedAt: optionalTime(run.startedAtMs),
+    EndedAt: optionalTime(run.endedAtMs),
   };
-}
-
-function writeTime(atMs = 0): string | undefined {
-  return atMs === 0 ? undefined : formatRfc3339(atMs);
 }

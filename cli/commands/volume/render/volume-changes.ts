@@ -1,13 +1,14 @@
 import { humanBytes } from '../../../../common/pure/byte-size.ts';
 import { parseRfc3339 } from '../../../../common/pure/rfc3339.ts';
 import {
+  isOperating,
   keepOffText,
   type HomeChange,
   type ListedCopy,
   type VolumeCopyInfo,
   type VolumeRemoval,
 } from '../../../../proto/http/volumes.ts';
-import { agoText, isOperating, replacedSize } from './volumes.ts';
+import { agoText, replacedSize } from './volumes.ts';
 
 const lossTexts = {
   down: 'is down',

@@ -2,6 +2,7 @@ import { humanBytes } from '../../../../common/pure/byte-size.ts';
 import { parseRfc3339 } from '../../../../common/pure/rfc3339.ts';
 import { shellQuote } from '../../../../common/pure/shell-quote.ts';
 import {
+  isOperating,
   operationName,
   replacedBytes,
   standbyCheckText,
@@ -98,11 +99,6 @@ export function renderVolume(volume: ClusterVolume, nowMs: number): string {
     copies.push([Standby.Node, 'standby', '-', '-', standbyStateText(Standby)]);
   const head = facts.map(([name, text]) => `${name.padEnd(13)}${printable(text)}\n`).join('');
   return `${head}\n${renderTable(['NODE', 'STATE', 'SIZE', 'LAST CHANGE', 'NOTE'], copies)}`;
-}
-
-/** True while the volume's latest operation has not ended. */
-export function isOperating({ Operation }: ClusterVolume): boolean {
-  return Operation?.State === 'preparing' || Operation?.State === 'stopping';
 }
 
 /** What an active operation does at the moment, and how many bytes it has done. */

@@ -24,6 +24,7 @@ import { replacedIds, replacedPath } from '../replaced-trees.ts';
 import { directPath, pathIn, reopen } from '../trees/beneath.ts';
 import { systemEnv } from '../confined-process.ts';
 import type { PairSpace } from '../../../../common/pure/pair-space.ts';
+import { renameDurably } from '../pairs/kept-directories.ts';
 
 const renewAttempts = 3;
 
@@ -317,12 +318,6 @@ async function writeNote(
 
 export async function exists(path: string): Promise<boolean> {
   return (await explained(`read ${path}`, unless(['ENOENT'], lstat(path)))) !== undefined;
-}
-
-export async function renameDurably(from: string, to: string): Promise<void> {
-  await rename(from, to);
-  await syncDirectory(dirname(from));
-  await syncDirectory(dirname(to));
 }
 
 /** `rm` needs constant memory for any tree, and does not enter mounts. */

@@ -7,9 +7,10 @@ import { runProgram } from '../../../../common/platform/programs.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import type { KeptCopy, KeptName } from '../../backup/shadow-port.ts';
 import { explained, failedProgram, unless } from '../file-errors.ts';
-import { exists, removeTree, renameDurably } from './backup-files.ts';
+import { exists, removeTree } from './backup-files.ts';
 import type { Wrote } from '../../local-copies.ts';
 import { watchWrites } from '../watch-writes.ts';
+import { renameDurably } from '../pairs/kept-directories.ts';
 
 /** A removal deletes this file of a shadow copy first, so a copy that has it is whole. */
 const marker = 'listing';

@@ -33,8 +33,9 @@ import {
   openDirectory,
   pathIn,
 } from '../trees/beneath.ts';
-import { exists, removeTree, renameDurably } from './backup-files.ts';
+import { exists, removeTree } from './backup-files.ts';
 import type { Scratch, ScratchSpace } from './scratch-space.ts';
+import { renameDurably } from '../pairs/kept-directories.ts';
 
 type Fill = (target: string) => Promise<void>;
 

@@ -81,6 +81,7 @@ export async function exists(path: string): Promise<boolean> {
   return (await unless(['ENOENT'], lstat(path))) !== undefined;
 }
 
+/** The new name is synced first, so that a power cut leaves at least one. */
 export async function renameDurably(from: string, to: string): Promise<void> {
   await rename(from, to);
   await syncDirectory(dirname(to));
