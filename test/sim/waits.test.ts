@@ -295,3 +295,17 @@ describe('behind a release', () => {
       expect((await ended).text).toContain('"compose stop" interrupted it; migrate failed');
     }));
 });
+
+test("the verdict says that a migration has ended with its node's engine", () =>
+  inScene(async (scene) => {
+    await scene.open();
+    const { ended } = await hold(scene, 'migration', () => scene.deploy());
+    const { engine } = scene.world.nodes.find(({ engine }) =>
+      engine.containers().some((one) => one.status === 'running' && one.name.includes('migrate')),
+    );
+    engine.stop();
+    await scene.world.sleep(2000);
+    engine.start();
+    scene.points.release();
+    expect((await ended).text).toMatch(/migrate failed: .* when its engine stopped/);
+  }));

@@ -53,7 +53,8 @@ export class LogRotation {
 
   /** Removes the container of an interrupted probe, whose task may never ask again. */
   async tidy(signal: AbortSignal): Promise<void> {
-    if (this.#mayHaveContainer && !this.#probing.has('')) await this.#remove(signal);
+    if (this.#mayHaveContainer && !this.#probing.has(''))
+      await unlessCode('engineRefused', this.#remove(signal));
   }
 
   async #probe(image: string, signal: AbortSignal): Promise<boolean> {

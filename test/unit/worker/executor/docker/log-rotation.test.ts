@@ -47,3 +47,13 @@ test('a refused probe does not fail the task, and the next probe removes what it
   await logsOf(world, rotating('a'));
   expect(await logsOf(world, rotating('b'))).toEqual([undefined, rotated]);
 });
+
+test('the removal of a task also removes what its interrupted probe has left', async () => {
+  const world = makeWorld();
+  const broken = new ShoalError('engineUnavailable', 'the connection broke');
+  vi.spyOn(world.engine, 'inspectContainer').mockRejectedValueOnce(broken);
+  await expect(logsOf(world, rotating('a'))).rejects.toThrow('broke');
+  expect(world.engine.containers()).toHaveLength(1);
+  await world.run(world.executor.remove('a', signal));
+  expect(world.engine.containers()).toEqual([]);
+});
