@@ -23,6 +23,8 @@ const outcomes: Exceptions = [
   [/^(release:application job|release:application cron|command cron)$/, 'proceed'],
   // A move to the same node joins the first, and so does a second drain.
   [/^(copying|finishing|finishing:drain|waiting) move$|^draining drain$/, 'wait'],
+  // The drain's move was accepted with the drain, so it waits where a requested move is refused.
+  [/^removal drain$/, 'wait'],
   // The plan finds no node for the database.
   [/^reboot (deploy|rollback|data-rollback)$/, 'refuse'],
 ];

@@ -131,6 +131,6 @@ export const holds = {
   'waiting:backup': behindJob('backup'),
   'waiting-backup': { ...behindJob('backup'), driver: scheduledBackup },
   draining: { driver: failedDrain, point: 'failed' },
-  reboot: { driver: maintenance('reboot'), point: 'ssh', also: ['maintenance'] },
+  reboot: { driver: maintenance('reboot'), point: 'ssh', also: ['maintenance', 'draining'] },
   maintenance: { driver: maintenance('upgrade'), point: 'ssh' },
 } satisfies Record<string, Hold>;
