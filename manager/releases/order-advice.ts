@@ -22,11 +22,11 @@ export function withOrderAdvice(
   const exit = blamed && (lastExitOf(blamed) ?? blamed);
   if (exit === undefined || exit.exitCode > ownExitCodeMax) return condition;
   const hasExited = exit.reportedState === TaskState.complete || reportedCode(exit) === 'exited';
-  // A drain starts a successor of the same version.
-  const isBeside = tasks.some(
-    (old) => old.createdAtMs < exit.createdAtMs && old.reportedState === TaskState.running,
-  );
-  if (!hasExited || !isBeside) return condition;
+  // A drain starts a successor of the same version, and a stand-in is younger than the task that it covers.
+  const other = tasks.find((one) => one.id !== exit.id && one.reportedState === TaskState.running);
+  if (!hasExited || other === undefined) return condition;
+  if (other.createdAtMs > exit.createdAtMs)
+    return { ...condition, message: `${condition.message} while a second task of it still runs` };
   const advice =
     'If the program allows only one instance, set "order: stop-first" under deploy.update_config';
   return { ...condition, message: `${condition.message} beside the old one. ${advice}` };

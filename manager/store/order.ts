@@ -1,11 +1,6 @@
-/**
- * Compares strings by UTF-16 code unit, so that the order is the same on every manager regardless
- * of locale.
- */
-export function compareText(left: string, right: string): number {
-  if (left < right) return -1;
-  return left > right ? 1 : 0;
-}
+import { compareText } from '../../common/pure/text.ts';
+
+export { compareText };
 
 /** Order of rows by id. */
 export function compareIds(left: { readonly id: string }, right: { readonly id: string }): number {

@@ -75,6 +75,10 @@ export class StackClients {
     watch.isExpected = isExpected;
   }
 
+  forgetOutage(role: Role): void {
+    this.#watches[role].downSinceMs = undefined;
+  }
+
   hasServedSince(role: Role, sinceMs: number): boolean {
     return this.#watches[role].servedAtMs >= sinceMs;
   }

@@ -88,6 +88,10 @@ const excuses = {
     'the version is bad': ({ isGood }) => !isGood,
     'the user has given up the data with the schema': ({ lacksSchema }) => lacksSchema,
     'the verdict advises stop-first for a singleton': ({ isAdvised }) => isAdvised,
+    'a singleton has returned with its engine before its stand-in stopped, and the verdict says so':
+      ({ text, faults }) =>
+        /worker failed: .* code 9 while a second task/.test(text) &&
+        faults.some((one) => has(one, 'containers')),
     'another user has ended it, and the verdict says so': ({ isOverruled, text }) =>
       isOverruled && codeOf(text) === 'cancelled',
     'a fault has stopped the database under its migration': ({ isCutByFault, text }) =>

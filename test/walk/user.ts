@@ -347,6 +347,8 @@ export class User {
   }
 
   async #start(verb: 'start' | 'restart', manner: Manner): Promise<void> {
+    // The user has asked for the outage that begins here, so it does not continue an earlier one.
+    if (verb === 'restart') this.clients.get(production)?.forgetOutage('db');
     const { code, text } = await this.run(['compose', verb], manner);
     if (code === 0 && /^web: (?:re)?started/m.test(text))
       this.clients.get(production)?.expect('web', true);
