@@ -66,6 +66,8 @@ export const deadlines = {
   imageSearchMs: 5000,
   /** A node or a registry says which digest an image has. The image then stays unpinned until the next attempt. */
   imagePinMs: 30_000,
+  /** A node lists a repository's tags. The newer tags are then unknown. */
+  tagListMs: 35_000,
   /** A node says whether it has an image. Its last answer then stands. */
   spareCheckMs: 10_000,
   /** A node pulls a spare image. Other images then go first. */

@@ -52,6 +52,12 @@ export interface EngineImages {
     | { readonly digest: string; readonly architectures: readonly string[] }
     | { readonly refusal: string }
   >;
+  /** Asks the image's registry for all tags of its repository. @throws ShoalError `unavailable` unless the list is complete */
+  listTags(
+    reference: string,
+    registryAuth: string,
+    signal: AbortSignal,
+  ): Promise<readonly string[]>;
   /** See the message `ImageBuild`. */
   describeBuild(
     reference: string,

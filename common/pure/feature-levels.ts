@@ -265,6 +265,8 @@ export const featureLevel = {
   sidecarRestarts: 6,
   /** The cluster has a name. */
   clusterNames: 7,
+  /** A stack records the newer tags of its images, and which of them a schedule has mentioned. */
+  newerTags: 7,
   /** A release without a fallback records the names of its new services. */
   reservedNames: 7,
   /** Releases, locks and volume operations record what the table of operations needs to let one wait for another. */

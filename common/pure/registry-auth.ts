@@ -39,7 +39,8 @@ export function isGarbled(auth: string): boolean {
   return json.includes('\\u0000') || json.includes('\uFFFD');
 }
 
-function authJson(auth: string): string | undefined {
+/** The JSON text in a value of `X-Registry-Auth`. */
+export function authJson(auth: string): string | undefined {
   const standard = auth.replaceAll('-', '+').replaceAll('_', '/');
   const bytes = decodeBase64(standard.padEnd(Math.ceil(standard.length / 4) * 4, '='));
   return bytes && readUtf8(bytes, 0, bytes.length);

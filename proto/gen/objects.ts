@@ -15236,6 +15236,8 @@ export interface StackTags {
   readonly tried: readonly string[];
   /** The running images that were set outside a release, and that later releases have kept. A schedule replaces none of them. */
   readonly setByHand: readonly string[];
+  /** Oldest first. */
+  readonly mentions: readonly TagMention[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -15246,6 +15248,7 @@ export function newStackTags(fields: Partial<StackTags> = {}): StackTags {
     checks: fields.checks ?? noItems,
     tried: fields.tried ?? noItems,
     setByHand: fields.setByHand ?? noItems,
+    mentions: fields.mentions ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -15270,16 +15273,22 @@ export function writeStackTags(writer: Writer, value: StackTags): void {
   }
   for (const item of value.tried) writer.string(18, item);
   for (const item of value.setByHand) writer.string(26, item);
+  for (const item of value.mentions) {
+    const mark = writer.begin(322);
+    writeTagMention(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const stackTagsFields: readonly number[] = [1, 2, 3];
+const stackTagsFields: readonly number[] = [1, 2, 3, 40];
 
 export function readStackTags(reader: Reader): StackTags {
   const value: Draft<StackTags> = {
     checks: noItems,
     tried: noItems,
     setByHand: noItems,
+    mentions: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -15297,8 +15306,151 @@ export function readStackTags(reader: Reader): StackTags {
       case 26:
         value.setByHand = reader.added('setByHand', value.setByHand, reader.string('setByHand'));
         break;
+      case 322: {
+        const outerEnd = reader.enter('mentions');
+        value.mentions = reader.added('mentions', value.mentions, readTagMention(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, stackTagsFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** A schedule's notification of a newer tag. */
+export interface TagMention {
+  /** The running tag and the newer one, each with its repository. */
+  readonly tag: string;
+  readonly newer: string;
+  /** Cluster time. */
+  readonly atMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A TagMention of `fields`, with defaults for the rest. */
+export function newTagMention(fields: Partial<TagMention> = {}): TagMention {
+  const value: TagMention = {
+    tag: fields.tag ?? '',
+    newer: fields.newer ?? '',
+    atMs: fields.atMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeTagMention(value: TagMention): Uint8Array {
+  const writer = new Writer();
+  writeTagMention(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeTagMention(bytes: Uint8Array): TagMention {
+  return readTagMention(new Reader(bytes, 'TagMention'));
+}
+
+export function writeTagMention(writer: Writer, value: TagMention): void {
+  if (value.tag !== '') writer.string(10, value.tag);
+  if (value.newer !== '') writer.string(18, value.newer);
+  if (value.atMs !== 0) writer.uint64(24, value.atMs, 'TagMention.atMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const tagMentionFields: readonly number[] = [1, 2, 3];
+
+export function readTagMention(reader: Reader): TagMention {
+  const value: Draft<TagMention> = {
+    tag: '',
+    newer: '',
+    atMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.tag = reader.string('tag');
+        break;
+      case 18:
+        value.newer = reader.string('newer');
+        break;
+      case 24:
+        value.atMs = reader.uint64('atMs');
+        break;
+      default:
+        unknown = reader.skip(tag, tagMentionFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The newest tags of the same form as a running one, without their repository. Each may be empty. */
+export interface NewerTags {
+  readonly sameMajor: string;
+  readonly laterMajor: string;
+  /** Why the registry's list is not known. */
+  readonly error: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A NewerTags of `fields`, with defaults for the rest. */
+export function newNewerTags(fields: Partial<NewerTags> = {}): NewerTags {
+  const value: NewerTags = {
+    sameMajor: fields.sameMajor ?? '',
+    laterMajor: fields.laterMajor ?? '',
+    error: fields.error ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeNewerTags(value: NewerTags): Uint8Array {
+  const writer = new Writer();
+  writeNewerTags(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeNewerTags(bytes: Uint8Array): NewerTags {
+  return readNewerTags(new Reader(bytes, 'NewerTags'));
+}
+
+export function writeNewerTags(writer: Writer, value: NewerTags): void {
+  if (value.sameMajor !== '') writer.string(10, value.sameMajor);
+  if (value.laterMajor !== '') writer.string(18, value.laterMajor);
+  if (value.error !== '') writer.string(26, value.error);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const newerTagsFields: readonly number[] = [1, 2, 3];
+
+export function readNewerTags(reader: Reader): NewerTags {
+  const value: Draft<NewerTags> = {
+    sameMajor: '',
+    laterMajor: '',
+    error: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.sameMajor = reader.string('sameMajor');
+        break;
+      case 18:
+        value.laterMajor = reader.string('laterMajor');
+        break;
+      case 26:
+        value.error = reader.string('error');
+        break;
+      default:
+        unknown = reader.skip(tag, newerTagsFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -15314,6 +15466,8 @@ export interface TagCheck {
   readonly failingSinceMs: number;
   /** The running images, then those that the tag has named since. The last is its present one. */
   readonly images: readonly SeenImage[];
+  /** Absent for a tag without a version, and before the first listing. */
+  readonly newer: NewerTags | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -15326,6 +15480,7 @@ export function newTagCheck(fields: Partial<TagCheck> = {}): TagCheck {
     error: fields.error ?? '',
     failingSinceMs: fields.failingSinceMs ?? 0,
     images: fields.images ?? noItems,
+    newer: fields.newer,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -15352,10 +15507,15 @@ export function writeTagCheck(writer: Writer, value: TagCheck): void {
     writeSeenImage(writer, item);
     writer.finish(mark);
   }
+  if (value.newer !== undefined) {
+    const mark = writer.begin(322);
+    writeNewerTags(writer, value.newer);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const tagCheckFields: readonly number[] = [1, 2, 3, 4, 5];
+const tagCheckFields: readonly number[] = [1, 2, 3, 4, 5, 40];
 
 export function readTagCheck(reader: Reader): TagCheck {
   const value: Draft<TagCheck> = {
@@ -15364,6 +15524,7 @@ export function readTagCheck(reader: Reader): TagCheck {
     error: '',
     failingSinceMs: 0,
     images: noItems,
+    newer: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -15384,6 +15545,12 @@ export function readTagCheck(reader: Reader): TagCheck {
       case 42: {
         const outerEnd = reader.enter('images');
         value.images = reader.added('images', value.images, readSeenImage(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 322: {
+        const outerEnd = reader.enter('newer');
+        value.newer = readNewerTags(reader);
         reader.leave(outerEnd);
         break;
       }

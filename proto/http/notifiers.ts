@@ -1,5 +1,5 @@
 import type { Problem } from './problems.ts';
-import type { ImageNotice } from './updates.ts';
+import type { ImageNotice, TagNotice } from './updates.ts';
 
 export const notifierTypes = ['json', 'slack', 'ntfy', 'heartbeat', 'email'] as const;
 
@@ -63,6 +63,8 @@ export interface NotificationData {
   readonly Failovers?: readonly VolumeFailover[] | undefined;
   /** Absent unless an update schedule has found an image that it does not apply. */
   readonly Images?: readonly ImageNotice[] | undefined;
+  /** Absent unless an update schedule has found a newer tag. */
+  readonly Tags?: readonly TagNotice[] | undefined;
   /** Entries that the lists had no room for. */
   readonly Omitted: number;
   /** Announced problems that have not ended. */

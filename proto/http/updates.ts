@@ -18,6 +18,20 @@ export interface ServiceImage {
   readonly Schedule?: string | undefined;
   /** Why the state is unknown, or why the schedule has not applied the image. */
   readonly Reason?: string | undefined;
+  /** It does not affect `State`. Absent for a tag without a version, such as `latest`, and before the first listing. */
+  readonly NewerTags?: NewerImageTags | undefined;
+}
+
+/** The registry's newest tags with as many numbers as the running one, and the same prefix and suffix. */
+export interface NewerImageTags {
+  /** `unknown` if the registry's list has failed or was cut short. */
+  readonly State: 'found' | 'none' | 'unknown';
+  /** The newest within the major version, such as `5.130.2`. */
+  readonly SameMajor?: string | undefined;
+  /** The newest beyond it. */
+  readonly LaterMajor?: string | undefined;
+  /** Why the state is unknown. */
+  readonly Reason?: string | undefined;
 }
 
 export interface UpdateRequest extends ReleaseOptions {
@@ -28,6 +42,16 @@ export interface UpdateRequest extends ReleaseOptions {
   /** The `Lookups` of the accepted plan, so that the release runs the digests that it has shown. */
   readonly Lookups?: string | undefined;
   readonly PlanOnly?: boolean | undefined;
+}
+
+/** A schedule has found a newer tag. */
+export interface TagNotice {
+  readonly Stack: string;
+  /** The running tag, such as `ghost:5.82.1`. */
+  readonly Tag: string;
+  /** Such as `ghost:6.0.3`. */
+  readonly Newer: string;
+  readonly Text: string;
 }
 
 /** A tag names an image that no schedule has applied. */

@@ -83,6 +83,11 @@ import {
   type ReportImageResponse,
   type SparePull,
 } from '../gen/images.ts';
+import {
+  decodeNewerTags,
+  encodeNewerTags,
+  type NewerTags,
+} from '../gen/objects.ts';
 
 /** The methods of ImageDirectory: names, roles and codecs. */
 export const imageDirectoryMethods: {
@@ -470,6 +475,7 @@ export const imageOriginsMethods: {
   readonly readOrigin: RpcMethod<ReadOriginRequest, ImageOrigin>;
   readonly readBuild: RpcMethod<ReadOriginRequest, ImageBuild>;
   readonly lookUpImage: RpcMethod<FetchImageRequest, RegistryImage>;
+  readonly findNewerTags: RpcMethod<FetchImageRequest, NewerTags>;
 } = {
   readOrigin: {
     name: 'ImageOrigins/readOrigin',
@@ -498,6 +504,15 @@ export const imageOriginsMethods: {
     encodeResponse: encodeRegistryImage,
     decodeResponse: decodeRegistryImage,
   },
+  findNewerTags: {
+    name: 'ImageOrigins/findNewerTags',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeFetchImageRequest,
+    decodeRequest: decodeFetchImageRequest,
+    encodeResponse: encodeNewerTags,
+    decodeResponse: decodeNewerTags,
+  },
 };
 
 /** Served by every node since 0.6.0, through `NodeCalls`. */
@@ -508,6 +523,8 @@ export interface ImageOriginsServer {
   readBuild(request: ReadOriginRequest, call: ServerCall): Promise<ImageBuild>;
   /** Asks the image's registry, through the node's engine. */
   lookUpImage(request: FetchImageRequest, call: ServerCall): Promise<RegistryImage>;
+  /** Reads all tags of the image's repository. Fails with `unavailable` and the cause. Since 0.7.0. */
+  findNewerTags(request: FetchImageRequest, call: ServerCall): Promise<NewerTags>;
 }
 
 /** Served by every node since 0.6.0, through `NodeCalls`. */
@@ -527,6 +544,11 @@ export interface ImageOriginsClient {
     request: FetchImageRequest,
     options: CallOptions,
   ): Promise<RegistryImage>;
+  /** Reads all tags of the image's repository. Fails with `unavailable` and the cause. Since 0.7.0. */
+  findNewerTags(
+    request: FetchImageRequest,
+    options: CallOptions,
+  ): Promise<NewerTags>;
 }
 
 /** Calls ImageOrigins over `channel`. */
@@ -538,6 +560,8 @@ export function imageOriginsClient(channel: RpcChannel): ImageOriginsClient {
       channel.unary(imageOriginsMethods.readBuild, request, options),
     lookUpImage: (request, options) =>
       channel.unary(imageOriginsMethods.lookUpImage, request, options),
+    findNewerTags: (request, options) =>
+      channel.unary(imageOriginsMethods.findNewerTags, request, options),
   };
 }
 
@@ -563,6 +587,12 @@ export function imageOriginsHandlers(
       method: imageOriginsMethods.lookUpImage,
       handle: (request, call) =>
         server.lookUpImage(request as FetchImageRequest, call),
+    },
+    {
+      kind: 'unary',
+      method: imageOriginsMethods.findNewerTags,
+      handle: (request, call) =>
+        server.findNewerTags(request as FetchImageRequest, call),
     },
   ];
 }

@@ -7,9 +7,11 @@ import { buildSteps } from './team/build-steps.ts';
 import { heldSteps } from './team/held-steps.ts';
 import { overlapSteps } from './team/overlap-steps.ts';
 import { pauseSteps } from './team/pause-steps.ts';
+import { postgresUpgradeSteps } from './team/postgres-upgrade-steps.ts';
 import { previewSteps } from './team/preview-steps.ts';
 import { queueSteps } from './team/queue-steps.ts';
 import { runSteps } from './team/run-steps.ts';
+import { tagSteps } from './team/tag-steps.ts';
 import { tokenSteps } from './team/token-steps.ts';
 import { variableSteps } from './team/variable-steps.ts';
 import { undoSteps } from './team/undo-steps.ts';
@@ -55,6 +57,14 @@ describe('a bad migration', () => {
 
 describe('a queue in Redis', { tags: ['long'] }, () => {
   queueSteps(cluster);
+});
+
+describe('exact tags and a cache', () => {
+  tagSteps(cluster);
+});
+
+describe('a major version of PostgreSQL', () => {
+  postgresUpgradeSteps(cluster);
 });
 
 describe('commands that overlap', () => {

@@ -2,12 +2,14 @@ import type { EngineApi, ImageDetails } from '../../common/ports/engine-api.ts';
 import type { EngineImages } from '../../common/ports/engine-images.ts';
 import type { RpcHandler } from '../../common/ports/rpc.ts';
 import { digestOf, isFromRegistry } from '../../common/pure/image-reference.ts';
+import { newerTags } from '../../common/pure/tag-versions.ts';
 import {
   type ReadOriginRequest,
   newImageOrigin,
   newRegistryImage,
   type ImageOrigin,
 } from '../../proto/gen/images.ts';
+import { newNewerTags } from '../../proto/gen/objects.ts';
 import { imageOriginsHandlers } from '../../proto/rpc/images.ts';
 
 /** Serves the managers' questions about the origin of an image. */
@@ -24,6 +26,10 @@ export function imageOriginCalls(engine: EngineApi, images: EngineImages): reado
       await images.describeBuild(await copyOf(request, signal), signal),
     lookUpImage: async ({ image, registryAuth }, { signal }) =>
       newRegistryImage(await images.lookUp(image, registryAuth, signal)),
+    findNewerTags: async ({ image, registryAuth }, { signal }) => {
+      const tags = await images.listTags(image, registryAuth, signal);
+      return newNewerTags(newerTags(image, tags));
+    },
   });
 }
 

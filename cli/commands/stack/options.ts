@@ -62,7 +62,7 @@ export function addStackVerbs(program: Command, { run, lazy }: VerbPorts): void 
   });
   program
     .command('outdated')
-    .description('list the services whose tag now names another image')
+    .description('list the services whose tag now names another image, and newer tags')
     .argument('[stack]', 'name of the stack; else all')
     .option('--check', 'exit with 1 if an image is outdated or unknown')
     .addOption(jsonOption())

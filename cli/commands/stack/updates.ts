@@ -43,12 +43,28 @@ export async function runOutdated(
   });
   const fields = ['Stack', 'Service', 'Image', 'State', 'Built', 'Schedule', 'Note'];
   if (flags.json === true) printJson(context, all);
-  else context.out(`${rows.length > 0 ? renderList(fields, rows, undefined) : ''}${summary}\n`);
+  else
+    context.out(
+      `${rows.length > 0 ? renderList(fields, rows, undefined) : ''}${summary}\n${renderNewerTags(all)}`,
+    );
   context.err(
-    'Shoal looks for no newer tags, and skips built and pushed images and written digests. A rebuild for another platform also counts as new.\n',
+    'Shoal skips built and pushed images and written digests. A rebuild for another platform also counts as new.\n',
   );
   if (flags.check === true && open.length > 0)
     throw new CliError('not every image is known to be up to date');
+}
+
+/** Empty unless a service has a newer tag, or may have one. */
+function renderNewerTags(images: readonly ServiceImage[]): string {
+  const rows = images.flatMap(({ Stack, Service, Tag, NewerTags }) => {
+    if (NewerTags === undefined || NewerTags.State === 'none') return [];
+    const blank = NewerTags.State === 'unknown' ? 'unknown' : '-';
+    const { SameMajor = blank, LaterMajor = blank, Reason = '' } = NewerTags;
+    return [[Stack, Service, Tag, SameMajor, LaterMajor, Reason]];
+  });
+  if (rows.length === 0) return '';
+  const fields = ['Stack', 'Service', 'Image', 'SameMajor', 'LaterMajor', 'Note'];
+  return `\nNewer tags, which you can set in the Compose file:\n${renderList(fields, rows, undefined)}`;
 }
 
 export async function runStackUpdate(

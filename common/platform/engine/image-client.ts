@@ -7,7 +7,7 @@ import type {
   LayerSink,
   LocalImage,
 } from '../../ports/engine-images.ts';
-import { splitImageReference } from '../../pure/image-reference.ts';
+import { repositoryOf, splitImageReference } from '../../pure/image-reference.ts';
 import { limits } from '../../pure/limits.ts';
 import { encodeUtf8 } from '../../pure/utf8.ts';
 import { usesContainerdStore } from '../../run/image-archive/layers.ts';
@@ -21,10 +21,14 @@ import { listOf, member, numberOf, parseEngineJson, textOf, textsOf } from './pa
 import { engineError, type EngineCall, type EngineTransport } from './transport.ts';
 import { enginePullSilenceMs } from './limits.ts';
 import { isRegistryRefusal } from '../../pure/registry-auth.ts';
+import { awaitSignal } from '../../run/await-signal.ts';
+import { listTags } from './registry-tags.ts';
 import { unlessCode } from '../../run/failures.ts';
 
 /** Time for the engine to save or load one image. */
 const imageTransferMs = 3_600_000;
+/** Time for all pages of a repository's tags. */
+const tagListMs = 30_000;
 
 /** Saves, loads and tags images. */
 export class EngineImageClient implements EngineImages {
@@ -34,6 +38,8 @@ export class EngineImageClient implements EngineImages {
   readonly #transport: EngineTransport;
   readonly #byPush: typeof exportByPush | undefined;
   readonly #held = new HeldLayers();
+  /** The listings in progress, which all stacks with the repository and the login share. */
+  readonly #listings = new Map<string, Promise<readonly string[]>>();
 
   constructor(transport: EngineTransport, byPush?: typeof exportByPush) {
     this.#byPush = byPush;
@@ -78,6 +84,19 @@ export class EngineImageClient implements EngineImages {
     if (statusCode !== 200) throw engineError(statusCode, refusal);
     const architectures = listOf(body, 'Platforms').map((one) => textOf(one, 'architecture'));
     return { digest: textOf(member(body, 'Descriptor'), 'digest'), architectures };
+  }
+
+  listTags(image: string, registryAuth: string, signal: AbortSignal): Promise<readonly string[]> {
+    const key = `${repositoryOf(image)} ${registryAuth}`;
+    const list = async (limit: AbortSignal): Promise<readonly string[]> => {
+      const config = member(await this.#get('/info', limit), 'RegistryConfig');
+      return await listTags({ image, registryAuth, config }, limit);
+    };
+    const listing =
+      this.#listings.get(key) ??
+      list(AbortSignal.timeout(tagListMs)).finally(() => this.#listings.delete(key));
+    this.#listings.set(key, listing);
+    return awaitSignal(listing, signal);
   }
 
   async describeBuild(

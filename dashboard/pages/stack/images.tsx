@@ -40,7 +40,10 @@ export function ImagesCard({ stack: { Name, Release } }: { readonly stack: Stack
   if (!data?.length) return <LoadError error={error} />;
   const checkNow = (
     <Action label="Check now" verb="Check" subject={`the images of ${Name}`} run={check}>
-      <p>Each lookup counts against the registry's rate limit. Shoal looks for no newer tags.</p>
+      <p>
+        Each lookup counts against the registry's rate limit. Shoal also looks for newer tags, but
+        never changes a tag.
+      </p>
     </Action>
   );
   return (
@@ -68,13 +71,16 @@ export function ImagesCard({ stack: { Name, Release } }: { readonly stack: Stack
 }
 
 function ImageState({ image }: { readonly image: ServiceImage }): VNode {
-  const { Service, Tag, State, Reason, BuiltAt, CheckedAt, Schedule } = image;
+  const { Service, Tag, State, Reason, BuiltAt, CheckedAt, Schedule, NewerTags } = image;
+  const newer = [NewerTags?.SameMajor, NewerTags?.LaterMajor].filter(Boolean);
   const health = { tone: tones[State], label: capitalize(State.replaceAll('-', ' ')) };
   return (
     <div>
       <strong>{Service}</strong> <Badge health={health} />{' '}
       {Schedule && <span class="tag">{Schedule}</span>}
       {Reason && <div>{capitalize(Reason)}</div>}
+      {newer.length > 0 && <div>Newer tags: {newer.join(', ')}</div>}
+      {NewerTags?.Reason && <div>Newer tags are unknown, because {NewerTags.Reason}</div>}
       <div class="detail">
         {Tag}
         {BuiltAt && ' · built '}

@@ -6,12 +6,12 @@ import type { PlanNote, ReleaseOptions } from '../../../proto/http/stacks.ts';
 import { checkpointScope } from '../../releases/checkpoints/scope.ts';
 import { leftOutText } from '../../releases/checkpoints/steps.ts';
 import { recordedDependencies } from '../../specs/compose-dependencies.ts';
-import { currentRelease, servicesOfStack } from '../../specs/stack.ts';
+import { currentRelease } from '../../specs/stack.ts';
+import { whyDataAtRisk } from '../../releases/updates/obstacles.ts';
 import { updatedServices, type TagGroup, type TagMember } from '../../releases/updates/tags.ts';
 import { isStopped } from '../../store/replicas.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
-import { containerCause, containerDatabases } from '../../volumes/rules/seen-databases.ts';
 import type { LookedUpProject } from '../limits/project.ts';
 import { jobsOf } from '../stacks/plan-checkpoint.ts';
 import { withImage } from '../stacks/plan-images.ts';
@@ -115,10 +115,11 @@ export function whyUnattended(view: StoreView, planned: Planned): string | undef
   if (question) return question.Text;
   const scope = checkpointScope(view, plan.Stack);
   if (scope.omitted.length > 0) return leftOutText(scope);
-  const loose = servicesOfStack(view, plan.Stack).flatMap((row) =>
-    containerDatabases(view, row).map((one) => `${row.current.spec.name} ${containerCause(one)}`),
-  );
-  const [lacking] = [...loose, ...(planned.notSaved ?? [])];
+  const replaced = planned.services.filter(({ restarts }) => restarts).map(({ id }) => id);
+  const atRisk = whyDataAtRisk(view, plan.Stack, replaced, job !== undefined);
+  if (atRisk)
+    return job ? `no checkpoint could undo all that ${job.name} changes: ${atRisk}` : atRisk;
+  const [lacking] = planned.notSaved ?? [];
   if (lacking) return lacking;
   if (scope.volumes.length === 0) return job && `${job.name} would run without a checkpoint`;
   return checkpoint && plan.Checkpoint?.Expected !== false

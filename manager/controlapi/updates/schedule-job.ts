@@ -29,11 +29,14 @@ import {
   isTried,
   laterImages,
   lookupsDraft,
+  mentionsDraft,
   nextLookupMs,
   reasonLengthMax,
   triedText,
+  unmentionedTags,
 } from '../../releases/updates/checks.ts';
 import {
+  whyDataAtRisk,
   whyManual,
   whyUnauthorized,
   whyUnhealthy,
@@ -46,6 +49,7 @@ import { authorizeRemoval, authorizeSpec } from '../access/operator-services.ts'
 import { stalePlan } from '../stacks/staging.ts';
 import { tokenView } from '../tokens/api-token.ts';
 import { compareBuilds, versionQuestions } from './compare-images.ts';
+import { findNewerTags } from './list-tags.ts';
 import type { Move } from './plan-update.ts';
 import type { UpdateControl } from './update-control.ts';
 
@@ -107,6 +111,11 @@ export class UpdateScheduler {
       const image = laterImages(group).at(-1);
       if (image?.changedAtMs === 0 && (group.schedule.mode === 'notify' || image.obstacle !== ''))
         await this.#guarded(this.#announce({ group, ...image }, image.obstacle, signal), signal);
+      if (unmentionedTags(view, group).length > 0)
+        await this.#guarded(
+          this.#writer.write((now) => mentionsDraft(now, group, this.#writer.nowMs), signal),
+          signal,
+        );
     }
     for (const name of new Set(this.#dueMoves().map(({ group }) => group.stack)))
       await this.#guarded(this.#apply(name, signal), signal);
@@ -136,6 +145,8 @@ export class UpdateScheduler {
     const groups = all.filter(({ stack }) => !activeRelease(view.row(Table.stacks, stack)));
     const due = groups.find((group) => nextLookupMs(group) <= this.#writer.nowMs);
     if (due === undefined) return;
+    // The digest comes second, so that it is fresh when it is stored.
+    const newer = await findNewerTags({ view, channelTo, signal }, nodeId, due);
     const request = { ...fetchRequestOf(view, due.spec), image: due.tag };
     const { digest, architectures, refusal } = await imageOriginsClient(channelTo(nodeId))
       .lookUpImage(request, { signal, deadlineMs: deadlines.imagePinMs })
@@ -145,7 +156,7 @@ export class UpdateScheduler {
         ? foundLookup(view, group, digest, architectures)
         : failedLookup(refusal);
       await this.#writer.write(
-        (now) => lookupsDraft(now, group.stack, [{ group, ...lookup }], this.#writer.nowMs),
+        (now) => lookupsDraft(now, group.stack, [{ group, ...lookup, newer }], this.#writer.nowMs),
         signal,
       );
     }
@@ -243,7 +254,11 @@ export class UpdateScheduler {
       await this.#change(move, build, signal);
     if (build.sameAs) return '';
     if (build.fingerprint && isTried(nodes.view, move.group, build.fingerprint)) return triedText;
-    return (await versionQuestions(nodes, move, deadlines.imageFetchMs))[0]?.Text;
+    const replaced = move.group.members.map(({ row }) => row.id);
+    return (
+      whyDataAtRisk(nodes.view, move.group.stack, replaced) ??
+      (await versionQuestions(nodes, move, deadlines.imageFetchMs))[0]?.Text
+    );
   }
 
   /** The deployer with the rights that it has now. */

@@ -41,6 +41,7 @@ import type { Planned } from '../stacks/plan.ts';
 import { Planner, type StackParts } from '../stacks/planner.ts';
 import { startRelease } from '../stacks/staging.ts';
 import { runningBuild, versionQuestions } from './compare-images.ts';
+import { findNewerTags } from './list-tags.ts';
 import {
   goalOfUpdate,
   projectOfUpdate,
@@ -53,12 +54,17 @@ import {
 import { planQuestion } from '../../../proto/http/plan-questions.ts';
 import { freshView } from '../fresh-view.ts';
 
+interface UpdateParts extends StackParts {
+  /** This manager's node, which lists tags. */
+  readonly nodeId?: string;
+}
+
 /** Implements the API for image updates, and starts the releases of `UpdateScheduler`. */
 export class UpdateControl implements UpdateApi {
-  readonly #parts: StackParts;
+  readonly #parts: UpdateParts;
   readonly #planner: Planner;
 
-  constructor(parts: StackParts, cluster: Pick<ClusterApi, 'channelTo'>) {
+  constructor(parts: UpdateParts, cluster: Pick<ClusterApi, 'channelTo'>) {
     this.#parts = parts;
     this.#planner = new Planner(parts, cluster);
   }
@@ -69,9 +75,12 @@ export class UpdateControl implements UpdateApi {
 
   async check(caller: ReleaseCaller, stack: string): Promise<readonly ServiceImage[]> {
     const groups = await this.#groups(caller.context, stack);
-    const found = await this.#lookUp(groups, (image, auth) =>
-      caller.lookUpImage(image, auth, true),
-    );
+    const [nodes, { nodeId = '' }] = [this.#planner.nodes(caller.context), this.#parts];
+    const [lookups, newer] = await Promise.all([
+      this.#lookUp(groups, (image, auth) => caller.lookUpImage(image, auth, true)),
+      Promise.all(groups.map((group) => findNewerTags(nodes, nodeId, group))),
+    ]);
+    const found = lookups.map((one, at) => ({ ...one, newer: newer[at] }));
     return await this.#images(caller.context, await this.#record(caller.context, stack, found));
   }
 

@@ -1,17 +1,20 @@
 // The record of what a tag has named, and what follows from it.
 import { crc32 } from '../../../common/pure/crc.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { canonicalTag, digestOf } from '../../../common/pure/image-reference.ts';
+import { canonicalTag, digestOf, repositoryOf } from '../../../common/pure/image-reference.ts';
 import { dayMs } from '../../../common/pure/update-schedule.ts';
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import {
   newSeenImage,
   newStackTags,
   newTagCheck,
+  newTagMention,
   Table,
+  type NewerTags,
   type SeenImage,
   type StackTags,
   type TagCheck,
+  type TagMention,
 } from '../../../proto/gen/objects.ts';
 import { architectureName, architectureOf } from '../../specs/architecture.ts';
 import { imageOf } from '../../specs/image-fetch.ts';
@@ -30,12 +33,16 @@ import { isSetByHand, tagGroups, type TagGroup, type TagMember } from './tags.ts
 /** Bounds of a stack's record. */
 const waitingMax = 5;
 const triedMax = 100;
+const mentionsMax = 50;
 export const reasonLengthMax = 250;
 
 export const triedText = 'this image has failed or was replaced before';
 
 /** The outcome of a lookup. Exactly one of the two is empty. */
-export type Lookup = Readonly<Record<'digest' | 'error', string>>;
+export interface Lookup extends Readonly<Record<'digest' | 'error', string>> {
+  /** Absent if the tags were not listed. The last list's result then stays. */
+  readonly newer?: NewerTags | undefined;
+}
 
 /** Names the usual causes, because registries and engines word them in many ways. */
 export function failedLookup(message: string): Lookup {
@@ -88,7 +95,7 @@ export function foundLookup(
 export function nextCheck(
   view: StoreView,
   group: TagGroup,
-  { digest, error }: Lookup,
+  { digest, error, newer = group.check?.newer }: Lookup,
   atMs: number,
 ): TagCheck {
   const { tag, check, members } = group;
@@ -98,6 +105,7 @@ export function nextCheck(
       tag,
       atMs,
       error,
+      newer,
       failingSinceMs: check?.failingSinceMs || atMs,
     });
   const seen = (one: string): SeenImage =>
@@ -115,7 +123,7 @@ export function nextCheck(
   const ripe = all.findLastIndex((one) => isRipe(group, one, atMs));
   const waiting = all.slice(Math.max(0, ripe), -1).slice(0, waitingMax);
   const older = [...running].filter((one) => one !== digest).map(seen);
-  return newTagCheck({ tag, atMs, images: [...older, ...waiting, seen(digest)] });
+  return newTagCheck({ tag, atMs, newer, images: [...older, ...waiting, seen(digest)] });
 }
 
 /** False if a release has brought an image that no lookup has seen. The recorded ones may then be older than it. */
@@ -171,7 +179,8 @@ export function lookupsDraft(
     [tag, ...members.map(({ digest }) => digest)].join();
   return checksDraft(view, stack, (group) => {
     const lookup = found.find((one) => keyOf(one.group) === keyOf(group));
-    return lookup && nextCheck(view, group, lookup, nowMs);
+    const newer = hasFeature(view, 'newerTags') ? lookup?.newer : undefined;
+    return lookup && nextCheck(view, group, { ...lookup, newer }, nowMs);
   });
 }
 
@@ -181,11 +190,43 @@ export function checksDraft(
   name: string,
   change: (group: TagGroup) => TagCheck | undefined,
 ): Draft {
-  const stack = view.row(Table.stacks, name);
-  if (stack === undefined) throw new ShoalError('notFound', `stack ${name} not found`);
-  return tagsDraft(stack, {
+  return tagsDraft(storedStack(view, name), {
     checks: tagGroups(view, name).flatMap((group) => change(group) ?? group.check ?? []),
   });
+}
+
+/** The group's newer tags that no schedule of its stack has mentioned, each with its repository. */
+export function unmentionedTags(view: StoreView, { stack, check }: TagGroup): readonly string[] {
+  const mentions = view.row(Table.stacks, stack)?.tags?.mentions ?? [];
+  return (check ? newerOf(check) : []).filter(
+    (one) => !mentions.some(({ newer }) => newer === one),
+  );
+}
+
+/** Records those tags as mentioned. The notifiers send each new entry. */
+export function mentionsDraft(view: StoreView, group: TagGroup, atMs: number): Draft {
+  const stack = storedStack(view, group.stack);
+  const added = unmentionedTags(view, group).map((newer) =>
+    newTagMention({ tag: group.tag, newer, atMs }),
+  );
+  const all = [...(stack.tags?.mentions ?? []), ...added];
+  // A tag that is still the newest stays, or it would be mentioned again.
+  const isKept = ({ newer }: TagMention, at: number): boolean =>
+    at >= all.length - mentionsMax ||
+    (stack.tags?.checks ?? []).some((check) => newerOf(check).includes(newer));
+  return tagsDraft(stack, { mentions: all.filter(isKept) });
+}
+
+function newerOf({ tag, newer }: TagCheck): readonly string[] {
+  return [newer?.sameMajor, newer?.laterMajor].flatMap((one) =>
+    one ? `${repositoryOf(tag)}:${one}` : [],
+  );
+}
+
+function storedStack(view: StoreView, name: string): StackRow {
+  const stack = view.row(Table.stacks, name);
+  if (stack === undefined) throw new ShoalError('notFound', `stack ${name} not found`);
+  return stack;
 }
 
 /** Adds to a change set that the parts have moved their tags, so that no schedule repeats or undoes that. */

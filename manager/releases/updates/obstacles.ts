@@ -5,11 +5,13 @@ import type { Activity } from '../../operations/activity.ts';
 import { rulingOn } from '../../operations/ruling.ts';
 import { releaseWork } from '../../operations/turns.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
+import { joinedServiceIds } from '../../specs/shares.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { replicasUnder } from '../../store/replicas.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
+import { containerCause, containerDatabases } from '../../volumes/rules/seen-databases.ts';
 import { unrepairedFailure } from '../checkpoints/retention.ts';
 import { serviceCondition } from '../current-condition.ts';
 import { volumesOfStack } from '../stack-volumes.ts';
@@ -79,6 +81,26 @@ export function whyManual(view: StoreView, { members }: TagGroup): string | unde
   if (judged.every((spec) => isScheduled(spec) || replicasUnder(spec, undefined) === 0))
     return 'its services are stopped or cron jobs, so no verdict is possible';
   return undefined;
+}
+
+/**
+ * Names a database in a container that a release puts at risk. No checkpoint has that data.
+ * @param replaced the ids of the services that get new tasks, which their sidecars then get too
+ */
+export function whyDataAtRisk(
+  view: StoreView,
+  stack: string,
+  replaced: readonly string[],
+  runsJob = false,
+): string | undefined {
+  const isReplaced = ({ id, current }: ServiceRow): boolean =>
+    [id, ...joinedServiceIds(view, current.spec)].some((one) => replaced.includes(one));
+  return servicesOfStack(view, stack).flatMap((row) =>
+    containerDatabases(view, row)
+      // Another service may write to a mounted file.
+      .filter(({ mount }) => runsJob || mount !== undefined || isReplaced(row))
+      .map((one) => `${row.current.spec.name} ${containerCause(one)}`),
+  )[0];
 }
 
 /** Says why the schedules of a stack have no rights. */

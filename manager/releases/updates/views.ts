@@ -4,10 +4,12 @@ import {
   Table,
   CheckpointState,
   ReleaseState,
+  type NewerTags,
   type Release,
   type SeenImage,
+  type TagMention,
 } from '../../../proto/gen/objects.ts';
-import type { ImageNotice, ServiceImage } from '../../../proto/http/updates.ts';
+import type { ImageNotice, ServiceImage, TagNotice } from '../../../proto/http/updates.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { dataRollbackAdvice, failureAdvice } from '../checkpoints/advice.ts';
@@ -24,6 +26,7 @@ export function serviceImage(view: StoreView, group: TagGroup, member: TagMember
     Running: member.digest,
     CheckedAt: check && formatRfc3339(check.atMs),
     Schedule: setting || undefined,
+    NewerTags: check?.newer && newerTagsView(check.newer),
   };
   const latest = isChecked(group) ? check?.images.at(-1) : undefined;
   const error = check?.error;
@@ -44,6 +47,17 @@ export function serviceImage(view: StoreView, group: TagGroup, member: TagMember
     ? `release ${last.number} has failed; the next day's window tries again`
     : undefined;
   return { ...common, State: 'outdated', Latest: latest.digest, Reason: obstacle ?? retry };
+}
+
+function newerTagsView({ sameMajor, laterMajor, error }: NewerTags): ServiceImage['NewerTags'] {
+  if (error) return { State: 'unknown', Reason: error };
+  const State = sameMajor || laterMajor ? 'found' : 'none';
+  return { State, SameMajor: sameMajor || undefined, LaterMajor: laterMajor || undefined };
+}
+
+export function tagNotice(Stack: string, { tag: Tag, newer: Newer }: TagMention): TagNotice {
+  const Text = `${Stack} runs ${Tag}, and its registry has ${Newer}. To use that, change the tag in the Compose file, and deploy`;
+  return { Stack, Tag, Newer, Text };
 }
 
 /** The command names a service, because another tag of the stack may have an image that has failed. */

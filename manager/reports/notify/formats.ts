@@ -82,6 +82,7 @@ function linesOf(
     ]),
     ...groupProblems(Ended).map(({ cause }) => [`Ended: ${cause.Cause}`]),
     ...(data.Images ?? []).map(({ Text }) => [`Image: ${Text}`]),
+    ...(data.Tags ?? []).map(({ Text }) => [`Tag: ${Text}`]),
   ].map((lines) => lines.map((line) => clipped(escape(line), lineBytesMax)));
   // Effects are left out first, and remedies before causes.
   const cut = (count: number): string[] => entries.map((lines) => lines.slice(0, count).join('\n'));

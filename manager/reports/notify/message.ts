@@ -12,7 +12,7 @@ import {
   type ProblemKind,
   type ProblemSubject,
 } from '../../../proto/http/problems.ts';
-import type { ImageNotice } from '../../../proto/http/updates.ts';
+import type { ImageNotice, TagNotice } from '../../../proto/http/updates.ts';
 import { counted } from '../timeline/names.ts';
 import { openProblems, type ProblemChanges } from './problem-tracker.ts';
 import { clipped } from './text.ts';
@@ -42,6 +42,7 @@ interface Changes extends ProblemChanges {
   readonly verdicts: readonly ReleaseVerdict[];
   readonly failovers: readonly VolumeFailover[];
   readonly images?: readonly ImageNotice[];
+  readonly tags?: readonly TagNotice[];
   readonly lost: number;
 }
 
@@ -69,9 +70,19 @@ export function changesMessage(envelope: Envelope, changes: Changes): Notificati
     .filter(fits);
   const Ended = ended.map(storedProblem).filter(fits);
   const Images = changes.images?.length ? changes.images.filter(fits) : undefined;
+  const Tags = changes.tags?.length ? changes.tags.filter(fits) : undefined;
   const open = openProblems(stored).map(storedProblem);
   const counts = { Omitted, Open: open.length, OpenCauses: countCauses(open), Lost: lost };
-  const data = { Title: titleOf(changes), Began, Ended, Releases, Failovers, Images, ...counts };
+  const data = {
+    Title: titleOf(changes),
+    Began,
+    Ended,
+    Releases,
+    Failovers,
+    Images,
+    Tags,
+    ...counts,
+  };
   return message('shoal.changes', envelope, data);
 }
 
@@ -94,7 +105,8 @@ function message(
   };
 }
 
-function titleOf({ began, ended, verdicts, failovers, images = [], lost }: Changes): string {
+function titleOf(changes: Changes): string {
+  const { began, ended, verdicts, failovers, images = [], tags = [], lost } = changes;
   const failed = verdicts.filter(({ Succeeded }) => !Succeeded).length;
   const counts = [
     [lost, 'message', 'lost'],
@@ -104,6 +116,7 @@ function titleOf({ began, ended, verdicts, failovers, images = [], lost }: Chang
     [failed, 'release', 'failed'],
     [verdicts.length - failed, 'release', 'succeeded'],
     [images.length, 'new image', 'found'],
+    [tags.length, 'newer tag', 'found'],
   ] as const;
   const parts = counts
     .filter(([count]) => count > 0)

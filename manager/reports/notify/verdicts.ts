@@ -6,8 +6,8 @@ import {
   type NotifierState,
 } from '../../../proto/gen/objects.ts';
 import type { ReleaseVerdict, VolumeFailover } from '../../../proto/http/notifiers.ts';
-import type { ImageNotice } from '../../../proto/http/updates.ts';
-import { undoAdvice, imageNotice } from '../../releases/updates/views.ts';
+import type { ImageNotice, TagNotice } from '../../../proto/http/updates.ts';
+import { undoAdvice, imageNotice, tagNotice } from '../../releases/updates/views.ts';
 import { releaseSentence } from '../../releases/verdict.ts';
 import type { StoreView } from '../../store/view.ts';
 import { homeName } from '../../volumes/rules/copies.ts';
@@ -21,11 +21,12 @@ interface NewVerdicts {
   readonly verdicts: readonly ReleaseVerdict[];
   readonly failovers: readonly VolumeFailover[];
   readonly images: readonly ImageNotice[];
+  readonly tags: readonly TagNotice[];
   /** What to store together with the message. */
   readonly stored: Pick<NotifierState, 'releases' | 'releasesAfterMs'>;
 }
 
-/** Finds the ended releases, the failovers and the new images of which the notifier has not been told. */
+/** Finds the ended releases, the failovers, the new images and the newer tags of which the notifier has not been told. */
 export function newVerdicts(view: StoreView, state: NotifierState): NewVerdicts {
   const told = new Set(state.releases.map(({ id }) => id));
   const isNew = ({ id, endedAtMs }: AnnouncedRelease): boolean =>
@@ -53,9 +54,15 @@ export function newVerdicts(view: StoreView, state: NotifierState): NewVerdicts 
       }),
     ),
   );
+  const mentioned = view.rows(Table.stacks).flatMap(({ id, tags }) =>
+    (tags?.mentions ?? []).flatMap((one) => {
+      const mark = newAnnouncedRelease({ id: `${id} ${one.newer}`, endedAtMs: one.atMs });
+      return isNew(mark) ? { mark, notice: tagNotice(id, one) } : [];
+    }),
+  );
   const newestFirst = [
     ...state.releases,
-    ...[...promoted, ...found].map(({ mark }) => mark),
+    ...[...promoted, ...found, ...mentioned].map(({ mark }) => mark),
     ...fresh.map(({ release: { id, endedAtMs } }) => newAnnouncedRelease({ id, endedAtMs })),
   ].toSorted((left, right) => right.endedAtMs - left.endedAtMs);
   const releasesAfterMs = Math.max(
@@ -80,5 +87,6 @@ export function newVerdicts(view: StoreView, state: NotifierState): NewVerdicts 
     return { Volume, Node, Text };
   });
   const images = found.map(({ notice }) => notice);
-  return { verdicts, failovers, images, stored: { releases, releasesAfterMs } };
+  const tags = mentioned.map(({ notice }) => notice);
+  return { verdicts, failovers, images, tags, stored: { releases, releasesAfterMs } };
 }

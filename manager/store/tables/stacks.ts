@@ -126,7 +126,11 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
       property: 'tags',
       versionProperty: 'statusVersion',
       isDeletable: true,
-      levelOf: () => featureLevel.imageUpdates,
+      levelOf: ({ checks, mentions }: StackTags) =>
+        levelNeeded({
+          imageUpdates: true,
+          newerTags: mentions.length > 0 || checks.some(({ newer }) => newer),
+        }),
     },
   ],
 });

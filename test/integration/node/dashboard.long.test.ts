@@ -354,7 +354,9 @@ test("a stack's images are checked, and an update sends back what its plan has s
   // The fake engine has no registry.
   await page.route('**/outdated', (route) => {
     const State = route.request().method() === 'POST' ? 'outdated' : 'unknown';
-    return route.fulfill({ json: [{ Service: 'api', Tag: 'blog:1', State, Reason: markup }] });
+    const NewerTags = { State: 'found', SameMajor: '1.10', LaterMajor: '2.0' };
+    const image = { Service: 'api', Tag: 'blog:1.9', State, Reason: markup, NewerTags };
+    return route.fulfill({ json: [image] });
   });
   const sealed = { Basis: 'basis', Lookups: 'lookups' };
   const Questions = [{ ID: 'major/api', Text: markup }];
@@ -373,6 +375,7 @@ test("a stack's images are checked, and an update sends back what its plan has s
   });
   await reopen();
   await card('Images').getByText(markup).waitFor();
+  await card('Images').getByText('Newer tags: 1.10, 2.0').waitFor();
   expect(await card('Images').getByRole('button').allTextContents()).toEqual(['Check now']);
   await confirm('Check', card('Images'));
   await card('Images').getByRole('button', { name: 'Update' }).click();

@@ -1,4 +1,5 @@
 import type { EngineImages } from '../../../common/ports/engine-images.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
 import { FakeEngineHttp } from '../../lib/api-fixture.ts';
 import type { FakeEngine } from '../../lib/fakes/engine/fake-engine.ts';
 import { familiarReference } from '../../lib/fakes/engine/program.ts';
@@ -56,6 +57,12 @@ export class Registry {
         const [refusal, build] = [engine.refusal('lookup', reference), this.find(reference)];
         if (refusal || !build) return { refusal: refusal?.message ?? 'manifest unknown' };
         return { digest: build.digest, architectures: [] };
+      },
+      // Each publication also brings a version, which the schedule must mention and never apply.
+      listTags: async (reference) => {
+        const refusal = engine.refusal('lookup', reference);
+        if (refusal) throw new ShoalError('unavailable', refusal.message);
+        return this.#builds.filter(({ tag }) => tag === reference).map((_, at) => `${at + 1}`);
       },
       describeBuild: async (reference, signal) => {
         const { RepoDigests } = await engine.inspectImage(reference, signal);

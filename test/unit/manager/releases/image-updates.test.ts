@@ -1,146 +1,22 @@
 // `shoal outdated`, `shoal stack update` and the schedules of `x-shoal.updates`.
 import { beforeEach, describe, expect, test } from 'vitest';
-import { systemCalendar as calendar } from '../../../../common/platform/calendar.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { admitService } from '../../../../manager/controlapi/services/admission.ts';
-import { UpdateScheduler } from '../../../../manager/controlapi/updates/schedule-job.ts';
 import { expendableOn } from '../../../../manager/releases/checkpoints/retention.ts';
 import { keptCheckpoints } from '../../../../manager/specs/stack.ts';
-import { newVerdicts } from '../../../../manager/reports/notify/verdicts.ts';
-import { imageUpdateFindings } from '../../../../manager/reports/problems/image-updates.ts';
-import { CheckpointState, newNotifierState, Table } from '../../../../proto/gen/objects.ts';
-import { newPlatform } from '../../../../proto/gen/specs.ts';
-import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
-
-const hourMs = 3_600_000;
-const digestOf = (letter) => `sha256:${letter.repeat(64)}`;
-const volumes = { data: { name: 'shop_data' } };
-const after = (name, condition) => ({ [name]: { condition, required: true } });
-const app = {
-  db: { volumes: [{ type: 'volume', source: 'data', target: '/data' }] },
-  migrate: { image: 'app:1', depends_on: after('db', 'service_started') },
-  web: { image: 'app:1', depends_on: after('migrate', 'service_completed_successfully') },
-};
-const atOnce = 'apply 00:00-24:00 after 0s';
-const keyed = (updates, more = {}) => ({ volumes, 'x-shoal': { updates, ...more } });
-
-class Rig extends ReleasesRig {
-  /** A letter for each tag's digest, or the registry's error. The default is `a`. */
-  tags = {};
-  architectures = ['amd64'];
-  /** What a node finds in an image, by `tag@letter`. */
-  builds = {};
-  problems = [];
-  messages = [];
-  /** The hour of each background lookup, by tag. */
-  asked = {};
-  #notifier = newNotifierState();
-
-  constructor(options?) {
-    super(options);
-    this.advance(Date.UTC(2030, 0, 1) - this.fixture.wallMs);
-    this.nowMs = 0;
-    this.caller.context.actor = { kind: 'user', name: 'local' };
-    this.caller.lookUpImage = async (tag) => {
-      this.lookups.push(tag);
-      const { digest, refusal: message } = this.#registry(tag);
-      const platforms = this.architectures.map((architecture) => newPlatform({ architecture }));
-      return digest ? { kind: 'found', digest, platforms } : { kind: 'unpinned', message };
-    };
-  }
-
-  override answerCall = (_, { image }) => {
-    if (image === undefined) return undefined;
-    if (!image.includes('@')) {
-      (this.asked[image] ??= []).push(new Date(this.fixture.wallMs).getUTCHours());
-      return this.#registry(image);
-    }
-    const build = this.builds[image.replace(/sha256:(.).*/, '$1')];
-    if (build instanceof Error) throw build;
-    return { created: '2029-06-01T00:00:00Z', database: '', fingerprint: image, ...build };
-  };
-
-  #registry(tag) {
-    const [value = 'a', { architectures }] = [this.tags[tag], this];
-    return { digest: value.length === 1 ? digestOf(value) : '', refusal: value, architectures };
-  }
-
-  get releases() {
-    return this.view.row(Table.stacks, 'shop').releases;
-  }
-
-  override async finish({ Plan, Release }) {
-    for (
-      let left = 1000;
-      Release && left > 0 && !(await this.status(Release, Plan.Stack)).EndedAt;
-      left -= 1
-    )
-      this.run(1000);
-    return { Plan, ...(Release && (await this.status(Release, Plan.Stack))) };
-  }
-
-  /** One pass of a leader that remembers nothing. */
-  pass() {
-    const { proposer, api } = this;
-    const log = { at: (_, text, { error }) => expect.fail(`${text}: ${error.message}`) };
-    const clock = { wallMs: () => this.fixture.wallMs };
-    const parts = { proposer, newSetId: proposer.newSetId, api, calendar, clock, log };
-    const calls = { channelTo: (id) => api.channelTo(id), problems: async () => this.problems };
-    return new UpdateScheduler({ ...parts, ...calls }, 0).pass(new AbortController().signal);
-  }
-
-  async live(hours) {
-    for (let left = hours; left > 0; left -= 1) {
-      await this.pass();
-      await this.finish({ Plan: { Stack: 'shop' }, Release: this.releases.history.at(-1).number });
-      const { verdicts, images, stored } = newVerdicts(this.view, this.#notifier);
-      this.#notifier = { ...this.#notifier, ...stored };
-      const all = [...verdicts.filter(({ Text }) => Text.startsWith('scheduled')), ...images];
-      this.messages.push(...all.map(({ Text, Undo }) => (Undo ? `${Text} | ${Undo}` : Text)));
-      this.advance(hourMs - (this.fixture.wallMs % hourMs));
-      this.run();
-    }
-  }
-
-  /** Deploys, moves a tag, and sets the key. */
-  async schedule(services, more = keyed(atOnce), tags = { 'app:1': 'b' }) {
-    await this.deploy(services, { volumes });
-    this.tags = tags;
-    this.started.length = 0;
-    return await this.deploy(services, more);
-  }
-
-  letters(...names) {
-    return names.map((name) => this.named(name).current.spec.task.container.image.at(-1)).join('');
-  }
-
-  async updateImages(request = {}) {
-    this.started.length = 0;
-    return await this.finish(await this.api.updates.update(this.caller, 'shop', request));
-  }
-
-  async outdated() {
-    const all = await this.api.updates.check(this.caller, 'shop');
-    return all.map(({ Service, State, Reason }) => [Service, State, Reason ?? []].flat().join(' '));
-  }
-
-  async stop(name) {
-    await this.api.stacks.command(this.caller, 'shop', {
-      Verb: 'stop',
-      Waves: [[this.named(name).id]],
-    });
-    this.run(2000);
-  }
-
-  findings() {
-    return imageUpdateFindings({ view: this.view, nowMs: this.fixture.wallMs }).map(
-      ({ cause }) => cause,
-    );
-  }
-}
+import { CheckpointState, Table } from '../../../../proto/gen/objects.ts';
+import {
+  app,
+  atOnce,
+  digestOf,
+  hourMs,
+  keyed,
+  UpdatesRig,
+  volumes,
+} from '../../../lib/manager/updates-rig.ts';
 
 let rig;
-beforeEach(() => void (rig = new Rig()));
+beforeEach(() => void (rig = new UpdatesRig()));
 
 describe('outdated', () => {
   test('asks once for each tag, and never for a written digest', async () => {
@@ -173,6 +49,34 @@ describe('outdated', () => {
     await expect(rig.updateImages()).rejects.toThrow(cause);
     rig.tags = {};
     expect([await rig.outdated(), rig.findings()]).toEqual([['web up-to-date'], []]);
+  });
+});
+
+describe('a database in a container', () => {
+  const plain = { web: { image: 'app:1' }, cache: {} };
+  const cause = 'shop_cache keeps Redis data in /data/dump.rdb';
+
+  test('holds back its own image, and not one that is due with it', async () => {
+    await rig.schedule(plain, keyed(atOnce), { 'app:1': 'b', 'cache:1': 'c' });
+    rig.findDump('cache');
+    await rig.live(30);
+    expect(rig.letters('web', 'cache')).toBe('ba');
+    expect(rig.messages).toEqual([
+      expect.stringContaining('images of web'),
+      expect.stringContaining(cause),
+    ]);
+  });
+
+  const restart = { web: { condition: 'service_started', required: true, restart: true } };
+  test.each([
+    ['runs a job', { ...app, cache: {} }, `all that migrate changes: ${cause}`],
+    ['restarts it', { ...plain, cache: { depends_on: restart } }, '/data/dump.rdb'],
+    ['replaces what it joins', { ...plain, cache: { pid: 'service:web' } }, '/data/dump.rdb'],
+  ])('holds back an update that %s', async (_, services, text) => {
+    await rig.schedule(services);
+    rig.findDump('cache');
+    await rig.live(30);
+    expect([rig.started, rig.messages]).toEqual([[], [expect.stringContaining(text)]]);
   });
 });
 
@@ -278,7 +182,7 @@ describe('a schedule', () => {
     await expect(rig.start(app, keyed('apply 3:00-4:00 Berlin'))).rejects.toThrow(
       'Berlin is no time zone',
     );
-    await expect(new Rig({ level: 5 }).start(app, keyed('notify'))).rejects.toThrow(
+    await expect(new UpdatesRig({ level: 5 }).start(app, keyed('notify'))).rejects.toThrow(
       '0.6.0 or later',
     );
   });
