@@ -425,6 +425,8 @@ export interface ImageDetails {
   /** The paths that the image declares as volumes; absent if there are none. */
   readonly Volumes?: readonly string[];
   readonly Pgdata?: string;
+  /** The result of `majorVersionIn`; absent if it is empty. */
+  readonly Database?: string;
   /** The reverse proxies that the image's own labels and variables configure; absent if there are none. */
   readonly Proxies?: readonly string[];
 }

@@ -1,46 +1,148 @@
-// Tells a database's major version, within which its files stay compatible in both directions.
+// The one-way steps between the versions of a database: after such a step, the earlier version may not read the data.
+import { canonicalTag } from './image-reference.ts';
 
-/** Each product with its official image, the prefix of that image's version variable, and the numbers in a major version. */
+/** Each product with its official image, the start of that image's version variable, and the numbers whose change is one-way. */
 const products: readonly (readonly [
   name: string,
   image: string,
-  prefix: string,
+  variable: string,
   numbers: number,
 ])[] = [
-  ['PostgreSQL', 'postgres', 'PG', 1],
-  ['MariaDB', 'mariadb', 'MARIADB', 2],
-  ['MySQL', 'mysql', 'MYSQL', 2],
-  ['MongoDB', 'mongo', 'MONGO', 2],
-  ['Redis', 'redis', 'REDIS', 1],
-  ['Valkey', 'valkey/valkey', 'VALKEY', 1],
-  ['RabbitMQ', 'rabbitmq', 'RABBITMQ', 1],
-  ['InfluxDB', 'influxdb', 'INFLUXDB', 1],
-  ['Cassandra', 'cassandra', 'CASSANDRA', 1],
-  ['CouchDB', 'couchdb', 'COUCHDB', 1],
-  ['Neo4j', 'neo4j', 'NEO4J', 1],
-  ['Prometheus', 'prom/prometheus', 'PROMETHEUS', 1],
+  ['PostgreSQL', 'postgres', 'PG_(?:MAJOR|VERSION)=', 1],
+  // A Debian version may begin with an epoch.
+  ['MariaDB', 'mariadb', String.raw`MARIADB_(?:MAJOR|VERSION)=(?:\d:)?`, 2],
+  ['MySQL', 'mysql', 'MYSQL_(?:MAJOR|VERSION)=', 2],
+  ['MongoDB', 'mongo', 'MONGO_(?:MAJOR|VERSION)=', 2],
+  // Minor versions raise the version of the dump's format, and a server refuses a higher one. Some images have only the URL.
+  ['Redis', 'redis', 'REDIS_(?:VERSION=|DOWNLOAD_URL=.*/(?:redis-)?)', 2],
+  ['Valkey', 'valkey/valkey', 'VALKEY_VERSION=', 2],
+  ['RabbitMQ', 'rabbitmq', 'RABBITMQ_VERSION=', 2],
+  ['InfluxDB', 'influxdb', 'INFLUXDB_VERSION=', 2],
+  ['Cassandra', 'cassandra', 'CASSANDRA_VERSION=', 2],
+  ['CouchDB', 'couchdb', 'COUCHDB_VERSION=', 1],
+  ['Neo4j', 'neo4j', 'NEO4J_(?:VERSION=|TARBALL=neo4j-[a-z]+-)', 2],
+  // The official image sets no variable, so only its tag tells.
+  ['Prometheus', 'prom/prometheus', 'PROMETHEUS_VERSION=', 1],
 ];
 
-/** Reads an image's `NAME=value` entries. The result is empty, or such as `PostgreSQL 17`. */
+const debianSuites: Readonly<Record<string, number>> = { bullseye: 11, bookworm: 12, trixie: 13 };
+
+/** A tag or an older node may tell only the first of the numbers, and no system. */
+interface Version {
+  readonly text: string;
+  readonly product: string;
+  readonly numbers: readonly number[];
+  /** The system whose C library sorts PostgreSQL's text, or empty. */
+  readonly system: string;
+}
+
+export interface VersionStep {
+  /** `collation` is the same PostgreSQL on another system. A change of the product is an `upgrade`. */
+  readonly kind: 'upgrade' | 'downgrade' | 'collation';
+  readonly from: Version;
+  readonly to: Version;
+}
+
+/** Reads an image's `NAME=value` entries. The result is empty, or such as `Redis 8.6` or `PostgreSQL 17 on Debian 13`. */
 export function majorVersionIn(environment: readonly string[]): string {
-  const found = products.flatMap(([name, , prefix, numbers]) => {
-    // A Debian version may begin with an epoch.
-    const entry = new RegExp(
-      String.raw`^${prefix}_(?:MAJOR|VERSION)=(?:\d:)?${majorPattern(numbers)}`,
-    );
-    const major = environment.map((one) => entry.exec(one)?.[1]).find(Boolean);
-    return major ? `${name} ${major}` : [];
+  const find = (pattern: string): string | undefined =>
+    environment.map((one) => new RegExp(`^${pattern}`).exec(one)?.[1]).find(Boolean);
+  // The packages for Debian 12 have been named both `pgdg120` and `pgdg12`. The images for Alpine build from source.
+  const debian = find(String.raw`PG_VERSION=.*\.pgdg(9|[1-9]\d)0?\+`);
+  const system = debian ? `Debian ${debian}` : find('(DOCKER_PG_LLVM_DEPS)=') && 'Alpine';
+  const found = products.flatMap(([name, , variable, numbers]) => {
+    const version = find(variable + numbersPattern(numbers, numbers));
+    return version ? versionText(name, version, system) : [];
   });
   return found.join(' and ');
 }
 
-/** True for a canonical tag such as `postgres:17-alpine`, which its publisher keeps within one major version. */
-export function tagFixesMajor(tag: string): boolean {
-  return products.some(([, image, , numbers]) =>
-    new RegExp(`^${image}:${majorPattern(numbers)}`).test(tag),
-  );
+/** What the tag of an official image says of its version, in the form of `majorVersionIn`. */
+export function versionOfTag(image: string): string {
+  const tag = canonicalTag(image);
+  const suite = Object.keys(debianSuites).find((name) => tag.endsWith(`-${name}`));
+  const system = suite ? `Debian ${debianSuites[suite]}` : /-alpine/.test(tag) ? 'Alpine' : '';
+  for (const [name, repository, , numbers] of products) {
+    const version = new RegExp(`^${repository}:${numbersPattern(1, numbers)}`).exec(tag)?.[1];
+    if (version) return versionText(name, version, system);
+  }
+  return '';
 }
 
-function majorPattern(numbers: number): string {
-  return String.raw`v?(\d{1,4}(?:\.\d{1,4}){${numbers - 1}})`;
+/** True for a canonical tag such as `postgres:17` or `redis:8`, which its publisher keeps within one major version. */
+export function tagFixesMajor(tag: string): boolean {
+  const [version] = parse(versionOfTag(tag));
+  // The first number of these products names no release series.
+  const isShort = /^(?:MariaDB|MySQL|MongoDB) \d+$/.test(version?.text ?? '');
+  return version !== undefined && !isShort;
+}
+
+/** Compares two results of `majorVersionIn` or `versionOfTag`. */
+export function stepBetween(old: string, next: string): VersionStep | 'none' | 'unknown' {
+  const [olds, nexts] = [parse(old), parse(next)];
+  const shared = olds.flatMap((from) =>
+    nexts.filter(({ product }) => product === from.product).map((to) => compare(from, to)),
+  );
+  const [[from], [to]] = [olds, nexts];
+  if (shared.length === 0) return from && to ? { kind: 'upgrade', from, to } : 'unknown';
+  const step = shared.find((one) => typeof one === 'object');
+  return step ?? (shared.includes('unknown') ? 'unknown' : 'none');
+}
+
+/** True if no image of the tag is a one-way step from another, as for `redis:8.6` or `postgres:17-trixie`. */
+export function tagFixesVersion(tag: string): boolean {
+  const text = versionOfTag(tag);
+  return stepBetween(text, text) === 'none' && !/^PostgreSQL \d+$/.test(text);
+}
+
+/** PostgreSQL leaves the files of another major version alone, and exits. */
+export function isPostgresMajor({ kind, from, to }: VersionStep): boolean {
+  return kind !== 'collation' && from.product === 'PostgreSQL' && to.product === 'PostgreSQL';
+}
+
+export const postgresGuide = 'the guide docs/guides/postgres-upgrade.md';
+
+/** Says what a step does to the data of `service`. A schedule's notice has room for 250 characters. */
+export function stepText(service: string, step: VersionStep): string {
+  const change = `${service} changes from ${step.from.text} to ${step.to.text}`;
+  if (step.kind === 'collation')
+    return `${change}, which may sort text differently. Afterwards, ${reindexAdvice(step)}.`;
+  if (step.kind === 'downgrade') return `${change}, which may not read the newer version's data.`;
+  const guide = isPostgresMajor(step) ? ` See ${postgresGuide}.` : '';
+  return `${change}, which may refuse its data or convert it for good.${guide}`;
+}
+
+export function unknownText(service: string, database: string, why: string): string {
+  return `${service} runs ${database}, and may get another major version: ${why}.`;
+}
+
+/** PostgreSQL records a collation's version from 15 on, and only that of glibc. */
+export function reindexAdvice({ from, to }: VersionStep): string {
+  const isRecorded = (to.numbers[0] ?? 0) >= 15 && ![from.system, to.system].includes('Alpine');
+  const refresh = isRecorded ? ' and "ALTER DATABASE name REFRESH COLLATION VERSION"' : '';
+  return `run "REINDEX DATABASE name"${refresh} in each database, also in template1`;
+}
+
+function compare(from: Version, to: Version): ReturnType<typeof stepBetween> {
+  const difference = from.numbers.map((one, at) => (to.numbers[at] ?? one) - one).find(Boolean);
+  if (difference) return { kind: difference > 0 ? 'upgrade' : 'downgrade', from, to };
+  if (from.system !== to.system)
+    return from.system && to.system ? { kind: 'collation', from, to } : 'unknown';
+  const wanted = products.find(([name]) => name === from.product)?.[3] ?? 0;
+  return Math.min(from.numbers.length, to.numbers.length) < wanted ? 'unknown' : 'none';
+}
+
+function parse(versions: string): readonly Version[] {
+  return versions.split(' and ').flatMap((text) => {
+    const [, product, numbers = '', system = ''] = /^(\w+) ([\d.]+)(?: on (.+))?$/.exec(text) ?? [];
+    return product ? { text, product, numbers: numbers.split('.').map(Number), system } : [];
+  });
+}
+
+function versionText(product: string, version: string, system: string | undefined): string {
+  return `${product} ${version}${product === 'PostgreSQL' && system ? ` on ${system}` : ''}`;
+}
+
+function numbersPattern(min: number, max: number): string {
+  return String.raw`v?(\d{1,4}(?:\.\d{1,4}){${min - 1},${max - 1}})`;
 }

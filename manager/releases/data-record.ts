@@ -1,6 +1,6 @@
 // The record of a stack's data: which service has or had which data at which path. The volume's row says where that data is.
 import { containerPathOf } from '../../common/pure/image-volumes.ts';
-import { VolumeLabel } from '../../common/pure/labels.ts';
+import { labelWord, VerbLabel, VolumeLabel } from '../../common/pure/labels.ts';
 import {
   encodeDataMount,
   newDataMount,
@@ -20,6 +20,7 @@ import { volumeRow } from '../volumes/rules/users.ts';
 import { givenToStack } from './given-variables.ts';
 import { overlaps } from './host-paths.ts';
 import { isMember, keptReleases, partsOf, servicesOfStack } from '../specs/stack.ts';
+import { pinnedImage } from '../specs/image-pin.ts';
 import { pgdataIn } from '../../common/pure/databases.ts';
 
 export function mountsOf(spec: ServiceSpec | undefined): readonly Mount[] {
@@ -44,7 +45,10 @@ export function placeOf({ source, volumeSubpath }: Mount): string {
 /** What the first replica of a service writes to. */
 export function dataOfSpec(view: StoreView, spec: ServiceSpec): readonly DataMount[] {
   const { image = '', env } = spec.task?.container ?? {};
-  const user = { service: spec.name, image, pgdata: pgdataIn(env) };
+  const isPinned =
+    hasFeature(view, 'databaseVersions') && labelWord(spec.labels, VerbLabel.pull) !== 'true';
+  const images = { image, pinnedImage: isPinned ? pinnedImage(view, spec) : '' };
+  const user = { service: spec.name, ...images, pgdata: pgdataIn(env) };
   const own = writtenBy(spec).map((mount) => {
     const target = containerPathOf(mount.target);
     const points = mountPointsOf(view, { serviceId: '', spec, slot: mainSlotOf(view, spec) });

@@ -99,6 +99,7 @@ export function restorationOf(view: StoreView, release: Release, nowMs: number):
   const judged = new Map<string, PartProgress>();
   for (const part of partsOf(view, release)) {
     if (part.before === undefined || part.step === undefined) continue;
+    if (release.keptImages.has(part.spec.name)) continue;
     const service = serviceOfPart(view, part);
     const { state, error } = part.step;
     const restored = (): Condition =>

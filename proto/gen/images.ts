@@ -270,7 +270,7 @@ export function readRegistryImage(reader: Reader): RegistryImage {
 export interface ImageBuild {
   /** RFC 3339, or empty. */
   readonly created: string;
-  /** The major version of the database in the image, such as `PostgreSQL 17`. Empty if its variables name none. */
+  /** The version of the database in the image, as far as a change is one-way, such as `Redis 8.6`. Empty if its variables name none. */
   readonly database: string;
   /** A hash of the layers and the configuration. */
   readonly fingerprint: string;
@@ -418,6 +418,8 @@ export interface FetchImageResponse {
   readonly isInspected: boolean;
   /** The `PGDATA` that the image sets, if any. */
   readonly pgdata: string;
+  /** See `ImageBuild`. Since 0.7.0. */
+  readonly database: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -428,6 +430,7 @@ export function newFetchImageResponse(fields: Partial<FetchImageResponse> = {}):
     volumePaths: fields.volumePaths ?? noItems,
     isInspected: fields.isInspected ?? false,
     pgdata: fields.pgdata ?? '',
+    database: fields.database ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -448,16 +451,18 @@ export function writeFetchImageResponse(writer: Writer, value: FetchImageRespons
   for (const item of value.volumePaths) writer.string(5922, item);
   if (value.isInspected) writer.bool(5928, value.isInspected);
   if (value.pgdata !== '') writer.string(5938, value.pgdata);
+  if (value.database !== '') writer.string(5946, value.database);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const fetchImageResponseFields: readonly number[] = [740, 741, 742];
+const fetchImageResponseFields: readonly number[] = [740, 741, 742, 743];
 
 export function readFetchImageResponse(reader: Reader): FetchImageResponse {
   const value: Draft<FetchImageResponse> = {
     volumePaths: noItems,
     isInspected: false,
     pgdata: '',
+    database: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -471,6 +476,9 @@ export function readFetchImageResponse(reader: Reader): FetchImageResponse {
         break;
       case 5938:
         value.pgdata = reader.string('pgdata');
+        break;
+      case 5946:
+        value.database = reader.string('database');
         break;
       default:
         unknown = reader.skip(tag, fetchImageResponseFields, unknown);

@@ -3032,6 +3032,8 @@ export interface VolumeCopy {
   readonly isReplaceable: boolean;
   /** The copy is the mounted file system of a pair. */
   readonly isPair: boolean;
+  /** The content of `database_file`, if that is a `PG_VERSION`. Since 0.7.0. */
+  readonly databaseVersion: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -3050,6 +3052,7 @@ export function newVolumeCopy(fields: Partial<VolumeCopy> = {}): VolumeCopy {
     isOnlyShipped: fields.isOnlyShipped ?? false,
     isReplaceable: fields.isReplaceable ?? false,
     isPair: fields.isPair ?? false,
+    databaseVersion: fields.databaseVersion ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -3082,10 +3085,11 @@ export function writeVolumeCopy(writer: Writer, value: VolumeCopy): void {
   if (value.isOnlyShipped) writer.bool(1120, value.isOnlyShipped);
   if (value.isReplaceable) writer.bool(1128, value.isReplaceable);
   if (value.isPair) writer.bool(2640, value.isPair);
+  if (value.databaseVersion !== '') writer.string(2650, value.databaseVersion);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeCopyFields: readonly number[] = [1, 2, 3, 4, 130, 131, 132, 133, 140, 141, 330];
+const volumeCopyFields: readonly number[] = [1, 2, 3, 4, 130, 131, 132, 133, 140, 141, 330, 331];
 
 export function readVolumeCopy(reader: Reader): VolumeCopy {
   const value: Draft<VolumeCopy> = {
@@ -3100,6 +3104,7 @@ export function readVolumeCopy(reader: Reader): VolumeCopy {
     isOnlyShipped: false,
     isReplaceable: false,
     isPair: false,
+    databaseVersion: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -3140,6 +3145,9 @@ export function readVolumeCopy(reader: Reader): VolumeCopy {
         break;
       case 2640:
         value.isPair = reader.bool('isPair');
+        break;
+      case 2650:
+        value.databaseVersion = reader.string('databaseVersion');
         break;
       default:
         unknown = reader.skip(tag, volumeCopyFields, unknown);
@@ -8330,6 +8338,8 @@ export interface DataMount {
   readonly isOfImage: boolean;
   /** The `PGDATA` that the service sets, if any. */
   readonly pgdata: string;
+  /** The image with its digest, which a database gets again after its removal. Empty after a pull. Needs the feature `databaseVersions`. */
+  readonly pinnedImage: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -8344,6 +8354,7 @@ export function newDataMount(fields: Partial<DataMount> = {}): DataMount {
     volume: fields.volume ?? '',
     isOfImage: fields.isOfImage ?? false,
     pgdata: fields.pgdata ?? '',
+    pinnedImage: fields.pinnedImage ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8368,10 +8379,11 @@ export function writeDataMount(writer: Writer, value: DataMount): void {
   if (value.volume !== '') writer.string(42, value.volume);
   if (value.isOfImage) writer.bool(48, value.isOfImage);
   if (value.pgdata !== '') writer.string(58, value.pgdata);
+  if (value.pinnedImage !== '') writer.string(66, value.pinnedImage);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const dataMountFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+const dataMountFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
 
 export function readDataMount(reader: Reader): DataMount {
   const value: Draft<DataMount> = {
@@ -8382,6 +8394,7 @@ export function readDataMount(reader: Reader): DataMount {
     volume: '',
     isOfImage: false,
     pgdata: '',
+    pinnedImage: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8408,6 +8421,9 @@ export function readDataMount(reader: Reader): DataMount {
       case 58:
         value.pgdata = reader.string('pgdata');
         break;
+      case 66:
+        value.pinnedImage = reader.string('pinnedImage');
+        break;
       default:
         unknown = reader.skip(tag, dataMountFields, unknown);
     }
@@ -8422,6 +8438,8 @@ export interface ImagePaths {
   readonly paths: readonly string[];
   /** The `PGDATA` that the image sets, if any. */
   readonly pgdata: string;
+  /** See `ImageBuild`. Needs the feature `databaseVersions`. */
+  readonly database: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -8432,6 +8450,7 @@ export function newImagePaths(fields: Partial<ImagePaths> = {}): ImagePaths {
     image: fields.image ?? '',
     paths: fields.paths ?? noItems,
     pgdata: fields.pgdata ?? '',
+    database: fields.database ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8452,16 +8471,18 @@ export function writeImagePaths(writer: Writer, value: ImagePaths): void {
   if (value.image !== '') writer.string(10, value.image);
   for (const item of value.paths) writer.string(18, item);
   if (value.pgdata !== '') writer.string(26, value.pgdata);
+  if (value.database !== '') writer.string(34, value.database);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const imagePathsFields: readonly number[] = [1, 2, 3];
+const imagePathsFields: readonly number[] = [1, 2, 3, 4];
 
 export function readImagePaths(reader: Reader): ImagePaths {
   const value: Draft<ImagePaths> = {
     image: '',
     paths: noItems,
     pgdata: '',
+    database: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8475,6 +8496,9 @@ export function readImagePaths(reader: Reader): ImagePaths {
         break;
       case 26:
         value.pgdata = reader.string('pgdata');
+        break;
+      case 34:
+        value.database = reader.string('database');
         break;
       default:
         unknown = reader.skip(tag, imagePathsFields, unknown);
@@ -9321,6 +9345,11 @@ export interface Release {
   readonly nodeIds: readonly string[];
   /** The command that has stopped services while the release was in progress. */
   readonly interruption: string;
+  /**
+   * The databases that its rollback has left on their new image, by their name in the Compose file. A service that one of them has
+   * replaced has an empty image. Needs the feature `databaseVersions`.
+   */
+  readonly keptImages: ReadonlyMap<string, string>;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -9361,6 +9390,7 @@ export function newRelease(fields: Partial<Release> = {}): Release {
     beganAtMs: fields.beganAtMs ?? 0,
     nodeIds: fields.nodeIds ?? noItems,
     interruption: fields.interruption ?? '',
+    keptImages: fields.keptImages ?? noEntries,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -9447,10 +9477,11 @@ export function writeRelease(writer: Writer, value: Release): void {
   if (value.beganAtMs !== 0) writer.uint64(8720, value.beganAtMs, 'Release.beganAtMs');
   for (const item of value.nodeIds) writer.string(8730, item);
   if (value.interruption !== '') writer.string(8738, value.interruption);
+  writer.stringMap(8746, value.keptImages);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150, 750, 760, 761, 762, 800, 801, 820, 830, 845, 846, 847, 930, 970, 1083, 1090, 1091, 1092];
+const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150, 750, 760, 761, 762, 800, 801, 820, 830, 845, 846, 847, 930, 970, 1083, 1090, 1091, 1092, 1093];
 
 export function readRelease(reader: Reader): Release {
   const value: Draft<Release> = {
@@ -9487,6 +9518,7 @@ export function readRelease(reader: Reader): Release {
     beganAtMs: 0,
     nodeIds: noItems,
     interruption: '',
+    keptImages: noEntries,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -9617,6 +9649,9 @@ export function readRelease(reader: Reader): Release {
         break;
       case 8738:
         value.interruption = reader.string('interruption');
+        break;
+      case 8746:
+        value.keptImages = reader.stringEntry('keptImages', value.keptImages);
         break;
       default:
         unknown = reader.skip(tag, releaseFields, unknown);

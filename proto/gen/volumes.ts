@@ -446,6 +446,8 @@ export interface InspectVolumesRequest {
   readonly digest: boolean;
   /** `free_bytes` is at least this, if the node can free that much. */
   readonly wantedBytes: number;
+  /** Also look for a database in each copy, as the inventory does. Since 0.7.0. */
+  readonly contents: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -457,6 +459,7 @@ export function newInspectVolumesRequest(fields: Partial<InspectVolumesRequest> 
     measure: fields.measure ?? false,
     digest: fields.digest ?? false,
     wantedBytes: fields.wantedBytes ?? 0,
+    contents: fields.contents ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -478,10 +481,11 @@ export function writeInspectVolumesRequest(writer: Writer, value: InspectVolumes
   if (value.measure) writer.bool(16, value.measure);
   if (value.digest) writer.bool(1200, value.digest);
   if (value.wantedBytes !== 0) writer.uint64(1208, value.wantedBytes, 'InspectVolumesRequest.wantedBytes');
+  if (value.contents) writer.bool(1216, value.contents);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const inspectVolumesRequestFields: readonly number[] = [1, 2, 150, 151];
+const inspectVolumesRequestFields: readonly number[] = [1, 2, 150, 151, 152];
 
 export function readInspectVolumesRequest(reader: Reader): InspectVolumesRequest {
   const value: Draft<InspectVolumesRequest> = {
@@ -489,6 +493,7 @@ export function readInspectVolumesRequest(reader: Reader): InspectVolumesRequest
     measure: false,
     digest: false,
     wantedBytes: 0,
+    contents: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -505,6 +510,9 @@ export function readInspectVolumesRequest(reader: Reader): InspectVolumesRequest
         break;
       case 1208:
         value.wantedBytes = reader.uint64('wantedBytes');
+        break;
+      case 1216:
+        value.contents = reader.bool('contents');
         break;
       default:
         unknown = reader.skip(tag, inspectVolumesRequestFields, unknown);

@@ -44,6 +44,8 @@ export interface Project {
   }[];
   readonly externalVolumes: readonly string[];
   readonly prune: boolean;
+  /** For a plan: it is that of `compose pull`, so a removed database gives up the digest that it has kept. */
+  readonly isPull?: boolean | undefined;
   readonly checkpoint?: CheckpointMode | undefined;
   readonly checkpointLimits?: CheckpointLimits;
   readonly updates?: ProjectUpdates | undefined;

@@ -43,7 +43,8 @@ export interface TreeUsage {
 export type VolumeContents = Pick<
   VolumeCopy,
   'database' | 'databaseFile' | 'hasOwnFiles' | 'isOnlyShipped' | 'isReplaceable'
->;
+> &
+  Partial<Pick<VolumeCopy, 'databaseVersion'>>;
 
 export interface DeviceVolume {
   readonly name: string;

@@ -14,6 +14,7 @@ import { runSteps } from './team/run-steps.ts';
 import { tagSteps } from './team/tag-steps.ts';
 import { tokenSteps } from './team/token-steps.ts';
 import { variableSteps } from './team/variable-steps.ts';
+import { versionSteps } from './team/version-steps.ts';
 import { undoSteps } from './team/undo-steps.ts';
 import { updateSteps } from './team/update-steps.ts';
 
@@ -73,4 +74,8 @@ describe('commands that overlap', () => {
 
 describe('image updates', () => {
   updateSteps(cluster);
+});
+
+describe('database versions', () => {
+  versionSteps(cluster);
 });

@@ -35,8 +35,8 @@ export function imageFetchCalls(
       } finally {
         running.delete(fetch);
       }
-      const { paths, pgdata } = await executor().imagePaths(assignment, signal);
-      return newFetchImageResponse({ volumePaths: paths, pgdata, isInspected: true });
+      const { paths, pgdata, database } = await executor().imagePaths(assignment, signal);
+      return newFetchImageResponse({ volumePaths: paths, pgdata, database, isInspected: true });
     },
   });
 }

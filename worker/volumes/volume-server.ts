@@ -1,7 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { VolumeUser, EngineApi } from '../../common/ports/engine-api.ts';
 import type { ServerCall } from '../../common/ports/rpc.ts';
-import type { HostVolume, TreeUsage } from '../../proto/ports/volume-host.ts';
+import type { VolumeContents, HostVolume, TreeUsage } from '../../proto/ports/volume-host.ts';
 import { isShoalError, refused, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
@@ -79,7 +79,7 @@ export class VolumeServer implements NodeVolumesServer {
   }
 
   async inspectVolumes(
-    { names, measure, digest, wantedBytes }: InspectVolumesRequest,
+    { names, measure, digest, wantedBytes, contents }: InspectVolumesRequest,
     { signal }: ServerCall,
   ): Promise<InspectVolumesResponse> {
     const { copies, nodeId, clock } = this.#parts;
@@ -93,11 +93,14 @@ export class VolumeServer implements NodeVolumesServer {
       signal,
     );
     const digests = await digestsOf({ host, clock }, digest ? volumes : [], signal);
+    const found = new Map<string, VolumeContents | undefined>();
+    for (const volume of contents ? volumes : [])
+      found.set(volume.name, await host.contents?.(volume, signal));
     return newInspectVolumesResponse({
       ...(await copies.storageFor(wantedBytes, signal)),
       copies: kept.map((copy) =>
         newCopyDetails({
-          copy,
+          copy: { ...copy, ...found.get(copy.name) },
           previewId: previews.get(copy.name) ?? '',
           usage: usages.get(copy.name),
           digest: digests.get(copy.name),

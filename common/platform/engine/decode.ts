@@ -18,6 +18,7 @@ import { imageIdentitySinceMinor } from '../../pure/image-reference.ts';
 import { isOlder } from '../../pure/engine-versions.ts';
 import { listOf, mapOf, member, numberOf, textMapOf, textOf, textsOf } from './parse.ts';
 import { isHiddenFromTraefik, proxiesAskedFor } from '../../pure/proxy-marks.ts';
+import { majorVersionIn } from '../../pure/database-versions.ts';
 import { pgdataIn } from '../../pure/databases.ts';
 
 /**
@@ -242,8 +243,10 @@ export function readImage(body: unknown, apiVersion: string): ImageDetails {
   if (isHiddenFromTraefik(labels)) labels.delete('traefik.enable');
   const Proxies = proxiesAskedFor(labels, textsOf(config, 'Env'));
   const Pgdata = pgdataIn(textsOf(config, 'Env'));
+  const Database = majorVersionIn(textsOf(config, 'Env'));
   return {
     ...(Pgdata === '' ? {} : { Pgdata }),
+    ...(Database === '' ? {} : { Database }),
     ...(Volumes.length === 0 ? {} : { Volumes }),
     ...(Proxies.length === 0 ? {} : { Proxies }),
     ...(member(body, 'Descriptor') === undefined ? {} : { HasDescriptor: true }),

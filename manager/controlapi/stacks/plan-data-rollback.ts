@@ -38,6 +38,8 @@ import { serviceNamed } from '../services/service.ts';
 import { askNodes } from '../volumes/survey.ts';
 import type { Nodes } from './local-images.ts';
 import type { Goal, PlanContext } from './plan.ts';
+import { keptImageOf } from '../../releases/kept-databases.ts';
+import { withImage } from './plan-images.ts';
 import { goalOfRelease } from './rollback.ts';
 import { volumeRow, volumesOfService } from '../../volumes/rules/users.ts';
 import { isSameUnforced } from '../../releases/exemptions.ts';
@@ -182,7 +184,10 @@ export function goalWithData(
     if (Message) draft.warnings.push({ Message });
   }
   const written = new Set(data.omitted.map(({ name }) => name));
-  const services = goal.services.map((one) => {
+  const services = goal.services.map((found) => {
+    // A rollback since the target has left the database, and so the data of that instant, on a later version.
+    const kept = keptImageOf(stack, found.name, { after: target.number, before: data.before });
+    const one = kept ? { ...found, spec: withImage(found.spec, kept, []) } : found;
     const row = serviceNamed(view, one.spec.name);
     // A failed release has put back the spec that it found.
     const then =

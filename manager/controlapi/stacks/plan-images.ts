@@ -15,6 +15,7 @@ import { platformText } from '../images/image-copies.ts';
 import { isPushed, pushedVersion, type ImageUser } from '../services/image.ts';
 import { serviceNamed } from '../services/service.ts';
 import { isImageReference } from '../validate/image-reference.ts';
+import { leftImage } from './left-images.ts';
 import { pinnedImage, pinOf, unpinnedText } from '../../specs/image-pin.ts';
 
 /** Stands for an image that is yet to be built. A plan does not show it. */
@@ -44,6 +45,10 @@ export async function chooseImages(
     const spec = withLoginOf(current, service.spec);
     const known = knownChoice(view, { ...service, spec, stack, scope }, current, pending);
     if (known !== undefined) return known;
+    const left = current || service.pull ? undefined : leftImage(view, stack, spec);
+    const again = left && (await choose({ ...service, spec: withImage(spec, left, []) }));
+    // The tag stands in for an image that neither the registry nor a node has any more.
+    if (again && again.doubt?.kind !== 'missing') return again;
     const { image = '', registryAuth = '' } = spec.task?.container ?? {};
     const answer = await lookUp(image, registryAuth, service.pull);
     const kept = keptImage(spec, current);

@@ -40,6 +40,7 @@ import { onStack, rulingOn } from '../../operations/ruling.ts';
 import type { OperationKind } from '../../operations/table.ts';
 import { freshView } from '../fresh-view.ts';
 import { busyText, requestObstacle, withTurnWarnings } from './busy.ts';
+import { withVersionQuestions } from './plan-versions.ts';
 import { PlanLookups } from './plan-lookups.ts';
 
 const keyBytes = 32;
@@ -142,7 +143,8 @@ export class Planner {
       goalOf,
     );
     if (planned.plan.Denied === true) return planned;
-    const sealed = { ...planned, plan: { ...planned.plan, Lookups: lookups.sealed } };
+    const asked = project.oneOff ? planned : await withVersionQuestions(nodes, planned, project);
+    const sealed = { ...asked, plan: { ...asked.plan, Lookups: lookups.sealed } };
     return planSettings({ ...this.#parts, view, actor: caller.context.actor }, sealed, project);
   }
 

@@ -29,6 +29,7 @@ import { backwardTransition } from '../../volumes/transition/of-release.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { onStack, rulingOn } from '../../operations/ruling.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
+import { databasesToKeep } from '../../releases/kept-databases.ts';
 import { turnWarnings } from './busy.ts';
 import { withKeptObjects } from './kept-objects.ts';
 
@@ -135,7 +136,12 @@ function beforeUpdate({ stored, draft }: PlanContext, release: Release): readonl
 }
 
 /** Says what a rollback does to the release in progress. */
-export function stopPlan(view: StoreView, stack: string, active: Release): StackPlan {
+export function stopPlan(
+  view: StoreView,
+  stack: string,
+  active: Release,
+  nowMs: number,
+): StackPlan {
   const Data = active.data?.phase === DataPhase.dataSwapped ? instantOf(active.data) : undefined;
   const held = Data
     ? '; the services that it has not started stay STOPPED: see "shoal status"'
@@ -153,8 +159,11 @@ export function stopPlan(view: StoreView, stack: string, active: Release): Stack
     ),
     stacks: [],
   };
+  const row = view.row(Table.stacks, stack);
+  const kept = row && active.hasFallback ? databasesToKeep(view, row, active, nowMs) : [];
   const Warnings = [
-    { Message: stopText(view.row(Table.stacks, stack), active) + held },
+    { Message: stopText(row, active) + held },
+    ...kept.map(({ text }) => ({ Message: text })),
     ...turnWarnings(rulingOn(view, wanted)),
   ];
   const lists = { Services: [], Creates: [], Errors: [], Warnings };

@@ -73,6 +73,8 @@ import { whyUnstoppable, lastCommitted, swapText } from '../../releases/data-rol
 import { deletionDraft } from '../../releases/checkpoints/retention.ts';
 import { freshView } from '../fresh-view.ts';
 import { releaseActivities } from './activities.ts';
+import { renewalChange } from './left-images.ts';
+import { withVersionQuestions } from './plan-versions.ts';
 import { foreignNameMask } from '../limits/masks.ts';
 
 const nothingPending: Pick<Project, 'pendingImages' | 'pendingTrees'> = {
@@ -149,6 +151,10 @@ export class StackControl implements StackApi {
   async plan(caller: ReleaseCaller, stack: string, project: Project): Promise<http.StackPlan> {
     const staging = await this.#planner.staging(caller.context, stack);
     const planned = await this.#planner.planProject(staging, caller, { stack }, project);
+    const renewal = (view: StoreView): ReturnType<typeof renewalChange> =>
+      project.isPull && !planned.plan.Denied ? renewalChange(view, stack, project) : undefined;
+    if (renewal(staging.proposer.view))
+      await submitAnyway(this.#parts, caller.context, (view) => renewal(view) ?? stagingChange([]));
     return this.#planner.shown(
       await expectCheckpoint(this.#planner.nodes(caller.context), this.#parts.streams, planned),
       project.timeoutSeconds,
@@ -252,12 +258,10 @@ export class StackControl implements StackApi {
     const target = rollbackTarget(staging.proposer.view, stack, row, { to, mayBeHeld });
     const goalOf = (context: PlanContext): Goal =>
       data ? goalWithData(context, target, data, request) : goalWithoutData(context, target);
-    const checked = await this.#planner.plan(
-      staging,
-      caller,
-      { stack, runsJobs: false, accepted: request.HostPaths },
-      goalOf,
-    );
+    const nodes = this.#planner.nodes(caller.context);
+    const options = { stack, runsJobs: false, accepted: request.HostPaths };
+    const planned = await this.#planner.plan(staging, caller, options, goalOf);
+    const checked = await withVersionQuestions(nodes, planned, { returning: data?.volumes });
     const kind = data ? 'data-rollback' : 'rollback';
     if (request.PlanOnly === true) {
       const plan = withTarget(
@@ -265,7 +269,6 @@ export class StackControl implements StackApi {
         target,
         data,
       );
-      const nodes = this.#planner.nodes(caller.context);
       const gone = data ? await replacedDataWarnings(nodes, data) : [];
       return { Plan: { ...plan, Warnings: [...plan.Warnings, ...gone] } };
     }
@@ -406,7 +409,7 @@ export class StackControl implements StackApi {
       if (why) throw new ShoalError('conflict', `${releaseTitle(name, active)} ${why}`);
     };
     checkStoppable(view);
-    const Plan = stopPlan(view, name, active);
+    const Plan = stopPlan(view, name, active, this.#planner.nowMs());
     if (request.PlanOnly === true) return { Plan };
     if (request.Basis && request.Basis !== active.id) throw stalePlan(name);
     if (active.state !== ReleaseState.releaseRunning) return { Plan, Release: active.number };

@@ -1,5 +1,11 @@
 // Asks a service's nodes about its running image and the next one. A registry's lookup tells nothing but the digest.
-import { tagFixesMajor } from '../../../common/pure/database-versions.ts';
+import {
+  stepBetween,
+  stepText,
+  tagFixesMajor,
+  tagFixesVersion,
+  unknownText,
+} from '../../../common/pure/database-versions.ts';
 import { databaseAtPath, serverOfImage } from '../../../common/pure/databases.ts';
 import type { ImageBuild } from '../../../proto/gen/images.ts';
 import type { SeenImage } from '../../../proto/gen/objects.ts';
@@ -7,6 +13,7 @@ import type { PlanQuestion } from '../../../proto/http/stacks.ts';
 import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import { imageFetchesClient, imageOriginsClient } from '../../../proto/rpc/images.ts';
 import { deadlines } from '../../deadlines.ts';
+import { isServerName } from '../../releases/database-changes.ts';
 import type { TagMember } from '../../releases/updates/tags.ts';
 import { fetchRequestOf, imageOf } from '../../specs/image-fetch.ts';
 import { pinnedImage } from '../../specs/image-pin.ts';
@@ -78,7 +85,7 @@ export async function compareBuilds(
   return sameAs && !other && same > 0 && same === samples.length ? { sameAs } : {};
 }
 
-/** Asks about each database whose major version changes, or may change. */
+/** Asks about each database that takes a one-way step, or may take one. */
 export async function versionQuestions(
   nodes: Nodes,
   move: Move,
@@ -87,30 +94,25 @@ export async function versionQuestions(
   const ask = async (member: TagMember): Promise<readonly PlanQuestion[]> => {
     const { name, row } = member;
     const [task] = sampleTasks(nodes.view, row);
-    const old = (await runningBuild(nodes, member))?.database;
+    const old = (await runningBuild(nodes, member))?.database ?? '';
     const database = old || databaseOf(nodes.view, row);
     if (!database) return [];
     const next =
       old && task
         ? await unlessFailed(nextBuild(nodes, task, move, pullMs), nodes.signal)
         : undefined;
-    if (old && old === next?.database) return [];
+    // A node of 0.6.0 names fewer numbers.
+    const step = old && old === next?.database ? 'none' : stepBetween(old, next?.database ?? '');
+    if (typeof step === 'object') return [planQuestion(`major/${name}`, stepText(name, step))];
+    // The release compares the versions again once it has the image.
+    if (step === 'none' || tagFixesMajor(move.group.tag)) return [];
     const why =
       old && !next
         ? 'its node has not pulled the new image yet'
         : 'the version of an image is not known';
-    const question = next?.database
-      ? planQuestion(
-          `major/${name}`,
-          `${name} changes from ${old} to ${next.database}, which may refuse its data or convert it for good.`,
-        )
-      : planQuestion(
-          `version/${name}`,
-          `${name} runs ${database}, and may get another major version: ${why}.`,
-        );
-    return [question];
+    return [planQuestion(`version/${name}`, unknownText(name, database, why))];
   };
-  if (tagFixesMajor(move.group.tag)) return [];
+  if (tagFixesVersion(move.group.tag)) return [];
   const servers = move.group.members.filter(
     ({ row, digest }) => !row.job && digest !== move.digest,
   );
@@ -124,7 +126,7 @@ function databaseOf(view: StoreView, { id, current: { spec } }: ServiceRow): str
     serverOfImage(imageOf(spec), [...command, ...args]),
     ...seenDatabases(view, id).map(({ database }) => database),
     ...mounts.filter(({ readOnly }) => !readOnly).map(({ target }) => databaseAtPath(target, env)),
-  ].find((name) => name && name !== 'SQLite' && name !== 'RocksDB');
+  ].find(isServerName);
 }
 
 /** One task with the service's image for each architecture, running ones first. */

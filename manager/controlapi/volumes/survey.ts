@@ -37,6 +37,7 @@ interface CopyQuery extends VolumeQuery {
   /** Undefined for all volumes. */
   readonly names: readonly string[] | undefined;
   readonly digest?: boolean;
+  readonly contents?: boolean;
   /** See `volumeViews`. */
   readonly withKept?: boolean;
 }
@@ -121,14 +122,14 @@ export async function askNodes(
 async function askNode(
   { channelTo }: Pick<VolumeParts, 'channelTo'>,
   { id, status }: NodeRow,
-  { names = [], measure, digest = false }: CopyQuery,
+  { names = [], measure, digest = false, contents = false }: CopyQuery,
   signal: AbortSignal,
 ): Promise<NodeAnswer> {
   if (status.state === NodeState.nodeDown) return 'it is down';
   if (status.description?.capabilities.includes(Capability.volumes) === false)
     return 'it runs an older release of Shoal';
   try {
-    const request = newInspectVolumesRequest({ names: [...names], measure, digest });
+    const request = newInspectVolumesRequest({ names: [...names], measure, digest, contents });
     const options = { signal, deadlineMs: deadlines.volumeInspectMs };
     return (await nodeVolumesClient(channelTo(id)).inspectVolumes(request, options)).copies;
   } catch (error) {

@@ -3,6 +3,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import {
   newStackData,
+  StepState,
   Table,
   type ImagePaths,
   type StackMemory,
@@ -20,8 +21,11 @@ import type { Finding } from '../../volumes/transition/transition.ts';
 import { currentData, knownImages } from '../data-record.ts';
 import { needsOfRelease } from '../needed-fetches.ts';
 import { faultWith } from '../progress.ts';
-import { partsOf, putRelease, readReleases } from '../../specs/stack.ts';
-import type { Scope } from './steps.ts';
+import { partsOf, putRelease, putStep, readReleases, readStep } from '../../specs/stack.ts';
+import { noChange, type Scope } from './steps.ts';
+import { stepText } from '../../../common/pure/database-versions.ts';
+import { databaseData, stepOf } from '../database-changes.ts';
+import { databasesToKeep } from '../kept-databases.ts';
 import { isEnforced } from '../../../proto/http/stacks.ts';
 import { unchangedBecause } from '../../../common/pure/unchanged-cause.ts';
 import { planQuestion } from '../../../proto/http/plan-questions.ts';
@@ -48,11 +52,15 @@ export function memoryDraft(stack: StackRow, change: Partial<StackMemory>): Draf
 export function checkFetched(scope: Scope, fetches: ImageFetches | undefined): ReturnType<Stage> {
   const { view, stack, release } = scope;
   const needs = needsOfRelease(view, release).flatMap((one) => one.needs);
-  const learned = [...(fetches?.declaredPaths(needs) ?? [])];
+  const learned = [...(fetches?.declaredPaths(needs) ?? [])].map(
+    ([image, one]) =>
+      [image, hasFeature(view, 'databaseVersions') ? one : { ...one, database: '' }] as const,
+  );
   if (learned.length === 0 || !hasFeature(view, 'dataRecords')) return [];
   if (!stack.memory.data && learned.every(([, { paths }]) => paths.length === 0)) return [];
   const known = knownImages(view, stack.id);
-  const keyOf = (one?: ImagePaths): string => JSON.stringify([one?.paths, one?.pgdata]);
+  const keyOf = (one?: ImagePaths): string =>
+    JSON.stringify([one?.paths, one?.pgdata, one?.database]);
   if (learned.some(([image, one]) => keyOf(known.get(image)) !== keyOf(one))) {
     const parts = view.rowsBy(Table.releaseParts, stackKey(stack.id));
     const used = new Set(parts.map(({ spec }) => spec.service && imageOf(spec.service)));
@@ -63,19 +71,45 @@ export function checkFetched(scope: Scope, fetches: ImageFetches | undefined): R
   const transition = forwardTransition(view, stack.id, release);
   // The plan has settled what does not depend on the images, with facts that only the client had.
   const settled = checkTransition({ ...transition, images: new Map() }).map(({ text }) => text);
-  const open = checkTransition(transition).find(
+  const open = [...checkTransition(transition), ...unaskedSteps(scope)].find(
     (one) => blocks(one, stack.releases.answers) && !settled.includes(one.text),
   );
   if (open === undefined) return [];
   const cause =
     open.effect === 'ask'
-      ? `${open.text} To continue without it, repeat the command with --accept ${shellQuote(open.id)}`
+      ? `${open.text} To continue${open.id.startsWith('major/') ? '' : ' without it'}, repeat the command with --accept ${shellQuote(open.id)}`
       : `${open.service} cannot be released: ${open.text}`;
   const fault = faultWith(open.service, unchangedBecause(cause));
   const refuses = partsOf(view, release).filter(
     ({ spec }) => release.isScheduled && spec.name === open.service,
   );
   return [{ kind: 'fatal', fault, refuses }];
+}
+
+/** The plan of an image update trusts a tag such as `postgres:17` if the pull takes too long. */
+function unaskedSteps({ view, stack, release }: Scope): readonly Finding[] {
+  return (release.isUpdate ? partsOf(view, release) : []).flatMap(({ spec: { name, service } }) => {
+    const data = service && databaseData(view, stack.memory.data?.mounts ?? [], service);
+    const step = data && stepOf(knownImages(view, stack.id), data);
+    if (typeof step !== 'object' || stack.releases.answers.includes(`version/${name}`)) return [];
+    return { effect: 'ask', id: `major/${name}`, service: name, text: stepText(name, step) };
+  });
+}
+
+/** Ends the rollback of the next database that keeps its new spec, and says so in the verdict. */
+export function nextKeeping({ view, stack, release, nowMs }: Scope): Draft | undefined {
+  const [[kept], { failure }] = [databasesToKeep(view, stack, release, nowMs), release];
+  if (!kept || !failure) return undefined;
+  const keptImages = new Map(release.keptImages);
+  for (const { spec } of kept.parts)
+    keptImages.set(spec.name, spec.name === kept.name ? kept.image : '');
+  // The cause may quote a task's output, which must come last.
+  const cause = [...(failure.cause.length > verdictLengthMax ? [] : [kept.text]), failure.cause];
+  const ops = [
+    putRelease(stack, { ...release, keptImages, failure: { ...failure, cause: cause.join('; ') } }),
+    ...kept.parts.map((part) => putStep(part, StepState.stepRestored)),
+  ];
+  return { ...noChange, reads: [readReleases(stack), ...kept.parts.map(readStep)], ops };
 }
 
 function blocks(finding: Finding, answers: readonly string[]): boolean {

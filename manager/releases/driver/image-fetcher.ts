@@ -218,11 +218,15 @@ export class ImageFetcher implements ImageFetches {
   }
 }
 
-function pathsIn(image: string, { volumePaths, pgdata }: FetchImageResponse): ImagePaths {
+function pathsIn(image: string, { volumePaths, pgdata, database }: FetchImageResponse): ImagePaths {
   const paths = volumePaths
     .filter(({ length }) => length <= pathLengthMax)
     .map(containerPathOf)
     .toSorted()
     .slice(0, pathsMax);
-  return newImagePaths({ image, paths, pgdata: pgdata.slice(0, pathLengthMax) });
+  const texts = {
+    pgdata: pgdata.slice(0, pathLengthMax),
+    database: database.slice(0, pathLengthMax),
+  };
+  return newImagePaths({ image, paths, ...texts });
 }

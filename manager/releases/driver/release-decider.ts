@@ -69,7 +69,7 @@ import { extensionFor, extensionStepMs } from '../extensions.ts';
 import { fillCopy } from './copy-steps.ts';
 import { nextCommandStep } from './command-steps.ts';
 import { earlier } from '../../orchestrator/slot/decision-time.ts';
-import { checkedStepBack, checkFetched, nextRecord } from './data-steps.ts';
+import { checkedStepBack, checkFetched, nextKeeping, nextRecord } from './data-steps.ts';
 import { copiesOn, nextExpiry } from '../checkpoints/retention.ts';
 import { frozenEvidence } from '../checkpoints/steps.ts';
 import { awaitData } from './data-rollback.ts';
@@ -359,6 +359,8 @@ function succeed({ view, stack, release, nowMs }: Scope): Draft {
 function rollBack(scope: Scope, now: DecideTime, probes: RollbackProbes): Next {
   const { view, stack, release, nowMs } = scope;
   const parts = partsOf(view, release);
+  const keeping = nextKeeping(scope);
+  if (keeping !== undefined) return keeping;
   // A renamed service gives back what it took over before its predecessor returns.
   const handBack = nextRemoval(scope, (part) => predecessorsOf(parts, part).length > 0);
   if (handBack !== undefined) return handBack;

@@ -14,6 +14,7 @@ import type { StoreView } from '../../store/view.ts';
 import { appliedReleases, recordedDependencies } from '../../specs/compose-dependencies.ts';
 import { imageOf } from '../../specs/image-fetch.ts';
 import { conditionOf } from '../condition.ts';
+import { keptImageOf } from '../kept-databases.ts';
 import {
   currentRelease,
   isMember,
@@ -114,9 +115,11 @@ function releasedPart(view: StoreView, { current: { spec } }: ServiceRow): PartR
 
 /** True if a person has set the service's image with `service update` or `service rollback`. */
 export function isSetByHand(view: StoreView, row: ServiceRow): boolean {
-  const [{ spec }, released] = [row.current, releasedPart(view, row)?.spec.service];
-  const known = view.row(Table.stacks, stackOf(spec))?.tags?.setByHand ?? [];
-  return known.includes(imageOf(spec)) || imageOf(released ?? spec) !== imageOf(spec);
+  const [{ spec }, part] = [row.current, releasedPart(view, row)?.spec];
+  const stack = view.row(Table.stacks, stackOf(spec));
+  if (keptImageOf(stack, part?.name ?? '', { after: 0 }) === imageOf(spec)) return false;
+  const known = stack?.tags?.setByHand ?? [];
+  return known.includes(imageOf(spec)) || imageOf(part?.service ?? spec) !== imageOf(spec);
 }
 
 /** False for a built, pushed or local image, and for a digest that the user has written. */

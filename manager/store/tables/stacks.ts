@@ -70,6 +70,9 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
           imageUpdates: updates !== undefined,
           stackOrigins: origin !== undefined,
           dataRecords: data !== undefined,
+          databaseVersions:
+            data !== undefined &&
+            (data.images.some((one) => one.database) || data.mounts.some((one) => one.pinnedImage)),
           checkpoints: copy !== undefined,
           deployNotes: noteDigests.length > 0,
           composeMounts: pathStates.size > 0,
@@ -93,6 +96,7 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
             [...rest.removed, ...history].some(
               (one) => one.beganAtMs > 0 || one.interruption !== '' || one.failure?.isRemoval,
             ),
+          databaseVersions: [...rest.removed, ...history].some((one) => one.keptImages.size > 0),
           rollbackProbes: history.some(({ siteFailure }) => siteFailure !== ''),
           heldReleases:
             rest.lastNumber > 0 ||

@@ -73,7 +73,9 @@ export function stackRoutes(parts: ApiParts, registries: RegistryLookups): reado
       'POST /shoal/stacks/:name/plan',
       async (call) => {
         const body = await call.body();
-        const plan = await stacks().plan(callerOf(call), call.params.name, projectOf(call, body));
+        // In every release, `compose pull` asks for a plan whose questions it does not read.
+        const project = { ...projectOf(call, body), isPull: !body.flag('KnowsConsent') };
+        const plan = await stacks().plan(callerOf(call), call.params.name, project);
         return planForClient(plan, body);
       },
       slow,
@@ -91,12 +93,16 @@ export function stackRoutes(parts: ApiParts, registries: RegistryLookups): reado
       },
       slow,
     ),
-    shoalRoute('POST /shoal/stacks/:name/rollback', async (call) => {
-      const body = await call.body();
-      const request = readRollback(call, body);
-      const start = await stacks().rollBack(callerOf(call), call.params.name, request);
-      return { ...start, Plan: planForClient(start.Plan, body) };
-    }),
+    shoalRoute(
+      'POST /shoal/stacks/:name/rollback',
+      async (call) => {
+        const body = await call.body();
+        const request = readRollback(call, body);
+        const start = await stacks().rollBack(callerOf(call), call.params.name, request);
+        return { ...start, Plan: planForClient(start.Plan, body) };
+      },
+      slow,
+    ),
     ...updateRoutes(parts, callerOf),
     ...removalRoutes(stacks, callerOf),
     ...oneOffRoutes(parts, callerOf, projectOf),

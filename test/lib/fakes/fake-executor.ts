@@ -106,7 +106,7 @@ export class FakeExecutor implements Executor {
   declaredVolumes: readonly string[] = [];
 
   async imagePaths() {
-    return { image: '', paths: this.declaredVolumes, pgdata: '' };
+    return { image: '', paths: this.declaredVolumes, pgdata: '', database: '' };
   }
 
   async prepare(

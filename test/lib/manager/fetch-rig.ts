@@ -9,6 +9,8 @@ export class FetchRig extends ReleasesRig {
   /** The node and image of each call, as `n1 db:2`. */
   asked = [];
   imagePgdata = {};
+  /** The version of the database that a node finds in an image. */
+  databaseOf = (_image) => '';
   /** What a node does with an image. */
   fetch = async (_image) => undefined;
   archive = async () => undefined;
@@ -22,6 +24,7 @@ export class FetchRig extends ReleasesRig {
     const call = async (nodeId, { image = 'files', keepsCopy }) => {
       const response = {
         isInspected: true,
+        database: this.databaseOf(image),
         pgdata: this.imagePgdata[image.replace(/@.*/, '')] ?? '',
         volumePaths: this.imageVolumes[image.replace(/@.*/, '')] ?? [],
       };

@@ -30,13 +30,13 @@ export class Registry {
     this.#engines = engines;
   }
 
-  publish(tag: string, defect?: Defect): void {
+  publish(tag: string, defect?: Defect, database?: string): void {
     const digest = digestOf(`${tag} ${this.#builds.length}`);
     const reference = `${tag.split(':')[0]}@${digest}`;
     const first = composeImages.find((one) => one.reference === tag);
     this.#builds.push({ tag, digest, defect });
     for (const engine of this.#engines)
-      engine.addImage({ ...first, reference, repoDigests: [reference] });
+      engine.addImage({ ...first, reference, repoDigests: [reference], database });
   }
 
   /** Finds an image by its digest, or else by its tag. Undefined for a built one. */
@@ -65,8 +65,8 @@ export class Registry {
         return this.#builds.filter(({ tag }) => tag === reference).map((_, at) => `${at + 1}`);
       },
       describeBuild: async (reference, signal) => {
-        const { RepoDigests } = await engine.inspectImage(reference, signal);
-        const database = RepoDigests[0]?.startsWith('store@') ? 'Redis 7' : '';
+        const { RepoDigests, Database } = await engine.inspectImage(reference, signal);
+        const database = Database ?? (RepoDigests[0]?.startsWith('store@') ? 'Redis 7' : '');
         return { created: '', database, fingerprint: RepoDigests.join() };
       },
     });

@@ -224,7 +224,8 @@ export class DockerExecutor implements Executor {
     this.#images.forget(image);
     const pushedId = await this.#ensureImage(assignment, false, () => undefined, signal);
     const found = await this.#parts.engine.inspectImage(pushedId ?? image, signal);
-    return { image, paths: found.Volumes ?? [], pgdata: found.Pgdata ?? '' };
+    const { Volumes: paths = [], Pgdata: pgdata = '', Database: database = '' } = found;
+    return { image, paths, pgdata, database };
   }
 
   async prepare(

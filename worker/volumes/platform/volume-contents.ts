@@ -43,6 +43,7 @@ export async function readContents(root: string, signal: AbortSignal): Promise<V
     return {
       database,
       databaseFile: node ?? entry.path,
+      ...(database === 'PostgreSQL' && { databaseVersion: await postgresVersion(entry.place) }),
       hasOwnFiles,
       isOnlyShipped: false,
       isReplaceable: false,
@@ -148,8 +149,17 @@ export async function* walk(
 }
 
 async function isSqlite(place: string): Promise<boolean> {
+  return isSqliteHeader(await firstBytes(place));
+}
+
+async function postgresVersion(place: string): Promise<string> {
+  return /^\d+(?:\.\d+)?(?=\n)/.exec((await firstBytes(place)).toString())?.[0] ?? '';
+}
+
+/** Empty unless the entry is a regular file. */
+async function firstBytes(place: string): Promise<Buffer> {
   await using held = await hold(place);
-  if (held === undefined || !(await held.stat()).isFile()) return false;
+  if (held === undefined || !(await held.stat()).isFile()) return Buffer.alloc(0);
   await using file = await open(pathIn(held));
-  return isSqliteHeader((await file.read(Buffer.alloc(16))).buffer);
+  return (await file.read(Buffer.alloc(16))).buffer;
 }

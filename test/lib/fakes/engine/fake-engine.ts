@@ -442,6 +442,7 @@ export class FakeEngine implements EngineApi {
         RepoTags: [familiarReference(held.image.reference)],
         RepoDigests: held.image.repoDigests ?? [],
         ...(held.image.volumes?.length ? { Volumes: held.image.volumes } : {}),
+        ...(held.image.database ? { Database: held.image.database } : {}),
       };
     });
   }

@@ -56,6 +56,8 @@ export interface FakeImage {
    * pulled.
    */
   readonly isLocal?: boolean;
+  /** The version of the database that its variables name, such as `Redis 8.6`. */
+  readonly database?: string | undefined;
   /** The image's CPU architecture, as a GOARCH name; default `amd64`. */
   readonly architecture?: string;
   readonly pullMs?: number;

@@ -2,7 +2,13 @@
 import { expect, test } from 'vitest';
 import { translateProject } from '../../../../cli/compose/translate/translate.ts';
 import { systemCalendar } from '../../../../common/platform/calendar.ts';
-import { majorVersionIn, tagFixesMajor } from '../../../../common/pure/database-versions.ts';
+import {
+  majorVersionIn,
+  stepBetween,
+  tagFixesMajor,
+  tagFixesVersion,
+  versionOfTag,
+} from '../../../../common/pure/database-versions.ts';
 import { isWindowOpen, parseUpdateSchedule } from '../../../../common/pure/update-schedule.ts';
 
 const keyed = (updates) => ({ 'x-shoal': { updates } });
@@ -51,7 +57,14 @@ test.each([
 });
 
 test.each([
-  ['PG_MAJOR=17 PG_VERSION=17.2-1.pgdg120+1', 'PostgreSQL 17'],
+  ['PG_MAJOR=17 PG_VERSION=17.2-1.pgdg120+1', 'PostgreSQL 17 on Debian 12'],
+  ['PG_MAJOR=17 PG_VERSION=17.6-1.pgdg12+1', 'PostgreSQL 17 on Debian 12'],
+  ['PG_MAJOR=17 PG_VERSION=17.6-1.pgdg13+1', 'PostgreSQL 17 on Debian 13'],
+  ['PG_MAJOR=17 PG_VERSION=17.6 DOCKER_PG_LLVM_DEPS=llvm19-dev', 'PostgreSQL 17 on Alpine'],
+  ['PG_VERSION=17.4', 'PostgreSQL 17'],
+  ['REDIS_VERSION=8.10.1', 'Redis 8.10'],
+  ['REDIS_DOWNLOAD_URL=https://github.com/redis/redis/archive/refs/tags/8.0.2.tar.gz', 'Redis 8.0'],
+  ['NEO4J_TARBALL=neo4j-community-2025.06.0-unix.tar.gz', 'Neo4j 2025.06'],
   ['MARIADB_VERSION=1:11.4.2+maria~ubu2404', 'MariaDB 11.4'],
   ['MYSQL_MAJOR=innovation MYSQL_VERSION=9.1.0-1.el9', 'MySQL 9.1'],
   ['GOSU_VERSION=1.17', ''],
@@ -62,4 +75,30 @@ test.each([
 test('only an official tag with the whole major version fixes it', () => {
   const tags = ['postgres:17-alpine', 'postgres:alpine', 'acme/postgres:1', 'mysql:8', 'mysql:8.4'];
   expect(tags.filter(tagFixesMajor)).toEqual(['postgres:17-alpine', 'mysql:8.4']);
+});
+
+test('a tag fixes the version only with all that makes a step one-way', () => {
+  const tags = [
+    'postgres:17',
+    'postgres:17.6-trixie',
+    'redis:8',
+    'redis:8.6',
+    'prom/prometheus:v3',
+  ];
+  expect(tags.filter(tagFixesVersion)).toEqual([tags[1], tags[3], tags[4]]);
+});
+
+test.each([
+  ['redis:8.6.1', 'redis:8.6.2-alpine', 'none'],
+  ['redis:8.8', 'redis:8.10', 'upgrade'],
+  ['redis:8', 'redis:7.4', 'downgrade'],
+  ['redis:8', 'redis:8.8', 'unknown'],
+  ['redis:7.4', 'valkey/valkey:7.2', 'upgrade'],
+  ['rabbitmq:4.1-management', 'rabbitmq:4.2-management', 'upgrade'],
+  ['postgres:17-bookworm', 'postgres:17-alpine3.22', 'collation'],
+  ['postgres:17', 'postgres:17-alpine', 'unknown'],
+  ['acme/redis:1.0', 'acme/redis:2.0', 'unknown'],
+])('from %s to %s is the step %s', (old, next, kind) => {
+  const step = stepBetween(versionOfTag(old), versionOfTag(next));
+  expect(step.kind ?? step).toBe(kind);
 });

@@ -146,6 +146,9 @@ describe('stack update', () => {
     ['acme/store:1', 'PostgreSQL 17', '', ['version/db']],
     ['acme/postgres:1', '', '', ['version/db']],
     ['redis:8', '', '', []],
+    ['redis:8', 'Redis 8.6', 'Redis 8.8', ['major/db']],
+    ['redis:latest', 'Redis 8', 'Redis 8', []],
+    ['postgres:17', 'PostgreSQL 17 on Debian 12', 'PostgreSQL 17 on Debian 13', ['major/db']],
   ])(
     '%s from "%s" to "%s" asks %j, which a schedule does not answer',
     async (image, old, next, ids) => {

@@ -1,0 +1,173 @@
+// Asks before a deploy or a rollback gives a database's data an image that is a one-way step away.
+import { checkpointLimits } from '../../../common/pure/checkpoint-limits.ts';
+import {
+  isPostgresMajor,
+  postgresGuide,
+  stepBetween,
+  stepText,
+  unknownText,
+  type VersionStep,
+} from '../../../common/pure/database-versions.ts';
+import { serverOfImage } from '../../../common/pure/databases.ts';
+import { canonicalTag, digestOf } from '../../../common/pure/image-reference.ts';
+import { newImagePaths, type DataRollback, type VolumeCopy } from '../../../proto/gen/objects.ts';
+import { planQuestion } from '../../../proto/http/plan-questions.ts';
+import type { PlanQuestion } from '../../../proto/http/stacks.ts';
+import type { Project } from '../../../proto/ports/stack-api.ts';
+import { imageFetchesClient } from '../../../proto/rpc/images.ts';
+import { deadlines } from '../../deadlines.ts';
+import { dataOfSpec, dataRecord, knownImages } from '../../releases/data-record.ts';
+import {
+  changesImage,
+  databaseData,
+  isOfVersion,
+  leavesDirectory,
+  stepOf,
+  versionOf,
+  versionOfFiles,
+  type DatabaseData,
+  type KnownImages,
+} from '../../releases/database-changes.ts';
+import { fetchRequestOf, imageOf } from '../../specs/image-fetch.ts';
+import { pinnedImage } from '../../specs/image-pin.ts';
+import { hasFeature } from '../../store/levels.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import { copiesOf, homeNode, isReporting } from '../../volumes/rules/copies.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
+import { unlessFailed } from '../images/unless-failed.ts';
+import { askNodes } from '../volumes/survey.ts';
+import type { Nodes } from './local-images.ts';
+import type { ServicePlan } from './plan-service.ts';
+import type { Planned } from './plan.ts';
+
+interface Change extends DatabaseData {
+  readonly service: ServicePlan;
+}
+
+/** What the node with the data has answered. */
+interface Facts {
+  readonly images: KnownImages;
+  readonly copy: VolumeCopy | undefined;
+}
+
+/**
+ * Adds the questions. A script needs no answer unless the files show that the new version would refuse them.
+ * @param returning the volumes that a data rollback brings back with their version
+ */
+export async function withVersionQuestions(
+  nodes: Nodes,
+  planned: Planned,
+  {
+    checkpointLimits: given,
+    returning = [],
+  }: Pick<Project, 'checkpointLimits'> & {
+    readonly returning?: DataRollback['volumes'] | undefined;
+  },
+): Promise<Planned> {
+  const [{ view }, { plan, checkpoint }] = [nodes, planned];
+  if (plan.Errors.length > 0) return planned;
+  const record = dataRecord(view, plan.Stack);
+  const changes = planned.services.flatMap((service) => {
+    const data = service.restarts ? databaseData(view, record, service.spec) : undefined;
+    if (!data || returning.some(({ name }) => name === data.mount.volume)) return [];
+    return service.pendingImage || changesImage(view, data) ? { ...data, service } : [];
+  });
+  const ask = async (change: Change): Promise<readonly PlanQuestion[]> => {
+    const facts = await readFacts(nodes, plan.Stack, change);
+    const question = questionOf(view, planned, change, facts);
+    return question ? [question] : [];
+  };
+  const asked = (await Promise.all(changes.map(ask))).flat();
+  if (asked.length === 0) return planned;
+  const Message =
+    'until every manager runs Shoal 0.7.0, a failed release returns a database to its old version, which may no longer read its data';
+  const Warnings = [
+    ...plan.Warnings,
+    ...(hasFeature(view, 'databaseVersions') ? [] : [{ Message }]),
+  ];
+  return {
+    ...planned,
+    checkpoint: checkpoint?.copyLimitMs
+      ? { ...checkpoint, ...checkpointLimits(given, true) }
+      : checkpoint,
+    plan: { ...plan, Warnings, Questions: [...plan.Questions, ...asked] },
+  };
+}
+
+function questionOf(
+  view: StoreView,
+  planned: Planned,
+  change: Change,
+  { images, copy }: Facts,
+): PlanQuestion | undefined {
+  const { name, pendingImage } = change.service;
+  const [ofImages, next] = [stepOf(images, change), versionOf(images, imageOf(change.spec))];
+  const unknown = (why: string): PlanQuestion =>
+    planQuestion(`version/${name}`, unknownText(name, change.database, why), 'optional');
+  // The plan has the running image in place of one that is yet to be pushed.
+  if (pendingImage) return unknown('its new image is not pushed yet');
+  if (leavesDirectory(images, change) && change.mount.pgdata !== change.pgdata) return undefined;
+  // The files know better than the last image, which may never have run on them.
+  const files = versionOfFiles(view, images, change, copy);
+  const ofFiles = stepBetween(files, next);
+  const fitsFiles = isOfVersion(files, next);
+  const step = typeof ofFiles === 'object' ? ofFiles : ofImages;
+  if (step === 'none' || (fitsFiles && step !== 'unknown' && step.kind !== 'collation'))
+    return undefined;
+  if (step === 'unknown') return unknown('the version of an image is not known');
+  const back = wayBack(planned.plan.Stack, change, step);
+  if (step !== ofFiles || !isPostgresMajor(step) || mayConvert(view, planned, change))
+    return planQuestion(`major/${name}`, stepText(name, step) + back, 'optional');
+  const text = `${name} has the data of ${files}, which ${next} cannot read. See ${postgresGuide}.`;
+  return planQuestion(`major/${name}`, text + back);
+}
+
+function wayBack(stack: string, { spec, mount }: Change, { kind }: VersionStep): string {
+  if (kind === 'downgrade')
+    return ` To return its data too, run "shoal stack rollback ${stack} --data".`;
+  // A tag that has moved no longer names the old image.
+  const old = mount.pinnedImage || mount.image;
+  const hasMoved = canonicalTag(old) === canonicalTag(imageOf(spec)) && digestOf(old) !== '';
+  return hasMoved ? ` To keep its version, give it the image ${old}.` : '';
+}
+
+/** True unless a known server starts on the files as they are: an image, an entrypoint or another service may run `pg_upgrade`. */
+function mayConvert(view: StoreView, planned: Planned, { spec, mount }: Change): boolean {
+  const { command = [], args = [] } = spec.task?.container ?? {};
+  if (command.length > 0 || serverOfImage(imageOf(spec), args) === undefined) return true;
+  return planned.services
+    .filter((other) => other.restarts && other.spec.name !== spec.name)
+    .some((other) => dataOfSpec(view, other.spec).some(({ volume }) => volume === mount.volume));
+}
+
+/** Has the node pull the new image. What it cannot tell in time is left to the tags. */
+async function readFacts(nodes: Nodes, stack: string, change: Change): Promise<Facts> {
+  const [{ view, signal }, { spec, mount, service }] = [nodes, change];
+  const images = new Map(knownImages(view, stack));
+  const node = nodeOfData(view, mount.volume);
+  if (!node || service.pendingImage) return { images, copy: undefined };
+  const read = async (image: string, reference: string, keepsCopy: boolean): Promise<void> => {
+    if (images.get(image)?.database && digestOf(image) !== '') return;
+    const request = { ...fetchRequestOf(view, spec), image: reference, keepsCopy };
+    const deadlineMs = keepsCopy ? deadlines.formerImageMs : deadlines.plannedPullMs;
+    const client = imageFetchesClient(nodes.channelTo(node.id));
+    const found = await unlessFailed(client.fetchImage(request, { signal, deadlineMs }), signal);
+    if (found)
+      images.set(image, newImagePaths({ image, database: found.database, pgdata: found.pgdata }));
+  };
+  const query = { names: [mount.volume], measure: false, contents: true };
+  const [answers] = await Promise.all([
+    askNodes(nodes, change.database === 'PostgreSQL' ? [node] : [], query, signal),
+    read(mount.image, mount.pinnedImage || pinnedImage(view, spec, mount.image), true),
+    read(imageOf(spec), pinnedImage(view, spec), false),
+  ]);
+  const answer = answers.get(node.id);
+  return { images, copy: typeof answer === 'object' ? answer[0]?.copy : undefined };
+}
+
+function nodeOfData(view: StoreView, volume: string): NodeRow | undefined {
+  const row = volumeRow(view, volume);
+  const holders = row ? [homeNode(view, row)] : copiesOf(view, volume).map(({ node }) => node);
+  return holders.find(isReporting);
+}

@@ -1,0 +1,103 @@
+// A rollback leaves a database on its new version once that may have changed the data.
+import { isPostgresMajor, reindexAdvice } from '../../common/pure/database-versions.ts';
+import { StepState, TaskState, type Release } from '../../proto/gen/objects.ts';
+import { imageOf } from '../specs/image-fetch.ts';
+import { allReleases, partsOf, predecessorsOf, serviceOfPart } from '../specs/stack.ts';
+import { hasFeature } from '../store/levels.ts';
+import type { ServiceRow } from '../store/rows.ts';
+import type { PartRow, StackRow } from '../store/tables/stacks.ts';
+import { isLive, isPlaced, whyUnplaced } from '../store/task-state.ts';
+import type { StoreView } from '../store/view.ts';
+import { copiesOf } from '../volumes/rules/copies.ts';
+import { conditionOf, type Condition } from './condition.ts';
+import { knownImages } from './data-record.ts';
+import {
+  changesImage,
+  databaseData,
+  isOfVersion,
+  leavesDirectory,
+  stepOf,
+  versionOfFiles,
+  type DatabaseData,
+  type KnownImages,
+} from './database-changes.ts';
+
+export interface KeptDatabase {
+  /** The database's part, and those of the services that it has replaced. */
+  readonly parts: readonly PartRow[];
+  readonly name: string;
+  readonly image: string;
+  readonly text: string;
+}
+
+/** The databases that a rollback of the release would now have to leave as they are. */
+export function databasesToKeep(
+  view: StoreView,
+  stack: StackRow,
+  release: Release,
+  nowMs: number,
+): readonly KeptDatabase[] {
+  if (!hasFeature(view, 'databaseVersions')) return [];
+  const [parts, images] = [partsOf(view, release), knownImages(view, stack.id)];
+  return parts.flatMap((part) => {
+    const [{ name, service: spec }, row] = [part.spec, serviceOfPart(view, part)];
+    if (!spec || !row || part.step?.state !== StepState.stepWritten) return [];
+    // The record stays as it was at the release's start.
+    const data = databaseData(view, stack.memory.data?.mounts ?? [], spec);
+    if (!data || !changesImage(view, data) || leavesDirectory(images, data)) return [];
+    if (release.data?.volumes.some((one) => one.name === data.mount.volume)) return [];
+    if (!mayHaveStarted(view, row, imageOf(spec))) return [];
+    const { state } = conditionOf(view, row, { sinceRevision: part.statusVersion, nowMs });
+    const why = whyKept(view, images, data, state);
+    const group = [part, ...predecessorsOf(parts, part)];
+    return why ? { parts: group, name, image: imageOf(spec), text: `${name} stays on ${why}` } : [];
+  });
+}
+
+/** The new version with the reason, or undefined if the old version can return. */
+function whyKept(
+  view: StoreView,
+  images: KnownImages,
+  data: DatabaseData,
+  state: Condition['state'],
+): string | undefined {
+  const [step, image] = [stepOf(images, data), imageOf(data.spec)];
+  if (typeof step === 'string') {
+    // Some official images of Redis name no version. A successor that does, and that works, is the safe choice.
+    const next = data.database === 'PostgreSQL' ? '' : images.get(image)?.database;
+    const isSafer = step === 'unknown' && next && state !== 'failed';
+    return isSafer ? `${next}, because its old version may no longer read its data` : undefined;
+  }
+  const { kind, from, to } = step;
+  if (kind === 'collation')
+    return `${to.text}, which has started on its data: ${reindexAdvice(step)}`;
+  // Another PostgreSQL runs only on files that its image or a person has converted.
+  const hasOwnFiles = (): boolean =>
+    image.includes('upgrade') ||
+    state === 'ready' ||
+    copiesOf(view, data.mount.volume).some(({ copy }) =>
+      isOfVersion(versionOfFiles(view, images, data, copy), to.text),
+    );
+  const isKept = isPostgresMajor(step) ? hasOwnFiles() : kind === 'upgrade';
+  return isKept ? `${to.text}, because ${from.text} may no longer read its data` : undefined;
+}
+
+/** A task that waits for its predecessor starts whatever the spec says by then, and its node reports that late. */
+function mayHaveStarted(view: StoreView, { id }: ServiceRow, image: string): boolean {
+  return view
+    .tasksOfService(id)
+    .filter((task) => imageOf(task.revision.spec) === image)
+    .filter((task) => isPlaced(task) || (isLive(task) && !whyUnplaced(task, view)))
+    .some((task) => task.reportedState !== TaskState.rejected);
+}
+
+/** The image that a service has kept through the last such rollback between two releases. */
+export function keptImageOf(
+  stack: StackRow | undefined,
+  name: string,
+  { after, before = Infinity }: { readonly after: number; readonly before?: number },
+): string | undefined {
+  return allReleases(stack?.releases)
+    .findLast((one) => one.number > after && one.number < before && one.keptImages.get(name))
+    ?.keptImages.get(name);
+}

@@ -1,0 +1,215 @@
+// Publishers move the tags of Redis and PostgreSQL to versions from which there is no way back.
+import { mkdir, writeFile } from 'node:fs/promises';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+
+import { condaPackage } from '../../integration/lib/conda.ts';
+import { loadDebianImage } from '../../integration/lib/debian-image.ts';
+import {
+  loadPostgresImage,
+  postgresData,
+  postgresVersion,
+} from '../../integration/lib/postgres-image.ts';
+import { outputOf } from '../lib/clients.ts';
+import { patience, type Cluster } from '../lib/project-cluster.ts';
+
+const onTerminal = `python3 -c "import pty, sys; sys.exit(pty.spawn(sys.argv[1:]) >> 8)"`;
+
+/** A stack in a folder of its name. */
+class Project {
+  readonly #cluster: Cluster;
+  readonly #name: string;
+
+  constructor(cluster: Cluster, name: string) {
+    this.#cluster = cluster;
+    this.#name = name;
+    afterAll(() => cluster.must(`shoal stack rm ${name} --volumes --yes`));
+  }
+
+  async write(services: object, updates = 'off'): Promise<void> {
+    const project = { 'x-shoal': { updates }, services, volumes: { data: {} } };
+    await mkdir(this.#cluster.path(this.#name), { recursive: true });
+    await writeFile(this.#cluster.path(`${this.#name}/compose.yaml`), JSON.stringify(project));
+  }
+
+  /** Logs and returns all that the command prints. */
+  async run(line: string, code = 0): Promise<string> {
+    const result = await this.#cluster.run(`exec 2>&1; ${line}`, this.#name);
+    console.log(`$ ${line}\n${result.stdout}`);
+    expect(result).toMatchObject({ code });
+    return result.stdout;
+  }
+
+  /** No host keeps the image, as if it came from another publisher. */
+  async publish(name: string, load): Promise<void> {
+    const { bed, registry } = this.#cluster;
+    await this.#cluster.pushImages({ [name]: load });
+    outputOf(await bed.host(1).dockerOfEngine('rmi', `${registry}/${name}`));
+  }
+}
+
+export function versionSteps(cluster: Cluster): void {
+  describe('Redis', () => redisSteps(cluster));
+  describe('PostgreSQL', () => postgresSteps(cluster));
+}
+
+function redisSteps(cluster: Cluster): void {
+  const project = new Project(cluster, 'board');
+  const publishRedis = async (version: string) => {
+    const bin = `${await condaPackage('redis-server', version)}/bin`;
+    await project.publish('redis:8', (socket, name) =>
+      loadDebianImage(socket, name, {
+        programs: [`${bin}/redis-server`, `${bin}/redis-cli`],
+        changes: [
+          `ENV PATH=${bin}:/bin REDIS_VERSION=${version}.0`,
+          'WORKDIR /data',
+          'CMD ["redis-server"]',
+        ],
+      }),
+    );
+  };
+  const publishWeb = (script: string) =>
+    project.publish('board:stable', (socket, name) =>
+      loadDebianImage(socket, name, {
+        programs: ['/usr/bin/env'],
+        files: { '/serve': `#!/bin/sh\n${script}\ntrap 'exit 0' TERM; sleep 99999 & wait` },
+        changes: ['CMD ["/serve"]'],
+      }),
+    );
+  const redis = (command: string) => cluster.exec('board_redis', `redis-cli ${command}`);
+  const state = async () => [
+    /redis_version:(\d+\.\d+)/.exec(await redis('info server'))?.[1],
+    await redis('llen queue'),
+  ];
+
+  beforeAll(async () => {
+    await Promise.all([publishRedis('8.6'), publishWeb('')]);
+    const healthcheck = { test: 'redis-cli ping', interval: '1s' };
+    await project.write({
+      redis: {
+        image: '${REGISTRY}/redis:8',
+        restart: 'always',
+        volumes: ['data:/data'],
+        healthcheck,
+      },
+      web: {
+        image: '${REGISTRY}/board:stable',
+        restart: 'always',
+        depends_on: { redis: { condition: 'service_healthy' } },
+      },
+    });
+    await project.run('shoal deploy --yes');
+    await redis('rpush queue $(seq 100)');
+  }, 600_000);
+
+  test('Redis 8.8 stays when the bad web image of its release is rolled back', async () => {
+    await Promise.all([publishRedis('8.8'), publishWeb('exit 1')]);
+    const output = await project.run('shoal deploy --pull', 3);
+    expect(output).toContain('redis changes from Redis 8.6 to Redis 8.8');
+    expect(output).toMatch(/was rolled back .*redis stays on Redis 8\.8.*web failed/);
+    expect(await state()).toEqual(['8.8', '100']);
+    expect(await project.run('shoal deploy')).toContain('board is up to date');
+    await redis('rpush queue later');
+  });
+
+  test('a downgrade asks, and a script that goes on ends with the version that reads the data', async () => {
+    const declined = await project.run(`echo n | ${onTerminal} shoal stack rollback board 1`, 1);
+    expect(declined).toContain('"shoal stack rollback board --data"');
+    expect(await project.run('shoal stack rollback board 1', 3)).toContain('RDB format version');
+    expect(await state()).toEqual(['8.8', '101']);
+  });
+
+  test('rollback --data returns Redis 8.6 with its data', async () => {
+    expect(await project.run('shoal stack rollback board --data --yes')).not.toContain('major/');
+    expect(await state()).toEqual(['8.6', '100']);
+  });
+}
+
+function postgresSteps(cluster: Cluster): void {
+  const project = new Project(cluster, 'ledger');
+  const db = {
+    image: '${REGISTRY}/postgres:stable',
+    restart: 'always',
+    volumes: [`data:${postgresData}`],
+    healthcheck: { test: 'pg_isready', interval: '1s', start_period: '90s' },
+  };
+  let major = 0;
+  const publish = (debian: number, build = 1) =>
+    project.publish('postgres:stable', (socket, name) =>
+      loadPostgresImage(socket, name, [
+        `ENV PG_MAJOR=${major} PG_VERSION=${major}.${build}-1.pgdg${debian}+1`,
+      ]),
+    );
+  const publishNextMajor = async () => {
+    const root = await condaPackage('postgresql', String(major + 1));
+    await project.publish('postgres:stable', (socket, name) =>
+      loadDebianImage(socket, name, {
+        programs: [`${root}/bin/postgres`, `${root}/bin/pg_isready`],
+        trees: [`${root}/share/timezonesets`, `${root}/share/zoneinfo`],
+        files: { '/etc/passwd': 'postgres:x:999:999::/tmp:/bin/sh\n' },
+        changes: [
+          `ENV PATH=${root}/bin:/bin PGDATA=${postgresData} PG_MAJOR=${major + 1}`,
+          'USER postgres',
+          'CMD ["postgres"]',
+        ],
+      }),
+    );
+  };
+  const sql = (statement: string, database = 'postgres') =>
+    cluster.exec('ledger_db', `psql -XAtq -v ON_ERROR_STOP=1 -c "${statement}" ${database}`);
+  const expectVersion = async (version: string) =>
+    expect([
+      await cluster.exec('ledger_db', 'echo $PG_VERSION'),
+      await sql('select count(*) from inserted'),
+    ]).toEqual([`${major}.${version}`, '1000']);
+
+  beforeAll(async () => {
+    major = await postgresVersion();
+    await publish(12);
+    await project.write({ db });
+    await project.run('shoal compose up -d');
+    await sql('insert into inserted select generate_series(1, 1000)');
+    await publishNextMajor();
+  }, 600_000);
+
+  test('down and up keep the image, although its tag has moved', async () => {
+    expect(await project.run('shoal compose down; shoal compose up -d')).not.toContain('major/');
+    await expectVersion('1-1.pgdg12+1');
+  });
+
+  test('a pull of the next major version is refused, and rolled back if it is accepted', async () => {
+    const refusal = new RegExp(`data of PostgreSQL ${major}, .*postgres-upgrade.md.*major/db`);
+    expect(await project.run('shoal deploy --pull --yes', 1)).toMatch(refusal);
+    expect(await project.run('shoal deploy --pull --accept major/db', 3)).toContain(
+      'database files are incompatible with server',
+    );
+    await expectVersion('1-1.pgdg12+1');
+    expect(await project.run('shoal compose pull; shoal compose up -d', 1)).toMatch(refusal);
+    expect(await project.run('shoal compose down; shoal compose up -d', 1)).toMatch(refusal);
+  });
+
+  test('a pull between down and up renews the image', async () => {
+    await publish(12, 2);
+    await project.run('shoal compose up -d');
+    await publish(12, 3);
+    await project.run('shoal compose down; shoal compose pull; shoal compose up -d');
+    await expectVersion('3-1.pgdg12+1');
+  });
+
+  test('another Debian suite is only announced, and its question names commands that work', async () => {
+    await publish(13, 3);
+    await project.write({ db }, 'apply 00:00-24:00 after 0s');
+    await project.run('shoal deploy');
+    await expect
+      .poll(() => cluster.must('shoal outdated ledger'), patience)
+      .toContain(`on Debian 12 to PostgreSQL ${major} on Debian 13`);
+    const question = await project.run('shoal stack update ledger --yes', 1);
+    await project.run(`echo n | ${onTerminal} shoal deploy --pull`, 1);
+    await expectVersion('3-1.pgdg12+1');
+    await project.run('shoal stack update ledger --accept major/db');
+    const commands = [...question.matchAll(/"((?:REINDEX|ALTER) [^"]+)"/g)];
+    expect(commands).toHaveLength(2);
+    for (const [, command] of commands)
+      await sql(command.replace('name', 'template1'), 'template1');
+    await expectVersion('3-1.pgdg13+1');
+  });
+}
