@@ -48,13 +48,13 @@ export async function listTags(
 
 /** Only the first origin gets the login. A link or a redirect to another is followed anonymously. */
 async function readPages(send: Send, first: URL, login: unknown): Promise<readonly string[]> {
-  const [tags, authorizations] = [new Set<string>(), new Map<string, string | undefined>()];
+  const [tags, authorizations] = [new Set<string>(), new Map<string, string>()];
   let [url, sendsLinks] = [first, false];
   for (let left = requestsMax; left > 0 && tags.size <= tagsMax; left -= 1) {
     let response = await send(url, { authorization: authorizations.get(url.origin) });
     if (response.status === 401) {
       const own = url.origin === first.origin ? login : undefined;
-      const authorization = await authorize(send, url, response, own);
+      const authorization = await authorize(send, response.headers['www-authenticate'] ?? '', own);
       authorizations.set(url.origin, authorization);
       response = await send(url, { authorization });
     }
@@ -78,32 +78,23 @@ async function readPages(send: Send, first: URL, login: unknown): Promise<readon
 }
 
 /** Returns the `Authorization` that a challenge asks for. `login` is a decoded `X-Registry-Auth`. */
-async function authorize(
-  send: Send,
-  { pathname }: URL,
-  { headers: { 'www-authenticate': challenge = '' } }: RegistryResponse,
-  login: unknown,
-): Promise<string | undefined> {
+async function authorize(send: Send, challenge: string, login: unknown): Promise<string> {
   // The engine ignores the case of these keys, and clients differ.
   const field = (name: string): string =>
     textOf(login, Object.keys(login ?? {}).find((key) => key.toLowerCase() === name) ?? name);
   const pair = field('username') && `${field('username')}:${field('password')}`;
   const secret = Buffer.from(pair).toString('base64') || field('auth');
-  const basic = secret ? `Basic ${secret}` : undefined;
-  if (!/^bearer /i.test(challenge)) return basic;
-  if (field('registrytoken')) return `Bearer ${field('registrytoken')}`;
-  const parameter = (name: string): string =>
-    new RegExp(`\\b${name}="([^"]*)"`, 'i').exec(challenge)?.[1] ?? '';
-  const realm = new URL(parameter('realm'));
-  const scope =
-    parameter('scope') || pathname.replace(/^\/v2\/(.+)\/tags\/list$/, 'repository:$1:pull');
-  const query = new URLSearchParams({ service: parameter('service'), scope });
-  const grant = `grant_type=refresh_token&client_id=shoal&refresh_token=${encodeURIComponent(field('identitytoken'))}`;
-  if (!field('identitytoken')) for (const [key, value] of query) realm.searchParams.set(key, value);
-  const extra = field('identitytoken')
-    ? { form: `${query.toString()}&${grant}` }
-    : { authorization: basic };
-  const body = bodyOf(await send(realm, extra));
+  const basic = secret && `Basic ${secret}`;
+  const [, realm] = /^bearer .*?\brealm="([^"]+)"/i.exec(challenge) ?? [];
+  if (realm === undefined) return basic;
+  const [url, refresh] = [new URL(realm), field('identitytoken')];
+  const grant = { grant_type: 'refresh_token', client_id: 'shoal', refresh_token: refresh };
+  const query = refresh ? new URLSearchParams(grant) : url.searchParams;
+  for (const [, key = '', value = ''] of challenge.matchAll(/\b(service|scope)="([^"]*)"/g))
+    query.set(key, value);
+  const body = bodyOf(
+    await send(url, refresh ? { form: String(query) } : { authorization: basic }),
+  );
   return `Bearer ${textOf(body, 'token') || textOf(body, 'access_token')}`;
 }
 

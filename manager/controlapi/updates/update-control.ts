@@ -54,10 +54,8 @@ import {
 import { planQuestion } from '../../../proto/http/plan-questions.ts';
 import { freshView } from '../fresh-view.ts';
 
-interface UpdateParts extends StackParts {
-  /** This manager's node, which lists tags. */
-  readonly nodeId?: string;
-}
+/** `nodeId` is this manager's node, which lists tags. */
+type UpdateParts = StackParts & { readonly nodeId?: string };
 
 /** Implements the API for image updates, and starts the releases of `UpdateScheduler`. */
 export class UpdateControl implements UpdateApi {

@@ -93,13 +93,14 @@ export function whyDataAtRisk(
   replaced: readonly string[],
   runsJob = false,
 ): string | undefined {
+  const remedy = '; if it may be lost, declare its directory disposable in x-shoal.mounts';
   const isReplaced = ({ id, current }: ServiceRow): boolean =>
     [id, ...joinedServiceIds(view, current.spec)].some((one) => replaced.includes(one));
   return servicesOfStack(view, stack).flatMap((row) =>
     containerDatabases(view, row)
       // Another service may write to a mounted file.
       .filter(({ mount }) => runsJob || mount !== undefined || isReplaced(row))
-      .map((one) => `${row.current.spec.name} ${containerCause(one)}`),
+      .map((one) => `${row.current.spec.name} ${containerCause(one)}${one.mount ? '' : remedy}`),
   )[0];
 }
 

@@ -73,17 +73,8 @@ export function changesMessage(envelope: Envelope, changes: Changes): Notificati
   const Tags = changes.tags?.length ? changes.tags.filter(fits) : undefined;
   const open = openProblems(stored).map(storedProblem);
   const counts = { Omitted, Open: open.length, OpenCauses: countCauses(open), Lost: lost };
-  const data = {
-    Title: titleOf(changes),
-    Began,
-    Ended,
-    Releases,
-    Failovers,
-    Images,
-    Tags,
-    ...counts,
-  };
-  return message('shoal.changes', envelope, data);
+  const lists = { Began, Ended, Releases, Failovers, Images, Tags };
+  return message('shoal.changes', envelope, { Title: titleOf(changes), ...lists, ...counts });
 }
 
 export function testMessage(envelope: Envelope, Open: number): Notification {

@@ -33,6 +33,9 @@ export class UpdateRules {
     if (event.table !== Table.stacks) return;
     const [stack, release] = [event.key, activeRelease(event.after)];
     if (event.after === undefined) this.#written.delete(stack);
+    const mentioned = event.after?.tags?.mentions.map(({ newer }) => newer) ?? [];
+    if (mentioned.length > 0) this.#world.seen.add('a schedule mentioned a newer tag');
+    if (new Set(mentioned).size < mentioned.length) this.#fail('a repeated tag', mentioned.join());
     if (release?.isScheduled && release.id !== this.#active.get(stack)?.id) {
       const detail = `release ${release.number} of ${stack}`;
       if (this.#active.values().some((one) => one?.isScheduled))

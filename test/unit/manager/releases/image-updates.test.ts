@@ -67,6 +67,14 @@ describe('a database in a container', () => {
     ]);
   });
 
+  test('holds back no job once its directory is disposable', async () => {
+    const cache = { 'x-shoal': { mounts: { '/data': 'disposable' } } };
+    await rig.schedule({ ...app, cache });
+    rig.findDump('cache');
+    await rig.live(2);
+    expect(rig.started).toEqual(['migrate app:1', 'web app:1']);
+  });
+
   const restart = { web: { condition: 'service_started', required: true, restart: true } };
   test.each([
     ['runs a job', { ...app, cache: {} }, `all that migrate changes: ${cause}`],
