@@ -15,6 +15,7 @@ import { stackKey, type StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 import { copiesOf } from '../volumes/rules/copies.ts';
 import { mainSlotOf, mountPointsOf } from '../volumes/rules/mounts.ts';
+import { isAtOrBelow, seenDatabases } from '../volumes/rules/seen-databases.ts';
 import { imageVolumesOf } from '../volumes/rules/slots.ts';
 import { volumeRow } from '../volumes/rules/users.ts';
 import { givenToStack } from './given-variables.ts';
@@ -45,8 +46,7 @@ export function placeOf({ source, volumeSubpath }: Mount): string {
 /** What the first replica of a service writes to. */
 export function dataOfSpec(view: StoreView, spec: ServiceSpec): readonly DataMount[] {
   const { image = '', env } = spec.task?.container ?? {};
-  const isPinned =
-    hasFeature(view, 'databaseVersions') && labelWord(spec.labels, VerbLabel.pull) !== 'true';
+  const isPinned = labelWord(spec.labels, VerbLabel.pull) !== 'true';
   const images = { image, pinnedImage: isPinned ? pinnedImage(view, spec) : '' };
   const user = { service: spec.name, ...images, pgdata: pgdataIn(env) };
   const own = writtenBy(spec).map((mount) => {
@@ -59,7 +59,11 @@ export function dataOfSpec(view: StoreView, spec: ServiceSpec): readonly DataMou
   const ofImage = imageVolumesOf(view, spec).map(({ target, name }) =>
     newDataMount({ ...user, target, place: name, volume: name, isOfImage: true }),
   );
-  return [...own, ...ofImage];
+  const seen = seenDatabases(view, view.claimOwner('service-name', spec.name.toLowerCase()) ?? '');
+  return [...own, ...ofImage].map((mount) => {
+    const found = seen.find(({ path, isServer }) => isServer && isAtOrBelow(path, mount.target));
+    return { ...mount, server: found?.database ?? '' };
+  });
 }
 
 /** The data of a stack's services, and what its former services have left. */
@@ -101,7 +105,10 @@ function reconstruct(view: StoreView, { id, releases }: StackRow): readonly Data
 /** The record to store now. It is the stored object itself if nothing has changed. */
 export function currentData(view: StoreView, stack: StackRow): StackRow['memory']['data'] {
   if (!hasFeature(view, 'dataRecords')) return undefined;
-  const [{ data }, mounts] = [stack.memory, dataRecord(view, stack.id)];
+  const { data } = stack.memory;
+  const mounts = dataRecord(view, stack.id).map((one) =>
+    hasFeature(view, 'databaseVersions') ? one : { ...one, pinnedImage: '', server: '' },
+  );
   const next = newStackData({ ...data, mounts, variables: givenToStack(view, stack, mounts) });
   return keyOf(next) === keyOf(data) ? data : next;
 }

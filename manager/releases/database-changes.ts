@@ -13,7 +13,7 @@ import { pinnedImage } from '../specs/image-pin.ts';
 import { isJobSpec } from '../store/job.ts';
 import type { StoreView } from '../store/view.ts';
 import { copiesOf } from '../volumes/rules/copies.ts';
-import { isAtOrBelow, seenDatabases } from '../volumes/rules/seen-databases.ts';
+import { isAtOrBelow } from '../volumes/rules/seen-databases.ts';
 import { dataOfSpec, entriesFor, isStored } from './data-record.ts';
 
 /** The data that a database server's new spec takes over. */
@@ -42,11 +42,10 @@ export function databaseData(
 ): DatabaseData | undefined {
   const all = isJobSpec(spec) ? [] : entriesFor(record, spec);
   const { command = [], args = [], env = [] } = spec.task?.container ?? {};
-  const seen = seenDatabases(view, view.claimOwner('service-name', spec.name.toLowerCase()) ?? '');
   // The first sign that finds a mount decides, so that a volume of dumps beside the data does not count.
   const signs: readonly ((mount: DataMount) => string | undefined)[] = [
     ({ target }) => databaseAtPath(target, env),
-    ({ target }) => seen.find(({ path }) => isAtOrBelow(path, target))?.database,
+    ({ server }) => server,
     ({ volume }) => copiesOf(view, volume).find(({ copy }) => copy.database)?.copy.database,
     () => serverOfImage(imageOf(spec), [...command, ...args]),
   ];

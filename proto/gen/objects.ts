@@ -8340,6 +8340,8 @@ export interface DataMount {
   readonly pgdata: string;
   /** The image with its digest, which a database gets again after its removal. Empty after a pull. Needs the feature `databaseVersions`. */
   readonly pinnedImage: string;
+  /** The database whose server a node has seen running on the mount, or empty. Needs the same feature. */
+  readonly server: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -8355,6 +8357,7 @@ export function newDataMount(fields: Partial<DataMount> = {}): DataMount {
     isOfImage: fields.isOfImage ?? false,
     pgdata: fields.pgdata ?? '',
     pinnedImage: fields.pinnedImage ?? '',
+    server: fields.server ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8380,10 +8383,11 @@ export function writeDataMount(writer: Writer, value: DataMount): void {
   if (value.isOfImage) writer.bool(48, value.isOfImage);
   if (value.pgdata !== '') writer.string(58, value.pgdata);
   if (value.pinnedImage !== '') writer.string(66, value.pinnedImage);
+  if (value.server !== '') writer.string(74, value.server);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const dataMountFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
+const dataMountFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
 
 export function readDataMount(reader: Reader): DataMount {
   const value: Draft<DataMount> = {
@@ -8395,6 +8399,7 @@ export function readDataMount(reader: Reader): DataMount {
     isOfImage: false,
     pgdata: '',
     pinnedImage: '',
+    server: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8423,6 +8428,9 @@ export function readDataMount(reader: Reader): DataMount {
         break;
       case 66:
         value.pinnedImage = reader.string('pinnedImage');
+        break;
+      case 74:
+        value.server = reader.string('server');
         break;
       default:
         unknown = reader.skip(tag, dataMountFields, unknown);

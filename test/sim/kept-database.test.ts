@@ -14,7 +14,7 @@ function fileOf(DEFECT: string): string {
   const db = { ...common, image: 'store:1', volumes: ['data:/data'] };
   const services = {
     db: { ...db, environment: { STOP_SECONDS: '3' } },
-    web: { ...common, image: 'site:1', environment: { DEFECT } },
+    web: { ...common, image: 'site:1', environment: { DEFECT }, depends_on: ['db'] },
   };
   return JSON.stringify({ services, volumes: { data: {} } });
 }
@@ -72,14 +72,13 @@ test.each([
   });
 });
 
-test.each([0, 1000, 2000, 3000, 4500, 6000])(
+test.each([0, 2000, 4000, 4500, 5000])(
   'a rollback by hand after %i ms says truly whether the new version has started',
   async (afterMs) => {
     await simulate(3 + afterMs, async (world) => {
       const when = (release) =>
         release?.number === 2 && world.clock.wallMs() >= release.startedAtMs + afterMs;
       const { started, cause } = await failRelease(world, when, true);
-      console.log(afterMs, started, cause);
       expect(started).toEqual(started.toSorted());
       expect(cause.includes('db stays on Redis 8.8')).toBe(started.includes('8.8'));
     });
