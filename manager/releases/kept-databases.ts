@@ -2,11 +2,12 @@
 import { isPostgresMajor, reindexAdvice } from '../../common/pure/database-versions.ts';
 import { StepState, TaskState, type Release } from '../../proto/gen/objects.ts';
 import { imageOf } from '../specs/image-fetch.ts';
+import { hasCrashed } from '../specs/serving.ts';
 import { allReleases, partsOf, predecessorsOf, serviceOfPart } from '../specs/stack.ts';
 import { hasFeature } from '../store/levels.ts';
-import type { ServiceRow } from '../store/rows.ts';
+import type { TaskRow } from '../store/rows.ts';
 import type { PartRow, StackRow } from '../store/tables/stacks.ts';
-import { isLive, isPlaced, whyUnplaced } from '../store/task-state.ts';
+import { isLive, isPlaced, isRestarting, whyUnplaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { copiesOf } from '../volumes/rules/copies.ts';
 import { conditionOf, type Condition } from './condition.ts';
@@ -46,9 +47,13 @@ export function databasesToKeep(
     const data = databaseData(view, stack.memory.data?.mounts ?? [], spec);
     if (!data || !changesImage(view, data) || leavesDirectory(images, data)) return [];
     if (release.data?.volumes.some((one) => one.name === data.mount.volume)) return [];
-    if (!mayHaveStarted(view, row, imageOf(spec))) return [];
+    const tasks = view
+      .tasksOfService(row.id)
+      .filter((task) => imageOf(task.revision.spec) === imageOf(spec));
+    if (!tasks.some((task) => mayHaveStarted(view, task))) return [];
     const { state } = conditionOf(view, row, { sinceRevision: part.statusVersion, nowMs });
-    const why = whyKept(view, images, data, state);
+    const hasExited = tasks.some((task) => hasCrashed(task) || isRestarting(task));
+    const why = whyKept(view, images, data, hasExited && state !== 'ready' ? 'failed' : state);
     const group = [part, ...predecessorsOf(parts, part)];
     return why ? { parts: group, name, image: imageOf(spec), text: `${name} stays on ${why}` } : [];
   });
@@ -71,6 +76,8 @@ function whyKept(
   const { kind, from, to } = step;
   if (kind === 'collation')
     return `${to.text}, which has started on its data: ${reindexAdvice(step)}`;
+  // Another product that fails has not understood the files, as Valkey those of Redis 7.4.
+  if (from.product !== to.product && state === 'failed') return undefined;
   // Another PostgreSQL runs only on files that its image or a person has converted.
   const hasOwnFiles = (): boolean =>
     image.includes('upgrade') ||
@@ -82,13 +89,10 @@ function whyKept(
   return isKept ? `${to.text}, because ${from.text} may no longer read its data` : undefined;
 }
 
-/** A task that waits for its predecessor starts whatever the spec says by then, and its node reports that late. */
-function mayHaveStarted(view: StoreView, { id }: ServiceRow, image: string): boolean {
-  return view
-    .tasksOfService(id)
-    .filter((task) => imageOf(task.revision.spec) === image)
-    .filter((task) => isPlaced(task) || (isLive(task) && !whyUnplaced(task, view)))
-    .some((task) => task.reportedState !== TaskState.rejected);
+/** A node reports a start late, and starts a task that it has been assigned whatever the spec says by then. */
+function mayHaveStarted(view: StoreView, task: TaskRow): boolean {
+  if (task.reportedState === TaskState.rejected) return false;
+  return isPlaced(task) || (isLive(task) && !whyUnplaced(task, view));
 }
 
 /** The image that a service has kept through the last such rollback between two releases. */

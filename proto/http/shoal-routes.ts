@@ -189,7 +189,7 @@ export const shoalRoutes = {
     ServiceChanges,
     { query: { from?: string; to?: string } }
   >,
-  /** What a release would do. It changes nothing, and the status is 200 also if the plan has errors. */
+  /** What a release would do. The status is 200 also if the plan has errors. It changes nothing, except that `Pull` without `KnowsConsent` makes a removed database forget its digest. */
   'POST /shoal/stacks/:name/plan': operator as Post<stacks.DeployRequest, stacks.StackPlan>,
   /** Starts a release; 409 while another is in progress. The cluster completes it without the client. */
   'POST /shoal/stacks/:name/releases': operator as Post<stacks.DeployRequest, stacks.ReleaseStart>,

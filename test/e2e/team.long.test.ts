@@ -14,7 +14,7 @@ import { runSteps } from './team/run-steps.ts';
 import { tagSteps } from './team/tag-steps.ts';
 import { tokenSteps } from './team/token-steps.ts';
 import { variableSteps } from './team/variable-steps.ts';
-import { versionSteps } from './team/version-steps.ts';
+import { postgresVersionSteps, redisVersionSteps } from './team/version-steps.ts';
 import { undoSteps } from './team/undo-steps.ts';
 import { updateSteps } from './team/update-steps.ts';
 
@@ -76,6 +76,10 @@ describe('image updates', () => {
   updateSteps(cluster);
 });
 
-describe('database versions', () => {
-  versionSteps(cluster);
+describe('database versions of Redis', () => {
+  redisVersionSteps(cluster);
+});
+
+describe('database versions of PostgreSQL', () => {
+  postgresVersionSteps(cluster);
 });

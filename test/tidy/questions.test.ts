@@ -13,7 +13,10 @@ const questions = [
     leaveConsents.seen,
   ],
   ['unset/VARIABLE', 'A service would lose the value of a variable that is no longer set'],
-  ['major/SERVICE', "An [image update](images.md#updates) changes a database's major version"],
+  [
+    'major/SERVICE',
+    "An image update takes a [one-way step](images.md#database-versions), or PostgreSQL's files are of another major version",
+  ],
   ['version/SERVICE', "An image update cannot determine a database's version"],
   ['left-out/NAME', 'The checkpoint of a data rollback lacks writable data, which stays as it is'],
   [
@@ -66,6 +69,8 @@ const questions = [
     'A path suggests [two servers on one database](volumes.md#one-server-for-a-database)',
   ],
   ['replicas/SERVICE', 'A path suggests that a database gets replicas'],
+  ['major/SERVICE', 'A deploy or a rollback takes any other one-way step', 'optional'],
+  ['version/SERVICE', "A deploy or a rollback cannot determine a database's version", 'optional'],
 ].map((row) => planQuestion(...row));
 
 /** The weakest flag with which the CLI gets past the question without a terminal. */

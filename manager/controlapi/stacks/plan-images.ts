@@ -15,7 +15,8 @@ import { platformText } from '../images/image-copies.ts';
 import { isPushed, pushedVersion, type ImageUser } from '../services/image.ts';
 import { serviceNamed } from '../services/service.ts';
 import { isImageReference } from '../validate/image-reference.ts';
-import { leftImage } from './left-images.ts';
+import { dataRecord } from '../../releases/data-record.ts';
+import { databaseData } from '../../releases/database-changes.ts';
 import { pinnedImage, pinOf, unpinnedText } from '../../specs/image-pin.ts';
 
 /** Stands for an image that is yet to be built. A plan does not show it. */
@@ -68,6 +69,13 @@ export async function chooseImages(
   };
   const choices = project.services.map(async (one) => [one.name, await choose(one)] as const);
   return new Map(await Promise.all(choices));
+}
+
+/** A database keeps its digest while its service is removed, as Compose keeps an image through `down`. */
+function leftImage(view: StoreView, stack: string, spec: ServiceSpec): string | undefined {
+  const left = databaseData(view, dataRecord(view, stack), spec)?.mount.pinnedImage ?? '';
+  const isSame = digestOf(left) !== '' && canonicalTag(left) === canonicalTag(imageOf(spec));
+  return isSame && digestOf(imageOf(spec)) === '' ? left : undefined;
 }
 
 /** For a tag of which the stack has no build: true if a later admission would pin the spec to another stack's. */

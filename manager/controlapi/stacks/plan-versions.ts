@@ -6,11 +6,15 @@ import {
   stepBetween,
   stepText,
   unknownText,
-  type VersionStep,
 } from '../../../common/pure/database-versions.ts';
 import { serverOfImage } from '../../../common/pure/databases.ts';
 import { canonicalTag, digestOf } from '../../../common/pure/image-reference.ts';
-import { newImagePaths, type DataRollback, type VolumeCopy } from '../../../proto/gen/objects.ts';
+import {
+  newImagePaths,
+  Table,
+  type DataRollback,
+  type VolumeCopy,
+} from '../../../proto/gen/objects.ts';
 import { planQuestion } from '../../../proto/http/plan-questions.ts';
 import type { PlanQuestion } from '../../../proto/http/stacks.ts';
 import type { Project } from '../../../proto/ports/stack-api.ts';
@@ -28,8 +32,11 @@ import {
   type DatabaseData,
   type KnownImages,
 } from '../../releases/database-changes.ts';
+import { dataRollbackAdvice } from '../../releases/checkpoints/advice.ts';
+import { keptImageOf } from '../../releases/kept-databases.ts';
 import { fetchRequestOf, imageOf } from '../../specs/image-fetch.ts';
 import { pinnedImage } from '../../specs/image-pin.ts';
+import { allReleases, keptCheckpoints, partsOf } from '../../specs/stack.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -116,17 +123,40 @@ function questionOf(
   if (step === 'none' || (fitsFiles && step !== 'unknown' && step.kind !== 'collation'))
     return undefined;
   if (step === 'unknown') return unknown('the version of an image is not known');
-  const back = wayBack(planned.plan.Stack, change, step);
+  const back =
+    step.kind === 'downgrade' ? dataAdvice(view, planned, change, images) : pinAdvice(change);
   if (step !== ofFiles || !isPostgresMajor(step) || mayConvert(view, planned, change))
     return planQuestion(`major/${name}`, stepText(name, step) + back, 'optional');
   const text = `${name} has the data of ${files}, which ${next} cannot read. See ${postgresGuide}.`;
   return planQuestion(`major/${name}`, text + back);
 }
 
-function wayBack(stack: string, { spec, mount }: Change, { kind }: VersionStep): string {
-  if (kind === 'downgrade')
-    return ` To return its data too, run "shoal stack rollback ${stack} --data".`;
-  // A tag that has moved no longer names the old image.
+/** Names the last checkpoint that the older version can read. */
+function dataAdvice(
+  view: StoreView,
+  { plan }: Planned,
+  { service, spec, mount }: Change,
+  images: KnownImages,
+): string {
+  const stack = view.row(Table.stacks, plan.Stack);
+  const fitting = (stack ? keptCheckpoints(stack.releases) : []).findLast((one) => {
+    const { release: after, volumes } = one.checkpoint;
+    const ran = allReleases(stack?.releases).find(({ number }) => number === after);
+    const then = ran && partsOf(view, ran).find((part) => part.spec.name === service.name);
+    const image =
+      keptImageOf(stack, service.name, { after, before: one.number }) ??
+      (then?.spec.service ? imageOf(then.spec.service) : '');
+    const step = stepBetween(versionOf(images, image), versionOf(images, imageOf(spec)));
+    const hasData = volumes.some(({ name }) => name === mount.volume);
+    return hasData && (image === imageOf(spec) || step === 'none');
+  });
+  return fitting
+    ? ` To return its data too, ${dataRollbackAdvice(view, plan.Stack, fitting)}.`
+    : ' No checkpoint has the data of that version, so "shoal stack rollback --data" cannot return it.';
+}
+
+/** A tag that has moved no longer names the old image. */
+function pinAdvice({ spec, mount }: Change): string {
   const old = mount.pinnedImage || mount.image;
   const hasMoved = canonicalTag(old) === canonicalTag(imageOf(spec)) && digestOf(old) !== '';
   return hasMoved ? ` To keep its version, give it the image ${old}.` : '';

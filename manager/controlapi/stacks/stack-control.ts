@@ -73,7 +73,7 @@ import { whyUnstoppable, lastCommitted, swapText } from '../../releases/data-rol
 import { deletionDraft } from '../../releases/checkpoints/retention.ts';
 import { freshView } from '../fresh-view.ts';
 import { releaseActivities } from './activities.ts';
-import { renewalChange } from './left-images.ts';
+import { renewalChange } from './renewal.ts';
 import { withVersionQuestions } from './plan-versions.ts';
 import { foreignNameMask } from '../limits/masks.ts';
 

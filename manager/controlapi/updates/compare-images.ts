@@ -13,6 +13,7 @@ import type { PlanQuestion } from '../../../proto/http/stacks.ts';
 import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import { imageFetchesClient, imageOriginsClient } from '../../../proto/rpc/images.ts';
 import { deadlines } from '../../deadlines.ts';
+import { dataOfSpec } from '../../releases/data-record.ts';
 import { isServerName } from '../../releases/database-changes.ts';
 import type { TagMember } from '../../releases/updates/tags.ts';
 import { fetchRequestOf, imageOf } from '../../specs/image-fetch.ts';
@@ -113,8 +114,11 @@ export async function versionQuestions(
     return [planQuestion(`version/${name}`, unknownText(name, database, why))];
   };
   if (tagFixesVersion(move.group.tag)) return [];
+  const mayMatter = ({ row }: TagMember): boolean =>
+    !tagFixesMajor(move.group.tag) ||
+    dataOfSpec(nodes.view, row.current.spec).some(({ volume }) => volume !== '');
   const servers = move.group.members.filter(
-    ({ row, digest }) => !row.job && digest !== move.digest,
+    (one) => !one.row.job && one.digest !== move.digest && mayMatter(one),
   );
   return (await Promise.all(servers.map(ask))).flat();
 }

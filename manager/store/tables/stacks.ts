@@ -72,7 +72,8 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
           dataRecords: data !== undefined,
           databaseVersions:
             data !== undefined &&
-            (data.images.some((one) => one.database) || data.mounts.some((one) => one.pinnedImage || one.server)),
+            (data.images.some((one) => one.database) ||
+              data.mounts.some((one) => one.pinnedImage || one.server)),
           checkpoints: copy !== undefined,
           deployNotes: noteDigests.length > 0,
           composeMounts: pathStates.size > 0,

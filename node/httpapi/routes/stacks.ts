@@ -93,20 +93,24 @@ export function stackRoutes(parts: ApiParts, registries: RegistryLookups): reado
       },
       slow,
     ),
-    shoalRoute(
-      'POST /shoal/stacks/:name/rollback',
-      async (call) => {
-        const body = await call.body();
-        const request = readRollback(call, body);
-        const start = await stacks().rollBack(callerOf(call), call.params.name, request);
-        return { ...start, Plan: planForClient(start.Plan, body) };
-      },
-      slow,
-    ),
+    rollbackRoute(stacks, callerOf),
     ...updateRoutes(parts, callerOf),
     ...removalRoutes(stacks, callerOf),
     ...oneOffRoutes(parts, callerOf, projectOf),
   ];
+}
+
+function rollbackRoute(stacks: () => StackApi, callerOf: (call: Call) => ReleaseCaller): Route {
+  return shoalRoute(
+    'POST /shoal/stacks/:name/rollback',
+    async (call) => {
+      const body = await call.body();
+      const request = readRollback(call, body);
+      const start = await stacks().rollBack(callerOf(call), call.params.name, request);
+      return { ...start, Plan: planForClient(start.Plan, body) };
+    },
+    slow,
+  );
 }
 
 function releaseNumber(text: string): number {

@@ -1,6 +1,6 @@
 // Publishers move the tags of Redis and PostgreSQL to versions from which there is no way back.
 import { mkdir, writeFile } from 'node:fs/promises';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { condaPackage } from '../../integration/lib/conda.ts';
 import { loadDebianImage } from '../../integration/lib/debian-image.ts';
@@ -47,12 +47,7 @@ class Project {
   }
 }
 
-export function versionSteps(cluster: Cluster): void {
-  describe('Redis', () => redisSteps(cluster));
-  describe('PostgreSQL', () => postgresSteps(cluster));
-}
-
-function redisSteps(cluster: Cluster): void {
+export function redisVersionSteps(cluster: Cluster): void {
   const project = new Project(cluster, 'board');
   const publishRedis = async (version: string) => {
     const bin = `${await condaPackage('redis-server', version)}/bin`;
@@ -113,25 +108,45 @@ function redisSteps(cluster: Cluster): void {
 
   test('a downgrade asks, and a script that goes on ends with the version that reads the data', async () => {
     const declined = await project.run(`echo n | ${onTerminal} shoal stack rollback board 1`, 1);
-    expect(declined).toContain('"shoal stack rollback board --data"');
+    expect(declined).toContain('"shoal stack rollback board --data --before 2"');
     expect(await project.run('shoal stack rollback board 1', 3)).toContain('RDB format version');
     expect(await state()).toEqual(['8.8', '101']);
   });
 
   test('rollback --data returns Redis 8.6 with its data', async () => {
-    expect(await project.run('shoal stack rollback board --data --yes')).not.toContain('major/');
+    expect(await project.run('shoal stack rollback board --data --before 2 --yes')).not.toContain(
+      'major/',
+    );
     expect(await state()).toEqual(['8.6', '100']);
   });
 }
 
-function postgresSteps(cluster: Cluster): void {
+const db = {
+  image: '${REGISTRY}/postgres:stable',
+  restart: 'always',
+  volumes: [`data:${postgresData}`],
+  healthcheck: { test: 'pg_isready', interval: '1s', start_period: '90s' },
+};
+
+/** The real server, without its tools. */
+async function publishMajor(project: Project, major: number): Promise<void> {
+  const root = await condaPackage('postgresql', String(major));
+  await project.publish('postgres:stable', (socket, name) =>
+    loadDebianImage(socket, name, {
+      programs: [`${root}/bin/postgres`, `${root}/bin/pg_isready`],
+      trees: [`${root}/share/timezonesets`, `${root}/share/zoneinfo`],
+      files: { '/etc/passwd': 'postgres:x:999:999::/tmp:/bin/sh\n' },
+      changes: [
+        `ENV PATH=${root}/bin:/bin PGDATA=${postgresData} PG_MAJOR=${major}`,
+        'USER postgres',
+        'CMD ["postgres"]',
+      ],
+    }),
+  );
+}
+
+export function postgresVersionSteps(cluster: Cluster): void {
   const project = new Project(cluster, 'ledger');
-  const db = {
-    image: '${REGISTRY}/postgres:stable',
-    restart: 'always',
-    volumes: [`data:${postgresData}`],
-    healthcheck: { test: 'pg_isready', interval: '1s', start_period: '90s' },
-  };
   let major = 0;
   const publish = (debian: number, build = 1) =>
     project.publish('postgres:stable', (socket, name) =>
@@ -139,21 +154,6 @@ function postgresSteps(cluster: Cluster): void {
         `ENV PG_MAJOR=${major} PG_VERSION=${major}.${build}-1.pgdg${debian}+1`,
       ]),
     );
-  const publishNextMajor = async () => {
-    const root = await condaPackage('postgresql', String(major + 1));
-    await project.publish('postgres:stable', (socket, name) =>
-      loadDebianImage(socket, name, {
-        programs: [`${root}/bin/postgres`, `${root}/bin/pg_isready`],
-        trees: [`${root}/share/timezonesets`, `${root}/share/zoneinfo`],
-        files: { '/etc/passwd': 'postgres:x:999:999::/tmp:/bin/sh\n' },
-        changes: [
-          `ENV PATH=${root}/bin:/bin PGDATA=${postgresData} PG_MAJOR=${major + 1}`,
-          'USER postgres',
-          'CMD ["postgres"]',
-        ],
-      }),
-    );
-  };
   const sql = (statement: string, database = 'postgres') =>
     cluster.exec('ledger_db', `psql -XAtq -v ON_ERROR_STOP=1 -c "${statement}" ${database}`);
   const expectVersion = async (version: string) =>
@@ -168,7 +168,7 @@ function postgresSteps(cluster: Cluster): void {
     await project.write({ db });
     await project.run('shoal compose up -d');
     await sql('insert into inserted select generate_series(1, 1000)');
-    await publishNextMajor();
+    await publishMajor(project, major + 1);
   }, 600_000);
 
   test('down and up keep the image, although its tag has moved', async () => {

@@ -35,6 +35,16 @@ test.each([
   expect((await linking.read()).database).toBe('');
 });
 
+test.each([
+  ['17\n', '17'],
+  ['9.6\n', '9.6'],
+  ['secret\n', ''],
+])('reads %j in PG_VERSION as the version %j', async (text, databaseVersion) => {
+  const own = volume();
+  own.write('PG_VERSION', text);
+  expect(await own.read()).toMatchObject({ databaseVersion });
+});
+
 test('finds a database below a directory that lies beside many of uploads', async () => {
   // The order of a listing depends on the file system.
   for (const [uploads, data] of [

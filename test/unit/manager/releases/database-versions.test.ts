@@ -256,6 +256,7 @@ describe('a rollback', () => {
   test.each([
     ['a Redis that crashes', redis(), 'Redis 8.6', 'Redis 8.8', true, 'Redis 8.8'],
     ['a downgrade', redis(), 'Redis 8.8', 'Redis 8.6', true, 'Redis 8.8'],
+    ['a Valkey that fails', redis(), 'Redis 7.4', 'Valkey 8.1', true, 'Redis 7.4'],
     ['a Redis after one without a version', redis(), '', 'Redis 8.8', false, 'Redis 8.8'],
     [
       'a PostgreSQL that refuses',
@@ -336,7 +337,9 @@ describe('a rollback', () => {
     };
     expect(await plan({})).toEqual([
       'update',
-      expect.stringMatching(/Redis 8.8 to Redis 8.6.*"shoal stack rollback shop --data"/),
+      expect.stringMatching(
+        /Redis 8.8 to Redis 8.6.*"shoal stack rollback shop --data --before 2"/,
+      ),
     ]);
     expect(await plan({ Data: true, Before: 2 })).toEqual(['update']);
     // That checkpoint follows the rollback, although its release is still the first.

@@ -1,22 +1,12 @@
-// A database keeps its digest while its service is removed, as Compose keeps an image through `down`.
-import { canonicalTag, digestOf } from '../../../common/pure/image-reference.ts';
+// `compose pull` for a database that `down` has removed.
 import { Table } from '../../../proto/gen/objects.ts';
-import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { Project } from '../../../proto/ports/stack-api.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { dataRecord } from '../../releases/data-record.ts';
 import { databaseData } from '../../releases/database-changes.ts';
 import { memoryDraft } from '../../releases/driver/data-steps.ts';
-import { imageOf } from '../../specs/image-fetch.ts';
 import type { StoreView } from '../../store/view.ts';
 import { serviceNamed } from '../services/service.ts';
-
-/** The image with its digest that has last used a new service's data, if the spec has the same tag and no digest. */
-export function leftImage(view: StoreView, stack: string, spec: ServiceSpec): string | undefined {
-  const left = databaseData(view, dataRecord(view, stack), spec)?.mount.pinnedImage ?? '';
-  const isSame = digestOf(left) !== '' && canonicalTag(left) === canonicalTag(imageOf(spec));
-  return isSame && digestOf(imageOf(spec)) === '' ? left : undefined;
-}
 
 /** Forgets the digests of the removed services that the project pulls. Undefined if there are none. */
 export function renewalChange(
