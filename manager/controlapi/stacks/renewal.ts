@@ -4,9 +4,11 @@ import type { Project } from '../../../proto/ports/stack-api.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { dataRecord } from '../../releases/data-record.ts';
 import { databaseData } from '../../releases/database-changes.ts';
-import { memoryDraft } from '../../releases/driver/data-steps.ts';
+import { readReleases } from '../../specs/stack.ts';
+import { homeOf, readOf } from '../../store/ops.ts';
 import type { StoreView } from '../../store/view.ts';
 import { serviceNamed } from '../services/service.ts';
+import { putMemory, stagingChange } from './staging.ts';
 
 /** Forgets the digests of the removed services that the project pulls. Undefined if there are none. */
 export function renewalChange(
@@ -23,5 +25,8 @@ export function renewalChange(
   const mounts = stack.memory.data.mounts.map((one) =>
     pulled.some(({ service }) => service === one.service) ? { ...one, pinnedImage: '' } : one,
   );
-  return { ...memoryDraft(stack, { data: { ...stack.memory.data, mounts } }), result: undefined };
+  return {
+    ...stagingChange([putMemory(stack, { data: { ...stack.memory.data, mounts } })]),
+    reads: [readReleases(stack), readOf({ ...homeOf.stackMemory, key: name }, stack.specVersion)],
+  };
 }
