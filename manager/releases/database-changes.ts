@@ -6,7 +6,12 @@ import {
   serverOfImage,
   usualDirectory,
 } from '../../common/pure/databases.ts';
-import type { DataMount, ImagePaths, VolumeCopy } from '../../proto/gen/objects.ts';
+import {
+  Table,
+  type DataMount,
+  type ImagePaths,
+  type VolumeCopy,
+} from '../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { imageOf } from '../specs/image-fetch.ts';
 import { pinnedImage } from '../specs/image-pin.ts';
@@ -34,13 +39,20 @@ export function isServerName(name: string | undefined): name is string {
   return Boolean(name) && name !== 'SQLite' && name !== 'RocksDB';
 }
 
-/** Undefined for a service that is no database, or whose files begin in another volume. `record` is the stack's before the release. */
+/**
+ * Undefined for a service that is no database, or whose files begin in another volume.
+ * @param record the stack's, from before the release
+ * @param leaving the services that the release removes. A new service takes over no data from one that stays.
+ */
 export function databaseData(
   view: StoreView,
   record: readonly DataMount[],
   spec: ServiceSpec,
+  leaving: readonly string[] = [],
 ): DatabaseData | undefined {
-  const all = isJobSpec(spec) ? [] : entriesFor(record, spec);
+  const isHandedOver = ({ service }: DataMount): boolean =>
+    service === spec.name || leaving.includes(service) || !view.named(Table.services, service)[0];
+  const all = isJobSpec(spec) ? [] : entriesFor(record, spec).filter(isHandedOver);
   const { command = [], args = [], env = [] } = spec.task?.container ?? {};
   // The first sign that finds a mount decides, so that a volume of dumps beside the data does not count.
   const signs: readonly ((mount: DataMount) => string | undefined)[] = [

@@ -75,8 +75,9 @@ export async function withVersionQuestions(
   const [{ view }, { plan, checkpoint }] = [nodes, planned];
   if (plan.Errors.length > 0) return planned;
   const record = dataRecord(view, plan.Stack);
+  const leaving = planned.services.flatMap((one) => (one.action === 'remove' ? one.spec.name : []));
   const changes = planned.services.flatMap((service) => {
-    const data = service.restarts ? databaseData(view, record, service.spec) : undefined;
+    const data = service.restarts ? databaseData(view, record, service.spec, leaving) : undefined;
     if (!data || returning.some(({ name }) => name === data.mount.volume)) return [];
     return service.pendingImage || changesImage(view, data) ? { ...data, service } : [];
   });

@@ -305,7 +305,8 @@ describe('a rollback', () => {
     const rig = new Rig();
     await rig.moved(redis(), 'Redis 8.6', 'Redis 8.8');
     const web = { image: 'web:crash', depends_on: { store: badWeb.depends_on.db } };
-    const { State } = await rig.release({ store: failing.db, web }, [], { Prune: true });
+    const { State, Plan } = await rig.release({ store: failing.db, web }, [], { Prune: true });
+    expect(Plan.Questions.map(({ ID }) => ID)).toEqual(['major/store']);
     expect([State, rig.running()]).toEqual(['rolled-back', ['store redis:8', 'web web:1']]);
   });
 
