@@ -49,7 +49,6 @@ function postgres({ major, home, trees, volume, data }) {
         `ENV PATH=${home}/bin:/bin PGDATA=${data} PGHOST=/tmp PG_MAJOR=${major}`,
         `VOLUME ${volume}`,
         'USER postgres',
-        'STOPSIGNAL SIGINT',
         'CMD ["/entrypoint"]',
       ],
     });

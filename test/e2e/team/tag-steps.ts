@@ -19,7 +19,11 @@ const ghost = (build: number) => (socket: string, name: string) =>
 const redis = (build: number) => (socket: string, name: string) =>
   loadDebianImage(socket, name, {
     programs: ['/usr/bin/redis-server', '/usr/bin/redis-cli'],
-    changes: [`ENV PATH=/usr/bin:/bin BUILD=${build}`, 'WORKDIR /data', 'CMD ["redis-server"]'],
+    changes: [
+      `ENV PATH=/usr/bin:/bin REDIS_VERSION=7.0.15 BUILD=${build}`,
+      'WORKDIR /data',
+      'CMD ["redis-server"]',
+    ],
   });
 
 export function tagSteps(cluster: Cluster): void {
