@@ -39,6 +39,7 @@ import { askNodes } from '../volumes/survey.ts';
 import type { Nodes } from './local-images.ts';
 import type { Goal, PlanContext } from './plan.ts';
 import { keptImageOf } from '../../releases/kept-databases.ts';
+import { imageOf } from '../../specs/image-fetch.ts';
 import { withImage } from './plan-images.ts';
 import { goalOfRelease } from './rollback.ts';
 import { volumeRow, volumesOfService } from '../../volumes/rules/users.ts';
@@ -198,6 +199,7 @@ export function goalWithData(
       !row?.job &&
       !target.isRemoved &&
       then.writtenAtMs > target.endedAtMs &&
+      imageOf(then.spec) !== keptImageOf(stack, one.name, { after: data.before - 1 }) &&
       !isSameUnforced(then.spec, one.spec)
     ) {
       const Message = `it was changed after release ${target.number}, as by "service update": the data may need that change, which is not restored`;

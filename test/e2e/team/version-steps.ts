@@ -114,8 +114,8 @@ export function redisVersionSteps(cluster: Cluster): void {
   });
 
   test('rollback --data returns Redis 8.6 with its data', async () => {
-    expect(await project.run('shoal stack rollback board --data --before 2 --yes')).not.toContain(
-      'major/',
+    expect(await project.run('shoal stack rollback board --data --before 2 --yes')).not.toMatch(
+      /major\/|service update/,
     );
     expect(await state()).toEqual(['8.6', '100']);
   });
