@@ -20,6 +20,7 @@ export const ofCompose: readonly string[] = [
   'a last replica was stopped for a successor',
   'an outage was in status',
   'a schedule looked up a tag',
+  'a schedule mentioned a newer tag',
   'a scheduled update succeeded',
   'a scheduled update failed',
   'a scheduled update gave way',
