@@ -19,6 +19,7 @@ export interface Deploy {
   readonly isOverruled?: boolean;
 }
 
+const keptDatabase = /(\w+) stays on [^;]+; /;
 const serveMs = 20_000;
 /** Without faults, a release has sent its first probe after this time. */
 const probedMs = 10_000;
@@ -61,14 +62,16 @@ export async function judgeVerdict(
     return;
   }
   if (verdict.includes('was rolled back')) {
-    await checkRestored(cluster, deploy);
+    await checkRestored(cluster, deploy, verdict);
     // As after a success, the user looks at the site. A rare visitor could miss that it served between two releases.
     await clients.page();
   }
   const { stack, project, defect, beganMs, isOverruled } = deploy;
   if (defect !== undefined) cluster.reached('a bad version failed');
   // The figures of the traffic may name nodes too.
-  const [text] = withoutHiddenData(verdict).split(/; \d+ requests? served/);
+  const [text] = withoutHiddenData(verdict.replace(keptDatabase, '')).split(
+    /; \d+ requests? served/,
+  );
   const facts = {
     text,
     isGood: defect === undefined,
@@ -135,9 +138,27 @@ async function wasStoppedByMove(cluster: WalkCluster, stack: string): Promise<bo
   );
 }
 
-async function checkRestored(cluster: WalkCluster, { stack, specs }: Deploy): Promise<void> {
+async function checkRestored(
+  cluster: WalkCluster,
+  { stack, specs, project }: Deploy,
+  verdict: string,
+): Promise<void> {
   const now = await specsOf(cluster, stack);
   if (specs === undefined || now === undefined) return;
-  if (now === specs) cluster.reached('a rollback restored the specs');
+  // The database that the verdict names must have the new image instead, and may have a new name.
+  const kept = keptDatabase.exec(verdict)?.[1];
+  const isDatabase = (line: string) => /"Image":"(?:postgres|store):/.test(line);
+  const others = (all: string) =>
+    all
+      .split('\n')
+      .filter((line) => !isDatabase(line))
+      .join();
+  const [database, second] = now.split('\n').filter(isDatabase);
+  const isKept =
+    !second &&
+    database?.startsWith(`["${stack}_${kept}"`) &&
+    database.includes(`"Image":"${project.db?.image}`) &&
+    others(now) === others(specs);
+  if (kept ? isKept : now === specs) cluster.reached('a rollback restored the specs');
   else cluster.fail('C3', 'rolled back: other specs', `${stack} had\n${specs}\nand has\n${now}`);
 }
