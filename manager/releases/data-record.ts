@@ -23,6 +23,7 @@ import { overlaps } from './host-paths.ts';
 import { isMember, keptReleases, partsOf, servicesOfStack } from '../specs/stack.ts';
 import { pinnedImage } from '../specs/image-pin.ts';
 import { pgdataIn } from '../../common/pure/databases.ts';
+import { compareText } from '../../common/pure/text.ts';
 
 export function mountsOf(spec: ServiceSpec | undefined): readonly Mount[] {
   return spec?.task?.container?.mounts ?? [];
@@ -74,7 +75,9 @@ export function dataRecord(view: StoreView, name: string): readonly DataMount[] 
   const left = stored.filter(
     ({ service, volume }) => !specs.some((spec) => spec.name === service) && isStored(view, volume),
   );
-  const live = specs.flatMap((spec) => dataOfSpec(view, spec));
+  const live = specs
+    .toSorted((one, other) => compareText(one.name, other.name))
+    .flatMap((spec) => dataOfSpec(view, spec));
   return [...live.filter(({ volume }) => volume !== ''), ...left];
 }
 
@@ -113,12 +116,10 @@ export function currentData(view: StoreView, stack: StackRow): StackRow['memory'
   return keyOf(next) === keyOf(data) ? data : next;
 }
 
+/** The order of the mounts counts, because it says which data was used last. */
 function keyOf({ mounts, variables } = newStackData()): string {
-  return mounts
-    .map((one) => encodeDataMount(one).join())
-    .concat(variables.map(({ name, file }) => `${name}=${file}`))
-    .toSorted()
-    .join(' ');
+  const given = variables.map(({ name, file }) => `${name}=${file}`).toSorted();
+  return [...mounts.map((one) => encodeDataMount(one).join()), ...given].join(' ');
 }
 
 /** The paths that each image declares as a `VOLUME`, as far as the stack's releases have learned them. */

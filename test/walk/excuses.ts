@@ -151,6 +151,8 @@ const excuses = {
       /^nothing was changed.*repeat the command with --accept/.test(text),
     'it has waited for a move, changed nothing, and names the way back': ({ text }) =>
       /^nothing was changed, because volume \S+ has moved .*"shoal volume move /.test(text),
+    'it was waiting when the user removed its stack with the volumes': ({ text }) =>
+      text === 'its stack was removed',
     'a later command has cancelled it': ({ text, hasOverlap }) =>
       hasOverlap && codeOf(text) === 'cancelled',
     'it has returned to a version that does not work': ({ text, isGood }) =>

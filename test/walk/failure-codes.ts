@@ -2,8 +2,7 @@
 
 /** The first match decides. */
 const patterns = {
-  cancelled:
-    /was cancelled|stopped (?:by|it\b)|rolled back by|interrupted it|its stack was removed/,
+  cancelled: /was cancelled|stopped (?:by|it\b)|rolled back by|interrupted it/,
   'disk full': /no space left|disk is full|disk space|ENOSPC/,
   'node impaired': /\bis impaired\b|its disk (?:does not answer|is slow)/,
   pull: /\bpull(?:ed)?\b|\bfetch(?:ed)?\b|registry/,

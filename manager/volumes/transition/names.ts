@@ -30,7 +30,7 @@ export function* formerNames(transition: Transition): Iterable<Finding> {
     for (const old of change.action === 'create' ? left : [])
       yield* own.length === 0
         ? askAboutRename(transition, change, old)
-        : askAboutReturn(transition, change, old, own);
+        : askAboutReturn(transition, change, old, former);
   }
   yield* askAboutUnrecorded(transition);
 }
@@ -59,18 +59,40 @@ function* askAboutRename(
   yield isLikely ? question : { ...question, consent: leaveConsents.guessed };
 }
 
-/** A service that takes a former name again finds the data of that time. */
+/**
+ * A service that takes a former name again finds the data of that time.
+ * @param former the record lists the data that was used last before the older data
+ */
 function* askAboutReturn(
-  { services }: Transition,
+  { services, stack }: Transition,
   { name: service, spec }: ServiceChange,
-  { service: user, target, volume, place }: DataMount,
-  own: readonly DataMount[],
+  old: DataMount,
+  former: readonly DataMount[],
 ): Iterable<Finding> {
-  const live = services.find((one) => one.spec.name === user && one.action === 'remove');
-  const earlier = own.find((one) => one.target === target && one.volume !== volume);
-  if (!live || !earlier || imageOf(live.spec) !== imageOf(spec)) return;
-  const text = `${service} returns to its EARLIER data in ${target}. What ${live.name} has written since stays in ${place}.`;
-  yield { effect: 'ask', service, id: `rename/${service}/${volume}`, text };
+  const { service: user, target, volume, place } = old;
+  const live = services.find((one) => one.spec.name === user);
+  const earlier = former.find(
+    (one) => one.service === spec.name && one.target === target && one.volume !== volume,
+  );
+  if (!earlier) return;
+  const [id, name] = [
+    `rename/${service}/${volume}`,
+    shortName(stack, { ...spec, name: user }),
+  ] as const;
+  const text = `${service} returns to its EARLIER data in ${target}. What ${name} has written since stays in ${place}.`;
+  if (live?.action === 'remove' && imageOf(live.spec) === imageOf(spec))
+    yield { effect: 'ask', service, id, text };
+  // After `down`, the two may also have been separate services.
+  const isNamedAfterIt = old.isOfImage || volume === volumeNameAt(user, target);
+  const isLater = former.indexOf(old) < former.indexOf(earlier);
+  if (!live && isNamedAfterIt && isLater && splitImageReference(old.image).name === imageOf(spec))
+    yield {
+      effect: 'ask',
+      service,
+      id,
+      text: `If ${service} is ${name} under a former name, ${text}`,
+      consent: leaveConsents.guessed,
+    };
 }
 
 /** A stack that was removed before it had a record remembers only the names of its volumes. */

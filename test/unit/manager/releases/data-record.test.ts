@@ -276,3 +276,17 @@ it('a service that takes its former name again asks about the newer data', async
   const { Questions } = await rig.plan({ db: db('data') }, { volumes, options: { Prune: true } });
   expect(Questions).toMatchObject([{ ID: 'rename/db/shop_other' }]);
 });
+
+it('after down, only the former name asks about the newer data', async () => {
+  using rig = await Rig.running({ db: db() });
+  await rig.release(
+    { pg: db() },
+    (await rig.plan({ pg: db() }, { options: { Prune: true } })).Questions.map(({ ID }) => ID),
+  );
+  rig.fill();
+  await rig.down();
+  expect((await rig.plan({ pg: db() })).Questions).toEqual([]);
+  expect((await rig.plan({ db: db() })).Questions).toMatchObject([
+    { ID: expect.stringMatching(/^rename\/db\/shop_pg/), Consent: 'optional' },
+  ]);
+});
