@@ -1,5 +1,6 @@
-import { asId, type TaskId } from '../../common/pure/ids.ts';
-import { Table as TableName } from '../../proto/gen/objects.ts';
+import { asId } from '../../common/pure/ids.ts';
+import type { TaskId } from '../../common/pure/ids.ts';
+import { Table as TableName, TaskState } from '../../proto/gen/objects.ts';
 import { buildIndex, type DerivedIndex } from '../store/decider.ts';
 import type { StoreEvent } from '../store/events.ts';
 import type { TaskRow } from '../store/rows.ts';
@@ -16,7 +17,6 @@ import { addTo, ServiceCounts } from './service-counts.ts';
 import type { NodeScore } from './node-score.ts';
 import { UnplacedTaskIndex, type UnplacedGroup } from './unplaced-tasks.ts';
 import { Vacancies } from './vacancies.ts';
-import { isWanted } from '../orchestrator/slot/slot.ts';
 
 /** The resources that tasks use on one node. */
 export interface NodeLoad {
@@ -198,7 +198,7 @@ export class NodeIndex implements DerivedIndex {
     const load = this.#loads.get(task.nodeId) ?? newLoad(noLoad);
     this.#loads.set(task.nodeId, load);
     count(load, task, sign);
-    if (isWanted(task)) {
+    if (isMeantToRun(task)) {
       this.#ranking.touch(task.nodeId);
       this.#tasksOn.add(task, sign);
     } else this.#stopping.add(task, sign);
@@ -235,7 +235,7 @@ function count(load: Load, task: TaskRow, sign: 1 | -1): void {
   load.memoryBytes += sign * (spec.task?.reservations?.memoryBytes ?? 0);
   hold(load.genericResources, task.genericResources, sign);
   for (const port of hostPortsOf(spec)) addTo(load.hostPorts, hostPortKey(port), sign);
-  if (!isWanted(task)) return;
+  if (!isMeantToRun(task)) return;
   load.tasks += sign;
 }
 
@@ -245,4 +245,8 @@ function groupOf(groups: Map<number, Rank[]>, key: number): Rank[] {
   const group: Rank[] = [];
   groups.set(key, group);
   return group;
+}
+
+function isMeantToRun(task: TaskRow): boolean {
+  return task.desiredState <= TaskState.running;
 }
