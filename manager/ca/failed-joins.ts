@@ -17,6 +17,8 @@ import { nodeKeySpace } from './node-key.ts';
 export class FailedJoinDecider implements Decider {
   readonly name = 'failed-joins';
   readonly derivedIndex: undefined = undefined;
+  /** When this manager first found each entry overdue, on its monotonic clock. */
+  readonly #overdueAtMs = new WeakMap<NodeRow, number>();
 
   keysOf({ table, key }: StoreEvent, view: StoreView): readonly string[] {
     const row = table === Table.nodes ? view.node(asId<'node'>(key)) : undefined;
@@ -33,7 +35,7 @@ export class FailedJoinDecider implements Decider {
     if (row === undefined || !isUnused(view, row)) return noDecision;
     const managers = view.nodes().filter((one) => isManager(one) && hasConnected(one));
     const isReplaced = managers.some((manager) => replaces(manager, row));
-    const leftMs = row.createdAtMs + limits.failedJoinMs - now.clusterMs;
+    const leftMs = this.#leftMs(row, now);
     if (leftMs > 0 && !isReplaced) return { ...noDecision, wakeAtMs: now.nowMs + leftMs };
     const { id, spec, lifecycle } = row;
     const reads = [
@@ -54,9 +56,19 @@ export class FailedJoinDecider implements Decider {
     const ops = [deleteOp(Table.nodes, id)];
     return { ...noDecision, sets: [{ reason: 'failed join removed', reads, claims, ops }] };
   }
+
+  /** A step of cluster time makes a join that has just begun overdue, so the node gets some more time to connect. */
+  #leftMs(row: NodeRow, { clusterMs, nowMs }: DecideTime): number {
+    const leftMs = row.createdAtMs + limits.failedJoinMs - clusterMs;
+    if (leftMs > 0) return leftMs;
+    const sinceMs = this.#overdueAtMs.get(row) ?? nowMs;
+    this.#overdueAtMs.set(row, sinceMs);
+    return sinceMs + graceMs - nowMs;
+  }
 }
 
 const keyPrefix = 'node/';
+const graceMs = 60_000;
 
 function keysAmong(view: StoreView, rows: readonly NodeRow[]): readonly string[] {
   return rows.filter((row) => isUnused(view, row)).map(({ id }) => keyPrefix + id);

@@ -621,12 +621,16 @@ describe('the entry of a failed join', () => {
     return key;
   }
 
-  function decide(afterMs: number): string[] {
+  function decide(afterMs: number, waitedMs = 0): string[] {
     const [{ fixture, view }, decider] = [proposer, new FailedJoinDecider()];
-    const now = { nowMs: 0, clusterMs: view.clusterMs + afterMs };
-    const sets = [...decider.allKeys(view)]
-      .flat()
-      .flatMap((key) => decider.decide(view, key, now).sets);
+    const setsAt = (nowMs) =>
+      [...decider.allKeys(view)]
+        .flat()
+        .flatMap(
+          (key) => decider.decide(view, key, { nowMs, clusterMs: view.clusterMs + afterMs }).sets,
+        );
+    const atOnce = setsAt(0);
+    const sets = waitedMs > 0 ? setsAt(waitedMs) : atOnce;
     for (const set of sets) fixture.change(set);
     return sets.map(({ reason }) => reason);
   }
@@ -638,7 +642,9 @@ describe('the entry of a failed join', () => {
     ];
     await admit(workerToken, '10.0.0.3');
     expect(decide(limits.failedJoinMs / 2)).toEqual([]);
-    expect(decide(limits.failedJoinMs)).toEqual(['failed join removed']);
+    // A step of cluster time alone removes no entry.
+    expect(decide(limits.failedJoinMs)).toEqual([]);
+    expect(decide(limits.failedJoinMs, 60_000)).toEqual(['failed join removed']);
     expect(proposer.view.nodes().map(({ id }) => id)).toEqual(kept);
   });
 
