@@ -20,10 +20,17 @@ import { imageVolumesOf } from '../volumes/rules/slots.ts';
 import { volumeRow } from '../volumes/rules/users.ts';
 import { givenToStack } from './given-variables.ts';
 import { overlaps } from './host-paths.ts';
-import { isMember, keptReleases, partsOf, servicesOfStack } from '../specs/stack.ts';
+import {
+  currentRelease,
+  isMember,
+  keptReleases,
+  partsOf,
+  servicesOfStack,
+} from '../specs/stack.ts';
 import { pinnedImage } from '../specs/image-pin.ts';
 import { pgdataIn } from '../../common/pure/databases.ts';
 import { compareText } from '../../common/pure/text.ts';
+import { versionOfTag, stepBetween } from '../../common/pure/database-versions.ts';
 
 export function mountsOf(spec: ServiceSpec | undefined): readonly Mount[] {
   return spec?.task?.container?.mounts ?? [];
@@ -78,7 +85,25 @@ export function dataRecord(view: StoreView, name: string): readonly DataMount[] 
   const live = specs
     .toSorted((one, other) => compareText(one.name, other.name))
     .flatMap((spec) => dataOfSpec(view, spec));
-  return [...live.filter(({ volume }) => volume !== ''), ...left];
+  const withData = live.filter(({ volume }) => volume !== '');
+  if (currentRelease(stack)) return [...withData, ...left];
+  // An older version has not read the data unless its release succeeds.
+  const images = knownImages(view, name);
+  const withFiles = (one: DataMount): DataMount => {
+    const { image = '', pinnedImage = '' } =
+      stored.find(({ place, target }) => place === one.place && target === one.target) ?? {};
+    const step =
+      image !== one.image && stepBetween(versionOf(images, image), versionOf(images, one.image));
+    return typeof step === 'object' && step.kind === 'downgrade'
+      ? { ...one, image, pinnedImage }
+      : one;
+  };
+  return [...withData.map(withFiles), ...left];
+}
+
+/** An image's own word goes before that of its tag. */
+export function versionOf(images: ReadonlyMap<string, ImagePaths>, image: string): string {
+  return images.get(image)?.database || versionOfTag(image);
 }
 
 export function isStored(view: StoreView, volume: string): boolean {

@@ -1,5 +1,5 @@
 // Finds the specs that give a database's existing data another image.
-import { stepBetween, versionOfTag } from '../../common/pure/database-versions.ts';
+import { stepBetween } from '../../common/pure/database-versions.ts';
 import {
   databaseAtPath,
   pgdataIn,
@@ -19,7 +19,7 @@ import { isJobSpec } from '../store/job.ts';
 import type { StoreView } from '../store/view.ts';
 import { copiesOf } from '../volumes/rules/copies.ts';
 import { isAtOrBelow } from '../volumes/rules/seen-databases.ts';
-import { dataOfSpec, entriesFor, isStored } from './data-record.ts';
+import { dataOfSpec, entriesFor, isStored, versionOf } from './data-record.ts';
 
 /** The data that a database server's new spec takes over. */
 export interface DatabaseData {
@@ -69,17 +69,18 @@ export function databaseData(
   const successor = next.find(({ target }) => target === mount.target);
   if (!(successor ? [successor] : next).some(({ place }) => place === mount.place))
     return undefined;
-  return { database: sign?.(mount) ?? '', spec, pgdata: pgdataIn(env), mount };
+  // The record lists the last user of the files first, which may have had another name.
+  const isOfServer = (one: DataMount): boolean =>
+    one === mount || isServerName(one.server || serverOfImage(one.image, []));
+  const last = record
+    .filter((one) => one.place === mount.place && one.target === mount.target)
+    .find((one) => isHandedOver(one) && isOfServer(one));
+  return { database: sign?.(mount) ?? '', spec, pgdata: pgdataIn(env), mount: last ?? mount };
 }
 
 export function changesImage(view: StoreView, { spec, mount }: DatabaseData): boolean {
   const old = mount.pinnedImage || pinnedImage(view, spec, mount.image);
   return mount.image !== '' && old !== pinnedImage(view, spec);
-}
-
-/** An image's own word goes before that of its tag. */
-export function versionOf(images: KnownImages, image: string): string {
-  return images.get(image)?.database || versionOfTag(image);
 }
 
 export function stepOf(

@@ -53,9 +53,17 @@ export function databasesToKeep(
     if (!tasks.some((task) => mayHaveStarted(view, task))) return [];
     const { state } = conditionOf(view, row, { sinceRevision: part.statusVersion, nowMs });
     const hasExited = tasks.some((task) => hasCrashed(task) || isRestarting(task));
-    const why = whyKept(view, images, data, hasExited && state !== 'ready' ? 'failed' : state);
-    const group = [part, ...predecessorsOf(parts, part)];
-    return why ? { parts: group, name, image: imageOf(spec), text: `${name} stays on ${why}` } : [];
+    const outcome = hasExited && state !== 'ready' ? 'failed' : state;
+    const [why, former] = [whyKept(view, images, data, outcome), predecessorsOf(parts, part)];
+    const text = [
+      `${name} stays on ${why}`,
+      ...former.map(
+        (one) =>
+          `the other services no longer find it as ${one.spec.name} until a deploy gives it that name again`,
+      ),
+      ...(outcome === 'failed' ? ['it is DOWN until a deploy repairs it'] : []),
+    ].join(', and ');
+    return why ? { parts: [part, ...former], name, image: imageOf(spec), text } : [];
   });
 }
 
@@ -68,9 +76,9 @@ function whyKept(
 ): string | undefined {
   const [step, image] = [stepOf(images, data), imageOf(data.spec)];
   if (typeof step === 'string') {
-    // Some official images of Redis name no version. A successor that does, and that works, is the safe choice.
-    const next = data.database === 'PostgreSQL' ? '' : images.get(image)?.database;
-    const isSafer = step === 'unknown' && next && state !== 'failed';
+    // Some images name no version. A successor that works is the safe choice, except for a PostgreSQL, which converts nothing.
+    const next = images.get(image)?.database || 'its new image';
+    const isSafer = step === 'unknown' && data.database !== 'PostgreSQL' && state !== 'failed';
     return isSafer ? `${next}, because its old version may no longer read its data` : undefined;
   }
   const { kind, from, to } = step;

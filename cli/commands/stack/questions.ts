@@ -39,9 +39,9 @@ export async function askQuestions(
     context.err(`--accept ${printable(shellQuote(id))} matches no question of this plan\n`);
   if (!canAsk && open.some(({ Consent }) => Consent === 'explicit')) {
     const flags = printable(open.map(acceptFlag).join(' '));
-    throw new CliError(
-      `nothing was changed: --yes does not give up this data; confirm with ${flags}`,
-    );
+    const isVersion = open.every(({ ID }) => /^(?:major|version)\//.test(ID));
+    const why = isVersion ? 'if you are sure,' : '--yes does not give up this data;';
+    throw new CliError(`nothing was changed: ${why} confirm with ${flags}`);
   }
   await confirm(
     context,

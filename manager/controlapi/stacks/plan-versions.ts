@@ -20,14 +20,19 @@ import type { PlanQuestion } from '../../../proto/http/stacks.ts';
 import type { Project } from '../../../proto/ports/stack-api.ts';
 import { imageFetchesClient } from '../../../proto/rpc/images.ts';
 import { deadlines } from '../../deadlines.ts';
-import { dataOfSpec, dataRecord, knownImages } from '../../releases/data-record.ts';
+import {
+  dataOfSpec,
+  dataRecord,
+  isStored,
+  knownImages,
+  versionOf,
+} from '../../releases/data-record.ts';
 import {
   changesImage,
   databaseData,
   isOfVersion,
   leavesDirectory,
   stepOf,
-  versionOf,
   versionOfFiles,
   type DatabaseData,
   type KnownImages,
@@ -47,6 +52,7 @@ import { askNodes } from '../volumes/survey.ts';
 import type { Nodes } from './local-images.ts';
 import type { ServicePlan } from './plan-service.ts';
 import type { Planned } from './plan.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 
 interface Change extends DatabaseData {
   readonly service: ServicePlan;
@@ -74,11 +80,18 @@ export async function withVersionQuestions(
 ): Promise<Planned> {
   const [{ view }, { plan, checkpoint }] = [nodes, planned];
   if (plan.Errors.length > 0) return planned;
-  const record = dataRecord(view, plan.Stack);
+  // The volume may come from another stack.
+  const others = view.rows(Table.stacks).filter(({ id }) => id !== plan.Stack);
+  const record = [
+    ...dataRecord(view, plan.Stack),
+    ...others.flatMap(({ memory }) => memory.data?.mounts ?? []),
+  ];
   const leaving = planned.services.flatMap((one) => (one.action === 'remove' ? one.spec.name : []));
   const changes = planned.services.flatMap((service) => {
-    const data = service.restarts ? databaseData(view, record, service.spec, leaving) : undefined;
+    const spec = service.spec.oneOff ? serverOfOneOff(plan.Stack, service) : service.spec;
+    const data = spec && service.restarts ? databaseData(view, record, spec, leaving) : undefined;
     if (!data || returning.some(({ name }) => name === data.mount.volume)) return [];
+    if (service.spec.oneOff && data.mount.isOfImage) return [];
     return service.pendingImage || changesImage(view, data) ? { ...data, service } : [];
   });
   const ask = async (change: Change): Promise<readonly PlanQuestion[]> => {
@@ -103,6 +116,14 @@ export async function withVersionQuestions(
   };
 }
 
+/** The service in whose place a one-off starts a database's server; undefined if it runs another program. */
+function serverOfOneOff(stack: string, { name, spec }: ServicePlan): ServiceSpec | undefined {
+  const { command = [], args = [] } = spec.task?.container ?? {};
+  const words = [...command, ...args];
+  if (words.length > 0 && !serverOfImage(imageOf(spec), words)) return undefined;
+  return { ...spec, name: `${stack}_${name}`, mode: undefined, oneOff: undefined };
+}
+
 function questionOf(
   view: StoreView,
   planned: Planned,
@@ -124,6 +145,12 @@ function questionOf(
   if (step === 'none' || (fitsFiles && step !== 'unknown' && step.kind !== 'collation'))
     return undefined;
   if (step === 'unknown') return unknown('the version of an image is not known');
+  if (change.service.spec.oneOff)
+    return planQuestion(
+      `major/${name}`,
+      `${stepText(name, step)} To have a way back, add --checkpoint.`,
+      'optional',
+    );
   const back =
     step.kind === 'downgrade' ? dataAdvice(view, planned, change, images) : pinAdvice(change);
   if (step !== ofFiles || !isPostgresMajor(step) || mayConvert(view, planned, change))
@@ -148,11 +175,13 @@ function dataAdvice(
       keptImageOf(stack, service.name, { after, before: one.number }) ??
       (then?.spec.service ? imageOf(then.spec.service) : '');
     const step = stepBetween(versionOf(images, image), versionOf(images, imageOf(spec)));
-    const hasData = volumes.some(({ name }) => name === mount.volume);
+    const hasData =
+      volumes.some(({ name }) => name === mount.volume) &&
+      volumes.every(({ name }) => isStored(view, name));
     return hasData && (image === imageOf(spec) || step === 'none');
   });
   return fitting
-    ? ` To return its data too, ${dataRollbackAdvice(view, plan.Stack, fitting)}.`
+    ? ` To return the whole stack and its data to that version, ${dataRollbackAdvice(view, plan.Stack, fitting)}.`
     : ' No checkpoint has the data of that version, so "shoal stack rollback --data" cannot return it.';
 }
 

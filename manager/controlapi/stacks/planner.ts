@@ -143,7 +143,7 @@ export class Planner {
       goalOf,
     );
     if (planned.plan.Denied === true) return planned;
-    const asked = project.oneOff ? planned : await withVersionQuestions(nodes, planned, project);
+    const asked = await withVersionQuestions(nodes, planned, project);
     const sealed = { ...asked, plan: { ...asked.plan, Lookups: lookups.sealed } };
     return planSettings({ ...this.#parts, view, actor: caller.context.actor }, sealed, project);
   }

@@ -114,9 +114,9 @@ export async function versionQuestions(
     return [planQuestion(`version/${name}`, unknownText(name, database, why))];
   };
   if (tagFixesVersion(move.group.tag)) return [];
+  // Without a volume or a host path, the new version finds no old data.
   const mayMatter = ({ row }: TagMember): boolean =>
-    !tagFixesMajor(move.group.tag) ||
-    dataOfSpec(nodes.view, row.current.spec).some(({ volume }) => volume !== '');
+    dataOfSpec(nodes.view, row.current.spec).length > 0;
   const servers = move.group.members.filter(
     (one) => !one.row.job && one.digest !== move.digest && mayMatter(one),
   );

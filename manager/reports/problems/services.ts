@@ -34,6 +34,7 @@ import { drainObstacle } from '../explain/drain-wait.ts';
 import { nodeNameOf } from '../timeline/names.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
 import { deployedStack } from '../../specs/deployed.ts';
+import { shortName } from '../../specs/stack.ts';
 
 const hourMs = 3_600_000;
 const slowUpdateMs = hourMs;
@@ -227,8 +228,15 @@ function troubledUpdate(scope: StuckScope): ServiceFinding | undefined {
       scope,
       (task) => task.revision.version >= lifecycle.specVersion,
     );
+    // A database that a release has left on its new version must not go back unasked.
+    const stack = deployedStack(scope.view, current.spec);
+    const isKept = stack?.releases.history
+      .at(-1)
+      ?.keptImages.has(shortName(stack.id, current.spec));
     const orBack =
-      updateState === UpdateState.paused ? `, or run "shoal service rollback ${name}"` : '';
+      updateState === UpdateState.paused && !isKept
+        ? `, or run "shoal service rollback ${name}"`
+        : '';
     const remedy = `remove the cause and update the service again${orBack}`;
     return {
       kind: 'update-paused',

@@ -35,6 +35,7 @@ import { leftPgdata } from './pgdata.ts';
 import { copiesOf } from '../rules/copies.ts';
 import { isAtOrBelow } from '../rules/seen-databases.ts';
 import { leaveConsents } from '../../../proto/http/plan-questions.ts';
+import { postgresGuide } from '../../../common/pure/database-versions.ts';
 
 /** How a service comes to lack `old`. */
 type Loss = { readonly old: DataMount } & (
@@ -179,7 +180,7 @@ function lossText(
       return `${name} gets ${loss.by} at ${target}, in place of ${place}, whose data ${fate}.${before ? '' : ' To keep using that data, undo the change to the mount.'}${isOfImage ? copyAdvice(transition, spec, loss.by) : ''}`;
     }
     case 'pgdata':
-      return `${name} may start without its PostgreSQL data in ${loss.directory}, because its PGDATA changes. To keep using that data, set PGDATA to that path. ${stays}`;
+      return `${name} may start without its PostgreSQL data in ${loss.directory}, because its PGDATA changes. To keep using that data, set PGDATA to that path, or see ${postgresGuide} if its major version changes. ${stays}`;
     case 'unmounted': {
       const outer = writtenBy(spec).find((one) => isAtOrBelow(target, one.target));
       if (outer && outer.target !== target && (database ?? 'SQLite') === 'SQLite')

@@ -108,6 +108,53 @@ describe('the plan', () => {
     expect(await rig.questions({ db: { image: 'redis:8.6.3' } })).toEqual([]);
   });
 
+  test('compares with the last user of the volume, whatever its name', async () => {
+    const rig = new Rig();
+    await rig.release({ db: redis('redis:8.6') });
+    await rig.release({ queue: redis('redis:8.8') }, [], { Prune: true });
+    const asked = async (image) =>
+      (await rig.plan({ db: redis(image) }, { volumes, options: { Prune: true } })).Questions.map(
+        ({ Text }) => Text,
+      );
+    for (const isDown of [false, true]) {
+      if (isDown) await rig.down();
+      expect(await asked('redis:8.8')).toEqual([]);
+      expect(await asked('redis:8.6')).toEqual([expect.stringContaining('8.8 to Redis 8.6')]);
+    }
+  });
+
+  test("knows the version in another stack's volume", async () => {
+    const rig = new Rig();
+    await rig.release({ db: redis('redis:8.8') });
+    await rig.down();
+    const request = requestOf(
+      { cache: redis('redis:8.6') },
+      { volumes: { data: { name: 'shop_data', external: true } }, name: 'blog' },
+    );
+    const project = readProject(
+      new JsonFields(JSON.parse(JSON.stringify(request).replaceAll(/shop(?!_data)/g, 'blog'))),
+      String,
+    );
+    const { Questions, Errors } = await rig.api.stacks.plan(rig.caller, 'blog', project);
+    expect([Errors, Questions.map(({ ID }) => ID)]).toEqual([[], ['major/cache']]);
+  });
+
+  test.each([
+    [undefined, ['major/db']],
+    [['redis-server', '--save', '1'], ['major/db']],
+    [['redis-cli', 'ping'], []],
+  ])('of a one-off with the command %j', async (command, expected) => {
+    const rig = new Rig();
+    await rig.release({ db: redis('redis:8.6') });
+    await rig.down();
+    const options = { OneOff: {} };
+    const { Questions, Errors } = await rig.plan(
+      { db: { ...redis('redis:8.8'), command } },
+      { volumes, options },
+    );
+    expect([Errors, Questions.map(({ ID }) => ID)]).toEqual([[], expected]);
+  });
+
   test('falls back on the tags if the pull is slow', async () => {
     const rig = new Rig();
     await rig.moved(redis(), 'Redis 8.6', 'Redis 8.8');
@@ -225,6 +272,17 @@ describe('after down', () => {
     expect(history.find(({ number }) => number === Number).checkpoint.copyLimitMs).toBe(180_000);
   });
 
+  test('a downgrade that has failed does not count as the version of the data', async () => {
+    const rig = new Rig();
+    await rig.release({ db: redis('redis:8.8') });
+    await rig.down();
+    rig.crashes = (image) => image.includes('8.6');
+    expect((await rig.release({ db: redis('redis:8.6') })).State).toBe('failed');
+    await rig.down();
+    expect(await rig.questions({ db: redis('redis:8.8') })).toEqual([]);
+    expect(await rig.questions({ db: redis('redis:8.6') })).toHaveLength(1);
+  });
+
   test('the tag stands in for a digest that is gone, with a question', async () => {
     const rig = new Rig();
     await rig.moved(redis(), 'Redis 8.6', 'Redis 8.8');
@@ -290,6 +348,21 @@ describe('a rollback', () => {
     expect([State, rig.version()]).toEqual(['rolled-back', expected]);
   });
 
+  test('keeps a working database whose images name no version', async () => {
+    const rig = new Rig();
+    await rig.release({ db: redis('acme/redis:a'), web: {} });
+    const { Failure } = await rig.release({ db: redis('acme/redis:b'), web: badWeb });
+    expect(Failure.Cause).toMatch(/^db stays on its new image/);
+    expect(rig.running()).toEqual(['db acme/redis:b', 'web web:1']);
+  });
+
+  test('says that a kept database is down', async () => {
+    const rig = new Rig();
+    await rig.moved(redis(), 'Redis 8.6', 'Redis 8.8');
+    rig.crashes = (image) => rig.databaseOf(image) === 'Redis 8.8';
+    expect((await rig.release(failing)).Failure.Cause).toContain('it is DOWN');
+  });
+
   test('returns a database whose new version has not started', async () => {
     const rig = new Rig();
     await rig.moved(redis(), 'Redis 8.6', 'Redis 8.8');
@@ -305,7 +378,10 @@ describe('a rollback', () => {
     const rig = new Rig();
     await rig.moved(redis(), 'Redis 8.6', 'Redis 8.8');
     const web = { image: 'web:crash', depends_on: { store: badWeb.depends_on.db } };
-    const { State, Plan } = await rig.release({ store: failing.db, web }, [], { Prune: true });
+    const { State, Plan, Failure } = await rig.release({ store: failing.db, web }, [], {
+      Prune: true,
+    });
+    expect(Failure.Cause).toContain('no longer find it as db');
     expect(Plan.Questions.map(({ ID }) => ID)).toEqual(['major/store']);
     expect([State, rig.running()]).toEqual(['rolled-back', ['store redis:8', 'web web:1']]);
   });
