@@ -128,6 +128,8 @@ const excuses = {
   // The causes that have a bound are in test/sim/compose/downtime.ts.
   C14: {
     'the user has stopped the site, or never started it': ({ isWanted }) => !isWanted,
+    'calls broke all the time, and the move of a drained database gave up': (facts) =>
+      facts.isNoisy && facts.hasFailedMove && facts.page === 'no database',
     'the user has kept a bad version despite a warning': ({ isKept }) => isKept,
     'the user has given up the data with the schema': ({ page }) => page === 'no schema',
   },

@@ -207,6 +207,9 @@ export class User {
     const volume = ledger?.last?.volume;
     const node = 'node' in action ? nodeNames[action.node % nodeNames.length] : '';
     if (action.kind === 'removeAll') this.instants.forget();
+    // The user asks for another stop of the database, which may come before a client has seen the last one end.
+    if (['restart', 'backup', 'restore'].includes(action.kind))
+      this.clients.get(production)?.forgetOutage('db');
     switch (action.kind) {
       case 'fault':
         return this.#cluster.strike(action.fault);
@@ -347,8 +350,6 @@ export class User {
   }
 
   async #start(verb: 'start' | 'restart', manner: Manner): Promise<void> {
-    // The user has asked for the outage that begins here, so it does not continue an earlier one.
-    if (verb === 'restart') this.clients.get(production)?.forgetOutage('db');
     const { code, text } = await this.run(['compose', verb], manner);
     if (code === 0 && /^web: (?:re)?started/m.test(text))
       this.clients.get(production)?.expect('web', true);

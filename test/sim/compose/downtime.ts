@@ -7,6 +7,9 @@ import type { User } from '../../walk/user.ts';
 import type { World } from '../world.ts';
 import type { Process } from './programs.ts';
 import type { Replicas } from './replicas.ts';
+import { Table } from '../../../proto/gen/objects.ts';
+import { isStranded } from '../../../manager/volumes/rules/holds.ts';
+import { activeOperation } from '../../../manager/volumes/rules/changes.ts';
 
 /** How long visitors may fail for each cause. The site's own start comes on top, and slow machines stretch the bound. */
 const boundsMs = {
@@ -132,7 +135,21 @@ export class Downtime {
   #isUsersOwn({ stack, page }: Visit): boolean {
     const isWanted = this.#user.clients.get(stack)?.isExpected('web') === true;
     const isKept = page?.body === 'defect' && this.#user.withBadVersion.has(stack);
-    return isExcused(this.#cluster, 'C14', { isWanted, isKept, page: page?.body });
+    const hasFailedMove = this.#world.manager?.view
+      .rows(Table.volumes)
+      .some(
+        (row) =>
+          row.id.startsWith(`${stack}_`) &&
+          (isStranded(row) || activeOperation(row)?.failedNodeIds[0]),
+      );
+    const { isNoisy } = this.#cluster;
+    return isExcused(this.#cluster, 'C14', {
+      isWanted,
+      isKept,
+      isNoisy,
+      hasFailedMove,
+      page: page?.body,
+    });
   }
 
   #endOf({ name, fromMs }: Cause, stack: string): number {
