@@ -244,17 +244,8 @@ export class User {
       case 'oneOff':
         return await this.run(['compose', 'run', '--detach', '--rm', 'migrate'], manner);
       case 'removeAll':
-      case 'removePreview': {
-        const stack = action.kind === 'removeAll' ? production : preview;
-        const wasServing = this.clients.get(stack)?.isExpected('web') === true;
-        this.giveUp(stack);
-        const remove = () => this.run(['stack', 'rm', '--volumes', stack], manner, { stack });
-        let { text } = await remove();
-        for (let round = 0; round < 3 && /was kept: the connection/.test(text); round += 1)
-          ({ text } = await remove());
-        if (this.commands.at(-1).isDeclined) this.clients.get(stack)?.expect('web', wasServing);
-        return this.clients.get(stack)?.ledger.note('down');
-      }
+      case 'removePreview':
+        return await this.#remove(action.kind === 'removeAll' ? production : preview, manner);
       case 'drain':
         return await this.#drain(node, manner);
       case 'move':
@@ -370,6 +361,17 @@ export class User {
     const home = this.clients.get(production)?.ledger.last?.node;
     const node = nodes.find((one) => one !== home && one !== this.drained) ?? nodes[0];
     await this.run(['volume', 'move', volume, node], manner);
+  }
+
+  async #remove(stack: string, manner: Manner): Promise<void> {
+    const wasServing = this.clients.get(stack)?.isExpected('web') === true;
+    this.giveUp(stack);
+    const remove = () => this.run(['stack', 'rm', '--volumes', stack], manner, { stack });
+    let { text } = await remove();
+    for (let round = 0; round < 3 && /was kept: the connection/.test(text); round += 1)
+      ({ text } = await remove());
+    if (this.commands.at(-1).isDeclined) this.clients.get(stack)?.expect('web', wasServing);
+    this.clients.get(stack)?.ledger.note('down');
   }
 
   async #backUp(volume: string, manner: Manner): Promise<void> {
