@@ -22,6 +22,7 @@ import {
   type DatabaseData,
   type KnownImages,
 } from './database-changes.ts';
+import { serverOfImage } from '../../common/pure/databases.ts';
 
 export interface KeptDatabase {
   /** The database's part, and those of the services that it has replaced. */
@@ -54,7 +55,10 @@ export function databasesToKeep(
     const { state } = conditionOf(view, row, { sinceRevision: part.statusVersion, nowMs });
     const hasExited = tasks.some((task) => hasCrashed(task) || isRestarting(task));
     const outcome = hasExited && state !== 'ready' ? 'failed' : state;
-    const [why, former] = [whyKept(view, images, data, outcome), predecessorsOf(parts, part)];
+    const isBlameless = ![name, ''].includes(release.failure?.service ?? '');
+    const why = whyKept(view, images, data, { state: outcome, isBlameless });
+    if (why === undefined) return [];
+    const former = predecessorsOf(parts, part);
     const text = [
       `${name} stays on ${why}`,
       ...former.map(
@@ -63,22 +67,28 @@ export function databasesToKeep(
       ),
       ...(outcome === 'failed' ? ['it is DOWN until a deploy repairs it'] : []),
     ].join(', and ');
-    return why ? { parts: [part, ...former], name, image: imageOf(spec), text } : [];
+    return { parts: [part, ...former], name, image: imageOf(spec), text };
   });
 }
 
-/** The new version with the reason, or undefined if the old version can return. */
+/**
+ * The new version with the reason, or undefined if the old version can return.
+ * `isBlameless` is true if another service has failed the release.
+ */
 function whyKept(
   view: StoreView,
   images: KnownImages,
   data: DatabaseData,
-  state: Condition['state'],
+  { state, isBlameless }: { readonly state: Condition['state']; readonly isBlameless: boolean },
 ): string | undefined {
   const [step, image] = [stepOf(images, data), imageOf(data.spec)];
   if (typeof step === 'string') {
     // Some images name no version. A successor that works is the safe choice, except for a PostgreSQL, which converts nothing.
-    const next = images.get(image)?.database || 'its new image';
-    const isSafer = step === 'unknown' && data.database !== 'PostgreSQL' && state !== 'failed';
+    // An application may only embed a database or share its volume, and must not keep the version that has failed.
+    const isServer = isBlameless && Boolean(data.mount.server || serverOfImage(image, []));
+    const next = images.get(image)?.database || (isServer ? 'its new image' : '');
+    const isSafer =
+      step === 'unknown' && next !== '' && data.database !== 'PostgreSQL' && state !== 'failed';
     return isSafer ? `${next}, because its old version may no longer read its data` : undefined;
   }
   const { kind, from, to } = step;

@@ -356,6 +356,14 @@ describe('a rollback', () => {
     expect(rig.running()).toEqual(['db acme/redis:b', 'web web:1']);
   });
 
+  test('returns an application that embeds a database, and never gets ready', async () => {
+    const rig = new Rig();
+    const app = (image) => ({ image, volumes: [mount('/var/lib/mysql')] });
+    await rig.release({ web: app('web:1') });
+    const { State } = await rig.release({ web: app('web:hang') }, [], { TimeoutSeconds: 30 });
+    expect([State, rig.running()]).toEqual(['rolled-back', ['web web:1']]);
+  });
+
   test('says that a kept database is down', async () => {
     const rig = new Rig();
     await rig.moved(redis(), 'Redis 8.6', 'Redis 8.8');
