@@ -1,4 +1,5 @@
 // What releases, jobs and drains ask of the table.
+import { asId } from '../../common/pure/ids.ts';
 import { type Release, ReleaseState, Table } from '../../proto/gen/objects.ts';
 import { isScheduled } from '../specs/cron-labels.ts';
 import { type Hold, placementHold } from '../specs/dependencies.ts';
@@ -33,15 +34,20 @@ export function releaseWork(
   const row = view.row(Table.stacks, stack);
   const own = servicesOfStack(view, stack).flatMap((one) => volumesOfService(view, one));
   const last = row?.releases.history.findLast((one) => one.endedAtMs > 0 && !one.isCheckpointOnly);
-  // A job that a failed release has left may never end, and the next release is its repair.
-  const isAbandoned = ({ kind: first, sinceMs }: Activity): boolean =>
+  // A job that a failed release has left may never end, and the next release is its repair. A scheduled run is not the release's.
+  const isAbandoned = ({ kind: first, id, sinceMs }: Activity): boolean =>
     first === 'job' &&
+    !isCronJob(view.service(asId<'service'>(id))) &&
     last?.state === ReleaseState.releaseFailed &&
     last.startedAtMs <= sinceMs &&
     sinceMs <= last.endedAtMs;
   const { volumes: known = [], copy } = row?.memory ?? {};
   const volumes = [...new Set([...own, ...known, ...(copy?.unfilled.values() ?? [])])];
   return { kind, stacks: [], stops, volumes, owns: isAbandoned };
+}
+
+function isCronJob(service: ServiceRow | undefined): boolean {
+  return service !== undefined && isScheduled(service.current.spec);
 }
 
 /** The first step of a stored release. */

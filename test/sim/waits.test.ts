@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { drivers } from './pairs/drivers.ts';
 import { inScene } from './pairs/calm-world.ts';
 import { cronMs, oftenPattern } from './pairs/points.ts';
-import { volume, work } from './pairs/scene.ts';
+import { slowStarter, volume, work } from './pairs/scene.ts';
 
 const minute = 60_000;
 const { signal } = new AbortController();
@@ -177,6 +177,24 @@ describe('a job that hangs', () => {
         code: 0,
         text: expect.stringContaining('waiting for job shop_tick'),
       });
+    }));
+
+  test('holds up the next deploy, also if its schedule has started it during a failed first release', () =>
+    inScene(async (scene) => {
+      const tick = work('tick', { labels: { 'shoal.cron.schedule': '* * * * *' } });
+      Object.assign(scene.project.services, {
+        tick,
+        stuck: { ...slowStarter, entrypoint: ['/stuck'] },
+      });
+      await scene.world.sleep(3000);
+      const { ended } = await hold(scene, 'tick', () => scene.deploy({ flags: '--timeout 2m' }));
+      expect((await ended).text).toContain('stays in place');
+      scene.project.services.stuck = slowStarter;
+      const repair = scene.deploy();
+      await scene.world.sleep(20_000);
+      scene.points.release();
+      expect((await repair).text).toContain('waiting for job shop_tick');
+      expect(runsOf(scene, 'tick')[0].end).toBe('done');
     }));
 
   test('does not keep a preview from expiring, although a deploy waits for it', () =>
