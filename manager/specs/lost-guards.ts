@@ -5,10 +5,17 @@ import { routesOf } from '../../common/pure/service-routes.ts';
 import { formerRoute } from './routes.ts';
 import { isSameLogin } from './forward-auth.ts';
 
-const protections: readonly (readonly [words: string, has: (route: HttpRoute) => boolean])[] = [
+type Protection = readonly [words: string, has: (route: HttpRoute) => boolean];
+
+/** The guards that decide who may see a route's pages. */
+const accessGuards: readonly Protection[] = [
   ['the password', ({ guards }) => Boolean(guards?.authSecret)],
   ['the login', ({ guards }) => guards?.forwardAuth !== undefined],
   ['the allow list', ({ guards }) => Boolean(guards?.allow.length)],
+];
+
+const protections: readonly Protection[] = [
+  ...accessGuards,
   ['the rate limit', ({ guards }) => Boolean(guards?.rateRequests)],
   ['the connection limit', ({ guards }) => Boolean(guards?.connections)],
   ['the limit on request bodies', ({ guards }) => Boolean(guards?.maxBodyBytes)],
@@ -57,6 +64,12 @@ export function lostGuardsText(before: HttpRoute, after: HttpRoute): string | un
   if (lost.length === 0) return undefined;
   const list = [lost.slice(0, -1).join(', '), lost.at(-1)].filter(Boolean).join(' and ');
   return `removes ${list} from ${addressOf(before, after)}`;
+}
+
+/** The address that loses a password, a login or an allow list, if one does. */
+export function openedAddress(before: HttpRoute, after: HttpRoute): string | undefined {
+  const isOpened = accessGuards.some(([, has]) => has(before) && !has(after));
+  return isOpened ? addressOf(before, after) : undefined;
 }
 
 /** The identity headers that a visitor can newly send to the task. The loss of the login itself says enough. */

@@ -31,6 +31,7 @@ export const questionKinds = {
   container: 'client',
   server: 'optional',
   replicas: 'optional',
+  open: 'optional',
 } as const;
 
 /** The consents that override that of `leave`: a node has seen the data, or its loss is only a guess. */

@@ -1,6 +1,11 @@
-// Warns when a release leaves a site with less protection than it has.
+// Warns when a release leaves a site with less protection than it has, and asks if more visitors get in.
 import type { HttpRoute } from '../../../proto/gen/specs.ts';
-import { lostGuardsText, continuedRoutes, successionsByAddress } from '../../specs/lost-guards.ts';
+import {
+  lostGuardsText,
+  continuedRoutes,
+  openedAddress,
+  successionsByAddress,
+} from '../../specs/lost-guards.ts';
 import type { PlanDraft } from './draft.ts';
 import type { ServicePlan } from './plan-service.ts';
 import { routesOf } from '../../../common/pure/service-routes.ts';
@@ -18,4 +23,12 @@ export function checkGuards(draft: PlanDraft, services: readonly ServicePlan[]):
   const named = new Map(pairs.map(([was, is]) => [lostGuardsText(was, is), next.get(is)]));
   for (const [text, Service] of named)
     if (text !== undefined) draft.warnings.push({ Service, Message: `this ${text}` });
+  for (const [service, own] of Map.groupBy(pairs, ([, is]) => next.get(is))) {
+    const opened = [...new Set(own.flatMap(([was, is]) => openedAddress(was, is) ?? []))];
+    if (opened.length > 0)
+      draft.ask(
+        `open/${service}`,
+        `Visitors who are refused now may get into ${opened.join(', ')}.`,
+      );
+  }
 }

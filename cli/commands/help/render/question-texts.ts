@@ -133,6 +133,10 @@ export const questionTexts: readonly PlanQuestion[] = [
     "A service gets several replicas, and one of its mount paths looks like a database's directory. If the service is a database, [a second replica damages or splits its data](../guides/volumes.md#second-writers).",
   ),
   planQuestion(
+    'open/SERVICE',
+    'A route of the service, or a path of it, would lose its password, its login or its allow list.',
+  ),
+  planQuestion(
     'major/SERVICE',
     'A deploy or a rollback moves a database to a version that may refuse its data or convert it for good.',
     'optional',

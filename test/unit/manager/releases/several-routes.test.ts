@@ -180,12 +180,15 @@ test.each([
   expect(await rig.errorsOf(site([api]))).toBe('');
 });
 
-test('a plan warns when a guarded path falls to the open route', async () => {
+test('a plan warns and asks when a guarded path falls to the open route', async () => {
   const rig = new Rig();
   await rig.deploy(site([api, { ...api, path: '/admin', allow }]));
-  expect((await rig.plan(site(api))).Warnings).toMatchObject([
-    { Message: 'this removes the allow list from a.test/admin' },
-  ]);
+  expect(await rig.plan(site(api))).toMatchObject({
+    Warnings: [{ Message: 'this removes the allow list from a.test/admin' }],
+    Questions: [
+      { ID: 'open/web', Text: expect.stringContaining('a.test/admin'), Consent: 'optional' },
+    ],
+  });
 });
 
 test('a plan warns when a further host reaches a guarded path', async () => {
