@@ -32,7 +32,7 @@ import { preferredNodes } from './preferred-nodes.ts';
 import { checkNotExpired, expiresSeconds } from './previews.ts';
 import { nameWaitingVariables, withGenerateHint, withStoredVariables } from '../env/stored.ts';
 import { withProxyNote } from './proxies.ts';
-import { projectNotes } from './notes.ts';
+import { projectNotes, staleCheckoutNotes } from './notes.ts';
 import { type TimedContext, TimedImages, withTimer } from './timed-deploy.ts';
 
 export interface DeployFlags extends ComposeOptions, OfferFlags {
@@ -137,7 +137,10 @@ async function deployProject(
   const planning = { name, project, body, prepared, images, isPlanOnly: flags.plan === true };
   const plan = withoutLeftOut(await buildAndPlan(context, planning, signal), project);
   const offer = new SnapshotOffer(context, { plan, paths, flags, known: known.Volumes });
-  const shown = shownPlan(plan, { ...prepared, lines, offers: await offer.find(signal) });
+  const lacks = (commit: string): boolean =>
+    !plan.Unchanged && disk.lacksCommit(project.directory, commit);
+  const more = [...(await offer.find(signal)), ...staleCheckoutNotes(known, body.Origin, lacks)];
+  const shown = shownPlan(plan, { ...prepared, lines, more });
   await printPlan(context, { ...shown, flags }, signal);
   const consent = await acceptAndUpload(
     context,
@@ -282,7 +285,7 @@ async function remembered(
   context: CommandContext,
   name: string,
   signal: AbortSignal,
-): Promise<Pick<Stack, 'PathClasses' | 'Volumes' | 'Services' | 'Preview' | 'NoteDigests'>> {
+): Promise<Partial<Stack> & Pick<Stack, 'PathClasses' | 'Volumes' | 'Services'>> {
   const stack = await getStack(context, name, signal);
   if (stack === undefined) return { PathClasses: {}, Volumes: [], Services: [] };
   const PathClasses = await withLostData(context, name, stack.PathClasses, signal);
@@ -305,14 +308,14 @@ async function sourceClasses(
 
 function shownPlan(
   plan: StackPlan,
-  { paths, notes, lines, offers }: PreparedProject & Record<'lines' | 'offers', readonly string[]>,
+  { paths, notes, lines, more }: PreparedProject & Record<'lines' | 'more', readonly string[]>,
 ): { readonly json: StackPlan; readonly text: string } {
   const Paths = paths.map(({ path, pathClass, volume }) => ({
     Path: path,
     Class: pathClass === 'config' ? 'config' : 'data',
     Volume: volume,
   }));
-  const json = { ...plan, Lookups: undefined, Paths, Notes: [...notes, ...offers] };
-  const all = [...lines, ...offers.map((note) => `! ${note}`)];
+  const json = { ...plan, Lookups: undefined, Paths, Notes: [...notes, ...more] };
+  const all = [...lines, ...more.map((note) => `! ${note}`)];
   return { json, text: renderPlan(plan) + all.map((line) => `${line}\n`).join('') };
 }

@@ -1,4 +1,5 @@
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
+import type { Stack, StackOrigin } from '../../../proto/http/stacks.ts';
 import type { ProjectDisk } from '../../compose/paths/disk.ts';
 import { printable } from '../../render/text.ts';
 import { pathText, type PreparedProject } from './project.ts';
@@ -22,4 +23,20 @@ export function projectNotes(
   if (count > 0)
     lines.push(`  ${counted(count, 'note')} as in the last release: see "shoal deploy --plan"`);
   return { lines, digests: notes.flatMap(({ digest }) => digest || []) };
+}
+
+/** Warns if a teammate has deployed a commit of the same repository that this checkout lacks. A preview's branch is often rewritten. */
+export function staleCheckoutNotes(
+  { Releases = [], Preview }: Partial<Pick<Stack, 'Releases' | 'Preview'>>,
+  own: StackOrigin | undefined,
+  lacks: (commit: string) => boolean,
+): readonly string[] {
+  const running = Releases.find(({ Current }) => Current);
+  const { Commit, Remote } = running?.Origin ?? {};
+  if (Preview || !running || !Commit || !own?.Commit || Remote !== own.Remote) return [];
+  if (Commit === own.Commit || !lacks(Commit)) return [];
+  const source = `release ${running.Number}, by ${running.Actor}, is from commit ${Commit.slice(0, 8)}`;
+  return [
+    printable(`the running ${source}, which your checkout lacks: this deploy may undo its changes`),
+  ];
 }

@@ -23,6 +23,8 @@ export interface ProjectDisk {
   git(path: string): { readonly tracked: readonly string[]; readonly ignored: readonly string[] };
   /** Undefined outside a git repository. */
   origin(directory: string): StackOrigin | undefined;
+  /** True if the history of the checkout is complete, and does not contain the commit. */
+  lacksCommit(directory: string, commit: string): boolean;
   /** The permission bits that the user's new files lack. */
   umask(): number;
   /** In hex. */

@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { lostData } from '../../../cli/compose/paths/classify.ts';
 import { readProjectPaths } from '../../../cli/compose/paths/project-paths.ts';
+import { staleCheckoutNotes } from '../../../cli/commands/stack/notes.ts';
 import { projectDisk } from '../../../cli/commands/stack/platform/project-disk.ts';
 import { decodeTree, maxTreeBytes } from '../../../common/pure/file-tree.ts';
 
@@ -272,6 +273,35 @@ test("the plan says that a global service's data reaches only its first nodes", 
   const note = 'uploaded only to the nodes that start first';
   expect(read(['redis'], { deploy: { mode: 'global' } }).messages.join()).toContain(note);
   expect(read(['redis']).messages.join()).not.toContain(note);
+});
+
+test('a deploy names a running commit that the checkout lacks, unless its history is cut short', () => {
+  const { directory } = project({ x: 'x' }, ['x']);
+  const sh = (line) => String(execFileSync('sh', ['-ec', line], { cwd: directory })).trim();
+  const commit = () =>
+    sh(
+      'git -c user.name=a -c user.email=a@b.test commit -q --allow-empty -m next; git rev-parse HEAD',
+    );
+  const notes = (Commit, folder = directory, Remote = '') =>
+    staleCheckoutNotes(
+      { Releases: [{ Number: 4, Actor: 'alice', Current: true, Origin: { Remote, Commit } }] },
+      { ...projectDisk.origin(folder), Remote: '' },
+      (one) => projectDisk.lacksCommit(folder, one),
+    );
+  const [first, second, third] = [commit(), commit(), commit()];
+  sh(`git clone -q --depth 1 "file://$PWD" shallow; git checkout -q ${second}`);
+  expect([notes(first), notes(second), notes(first, join(directory, 'shallow'))]).toEqual([
+    [],
+    [],
+    [],
+  ]);
+  expect(notes(third)).toEqual([
+    expect.stringContaining(
+      `release 4, by alice, is from commit ${third.slice(0, 8)}, which your checkout lacks`,
+    ),
+  ]);
+  expect(notes('f'.repeat(40))).toHaveLength(1);
+  expect(notes(third, directory, 'git.test/other')).toEqual([]);
 });
 
 test("only a change in the project's folder makes it dirty, and git runs no filter", () => {

@@ -25,6 +25,7 @@ export const projectDisk: ProjectDisk = {
     ignored: gitFiles(path, ['--others', '--ignored', '--exclude-standard', '--directory']),
   }),
   origin: gitOrigin,
+  lacksCommit,
   // Reading it with `process.umask()` is deprecated.
   umask: () => Number.parseInt(outputOrNothing('/bin/sh', ['-c', 'umask']) ?? '022', 8),
   sha256: (bytes) => createHash('sha256').update(bytes).digest('hex'),
@@ -58,6 +59,13 @@ function gitOrigin(directory: string): StackOrigin | undefined {
     Commit: ask('rev-parse', '--verify', 'HEAD'),
     Dirty: isDirty(directory) || undefined,
   };
+}
+
+function lacksCommit(directory: string, commit: string): boolean {
+  return (
+    git(directory, ['rev-parse', '--is-shallow-repository']) === 'false\n' &&
+    git(directory, ['merge-base', '--is-ancestor', '--', commit, 'HEAD']) === undefined
+  );
 }
 
 function isDirty(directory: string): boolean {
