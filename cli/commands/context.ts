@@ -76,8 +76,8 @@ export interface TargetChoice {
   givenBy(): string | undefined;
   /** The context in use, or else the address. */
   place(): { readonly context: string | undefined; readonly host: string };
-  /** Sends all later requests through this context. */
-  use(context: string): void;
+  /** Sends all later requests through this context. @param isUsual whether a command without flags would choose it too, in this folder */
+  use(context: string, isUsual: boolean): void;
   /** The cluster of each context. Unless `isFresh`, remote ones are not asked, and give what they last said. */
   survey(isFresh: boolean, signal: AbortSignal): Promise<readonly ReachedCluster[]>;
   /** Asks one context, given by its name or address, for its cluster. Undefined if the user has no such context. */

@@ -19,6 +19,7 @@ export class ApiClient implements DaemonApi, Disposable {
   #target: Target | Transport;
   readonly #notify: (text: string) => void;
   #opened: Client | undefined;
+  #isUsual = false;
 
   /**
    * The target is resolved at the first call, so that `shoal context` works while the current context is broken.
@@ -42,21 +43,21 @@ export class ApiClient implements DaemonApi, Disposable {
         const { host, context } = resolveEndpoint(target);
         return { host, context: context ?? (host === defaultHost ? defaultContext : undefined) };
       },
-      use: (context) => {
+      use: (context, isUsual) => {
         this[Symbol.dispose]();
-        [this.#target, this.#opened] = [{ context }, undefined];
+        [this.#target, this.#opened, this.#isUsual] = [{ context }, undefined, isUsual];
       },
       survey: async (...rest) => await (await import('./context-survey.ts')).survey(...rest),
       ask: async (...rest) => await (await import('./context-survey.ts')).askCluster(...rest),
     };
   }
 
-  /** The context that a flag or a project has chosen for the requests so far, if the user has others too. */
+  /** The context that a flag or a project has chosen for the requests so far, if a command without flags might reach another. */
   chosenContext(): string | undefined {
     const context = 'agent' in this.#target ? undefined : this.#target.context;
     if (context === undefined || this.#opened === undefined) return undefined;
     const { current, endpoints } = readContexts();
-    return endpoints.size > 1 || context !== current ? context : undefined;
+    return (endpoints.size > 1 && !this.#isUsual) || context !== current ? context : undefined;
   }
 
   get #client(): Client {

@@ -26,8 +26,9 @@ export async function reachProjectCluster(
   if (errors.length > 0) refuse(...errors);
   const { target } = context.api;
   const isGiven = target?.givenBy() !== undefined;
+  const isUsual = !options.file?.length && !options.envFile?.length && !options.projectDirectory;
   if (cluster && target && !isGiven)
-    await choose(context, target, { ...cluster, maySwitch: true }, signal);
+    await choose(context, target, { ...cluster, maySwitch: true, isUsual }, signal);
   else if (cluster) await check(context, cluster, signal);
   if (setting !== undefined) await checkSetting(context, { ...setting, isGiven }, signal);
 }
@@ -49,7 +50,8 @@ export async function reachFolderCluster(
   if (givenBy !== undefined) {
     if (cluster?.isSettled === true) await check(context, cluster, signal, remedy);
   } else if (errors.length > 0) refuse(...errors, remedy);
-  else if (cluster) await choose(context, target, { ...cluster, maySwitch: !isChange }, signal);
+  else if (cluster)
+    await choose(context, target, { ...cluster, maySwitch: !isChange, isUsual: true }, signal);
   if (setting !== undefined && isChange)
     await checkSetting(context, { ...setting, isGiven: givenBy !== undefined }, signal);
 }
@@ -88,7 +90,7 @@ async function check(
 async function choose(
   context: CommandContext,
   target: TargetChoice,
-  { name, place, maySwitch }: Wanted & { readonly maySwitch: boolean },
+  { name, place, maySwitch, isUsual }: Wanted & Record<'maySwitch' | 'isUsual', boolean>,
   signal: AbortSignal,
 ): Promise<void> {
   // Of several contexts of one cluster, the current one goes first, and then the cluster's namesake.
@@ -109,7 +111,7 @@ async function choose(
         `${place}: the contexts ${contexts} lead to different clusters named ${name}. Choose one with --context, rename one with "shoal cluster rename", or remove a context`,
       );
     }
-    target.use(best.context);
+    target.use(best.context, isUsual);
     if ((await askIdentity(context, signal)).Name !== name) continue;
     if (!all.some((one) => one.context === current && one.id !== best.id)) return;
     if (!maySwitch)

@@ -128,6 +128,9 @@ test("a project's commands use its cluster, and later ones ask no other", async 
   expect((await sh('shoal compose exec web true')).stderr).toMatch(
     /"shoal compose up -d" deploys it\nTo reach this cluster, .* "shoal --context test"\.$/,
   );
+  await project('production');
+  expect((await sh('shoal compose exec web true')).stderr).toMatch(/deploys it$/);
+  expect((await sh('shoal compose -f compose.yaml exec web true')).stderr).toContain('To reach');
 }, 60_000);
 
 test.each([
