@@ -271,7 +271,16 @@ function withOptional(
   const probes = parts.callHandlers && parts.taskSockets ? [Capability.routeProbes] : [];
   const listens = listeners ? [Capability.listeners] : [];
   const copies = parts.volumeHost && parts.backupPorts ? [Capability.checkpoints] : [];
-  const capabilities = [description.capabilities, fetches, paths, probes, listens, copies].flat();
+  const rules = parts.publishedPorts.status().lacksRules ? [] : [Capability.proxyRules];
+  const capabilities = [
+    description.capabilities,
+    fetches,
+    paths,
+    probes,
+    listens,
+    copies,
+    rules,
+  ].flat();
   return { ...description, listeners: listeners?.report, capabilities };
 }
 

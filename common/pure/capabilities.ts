@@ -79,6 +79,8 @@ export const Capability = {
   namedRoutes: 'named-routes',
   /** The node applies everything of the feature `routeRules`. No task needs it: that feature is refused while a node lacks it. */
   routeRules: 'route-rules',
+  /** The node's running proxy knows `routeRules` too, so their first use does not restart it. No task needs it. */
+  proxyRules: 'proxy-rules',
   /** The node holds the requests for a sleeping service. No service sleeps while a node that serves routes lacks it. */
   heldRequests: 'held-requests',
   /** The node attaches a client to a task's container, and closes the container's input with the client's. */

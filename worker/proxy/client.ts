@@ -262,6 +262,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
       version: this.#version,
       failures: this.#failures,
       ...(this.#hasCertificates && { hasCertificates: true }),
+      ...(this.#session && !this.#hello.hasRouteRules && { lacksRules: true }),
       ...error,
     };
   }

@@ -34,6 +34,17 @@ export function olderNodeWarnings(view: StoreView, spec: ServiceSpec): string[] 
   ];
 }
 
+/** Names the upgraded nodes that still run the proxy of an older release, which the rules of a route replace. */
+export function proxyRestartWarnings(view: StoreView, spec: ServiceSpec): string[] {
+  if (!routesOf(spec).some(({ rules, guards }) => rules ?? guards?.forwardAuth)) return [];
+  const older = nodesWithout(view, Capability.routeRules);
+  const nodes = nodesWithout(view, Capability.proxyRules).filter((name) => !older.includes(name));
+  if (nodes.length === 0) return [];
+  return [
+    `this restarts the proxy that an older release has started on ${shortList(nodes)}, which interrupts all routes there for up to a second`,
+  ];
+}
+
 /** Refuses a name or a timeout that a node cannot serve. What the service has already passes, so that it can still be updated. */
 export function checkNodesServe(
   view: StoreView,

@@ -51,7 +51,7 @@ import { admitData } from './data.ts';
 import { withIsolation } from './isolation.ts';
 import { forcedPinWarnings, unpinOps } from '../../specs/image-pin.ts';
 import { lostGuardWarnings } from '../../specs/lost-guards.ts';
-import { olderNodeWarnings } from '../routes/older-nodes.ts';
+import { olderNodeWarnings, proxyRestartWarnings } from '../routes/older-nodes.ts';
 
 /** `version` is the spec version that the client read; only a spec change since then is a conflict. */
 export type ServiceRequest =
@@ -126,6 +126,7 @@ export function admitService(
       ...(parts.declaresPolicy === undefined ? dormantLabelsOf(spec).map(dormantLabelWarning) : []),
       ...(before ? changeWarnings(before, spec, request.kind === 'rollback') : []),
       ...olderNodeWarnings(view, spec),
+      ...proxyRestartWarnings(view, spec),
       ...shareWarnings(view, spec),
       ...portAddressWarnings(view, spec),
       ...volumeWarnings(spec, pendingReplicaWarning(view, spec)),

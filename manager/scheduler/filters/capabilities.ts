@@ -25,6 +25,7 @@ const features: Readonly<Record<Capability, string>> = {
   encryption: 'encrypted networks',
   mesh: 'encryption of all traffic',
   paths: 'tests of paths',
+  'proxy-rules': 'route rules without a restart of the proxy',
   labels: 'shoal.* labels',
   'container-options': 'privileges, swap, generic resources and shoal.container.* labels',
   sharing: 'shared namespaces, volumes_from and hooks',

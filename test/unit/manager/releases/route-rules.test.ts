@@ -55,6 +55,17 @@ class Rig extends ReleasesRig {
   }
 }
 
+test('the plan names the nodes whose older proxy a rule restarts', async () => {
+  const rig = new Rig();
+  const capabilities = Object.values(Capability).filter((one) => one !== Capability.proxyRules);
+  rig.node('kept', { description: { capabilities, hostname: 'kept' } });
+  const warnings = async (keys) => texts((await rig.plan({ ...site(keys), login: {} })).Warnings);
+  const restart = 'restarts the proxy that an older release has started on kept,';
+  expect(await warnings({})).not.toContain(restart);
+  expect(await warnings({ compress: true })).toContain(restart);
+  expect(await warnings({ forward_auth: 'login:4180' })).toContain(restart);
+});
+
 describe('headers', () => {
   test('reach the proxy without a restart', async () => {
     const rig = new Rig();

@@ -268,12 +268,13 @@ describe('ProxyClient', () => {
         });
       const daemon = stage.daemon();
       await stage.clock.advance(1000);
-      expect(daemon.status().running).toBe(true);
+      expect(daemon.status()).toMatchObject({ running: true, lacksRules: true });
       expect(old.messages).not.toContain('stop');
       const http = newProxyHttp({ httpPort: 81, routes: [newProxyRoute(route)], trustedProxies });
       expect(await stage.during(daemon.apply(5, [], never, http))).toMatchObject({ version: 5 });
       expect(old.messages.at(-1)).toBe('stop');
       expect(old.messages).not.toContain('endpoints');
+      expect(daemon.status().lacksRules).toBeUndefined();
       stage.end();
     },
   );
