@@ -84,6 +84,10 @@ describe('behind a job', () => {
       await scene.must(scene.request('POST', '/shoal/jobs/shop_audit/stop'));
       const { code, text } = await deploy;
       expect([code, text]).toEqual([0, expect.stringContaining('waiting for job shop_audit')]);
+      await scene.must(scene.request('POST', '/shoal/jobs/shop_audit/stop'));
+      const timeline = JSON.stringify(await get(scene, '/shoal/timeline'));
+      expect(timeline.match(/was stopped by hand|had no active run/g)).toHaveLength(2);
+      expect(timeline).toContain('had no active run');
     }));
 
   test('the plan of a deploy names a restore that will follow it', () =>

@@ -78,7 +78,7 @@ export function stopJobChange(service: ServiceRow): Change<number> {
   const result = job.runs.filter(isActiveRun).length;
   const ops = [putJob(service, withRunsReplaced(job))];
   return {
-    reason: 'job stop',
+    reason: result > 0 ? 'job stop' : 'idle job stop',
     reads: readJob(service),
     claims: [],
     ops,

@@ -68,6 +68,7 @@ const byAction: ReadonlyMap<string, string> = new Map(
       'service {services} no longer needs more than its maximum of replicas',
     'job run': 'job {services} was started by hand',
     'job stop': 'job {services} was stopped by hand',
+    'idle job stop': 'job {services} was asked to stop, but had no active run',
     'cron run replaced': 'job {services} was stopped, because its next run is due',
     'job resumes': 'job {services} resumed its run',
     'job completed': 'job {services} completed',

@@ -5,6 +5,8 @@ import { renderList } from '../../../render/format.ts';
 import { compareNatural, shortId } from '../../../render/text.ts';
 import type { TaskView } from '../../../render/views.ts';
 
+const replacementMs = 5000;
+
 interface ListOptions {
   /** Wall time. */
   readonly nowMs: number;
@@ -36,7 +38,7 @@ export function renderJobList(jobs: readonly Job[], { nowMs, format }: ListOptio
         Cron ? `${Cron.Schedule} (${Cron.TimeZone})` : '',
         nextRunText(msOf(Cron?.NextRunAt), nowMs),
         last === undefined ? 'never' : humanAgo(msOf(last.StartedAt), nowMs),
-        last?.State ?? '',
+        last ? stateText(Runs, last, format) : '',
         Cron ? String(Cron.SkippedRuns) : '',
       ];
     });
@@ -69,7 +71,7 @@ export function renderJobHistory(
     return [
       String(run.Iteration),
       run.Trigger,
-      run.State,
+      stateText(job.Runs, run, format),
       humanAgo(msOf(run.StartedAt), nowMs),
       humanDuration((msOf(run.EndedAt) || nowMs) - msOf(run.StartedAt)).toLowerCase(),
       String(countSlots(job, complete)),
@@ -79,4 +81,15 @@ export function renderJobHistory(
   });
   const fields = ['Run', 'Trigger', 'State', 'Started', 'Duration', 'Completed', 'Task', 'Error'];
   return renderList(fields, rows, format);
+}
+
+/** The API calls a run `replaced` also after `job stop`. A real replacement starts within moments. */
+function stateText(
+  runs: Job['Runs'],
+  run: Job['Runs'][number],
+  format: string | undefined,
+): string {
+  const next = runs.find(({ Iteration }) => Iteration === run.Iteration + 1);
+  const isFollowed = next && msOf(next.StartedAt) - msOf(run.EndedAt) < replacementMs;
+  return run.State === 'replaced' && !isFollowed && !format ? 'stopped' : run.State;
 }
