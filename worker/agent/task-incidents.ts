@@ -75,7 +75,10 @@ export class TaskIncidents {
     const hasExited =
       container?.state === 'exited' && before.restart?.phase !== RestartPhase.restartWaiting;
     if (hasExited && this.#wasKilled(container)) return;
-    const note = after.errorCode === interruptedCode ? 'it ended with its engine or machine: ' : '';
+    const note =
+      after.errorCode === interruptedCode
+        ? 'it had ended with its engine or machine, which is back now: '
+        : '';
     const exit = hasExited && { atMs: container.finishedAtMs, exitCode };
     this.#add({ kind: incidentCrash, cause: note + withoutTaskPrefix(after.error), ...exit });
   }
