@@ -1,5 +1,5 @@
-// Upgrades three managers and a worker on real hosts from each earlier release, one at a time, while a published service takes requests.
-// The steps of one release share the hosts and run in order. `-t 0.2.0` selects one release.
+// Upgrades three managers and a worker on real hosts from the last and the first release, one at a time, while a published service takes requests.
+// The steps of one release share the hosts and run in order. `-t 0.1.0` selects one release. The golden data roots cover the releases between.
 import { engineUpgradeSteps } from './lib/engine-upgrade-steps.ts';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -20,8 +20,8 @@ import { hasRelease, releases, unpackRelease, type Release } from '../lib/releas
 import { outputOf, runCommand } from './lib/clients.ts';
 import { Endurance } from './lib/endurance.ts';
 import { unexplained, type Outage } from './lib/failures.ts';
+import { HeaderRule } from './lib/header-rule.ts';
 import { termOf } from './lib/raft-term.ts';
-import { RouteList } from './lib/route-list.ts';
 import { eventually, shoalProgram } from './lib/shoal-node.ts';
 import { Traffic } from './lib/traffic.ts';
 import { UpgradeStacks } from './lib/upgrade-stacks.ts';
@@ -53,7 +53,7 @@ const traffic = new Map<Host, Traffic>();
 const outages = new Map<Host, Outage>();
 const stepStarts: { step: string; stepAtMs: number }[] = [];
 
-for (const release of releases) {
+for (const release of [releases[0], releases.at(-1)]) {
   if (!hasRelease(release))
     console.log(`An upgrade test is skipped: the git history lacks commit ${release.commit}.`);
   const options = release === releases[0] ? {} : { tags: ['long'] };
@@ -75,44 +75,50 @@ for (const release of releases) {
       await rm(directory, { recursive: true });
     });
 
-    if (release.level >= 6) newClientSteps();
-    if (release.level === 5) routeListSteps();
-    managerSteps(release);
-    if (release.level === 1) levelOneWorkerSteps();
-    else laterWorkerSteps();
-    workerSteps();
-    if (release.level >= 4) stackSteps(release);
-    if (release.level >= 2) oldNameSteps();
-    if (release.level < 3) volumeSteps();
-    else homeSteps();
-    if (release.level === 1) oldBridgeSteps();
-    else engineUpgradeSteps(() => bed, port);
-    upgradedSteps(release);
+    if (isFirst(release)) firstReleaseSteps(release);
+    else lastReleaseSteps(release);
   });
+}
+
+function isFirst({ level }: Release): boolean {
+  return level === 1;
+}
+
+function firstReleaseSteps(release: Release): void {
+  managerSteps(release);
+  levelOneWorkerSteps();
+  workerSteps();
+  volumeSteps();
+  oldBridgeSteps();
+  overlayStep();
+  oldProxyStep();
+  oldManagerStep();
+}
+
+function lastReleaseSteps(release: Release): void {
+  newClientSteps();
+  managerSteps(release);
+  laterWorkerSteps();
+  workerSteps();
+  stackSteps();
+  oldNameSteps();
+  homeSteps();
+  engineUpgradeSteps(() => bed, port);
+  overlayStep();
+  test('the plan and the status name the stored header, and their command applies it', async () => {
+    await new HeaderRule(bed).expectNamedAndCured();
+  });
+  oldManagerStep();
 }
 
 function newClientSteps(): void {
   test('the new client finds nothing to change or ask in the old cluster', async () => {
     await stacks.expectWikiUnchanged(shoalProgram);
   });
-}
 
-function routeListSteps(): void {
-  test('the new client refuses a route list, which the old client stores without effect', async () => {
-    await new RouteList(bed).expectRefused([bed.host(1)]);
-    await new RouteList(bed).store(oldProgram());
-  });
-}
-
-function mixedRouteListSteps(): void {
-  test('a route list is refused through an old and a new manager', async () => {
-    await new RouteList(bed).expectRefused([bed.host(1), bed.host(2)]);
-  });
-}
-
-function dormantRouteSteps(): void {
-  test('the plan and the status name the stored route, and their command applies it', async () => {
-    await new RouteList(bed).expectNamedAndCured();
+  test('the new client refuses a header rule, which the old client stores without effect', async () => {
+    await new HeaderRule(bed).expectRefused([bed.host(1)]);
+    await new HeaderRule(bed).store(oldProgram());
   });
 }
 
@@ -124,11 +130,11 @@ function managerSteps(release: Release): void {
     await upgrade(bed.host(2));
     expect((await swarm.agreedLeader()).node.program).not.toBe(shoalProgram);
     await expectAgreement();
-    if (release.level >= 2) await expectOldNames();
+    if (!isFirst(release)) await expectOldNames();
     const network = await bed.host(2).docker('network', 'create', '-d', 'overlay', 'early');
-    expect([network.code, network.stderr]).toEqual(release.level === 1 ? refused : [0, '']);
+    expect([network.code, network.stderr]).toEqual(isFirst(release) ? refused : [0, '']);
     const label = await bed.host(2).docker(...makeExclusive);
-    expect([label.code, label.stderr]).toEqual(release.level < 3 ? refused : [0, '']);
+    expect([label.code, label.stderr]).toEqual(isFirst(release) ? refused : [0, '']);
   });
 
   test('node ls shows which node is upgraded', async () => {
@@ -138,7 +144,10 @@ function managerSteps(release: Release): void {
     expect((await bed.host(3).shoal('node', 'ls')).stdout).toContain('n4');
   });
 
-  if (release.level === 5) mixedRouteListSteps();
+  if (!isFirst(release))
+    test('a header rule is refused through an old and a new manager', async () => {
+      await new HeaderRule(bed).expectRefused([bed.host(1), bed.host(2)]);
+    });
 
   test('an old manager agrees with a new leader', async () => {
     await upgrade(bed.host(1));
@@ -150,7 +159,7 @@ function managerSteps(release: Release): void {
     const { status } = await bed
       .host(1)
       .api('POST', '/secrets/create', { ...secret, Name: 'early' });
-    expect(status).toBe(release.level === 1 ? 400 : 201);
+    expect(status).toBe(isFirst(release) ? 400 : 201);
     expect(await levelEvents()).toBe('');
   });
 
@@ -169,7 +178,7 @@ function managerSteps(release: Release): void {
 
   test('neither the old follower nor the slower heartbeats have caused an election', async () => {
     // The heartbeats of an idle leader slow down when the level reaches 6.
-    if (release.level < 6) await sleep(5000);
+    if (isFirst(release)) await sleep(5000);
     console.log(`term ${termOf(swarm.managers)} after the upgrade`);
     expect(termOf(swarm.managers)).toBe(term);
   });
@@ -242,7 +251,7 @@ function workerSteps(): void {
   });
 }
 
-function stackSteps(release: Release): void {
+function stackSteps(): void {
   test('a deploy does not blank a variable that the old release has deployed', async () => {
     await stacks.expectValueKept(shoalProgram);
   });
@@ -255,8 +264,8 @@ function stackSteps(release: Release): void {
     expect(await keptContainers()).toEqual(containers);
   });
 
-  if (release.level >= 5) stackDataSteps();
-  if (release.level >= 6) wikiSteps();
+  stackDataSteps();
+  wikiSteps();
 
   test('a service that the old release stopped starts in its container', async () => {
     const paused = async () =>
@@ -366,7 +375,7 @@ function oldBridgeSteps(): void {
   });
 }
 
-function upgradedSteps(release: Release): void {
+function overlayStep(): void {
   test('a service reads a secret and reaches another node by name on an overlay network', async () => {
     const [manager, worker] = [bed.host(1), bed.host(4)];
     await loadBusyboxImage(worker.engine.socketPath);
@@ -398,11 +407,9 @@ function upgradedSteps(release: Release): void {
       (await run('echo "GET / HTTP/1.0" | busybox nc -w 2 server 80')).includes('far-away'),
     );
   });
+}
 
-  if (release.level < 6) oldProxySteps(release);
-
-  if (release.level === 5) dormantRouteSteps();
-
+function oldManagerStep(): void {
   test('an old node cannot join as a manager, and the cluster goes on', async () => {
     const [manager, old] = [bed.host(1), bed.host(4)];
     await old.wipe();
@@ -414,14 +421,13 @@ function upgradedSteps(release: Release): void {
   });
 }
 
-function oldProxySteps(release: Release): void {
+function oldProxyStep(): void {
   test('each host counts the requests of two routes apart, which no older proxy does', async () => {
     const labels = ['host=a.test', 'rate-limit=1/h', 'b.host=b.test', 'b.rate-limit=1/h'];
     // No other node reaches a task on an ingress bridge of 0.1.0, which n1 and n2 still have.
-    const mode = `--mode=${release.level === 1 ? 'global' : 'replicated'}`;
     await createService(
       'sites',
-      mode,
+      '--mode=global',
       ...labels.map((one) => `--label=shoal.http.${one}`),
       bed.image,
     );
@@ -461,18 +467,18 @@ async function startOldCluster(release: Release): Promise<void> {
   const channel = await readFile(join(directory, 'worker', 'proxy', 'channel.ts'), 'utf8');
   isProxyReplaced = !channel.includes(`proxyProtocol = ${proxyProtocol};`);
   writes = 0;
-  daemonFlags = release.level >= 4 ? { '--api-addr': '0.0.0.0:2376' } : {};
+  daemonFlags = isFirst(release) ? {} : { '--api-addr': '0.0.0.0:2376' };
   bed = await Testbed.start({ hosts: 4, withDaemons: false, oldEngines: [2, 4] });
   for (const host of bed.hosts) host.node.program = oldProgram();
   await Promise.all(bed.hosts.map(async (host) => await host.startDaemon(daemonFlags)));
   swarm = await Swarm.form(shoalSwarm, bed.hosts.slice(0, 3), bed.hosts.slice(3));
   // Since 0.4.0, `cluster up` encrypts a new cluster.
-  if (release.level >= 4) {
+  if (!isFirst(release)) {
     const SHOAL_HOST = `unix://${bed.host(1).node.socketPath}`;
     outputOf(await runCommand([oldProgram(), 'encryption', 'on'], { SHOAL_HOST }));
-    stacks = new UpgradeStacks(bed, release);
+    stacks = new UpgradeStacks(bed);
   }
-  await Promise.all([release.level >= 4 && stacks.create(oldProgram()), startServices(release)]);
+  await Promise.all([!isFirst(release) && stacks.create(oldProgram()), startServices(release)]);
   for (const host of bed.hosts) {
     await until(`${host.name} answers`, async () => Boolean(await bed.curl(host, port)));
     traffic.set(host, new Traffic(host.engine, port, 10));
@@ -483,7 +489,7 @@ async function startOldCluster(release: Release): Promise<void> {
     ({ name, isRunning }) => isRunning || !name.startsWith('notes'),
   );
   expect(current.filter(({ name }) => stackTask.test(name))).toHaveLength(
-    (release.level >= 4 ? 6 : 0) + (release.level >= 5 ? 2 : 0) + (release.level >= 6 ? 2 : 0),
+    isFirst(release) ? 0 : 10,
   );
 }
 
@@ -492,7 +498,7 @@ async function startServices(release: Release): Promise<void> {
   await life.createWeb(bed.host(1), '-p', `${port}:80`, '--env', 'PARALLEL=1');
   await createService('db', '--mount', 'type=volume,source=data,target=/data', bed.image);
   await untilRunning('db', 1);
-  if (release.level >= 2) await startNamedContainers();
+  if (!isFirst(release)) await startNamedContainers();
 }
 
 /** Runs a task and an attached container on n2 and on n4, each with a host name. */

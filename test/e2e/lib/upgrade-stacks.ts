@@ -5,26 +5,24 @@ import { expect } from 'vitest';
 import { loadBusyboxImage } from '../../integration/lib/busybox-image.ts';
 import type { Host } from '../../integration/testbed/host.ts';
 import type { Testbed } from '../../integration/testbed/testbed.ts';
-import type { Release } from '../../lib/releases.ts';
 import { outputOf, runCommand } from './clients.ts';
 import { startMailServer } from './mail-server.ts';
 
 const soon = { timeout: 90_000, interval: 300 };
+const noteStacks = ['notes', 'staging'];
 
 /**
  * The stacks of `test/testdata/compose/upgrade`: `blog` and the stopped `paused` of an admin, and `shop` and the preview `pr-1` of a stack token.
- * Since 0.5.0 there are also `notes`, with stored variables and a checkpoint, and its copy `staging`.
- * Since 0.6.0 there are also a mail notifier, and `wiki` with named routes, layer archives and an update schedule.
+ * There are also `notes`, with stored variables and a checkpoint, and its copy `staging`.
+ * `wiki` has named routes, layer archives and an update schedule, and the cluster has a mail notifier.
  * The first host must serve the remote API.
  */
 export class UpgradeStacks {
   readonly #bed: Testbed;
   readonly #folder: string;
-  readonly #level: number;
   #token = '';
 
-  constructor(bed: Testbed, { level }: Release) {
-    this.#level = level;
+  constructor(bed: Testbed) {
     this.#bed = bed;
     this.#folder = join(dirname(bed.host(1).node.directory), 'stacks');
   }
@@ -35,24 +33,24 @@ export class UpgradeStacks {
     await cp(projects, this.#folder, { recursive: true });
     await loadBusyboxImage(this.#bed.host(1).engine.socketPath);
     await writeFile(join(this.#folder, 'ca.pem'), await this.#run(program, '.', 'ca'));
-    const grants = '--grant subnet:172.29.0.0/16 --grant network:bridge --grant port:9323 ';
-    const create = `token create -q --role operator --stack shop --stack pr-* ${this.#level >= 5 ? grants : ''}ci`;
+    const grants = '--grant subnet:172.29.0.0/16 --grant network:bridge --grant port:9323';
+    const create = `token create -q --role operator --stack shop --stack pr-* ${grants} ci`;
     this.#token = await this.#run(program, '.', create);
     await Promise.all([
       this.#deploy(program, '--yes'),
       this.#run(program, 'site', 'deploy paused'),
-      this.#level >= 5 && this.#createNotes(program),
-      this.#level >= 6 && this.#createWiki(program),
+      this.#createNotes(program),
+      this.#createWiki(program),
     ]);
     await this.#run(program, 'site', 'compose -p paused stop');
   }
 
   /** Deploys the running stacks again. A question in a plan fails the command. */
   async expectUnchanged(program: string): Promise<void> {
-    const notes = this.#noteStacks.map((name) => this.#run(program, 'notes', `deploy ${name}`));
+    const notes = noteStacks.map((name) => this.#run(program, 'notes', `deploy ${name}`));
     const [outputs] = await Promise.all([
       Promise.all([this.#deploy(program), ...notes]),
-      this.#level >= 6 && this.expectWikiUnchanged(program),
+      this.expectWikiUnchanged(program),
     ]);
     for (const output of outputs.flat()) expectNoChange(output);
   }
@@ -74,7 +72,7 @@ export class UpgradeStacks {
   async expectCopyIsolated(program: string): Promise<void> {
     const [address, port] = this.#bed.image.split(/[:/]/);
     const script = `cat /data/words; busybox nc -w 1 ${address} ${port} -e true || echo isolated`;
-    const outputs = this.#noteStacks.map((name) => this.#exec(program, name, script));
+    const outputs = noteStacks.map((name) => this.#exec(program, name, script));
     expect(await Promise.all(outputs)).toEqual(['one\ntwo', 'one\ntwo\ncopy\nisolated']);
   }
 
@@ -125,12 +123,7 @@ export class UpgradeStacks {
 
   async remove(program: string): Promise<void> {
     const remove = (name: string) => this.#run(program, '.', `stack rm --yes --volumes ${name}`);
-    const wiki = this.#level >= 6 ? ['wiki'] : [];
-    await Promise.all(['blog', 'paused', 'shop', 'pr-1', ...this.#noteStacks, ...wiki].map(remove));
-  }
-
-  get #noteStacks(): readonly string[] {
-    return this.#level >= 5 ? ['notes', 'staging'] : [];
+    await Promise.all(['blog', 'paused', 'shop', 'pr-1', ...noteStacks, 'wiki'].map(remove));
   }
 
   async #createNotes(program: string): Promise<void> {

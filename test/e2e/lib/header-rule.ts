@@ -7,12 +7,12 @@ import type { Testbed } from '../../integration/testbed/testbed.ts';
 import { outputOf, runCommand } from './clients.ts';
 import { shoalProgram } from './shoal-node.ts';
 
-const list = 'x-shoal: { route: [{ host: one.test, port: 80 }, { host: two.test, port: 80 }] }';
-/** The same labels, in a form that the client of 0.5.0 passes on. */
-const labels = `deploy: { labels: { shoal.http.host: one.test, shoal.http.port: '80', shoal.http.2.host: two.test, shoal.http.2.port: '80' } }`;
+const rule = 'x-shoal: { route: { host: one.test, port: 80, response_headers: { X-Rule: yes } } }';
+/** The same labels, in a form that the client of 0.6.0 passes on. */
+const labels = `deploy: { labels: { shoal.http.host: one.test, shoal.http.port: '80', shoal.http.response-headers: '{"X-Rule":"yes"}' } }`;
 
-/** A stack with two routes, which 0.5.0 is too old for. The first host must serve the remote API. */
-export class RouteList {
+/** A stack with a response header, which 0.6.0 is too old for. The first host must serve the remote API. */
+export class HeaderRule {
   readonly #bed: Testbed;
   readonly #folder: string;
 
@@ -23,7 +23,7 @@ export class RouteList {
 
   /** Deploys as an admin through each of `managers`, and with a stack token. */
   async expectRefused(managers: readonly Host[]): Promise<void> {
-    await this.#write(list);
+    await this.#write(rule);
     await writeFile(join(this.#folder, 'ca.pem'), outputOf(await this.#run('ca')));
     const pipeline = {
       SHOAL_HOST: `tcp://${this.#bed.host(1).address}:2376`,
@@ -33,7 +33,9 @@ export class RouteList {
     const admins = managers.map(({ node }) => ({ SHOAL_HOST: `unix://${node.socketPath}` }));
     for (const variables of [...admins, pipeline]) {
       const { code, stderr } = await this.#run('deploy --yes', variables);
-      expect(stderr).toMatch(/label shoal.http.2.host needs Shoal 0.6.0 .*\n.* runs 0.5.0/);
+      expect(stderr).toMatch(
+        /label shoal.http.response-headers needs Shoal 0.7.0 .*\n.* runs 0.6.0/,
+      );
       expect(code).toBe(1);
     }
     outputOf(await this.#run('token rm pair'));
@@ -46,35 +48,25 @@ export class RouteList {
 
   /** After the upgrade. */
   async expectNamedAndCured(): Promise<void> {
-    await this.#write(list);
+    await this.#write(rule);
     const plan = outputOf(await this.#run('deploy'));
     expect(plan).toContain('pair is up to date, but some keys of web have no effect');
-    expect(await this.#statusOf('two.test')).toBe('404');
-    const [, cure = ''] = /shoal.http.2.host was stored .* run "shoal (.*)"/.exec(plan) ?? [];
-    expect((await this.#run('status')).stdout).toContain('shoal.http.2.host');
-    outputOf(await this.#run(cure));
-    await expect.poll(() => this.#statusOf('two.test'), { timeout: 20_000 }).toBe('200');
+    expect(await this.#answer()).toBe('200 ');
+    const [, cure = ''] =
+      /shoal.http.response-headers was stored .* run "shoal (.*)"/.exec(plan) ?? [];
+    expect((await this.#run('status')).stdout).toContain('shoal.http.response-headers');
+    expect(outputOf(await this.#run(cure))).toContain('restarts the proxy that an older release');
+    await expect.poll(() => this.#answer(), { timeout: 20_000 }).toBe('200 yes');
     expect(outputOf(await this.#run('deploy'))).toMatch(/pair is up to date$/);
-    expect((await this.#run('status')).stdout).not.toContain('shoal.http.2.host');
+    expect((await this.#run('status')).stdout).not.toContain('shoal.http.response-headers');
     outputOf(await this.#run('stack rm --yes pair'));
   }
 
-  async #statusOf(host: string): Promise<string> {
-    const curl = [
-      'curl',
-      '-s',
-      '--noproxy',
-      '*',
-      '-m',
-      '5',
-      '-o',
-      '/dev/null',
-      '-w',
-      '%{http_code}',
-      '-H',
-    ];
-    const url = `http://${this.#bed.host(1).address}/`;
-    return (await runCommand([...this.#bed.outside, ...curl, `Host: ${host}`, url], {})).stdout;
+  /** Returns the status of the route's response, and the value of the header. */
+  async #answer(): Promise<string> {
+    const curl = 'curl -s --noproxy * -m 5 -o /dev/null -H Host:one.test -w'.split(' ');
+    const rest = ['%{http_code} %header{x-rule}', this.#bed.host(1).address];
+    return (await runCommand([...this.#bed.outside, ...curl, ...rest], {})).stdout;
   }
 
   async #write(keys: string): Promise<void> {
