@@ -42,7 +42,8 @@ const images = {
   sqlite: loadSqliteImage,
 };
 
-for (const release of releases.filter(({ level }) => level >= 3)) {
+// The last release, and the first that deployed Compose projects.
+for (const release of [releases[0], releases.find(({ level }) => level === 3)]) {
   describe(`deployed by ${release.version} and upgraded`, { tags: ['long'] }, () => {
     const cluster = new Cluster(images, release);
     upgradeSteps(cluster, release);
