@@ -124,11 +124,8 @@ function missingReplicas(scope: StuckScope): ServiceFinding | undefined {
   const { view, service, clusterMs } = scope;
   const { name } = service.current.spec;
   const tasks = view.tasksOfService(service.id);
-  const served = new Set(
-    tasks
-      .filter((task) => isKnownToWork(view, task, clusterMs) && !isInCrashLoop(task, clusterMs))
-      .map(slotOf),
-  );
+  const working = tasks.filter((task) => isKnownToWork(view, task, clusterMs));
+  const served = new Set(working.filter((task) => !isInCrashLoop(task, clusterMs)).map(slotOf));
   const replicas = replicasOf(service);
   if (replicas !== undefined && served.size >= replicas) return undefined;
   const stuck = stuckTasks({ ...scope, isOut: served.size === 0 }).filter(
@@ -146,13 +143,16 @@ function missingReplicas(scope: StuckScope): ServiceFinding | undefined {
   if (first === undefined)
     return replicas === undefined && wanted === 0 ? emptyGlobal(scope) : undefined;
   const runs = stuck.some(({ task }) => lacksEngine(view, task)) ? 'is known to run' : 'runs';
+  // A task in a crash loop counts in the text while it runs, but the problem keeps its kind and id.
+  const running = new Set(working.map(slotOf)).size;
+  const doubt = running > served.size ? ', but not steadily' : '';
   return {
     ...first,
     taskIds: stuck.map(({ task }) => task.id),
     // An outage begins with the loss of the last replica.
     sinceMs: (served.size === 0 ? stuck.at(-1) : first)?.sinceMs,
     kind: served.size === 0 ? 'service-down' : 'service-degraded',
-    cause: `service ${name} ${runs} ${served.size} of ${counted(wanted, 'task')}: ${first.cause}`,
+    cause: `service ${name} ${runs} ${running} of ${counted(wanted, 'task')}${doubt}: ${first.cause}`,
   };
 }
 

@@ -119,7 +119,7 @@ describe('services', () => {
       expect(rig.all()).toMatchObject([{ ID, Since, Kind: 'service-down' }]);
     }
     expect(rig.all()[0].Cause).toMatchInlineSnapshot(
-      `"service web runs 0 of 1 task: web.1 is in a crash loop, and last failed on n1: exit 1"`,
+      `"service web runs 1 of 1 task, but not steadily: web.1 is in a crash loop, and last failed on n1: exit 1"`,
     );
     rig.run(31_000);
     expect(rig.kinds()).toEqual([]);
