@@ -15,6 +15,7 @@ import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { isUp } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { conditionOf, failed, ready, type Condition } from './condition.ts';
+import { isEndedServer } from './ended-server.ts';
 import { isOfStopped } from '../specs/stopped.ts';
 import { isParked } from '../lifecycle/course.ts';
 
@@ -50,10 +51,10 @@ export function serviceCondition(
   };
 }
 
-/** As under Compose, a service of a release whose tasks have exited with 0 and are not restarted is done. */
+/** As under Compose, a service of a release whose tasks have exited with 0 and are not restarted is done, unless it is evidently a server. */
 export function isFinishedOneShot(view: StoreView, service: ServiceRow, nowMs: number): boolean {
   if (service.job !== undefined || !isDeployed(view, service.current.spec)) return false;
-  return currentCondition(view, service, nowMs).state === 'done';
+  return currentCondition(view, service, nowMs).state === 'done' && !isEndedServer(view, service);
 }
 
 /** Without a release whose crashes could be counted, the backoff shows a crash loop. */

@@ -27,7 +27,7 @@ import {
 } from './waits.ts';
 import { maxExplainGroups, maxExplainTasks } from './limits.ts';
 import { isKnownToWork, isWorking, servesTraffic } from '../../specs/serving.ts';
-import { serviceCondition } from '../../releases/current-condition.ts';
+import { isFinishedOneShot, serviceCondition } from '../../releases/current-condition.ts';
 import { isOfStopped } from '../../specs/stopped.ts';
 import { nodeList, pathWarning } from '../../specs/path-warning.ts';
 import { unreachedNodes } from '../../specs/paths.ts';
@@ -51,7 +51,7 @@ export function explainService(
   const scope = waitScope(view, service, clusterMs);
   const slots = currentSlots(scope);
   const { State: state, Cause: cause } = serviceCondition(view, service, clusterMs);
-  const isFinished = state === 'done' && service.job === undefined;
+  const isFinished = state === 'done' && isFinishedOneShot(view, service, clusterMs);
   const waiting = isFinished ? [] : slots.flatMap((slot) => waitingIn(scope, slot));
   const isNowhere = slots.length === 0 && service.current.spec.mode?.mode?.kind === 'global';
   const groups = (isNowhere ? [withoutNodes(scope)] : groupsOf(scope, waiting)).toSorted(

@@ -18,6 +18,7 @@ import {
   lastExitOf,
   wasInterrupted,
 } from '../../specs/exits.ts';
+import { isDeployed } from '../../specs/deployed.ts';
 import { taskCode } from '../../specs/task-code.ts';
 import { hasCrashed, keepsExiting, lacksEngine } from '../../specs/serving.ts';
 import { isDown } from '../../store/node-status.ts';
@@ -110,7 +111,11 @@ function judge(scope: StuckScope, waiting: Waiting, isMakingRoom: boolean): Stuc
     const unplaced = stuck(`is pending${error === '' ? '' : `: ${error}`}`);
     return { ...unplaced, lacksNode: true, suggest: () => suggestedChange(scope) };
   }
-  if (wait.Cause === 'ended') return { ...stuck(wait.Message, seeLogs), sinceMs: task.updatedAtMs };
+  if (wait.Cause === 'ended')
+    return {
+      ...stuck(wait.Message, seeLogs + startAdvice(scope, task)),
+      sinceMs: task.updatedAtMs,
+    };
   const hold = wait.Cause === 'volume' ? volumeHoldOf(view, task) : undefined;
   if (hold !== undefined && hold.kind !== 'transient') {
     // The volume's own problem has the remedy.
@@ -141,6 +146,13 @@ function judge(scope: StuckScope, waiting: Waiting, isMakingRoom: boolean): Stuc
   if (last !== undefined)
     return stuck(`was lost with ${nodeNameOf(view, last.nodeId)}, and ${wait.Message}`);
   return isLate ? stuck(wait.Message) : undefined;
+}
+
+/** A deploy takes an unchanged service that has exited with 0 as done, and does not start it. */
+function startAdvice({ view, service }: WaitScope, task: TaskRow): string {
+  const { spec } = service.current;
+  if (task.reportedState !== TaskState.complete || !isDeployed(view, spec)) return '';
+  return `; "shoal service update --force ${spec.name}" starts it again, and "restart: always" in the Compose file keeps it running`;
 }
 
 /** An update that replaces a task which has not run yet continues that task's outage. */

@@ -48,7 +48,7 @@ const nodes: Texts = {
 
 const services: Texts = {
   'service-down':
-    "None of a service's replicas runs steadily. Its tasks have failed, keep crashing, were lost with a node, or cannot get a node, an address or a volume. A task in a crash loop counts until it has run for 30 seconds. Tasks that are only slow to start count after 45 seconds, or after 2 minutes at a first start or during a backup. A task that Shoal has stopped to move, restore or import a volume counts after 15 seconds. [`shoal explain SERVICE`](../guides/troubleshooting.md#shoal-explain) says why the tasks do not run.",
+    "None of a service's replicas runs steadily. Its tasks have failed, keep crashing, were lost with a node, or cannot get a node, an address or a volume. A [server that has exited with 0](../reference/releases.md#a-server-that-exits-with-0) counts too. A task in a crash loop counts until it has run for 30 seconds. Tasks that are only slow to start count after 45 seconds, or after 2 minutes at a first start or during a backup. A task that Shoal has stopped to move, restore or import a volume counts after 15 seconds. [`shoal explain SERVICE`](../guides/troubleshooting.md#shoal-explain) says why the tasks do not run.",
   'service-degraded':
     "Some of a service's replicas run, and others are missing for one of the reasons of `service-down`. A task that is only slow to start counts after 5 minutes. [`shoal explain SERVICE`](../guides/troubleshooting.md#shoal-explain) says why the tasks do not run.",
   'service-crashing':

@@ -1,7 +1,10 @@
 // Releases of services without a health check: a backend behind another service's route, and one-shots.
 import { expect, test } from 'vitest';
 
+import { runSteps } from '../../../../common/pure/steps.ts';
 import { conditionOf } from '../../../../manager/releases/condition.ts';
+import { explainService } from '../../../../manager/reports/explain/explain-service.ts';
+import { serviceFindings } from '../../../../manager/reports/problems/services.ts';
 import { routeFindings } from '../../../../manager/reports/problems/routes.ts';
 import { TaskState } from '../../../../proto/gen/objects.ts';
 import { TrafficMeter } from '../../../../worker/dataplane/http/traffic-meter.ts';
@@ -146,4 +149,43 @@ test('a new task hides no outage of its route before the release has ended', asy
   expect([rig.running(), failing()].map(({ length }) => length)).toEqual([1, 1]);
   await rig.finish(started);
   expect(failing()).toEqual([]);
+});
+
+const neededAs = (condition) => ({ depends_on: { one: { condition, required: true } } });
+
+test.each([
+  ['runs a database server', { image: 'redis:7' }, {}, 1, true],
+  ['has a route', { deploy: { labels } }, {}, 1, true],
+  ['has a published port', { ports: [{ target: 80, published: '80' }] }, {}, 1, true],
+  ['has a health check', { healthcheck: { test: ['CMD', 'true'] } }, {}, 1, true],
+  ['must be healthy for another', {}, neededAs('service_healthy'), 1, true],
+  ['has run for long, and another depends on it', {}, neededAs('service_started'), 6, true],
+  ['is a migration in a plain depends_on', {}, neededAs('service_started'), 1, false],
+  ["runs a database's client", { image: 'postgres:17', command: ['psql'] }, {}, 1, false],
+  ['shows no sign of a server', {}, {}, 6, false],
+])('the exit with 0 of a service that %s', async (_, one, web, minutes, isProblem) => {
+  const rig = new ReleasesRig();
+  await rig.deploy({ one, web });
+  rig.run(minutes * 60_000);
+  rig.report(rig.tasks(rig.named('one').id)[0], TaskState.complete);
+  rig.run(2000);
+  const problems = () => runSteps(serviceFindings({ view: rig.view, nowMs: rig.fixture.wallMs }));
+  const remedy = expect.stringContaining('"shoal service update --force shop_one"');
+  expect(problems()).toMatchObject(isProblem ? [{ kind: 'service-down', remedy }] : []);
+  const { State } = explainService(rig.view, rig.named('one'), rig.fixture.wallMs);
+  expect(State).toBe(isProblem ? 'blocked' : 'converged');
+  await rig.deploy({ one: { ...one, scale: 0 }, web });
+  expect(problems()).toEqual([]);
+});
+
+test('a forced update starts a server that has exited with 0, as its remedy says', async () => {
+  const rig = new ReleasesRig();
+  await rig.deploy({ redis: {} });
+  const { id, current } = rig.named('redis');
+  rig.report(rig.tasks(id)[0], TaskState.complete);
+  rig.run(2000);
+  expect(rig.running()).toEqual([]);
+  rig.update(id, { ...current.spec, task: { ...current.spec.task, forceUpdate: 1 } });
+  rig.run(10_000);
+  expect(rig.running()).toEqual(['redis redis:1']);
 });
