@@ -24,6 +24,7 @@ import { Handovers } from './handovers.ts';
 import { inDependencyOrder } from './order.ts';
 import { checkOrigin } from './origin.ts';
 import { planData, askAboutHold } from './plan-data.ts';
+import { checkDependencies } from './plan-dependencies.ts';
 import { checkGuards } from './plan-guards.ts';
 import type { ImageChoice } from './plan-images.ts';
 import {
@@ -190,8 +191,11 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   const [{ expires }, copied] = [goal, draft.copy?.unfilled];
   planData(draft, { kind, view: stored, stack: draft.stack, services, expires, copied });
   checkGuards(draft, services);
-  // A login service that was refused has its own error.
-  if (members.length === goal.services.length) checkLoginServices(draft, services);
+  // A login service or a dependency that was refused has its own error.
+  if (members.length === goal.services.length) {
+    checkLoginServices(draft, services);
+    if (kind === 'deploy' && !goal.isAlone) checkDependencies(draft, members, goal.declared ?? []);
+  }
   if (!goal.isAlone) askAboutHold(draft, stored, goal.data);
   checkReplaced(context, services);
   if (others.filter(({ action }) => action === 'remove').length > removalsMax) {

@@ -174,10 +174,23 @@ test('names lead to a task of any service that waits only for the port of its ro
 test('the condition started is met before the dependency is healthy', async () => {
   const rig = new ReleasesRig();
   const after = (value) => ({ deploy: { labels: { 'shoal.depends-on': value } } });
-  const [web, api, late] = ['db:started', 'db:healthy', 'absent:started'].map(after);
+  const [web, api, late] = ['db:started', 'db:healthy', 'api:started'].map(after);
   await rig.start({ db: { image: 'db:hang' }, web, api, late });
   rig.run(10_000);
   expect(rig.started).toEqual(['db db:hang', 'web web:1']);
+});
+
+test('a deploy refuses a dependency that neither the project nor the cluster has', async () => {
+  const rig = new ReleasesRig();
+  const errors = async (name, others = {}) =>
+    errorsOf(await rig.plan({ web: { 'x-shoal': { depends_on: [name] } }, ...others }));
+  expect(await errors('cahce:started', { cache: {} })).toEqual([
+    'label shoal.depends-on: the stack has no service "cahce"; did you mean "cache"?',
+  ]);
+  expect(await errors('cache', { cache: {} })).toEqual([]);
+  expect(await errors('cache')).toEqual([expect.stringContaining('has no service "cache"')]);
+  await rig.deploy({ cache: {} });
+  expect(await errors('cache')).toEqual([]);
 });
 
 describe('shoal.vip', () => {
