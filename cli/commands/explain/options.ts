@@ -17,7 +17,7 @@ export function addExplainVerbs(program: Command, run: RunBody): void {
   program
     .command('timeline')
     .description('show what changed, who asked for it and why')
-    .argument('[service]', 'name or id; the whole cluster by default')
+    .argument('[service]', 'name or id, or a stack; the whole cluster by default')
     .option('--since <time>', 'from a time such as 2026-11-24T12:00:00Z, or for the last 42m')
     .option('--no-routine', 'hide restarts, autoscaling, and successful jobs and backups')
     .addOption(jsonOption())

@@ -15,7 +15,7 @@ import { isInScope, type StackScope } from '../../../common/pure/stack-scope.ts'
 export interface TimelineSelection {
   /**
    * Returns the ids of the services to show, given those of the removed services with a name or id.
-   * Undefined selects the whole cluster.
+   * A stack's name among them selects its releases. Undefined selects the whole cluster.
    */
   readonly services:
     | ((removed: (ref: string) => readonly string[]) => readonly string[])
@@ -56,8 +56,8 @@ export function readTimeline(
     const { line } = record;
     if (line.wallMs < sinceMs || (omitsRoutine && !categoryOf(line))) continue;
     for (const fact of factsIn(scope, history, record)) {
-      if (!isSelected(fact, line.revision) || foldInto(newest.get(fact.serviceId), fact, line))
-        continue;
+      const isShown = isSelected(fact, line.revision) || isReleaseOf(ids, fact, record);
+      if (!isShown || foldInto(newest.get(fact.serviceId), fact, line)) continue;
       const { named = [], unnamed = 0 } = fact.tasks ?? {};
       const entry = { line, fact, named: [...named], unnamed, actor: line.actor };
       entries.push(entry);
@@ -88,6 +88,16 @@ export function readTimeline(
     ...(recent && { CompleteSince: formatRfc3339(recent.wallMs) }),
     Entries: all.slice(Math.max(0, all.length - limit)),
   };
+}
+
+function isReleaseOf(
+  stacks: readonly string[] | undefined,
+  { kind }: Fact,
+  { rows }: TimelineRecord,
+): boolean {
+  return (
+    kind === 'release' && rows.some(({ table, id }) => table === 'stacks' && stacks?.includes(id))
+  );
 }
 
 function factsIn(
