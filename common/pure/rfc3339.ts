@@ -10,6 +10,11 @@ export function parseRfc3339(text: string): number | undefined {
   if (match === null) return undefined;
   const part = (index: number): number => Number(match[index] ?? 0);
   const days = daysSinceEpoch(part(1), part(2), part(3));
+  const isDate = part(2) >= 1 && part(2) <= 12 && part(3) >= 1;
+  if (!isDate || days >= daysSinceEpoch(part(1), part(2) + 1, 1)) return undefined;
+  // Second 60 is a leap second.
+  if (part(4) > 23 || part(5) > 59 || part(6) > 60 || part(9) > 23 || part(10) > 59)
+    return undefined;
   const seconds = part(4) * 3600 + part(5) * 60 + part(6);
   const fraction = Number((match[7] ?? '').padEnd(3, '0').slice(0, 3));
   const offset = (part(9) * 60 + part(10)) * 60_000 * (match[8] === '-' ? -1 : 1);

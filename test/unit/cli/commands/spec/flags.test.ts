@@ -147,6 +147,25 @@ describe('quantities', () => {
   });
 
   test.each([
+    ['2027-01-05', Date.UTC(2027, 0, 5)],
+    ['2028-02-29T10:30', Date.UTC(2028, 1, 29, 10, 30)],
+    ['2027-12-31T23:59:59+01:00', Date.UTC(2027, 11, 31, 22, 59, 59)],
+  ])('--since %s is in UTC unless it has a zone', (text, atMs) => {
+    expect(Number(sinceText(text, 0))).toBe(atMs / 1000);
+  });
+
+  test.each([
+    '2027-02-30T00:00:00Z',
+    '2027-02-29',
+    '2027-13-01T00:00:00Z',
+    '2027-01-00T00:00:00Z',
+    '2027-01-05T25:00:00Z',
+    '2027-01-05T10:61:00Z',
+  ])('--since %s is refused', (text) => {
+    expect(refusalOf(() => sinceText(text, 0))).toContain('is no time');
+  });
+
+  test.each([
     ['0', 0],
     ['500ms', 500e6],
     ['10s', 10e9],
