@@ -46,6 +46,11 @@ export class LogNames {
     return prefix;
   }
 
+  async nodeName(id: string, signal: AbortSignal): Promise<string> {
+    const node = this.#options.isResolved ? await this.#get('/nodes', id, signal) : undefined;
+    return node?.Description?.Hostname || this.#id(id);
+  }
+
   async #makePrefix(ids: LogSourceIds, signal: AbortSignal): Promise<string> {
     const { taskId, nodeId } = ids;
     const [, keptName, keptSlot] = /^(.+)\.(\d+)$/.exec(ids.removed ?? '') ?? [];
@@ -56,8 +61,7 @@ export class LogNames {
     const slot = task?.Slot ?? 0;
     const service = await this.#get('/services', serviceId, signal);
     const view = service === undefined ? undefined : readService(service);
-    const node = this.#options.isResolved ? await this.#get('/nodes', nodeId, signal) : undefined;
-    const nodeName = node?.Description?.Hostname || this.#id(nodeId);
+    const nodeName = await this.nodeName(nodeId, signal);
     const name = this.#taskName({ taskId, slot, serviceId, name: view?.name ?? keptName });
     return `${name}@${nodeName}${' '.repeat(slotPadding(slot, view))}`;
   }

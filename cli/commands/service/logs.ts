@@ -220,7 +220,8 @@ async function printFrames(
     const found = frames.push(piece);
     if (found === undefined) throw new LogStreamError('the daemon sent something else than logs');
     for (const frame of found) {
-      if (frame.source === 'failure') throw new LogStreamError(failureText(frame));
+      if (frame.source === 'failure')
+        throw new LogStreamError(await printer.plainFailure(failureText(frame), signal));
       const sink = frame.source === 'stderr' ? context.sinks.err : context.sinks.out;
       if (frame.source === 'gap') context.err(`Warning: ${printable(failureText(frame))}\n`);
       else await printer.print(frame, sink, signal);
@@ -270,6 +271,17 @@ class LogPrinter {
       await sink.write(line.message);
     } else if (this.#flags.json === true) await this.#printJson(frame, line);
     else await this.#printText(line, sink, signal);
+  }
+
+  /** Rewords the error of an incomplete log. Its text is fixed by the Docker API, and comes without a code. */
+  async plainFailure(text: string, signal: AbortSignal): Promise<string> {
+    let [, reasons] = /incomplete log stream\..*? the following reasons: (.*)/s.exec(text) ?? [];
+    if (reasons === undefined) return text;
+    for (const [reason, id = ''] of reasons.matchAll(/node (\w+) is not available/g)) {
+      const name = await this.#names.nodeName(id, signal);
+      reasons = reasons.replace(reason, () => `node ${name} is not available`);
+    }
+    return `some logs are missing: ${reasons}`;
   }
 
   #hasTime(): boolean {
