@@ -84,6 +84,7 @@ import {
   networkView,
   nodeView,
   serviceView,
+  withoutSkippedRun,
   type ManagersView,
 } from './views.ts';
 import { withoutLeftBehind } from '../volumes/rules/standby/fenced.ts';
@@ -363,7 +364,7 @@ export class ControlApi implements ClusterApi {
     return this.#read(context, (view) => {
       const liveNodes = liveNodeIds(withStatus ? view.nodes() : []);
       const rows = filterServices(view, filters).map((row) => ({
-        row,
+        row: withoutSkippedRun(view, row),
         tasks: withStatus
           ? { all: withoutLeftBehind(view, view.tasksOfService(row.id)), liveNodes }
           : undefined,
@@ -373,7 +374,9 @@ export class ControlApi implements ClusterApi {
   }
 
   getService(context: RequestContext, ref: string): Promise<ServiceView> {
-    return this.#read(context, (view) => serviceView(findService(view, ref), undefined));
+    return this.#read(context, (view) =>
+      serviceView(withoutSkippedRun(view, findService(view, ref)), undefined),
+    );
   }
 
   async updateService(

@@ -13,7 +13,9 @@ import { shownStatus } from '../store/node-status.ts';
 import { previousRevision } from '../specs/previous-revision.ts';
 import { cronOf } from '../specs/cron-labels.ts';
 import { latestRun } from '../specs/job.ts';
+import { isBarred } from '../specs/stack-copy.ts';
 import { isLive, isUp } from '../store/task-state.ts';
+import type { StoreView } from '../store/view.ts';
 
 export function clusterView(row: ClusterRow): ClusterView {
   return { meta: meta(row, row.specVersion), spec: row.spec, lifecycle: row.lifecycle };
@@ -56,6 +58,13 @@ export interface ServiceTasks {
 export function liveNodeIds(nodes: readonly NodeRow[]): ReadonlySet<string> {
   const live = nodes.filter(({ status }) => status.state !== NodeState.nodeDown);
   return new Set(live.map(({ id }) => id));
+}
+
+/** Hides the next run of a job whose stack is a copy that skips scheduled runs. */
+export function withoutSkippedRun(view: StoreView, row: ServiceRow): ServiceRow {
+  const { job, current } = row;
+  if (!job?.nextRunAtMs || !isBarred(view, current.spec, 'cron')) return row;
+  return { ...row, job: { ...job, nextRunAtMs: 0 } };
 }
 
 /** Converts a service row to its API view. Task counts are omitted if `tasks` is undefined. */

@@ -19,6 +19,7 @@ import {
   VolumeOperationState,
 } from '../../../../proto/gen/objects.ts';
 import { latestRelease } from '../../../../manager/specs/stack.ts';
+import { context } from '../../../lib/manager/control-rig.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
 const data = { type: 'volume', source: 'data', target: '/files' };
@@ -139,6 +140,23 @@ it.each([
     expect(rig.jobs).toHaveLength(2);
   },
 );
+
+it('shows no next run of a scheduled job until the copy allows cron', async () => {
+  const rig = await production();
+  const mail = {
+    deploy: { mode: 'replicated-job', labels: { 'shoal.cron.schedule': '* * * * *' } },
+  };
+  const hasNextRun = async (options) => {
+    await rig.deploy({ app, mail }, staging(options));
+    const { id } = rig.own('mail');
+    rig.apply(rig.ask(new CronDecider(systemCalendar), serviceKey(id)).sets);
+    const listed = await rig.api.listServices(context, new Map([['id', [id]]]), false);
+    const views = [...listed, await rig.api.getService(context, id)];
+    return views.map(({ job }) => job.nextRunAtMs > 0);
+  };
+  expect(await hasNextRun(copying)).toEqual([false, false]);
+  expect(await hasNextRun({ Allow: ['cron'] })).toEqual([true, true]);
+});
 
 it('stays isolated over updates, rollbacks and a removal, until each limit is lifted', async () => {
   const rig = await production();
