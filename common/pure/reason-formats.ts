@@ -135,3 +135,6 @@ export function readReason<Name extends Group>(
   }
   return undefined;
 }
+
+/** Ends the message of an update whose canary waits to be promoted. */
+export const untilPromotedText = 'until "shoal service promote"';

@@ -1,5 +1,5 @@
 // The first phase of an update with a canary: its share of the slots runs a new task beside the old one, and nothing else is replaced.
-import { reasonAs } from '../../../common/pure/reason-formats.ts';
+import { reasonAs, untilPromotedText } from '../../../common/pure/reason-formats.ts';
 import type { Canary, ServiceLifecycle } from '../../../proto/gen/objects.ts';
 import { UpdateOrder } from '../../../proto/gen/specs.ts';
 import { canaryShareOf } from '../../specs/open-canary.ts';
@@ -98,7 +98,7 @@ export function hasOldTask({ stale }: SlotProgress): boolean {
 
 function withRunning(status: ServiceLifecycle, canary: Canary, share: number): ServiceLifecycle {
   const { durationMs, takesAll } = canary;
-  const time = durationMs === 0 ? 'until "shoal service promote"' : `for ${durationMs / 1000} s`;
+  const time = durationMs === 0 ? untilPromotedText : `for ${durationMs / 1000} s`;
   const end = takesAll ? 'until it has served one' : time;
   const message = reasonAs('canary', 'update', `gets ${percentText(share)} of the requests ${end}`);
   if (status.traffic?.canary?.sinceMs === canary.sinceMs && message === status.message)

@@ -1,3 +1,4 @@
+import { untilPromotedText } from '../../../../common/pure/reason-formats.ts';
 import { parseRfc3339 } from '../../../../common/pure/rfc3339.ts';
 import type { EncryptionStatus } from '../../../../proto/http/encryption.ts';
 import type { FloatingAddressInfo } from '../../../../proto/http/addresses.ts';
@@ -64,6 +65,7 @@ export function renderStatus(status: StatusView): string {
     renderFacts(status),
     status.isRehearsal === true ? rehearsalNote : '',
     status.services.length === 0 ? '' : renderServices(status),
+    status.services.map(canaryNote).join(''),
     (status.maintenance ?? []).map(maintenanceText).join(''),
     renderProblems(status),
     helpHint(status.problems),
@@ -136,6 +138,12 @@ function renderServices({ services, nodes, tasks, folded = [] }: StatusView): st
     ]),
   );
   return hidden.size === 0 ? table : `${table}… and ${summary}`;
+}
+
+function canaryNote({ name, updateState, updateMessage }: ServiceView): string {
+  if (updateState !== 'updating' || !updateMessage.endsWith(untilPromotedText)) return '';
+  const note = `The canary of ${name} waits for you: run "shoal service promote ${name}", or cancel it with "shoal service rollback ${name}".`;
+  return `${printable(note)}\n`;
 }
 
 /** The images that run. The image of an unfinished update is named as wanted. */

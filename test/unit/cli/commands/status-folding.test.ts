@@ -100,3 +100,13 @@ test.each([
   expect(text).toContain('app0_web');
   expect(text).toBe(await status({ ...given, isTerminal: false }));
 });
+
+test.each([
+  ['until "shoal service promote"', true],
+  ['for 300 s', false],
+])('a canary that runs %s names the command that it waits for: %s', async (end, waits) => {
+  const Message = `update in progress: the canary gets 10% of the requests ${end}`;
+  const web = { more: { UpdateStatus: { State: 'updating', Message } } };
+  const note = /canary of shop_web waits .*"shoal service promote shop_web"/;
+  expect(note.test(await status({ web }))).toBe(waits);
+});
