@@ -568,5 +568,8 @@ export function labelValueError(
   rule: string = labelRule(name),
   fields: ErrorFields = {},
 ): ShoalError {
-  return labelError(`invalid value ${JSON.stringify(value)} for label ${name}: ${rule}`, fields);
+  return labelError(`invalid value ${JSON.stringify(value)} for label ${name}: ${rule}`, {
+    label: name,
+    ...fields,
+  });
 }

@@ -51,6 +51,10 @@ export function inRoute<Result>(name: string, check: () => Result): Result {
   } catch (error) {
     if (name === '' || !isShoalError(error)) throw error;
     const message = error.message.replace(`label ${prefix}`, (start) => `${start}${name}.`);
-    throw new ShoalError(error.code, message, { fields: error.fields });
+    const { label } = error.fields;
+    const isPlain =
+      typeof label === 'string' && label.startsWith(prefix) && serviceLabels.has(label);
+    const fields = { ...error.fields, ...(isPlain && { label: routeLabel(label, name) }) };
+    throw new ShoalError(error.code, message, { fields });
   }
 }

@@ -176,6 +176,8 @@ export interface PlanNote {
   readonly NoEffect?: boolean | undefined;
   /** In an error about a volume's label. */
   readonly Label?: { readonly Volume: string; readonly Name: string } | undefined;
+  /** In an error about the value of a service's label: the label's name. Absent before 0.7.0. */
+  readonly ServiceLabel?: string | undefined;
 }
 
 /** Services that need each other on one node. Those of other stacks have their full names. */

@@ -29,6 +29,6 @@ export function checkDependencies(
       const hint = near === undefined ? '' : `; did you mean "${near}"?`;
       const advice = declared.includes(name) ? ' yet; deploy that service too' : hint;
       const Message = `label ${dependsOnLabel}: the stack has no service "${name}"${advice}`;
-      errors.push({ Service, Message });
+      errors.push({ Service, Message, ServiceLabel: dependsOnLabel });
     }
 }

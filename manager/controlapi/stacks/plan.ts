@@ -395,9 +395,10 @@ function planMembers(
     if (error === undefined) continue;
     const Message =
       errorText(error) + adviceFor(error, service, { wanted, others: handovers.others });
-    const { volume, volumeLabel } = error.fields;
+    const { volume, volumeLabel, label } = error.fields;
     const Label = volumeLabel ? { Volume: String(volume), Name: String(volumeLabel) } : undefined;
-    context.draft.errors.push({ Service: service.name, Message, Label });
+    const ServiceLabel = typeof label === 'string' ? label : undefined;
+    context.draft.errors.push({ Service: service.name, Message, Label, ServiceLabel });
   }
   return wanted.flatMap(({ name }) => planned.get(name) ?? []);
 }
