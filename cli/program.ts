@@ -109,11 +109,7 @@ export function buildProgram(ports: ProgramPorts): Program {
     .option('-v, --version', 'print the version and the commit')
     .addHelpText('after', exitCodeHelp)
     .hook('preAction', (_, command) => checkFormatOption(command))
-    .on('option:version', () => {
-      const commit = packageCommit();
-      ports.out(`shoal ${packageVersion()}${commit === undefined ? '' : ` (commit ${commit})`}\n`);
-      throw new CommanderError(0, 'commander.version', '');
-    });
+    .on('option:version', () => printVersion(ports));
   const run: RunBody = (body) => ports.run(program.opts<Target>(), body);
   addSwarmVerbs(program, run);
   addBackupVerbs(program, run);
@@ -143,6 +139,7 @@ export function buildProgram(ports: ProgramPorts): Program {
   addCompletionVerb(program, ports.out);
   addHelpVerb(program, ports.out);
   groupCommands(program);
+  program.on('command:*', ([word = '']: readonly string[]) => refuseCommand(program, lazy, word));
   const describe = (): CommandInfo => {
     lazy.fillAll();
     return describeCommand(program);
@@ -159,8 +156,28 @@ export function buildProgram(ports: ProgramPorts): Program {
   };
 }
 
+function printVersion({ out }: ProgramPorts): never {
+  const commit = packageCommit();
+  out(`shoal ${packageVersion()}${commit === undefined ? '' : ` (commit ${commit})`}\n`);
+  throw new CommanderError(0, 'commander.version', '');
+}
+
 function commandDescription(command: Command): string {
   return command.parent ? command.description() : `${command.description()}\n\n${firstSteps}`;
+}
+
+/** Suggests the commands that end with a verb such as `logs`. For any other word, Commander suggests a similar one. */
+function refuseCommand(program: Command, lazy: LazyCommands, word: string): void {
+  lazy.fillAll();
+  const groups = program.commands
+    .filter(({ commands }) => commands.some((one) => [one.name(), ...one.aliases()].includes(word)))
+    .map((group) => group.name());
+  const usual = groups.filter((name) => ['stack', 'compose', 'service'].includes(name));
+  const lines = (usual.length > 0 ? usual : groups).map((name) => `"shoal ${name} ${word}"`);
+  // Commander's types omit this method.
+  if (lines.length === 0) (program as Command & { unknownCommand(): never }).unknownCommand();
+  const list = [lines.slice(0, -1).join(', '), lines.at(-1)].filter(Boolean).join(' or ');
+  program.error(`error: unknown command '${word}'\n(Did you mean ${list}?)`);
 }
 
 function groupCommands(program: Command): void {

@@ -113,3 +113,13 @@ test('no page has Markdown, or prose wider than 80 columns', () => {
   const lines = topics.flatMap((topic) => topicText(topic).split('\n'));
   expect(lines.filter((line) => /`|\]\(|^\S.{80}/.test(line))).toEqual([]);
 });
+
+test.each([
+  ['logs -f web', '"shoal stack logs", "shoal compose logs" or "shoal service logs"?'],
+  ['restart', 'Did you mean "shoal compose restart"?'],
+  ['up -d', 'Did you mean "shoal compose up"?'],
+  ['demote', 'Did you mean "shoal node demote"?'],
+  ['servce', 'Did you mean service?'],
+])('the unknown command %s gets a suggestion', async (line, suggestion) => {
+  expect(await shoal(line)).toEqual({ code: 2, out: '', err: expect.stringContaining(suggestion) });
+});
