@@ -28,6 +28,6 @@ export function withOrderAdvice(
   if (other.createdAtMs > exit.createdAtMs)
     return { ...condition, message: `${condition.message} while a second task of it still runs` };
   const advice =
-    'If the program allows only one instance, set "order: stop-first" under deploy.update_config';
+    'Look for the cause in its log. Only if that shows a conflict with the old task, such as a held lock, set "order: stop-first" under deploy.update_config';
   return { ...condition, message: `${condition.message} beside the old one. ${advice}` };
 }

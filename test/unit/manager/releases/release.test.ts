@@ -132,7 +132,9 @@ describe.each([false, true])('a release (a new leader at every step: %s)', (lose
     const { State, Failure } = await rig.deploy(next, { ...secrets('two'), networks, options });
     expect([State, Failure.Cause]).toEqual([
       'rolled-back',
-      expect.stringContaining('web failed: a new task exited with code 1 '),
+      expect.stringContaining(
+        'web failed: a new task exited with code 1 beside the old one. Look for the cause in its log. Only if',
+      ),
     ]);
     expect(rig.started).toEqual(expect.arrayContaining(['db db:2', 'cache cache:1']));
     expect([specs(), rig.running()]).toEqual([before, running]);
