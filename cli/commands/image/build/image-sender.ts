@@ -12,6 +12,7 @@ import {
   copyImage,
   type EngineImage,
   findCopy,
+  findImage,
   getJson,
   platformOf,
   saveImages,
@@ -97,7 +98,9 @@ export class ImageSender implements AsyncDisposable {
       if (progress.sentBytes > 0) push.report?.(sentText(progress));
       Object.assign(progress, { activity: '', sentBytes: 0, replacedBytes: 0 });
     });
-    const response = await this.#send({ ...push, progress }, signal);
+    const response = await this.#send({ ...push, progress }, signal).catch((error: unknown) =>
+      this.#explainLoss(push, error, signal),
+    );
     if (push.reportNodes) lines.dispose();
     return await readPush(response, push.reportNodes ?? show);
   }
@@ -125,6 +128,18 @@ export class ImageSender implements AsyncDisposable {
         : await copyImage({ from: engine, to: context.api, count }, image, signal);
     this.#ways.set(image.id, Promise.resolve({ copy: Image }));
     return await pushImage(context, { Image, As: tag, Stack: stack, Copies: copies }, signal);
+  }
+
+  /** Engines word the export of a missing image in several ways, so this asks whether the image still exists. */
+  async #explainLoss(push: Push, error: unknown, signal: AbortSignal): Promise<never> {
+    const { engine, image, tag, stack } = push;
+    if (signal.aborted || engine === this.#context.api) throw error;
+    const [found] = await Promise.allSettled([findImage(engine, image.id, signal)]);
+    if (found.status === 'rejected' || found.value !== undefined) throw error;
+    const next = stack ? 'deploy again' : 'build or pull it, and push it again';
+    throw new CliError(
+      `the image ${printable(tag)} has gone from the local engine, as after "docker image prune": ${next}`,
+    );
   }
 
   #uploadOf(push: Push): Upload {
