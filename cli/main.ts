@@ -70,6 +70,7 @@ function contextOver(api: ApiClient): CommandContext {
   return {
     api,
     clock: systemClock,
+    utcOffsetMs: (wallMs) => -new Date(wallMs).getTimezoneOffset() * 60_000,
     startedAtMs: systemClock.nowMs() - process.uptime() * 1000,
     out: print,
     err: complain,

@@ -36,7 +36,7 @@ export async function runTimeline(
   }: TimelineFlags & { readonly service: string | undefined },
   signal: AbortSignal,
 ): Promise<void> {
-  const seconds = since === undefined ? '' : sinceText(since, context.clock.wallMs());
+  const seconds = since === undefined ? '' : sinceText(since, context);
   const query = { service, since: seconds, ...(!routine && { 'no-routine': true }) };
   const call = callRoute(context, 'GET /shoal/timeline', { query }, signal);
   const report = await call.catch(explainMissing);

@@ -10,7 +10,7 @@ import { LogPosition } from './log-position.ts';
 import { isOutage } from '../outage.ts';
 import { waitFor } from '../waiter.ts';
 import { apiPath, getService, isNotFound, getObject } from '../resources.ts';
-import { sinceText } from '../since.ts';
+import { sinceText, type UserTime } from '../since.ts';
 import { parseCount } from './spec/quantities.ts';
 import { removedTaskDetail } from '../../../proto/http/log-search.ts';
 
@@ -87,7 +87,7 @@ async function printLogs(
   flags: ServiceLogsFlags,
   signal: AbortSignal,
 ): Promise<void> {
-  const options = logsQuery(flags, context.clock.wallMs());
+  const options = logsQuery(flags, context);
   try {
     const found = await find();
     const query = { ...options, ...found.query };
@@ -148,7 +148,7 @@ async function followAcrossManagers(
   }
 }
 
-function logsQuery(flags: ServiceLogsFlags, nowMs: number): Readonly<Record<string, string>> {
+function logsQuery(flags: ServiceLogsFlags, time: UserTime): Readonly<Record<string, string>> {
   const isSearch = (flags.since ?? flags.until ?? flags.release ?? flags.grep) !== undefined;
   return {
     stdout: '1',
@@ -157,8 +157,8 @@ function logsQuery(flags: ServiceLogsFlags, nowMs: number): Readonly<Record<stri
     ...(flags.raw === true ? {} : { details: '1' }),
     ...(flags.follow === true ? { follow: '1' } : {}),
     ...(flags.timestamps === true || flags.json === true ? { timestamps: '1' } : {}),
-    ...(flags.since === undefined ? {} : { since: sinceText(flags.since, nowMs) }),
-    ...(flags.until === undefined ? {} : { until: sinceText(flags.until, nowMs, '--until') }),
+    ...(flags.since === undefined ? {} : { since: sinceText(flags.since, time) }),
+    ...(flags.until === undefined ? {} : { until: sinceText(flags.until, time, '--until') }),
     ...(flags.grep === undefined ? {} : { grep: flags.grep }),
     ...(isSearch && flags.gaps !== false ? { gaps: '1', kept: '1' } : {}),
     tail: tailText(flags.tail ?? 'all'),

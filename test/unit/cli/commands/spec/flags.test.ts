@@ -143,15 +143,15 @@ describe('quantities', () => {
     ['365d', '68464000.000'],
     ['9999w', '0.000'],
   ])('--since %s is %s', (text, seconds) => {
-    expect(sinceText(text, 1e11)).toBe(seconds);
+    expect(sinceText(text, { clock: { wallMs: () => 1e11 } })).toBe(seconds);
   });
 
   test.each([
-    ['2027-01-05', Date.UTC(2027, 0, 5)],
-    ['2028-02-29T10:30', Date.UTC(2028, 1, 29, 10, 30)],
+    ['2027-01-05', Date.UTC(2027, 0, 4, 22)],
+    ['2028-02-29T10:30', Date.UTC(2028, 1, 29, 8, 30)],
     ['2027-12-31T23:59:59+01:00', Date.UTC(2027, 11, 31, 22, 59, 59)],
-  ])('--since %s is in UTC unless it has a zone', (text, atMs) => {
-    expect(Number(sinceText(text, 0))).toBe(atMs / 1000);
+  ])("--since %s is in the user's time zone unless it has a zone", (text, atMs) => {
+    expect(Number(sinceText(text, { utcOffsetMs: () => 7_200_000 }))).toBe(atMs / 1000);
   });
 
   test.each([
@@ -162,7 +162,7 @@ describe('quantities', () => {
     '2027-01-05T25:00:00Z',
     '2027-01-05T10:61:00Z',
   ])('--since %s is refused', (text) => {
-    expect(refusalOf(() => sinceText(text, 0))).toContain('is no time');
+    expect(refusalOf(() => sinceText(text, {}))).toContain('is no time');
   });
 
   test.each([
