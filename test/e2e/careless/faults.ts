@@ -122,14 +122,15 @@ export const faults: readonly Fault[] = [
     // On another node it would get a new container, which is not spoiled.
     keys: onN3,
     inflict: (copy) => spoil(copy, 'os._exit(3)'),
-    cause: /service SERVICE runs [01] of 1 task.*crash loop.*non-zero exit \(3\)/,
+    cause:
+      /service SERVICE runs (0 of 1 task|1 of 1 task, but not steadily): .*crash loop.*non-zero exit \(3\)/,
   },
   {
     name: 'greedy',
     what: 'it runs out of memory at each start',
     keys: { ...onN3, mem_limit: '64m', memswap_limit: '64m' },
     inflict: (copy) => spoil(copy, 'kept = b"x" * 2**28'),
-    cause: /service SERVICE runs [01] of 1 task.*ran out of memory/,
+    cause: /service SERVICE runs (0 of 1 task|1 of 1 task, but not steadily): .*ran out of memory/,
   },
   {
     name: 'full',
