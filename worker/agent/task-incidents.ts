@@ -77,7 +77,7 @@ export class TaskIncidents {
     if (hasExited && this.#wasKilled(container)) return;
     const note =
       after.errorCode === interruptedCode
-        ? 'it had ended with its engine or machine, which is back now: '
+        ? 'it had ended earlier, with its engine or machine, which is back now: '
         : '';
     const exit = hasExited && { atMs: container.finishedAtMs, exitCode };
     this.#add({ kind: incidentCrash, cause: note + withoutTaskPrefix(after.error), ...exit });
