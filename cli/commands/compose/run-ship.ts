@@ -10,6 +10,7 @@ import { SnapshotOffer } from '../stack/snapshot-offer.ts';
 import { preferredNodes } from '../stack/preferred-nodes.ts';
 import { withLogins } from '../stack/registry-auth.ts';
 import { noteText } from '../stack/render/stacks.ts';
+import { withdrawnImages } from './run-withdrawn.ts';
 
 interface Shipment extends Pick<DeployArgs, 'disk' | 'archives' | 'docker'> {
   readonly project: ComposeProject;
@@ -56,7 +57,16 @@ export async function shipServices(
   const locate = (service: string): string => `${project.locate(['services', service])}: services.`;
   // As under Compose, an image is built only if it is missing, with `--build`, or with `pull_policy: build`.
   const mode = shipment.flags.build === true ? 'all' : 'missing';
-  await using images = new ProjectImages({ context, docker, disk, locate, stack: part.name, mode });
+  const isWithdrawn = await withdrawnImages(context, shipment.stack, signal);
+  await using images = new ProjectImages({
+    context,
+    docker,
+    disk,
+    locate,
+    stack: part.name,
+    mode,
+    isWithdrawn,
+  });
   const plan = await buildAndPlan(
     context,
     { ...part, project, body, images, isPlanOnly: false },

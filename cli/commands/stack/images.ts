@@ -21,6 +21,8 @@ interface ImageParts extends Omit<BuildParts, 'site' | 'bases'> {
   readonly stack: string;
   /** Which images are built: those whose inputs have changed, all, those that the cluster lacks, or none. */
   readonly mode: 'changed' | 'all' | 'missing' | 'none';
+  /** For `missing`: true for an image that counts as missing, unless it is from these files. */
+  readonly isWithdrawn?: (image: ListedImage) => boolean;
   /** The command's flag for `all`, if that is not `--build`. */
   readonly forceFlag?: string;
 }
@@ -308,15 +310,18 @@ export class ProjectImages implements AsyncDisposable {
   }
 
   /** True if the cluster has some image for the recipe. Warns unless that is from these files. */
-  #keeps({ recipe: { service, tags, isAlwaysBuilt }, ids }: Decision): boolean {
-    if (isAlwaysBuilt || !tags.every((tag) => this.#held(tag))) return false;
-    if (tags.some((tag, index) => this.#held(tag)?.ID !== ids?.[index]))
-      this.#say([
-        printable(
-          `! ${service}: the cluster's image may not be from these files. To build them, pass --build`,
-        ),
-      ]);
-    return true;
+  #keeps({ recipe: { users, tags, isAlwaysBuilt }, ids }: Decision): boolean {
+    const held = tags.flatMap((tag) => this.#held(tag) ?? []);
+    if (isAlwaysBuilt || held.length < tags.length) return false;
+    const others = held.filter(({ ID }, index) => ID !== ids?.[index]);
+    if (others.length === 0) return true;
+    const isWithdrawn = others.some((image) => this.#parts.isWithdrawn?.(image));
+    const service = users.map(({ Name }) => Name).join(', ');
+    const text = isWithdrawn
+      ? `${service}: a rollback has replaced the image that was pushed last, so this uses your files`
+      : `! ${service}: the cluster's image may not be from these files. To build them, pass --build`;
+    this.#say([printable(text)]);
+    return !isWithdrawn;
   }
 
   /** The id of the tag's current image, if the build has made the same one. */

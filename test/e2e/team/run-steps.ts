@@ -71,4 +71,10 @@ export function runSteps(cluster: Cluster): void {
     await must(`${/to return to it, run "(.*)"/.exec(printed)[1]} --yes`);
     expect(await state()).toBe('two orders');
   });
+
+  test('a one-off does not run the image that a rollback has replaced', async () => {
+    await must('echo bad >app/code; shoal deploy --yes; shoal stack rollback live --yes');
+    await must('echo two >app/code');
+    expect([await state(), await codeOf('app')]).toEqual(['two orders', 'two']);
+  });
 }

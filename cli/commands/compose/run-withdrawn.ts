@@ -1,0 +1,29 @@
+import { digestOf } from '../../../common/pure/image-reference.ts';
+import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import type { ListedImage } from '../../../proto/http/images.ts';
+import type { Stack } from '../../../proto/http/stacks.ts';
+import type { CommandContext } from '../context.ts';
+import { listServices } from '../resources.ts';
+
+/**
+ * A rollback does not move a pushed tag back, so the tag may still mean the bad image, with its migrations.
+ * @returns a test for the images that were pushed before the stack's last rollback, and that none of its services runs
+ */
+export async function withdrawnImages(
+  context: CommandContext,
+  stack: Stack | undefined,
+  signal: AbortSignal,
+): Promise<(image: ListedImage) => boolean> {
+  const rollback = stack?.Releases.find(
+    ({ State, RollbackTo, DataBefore }) =>
+      ['rolling-back', 'rolled-back', 'rollback-failed'].includes(State) ||
+      (RollbackTo ?? DataBefore) !== undefined,
+  );
+  if (stack === undefined || rollback === undefined) return () => false;
+  const endedMs = parseRfc3339(rollback.EndedAt ?? '') ?? Infinity;
+  const label = [`com.docker.stack.namespace=${stack.Name}`];
+  const services = await listServices(context, { label }, signal);
+  return ({ ID, PushedAt }) =>
+    (parseRfc3339(PushedAt) ?? 0) <= endedMs &&
+    services.every(({ image }) => digestOf(image) !== ID);
+}
