@@ -122,6 +122,12 @@ function newClientSteps(): void {
   });
 }
 
+function mixedHeaderRuleStep(): void {
+  test('a header rule is refused through an old and a new manager', async () => {
+    await new HeaderRule(bed).expectRefused([bed.host(1), bed.host(2)]);
+  });
+}
+
 function managerSteps(release: Release): void {
   let term: number;
 
@@ -144,10 +150,7 @@ function managerSteps(release: Release): void {
     expect((await bed.host(3).shoal('node', 'ls')).stdout).toContain('n4');
   });
 
-  if (!isFirst(release))
-    test('a header rule is refused through an old and a new manager', async () => {
-      await new HeaderRule(bed).expectRefused([bed.host(1), bed.host(2)]);
-    });
+  if (!isFirst(release)) mixedHeaderRuleStep();
 
   test('an old manager agrees with a new leader', async () => {
     await upgrade(bed.host(1));

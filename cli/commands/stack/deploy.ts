@@ -104,10 +104,11 @@ async function deployProject(
   const { name } = project.model;
   const known = await remembered(context, name, signal);
   const cluster = await getStackPaths(context, project, signal);
+  const classes = { ...(await sourceClasses(context, flags, signal)), ...known.PathClasses };
   const whole = prepareProject(
     { ...project, skipsBuilds: flags.build === false },
     disk,
-    { ...(await sourceClasses(context, flags, signal)), ...known.PathClasses },
+    classes,
     cluster,
   );
   const chosen = chosenPart(project, args, whole);
@@ -137,10 +138,16 @@ async function deployProject(
   const planning = { name, project, body, prepared, images, isPlanOnly: flags.plan === true };
   const plan = withoutLeftOut(await buildAndPlan(context, planning, signal), project);
   const offer = new SnapshotOffer(context, { plan, paths, flags, known: known.Volumes });
-  const lacks = (commit: string): boolean =>
-    !plan.Unchanged && disk.lacksCommit(project.directory, commit);
-  const more = [...(await offer.find(signal)), ...staleCheckoutNotes(known, body.Origin, lacks)];
-  const shown = shownPlan(plan, { ...prepared, lines, more });
+  const stale = plan.Unchanged
+    ? []
+    : staleCheckoutNotes(known, body.Origin, (commit) =>
+        disk.lacksCommit(project.directory, commit),
+      );
+  const shown = shownPlan(plan, {
+    ...prepared,
+    lines,
+    more: [...(await offer.find(signal)), ...stale],
+  });
   await printPlan(context, { ...shown, flags }, signal);
   const consent = await acceptAndUpload(
     context,
@@ -155,16 +162,28 @@ async function deployProject(
     { name, body: { ...body, ...consent, Basis: plan.Basis } },
     signal,
   ).catch(adviseOnLostStart(name, signal));
-  await followRelease(
-    context,
-    { plan: started.Plan, number: started.Release },
-    flags,
-    signal,
-  ).catch(nameWaitingVariables(context, host, signal));
-  if (isQuiet && flags.detach !== true) await printUrls(context, started.Plan, signal);
-  await offer.afterRelease(signal);
-  if (flags.detach !== true) await warnOfMissingCertificates(context, started.Plan, signal);
+  await followToEnd(context, { started, flags, host, offer, isQuiet }, signal);
   return plan;
+}
+
+interface Started extends Pick<DeployArgs, 'flags' | 'host'> {
+  readonly started: { readonly Plan: StackPlan; readonly Release?: number | undefined };
+  readonly offer: SnapshotOffer;
+  readonly isQuiet: boolean;
+}
+
+/** Waits for the verdict, and prints what follows a success. */
+async function followToEnd(
+  context: CommandContext,
+  { started: { Plan: plan, Release: number }, flags, host, offer, isQuiet }: Started,
+  signal: AbortSignal,
+): Promise<void> {
+  await followRelease(context, { plan, number }, flags, signal).catch(
+    nameWaitingVariables(context, host, signal),
+  );
+  if (isQuiet && flags.detach !== true) await printUrls(context, plan, signal);
+  await offer.afterRelease(signal);
+  if (flags.detach !== true) await warnOfMissingCertificates(context, plan, signal);
 }
 
 async function load(
