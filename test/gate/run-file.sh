@@ -26,7 +26,7 @@ case $1 in test/integration/* | test/e2e/* | test/bench/*)
   prepare_program weed seaweedfs
   prepare_program oauth2-proxy oauth2-proxy
   prepare_program sops go-sops
-  case $1 in test/e2e/*) prepare_compile_cache ;; esac
+  prepare_compile_cache
   ;;
 esac
 
