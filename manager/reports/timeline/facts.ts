@@ -74,8 +74,12 @@ export function factsOf(history: History, record: TimelineRecord): readonly Fact
     const facts = (action === 'status report' ? reportFacts : stepFacts)(history, record);
     return facts.map((fact) => ({ ...blank, kind: 'task', ...fact }));
   }
-  const { code, text } = serviceSentence(history, record) ?? sentenceOf(history, record);
-  return text === '' ? [] : [{ ...topic, code, text }];
+  const ofService = serviceSentence(history, record);
+  const { code, text } = ofService ?? sentenceOf(history, record);
+  // A release may write its stack together with the service.
+  const serviceId =
+    topic.serviceId || (ofService && rows.find(({ table }) => table === 'services')?.id);
+  return text === '' ? [] : [{ ...topic, serviceId: serviceId ?? '', code, text }];
 }
 
 /** A volume's record counts for the first service that mounts the volume, so that the service's timeline shows it. */
