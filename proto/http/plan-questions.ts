@@ -32,6 +32,7 @@ export const questionKinds = {
   server: 'optional',
   replicas: 'optional',
   open: 'optional',
+  'second-rollback': 'optional',
 } as const;
 
 /** The consents that override that of `leave`: a node has seen the data, or its loss is only a guess. */

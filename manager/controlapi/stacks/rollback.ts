@@ -23,6 +23,7 @@ import {
 } from '../../specs/stack.ts';
 import type { PartRow, StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
+import { planQuestion } from '../../../proto/http/plan-questions.ts';
 import type { Goal, PlanContext } from './plan.ts';
 import { checkTransition } from '../../volumes/transition/check.ts';
 import { backwardTransition } from '../../volumes/transition/of-release.ts';
@@ -59,6 +60,17 @@ export function rollbackTarget(
 export function withTarget(plan: StackPlan, target: Release, data?: DataRollback): StackPlan {
   const Message = `${plan.Stack} returns to release ${target.number}`;
   return { ...plan, Data: data && instantOf(data), Warnings: [...plan.Warnings, { Message }] };
+}
+
+/** Two people may react to one alert. The second plain rollback would bring back what the first has removed. */
+export function undoingQuestions(
+  stack: StackRow | undefined,
+  target: Release,
+): StackPlan['Questions'] {
+  const current = currentRelease(stack);
+  if (!current?.rollbackTo || target.number <= current.rollbackTo) return [];
+  const Text = `${current.actor} has already rolled back to release ${current.rollbackTo}. This undoes that, and brings back release ${target.number}.`;
+  return [planQuestion('second-rollback', Text)];
 }
 
 function instantOf({ before, atMs }: DataRollback): StackPlan['Data'] {

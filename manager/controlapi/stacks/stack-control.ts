@@ -43,7 +43,7 @@ import { checkAcceptedPaths } from './plan-paths.ts';
 import { basisOf, type Goal, type PlanContext, type Planned } from './plan.ts';
 import { checkAccepted, Planner, type StackParts } from './planner.ts';
 import { removeStack, withoutClient } from './removal.ts';
-import { rollbackTarget, stopPlan, withTarget } from './rollback.ts';
+import { rollbackTarget, stopPlan, undoingQuestions, withTarget } from './rollback.ts';
 import {
   knowsPaths,
   putMemory,
@@ -270,7 +270,8 @@ export class StackControl implements StackApi {
         data,
       );
       const gone = data ? await replacedDataWarnings(nodes, data) : [];
-      return { Plan: { ...plan, Warnings: [...plan.Warnings, ...gone] } };
+      const Questions = [...plan.Questions, ...(to || data ? [] : undoingQuestions(row, target))];
+      return { Plan: { ...plan, Questions, Warnings: [...plan.Warnings, ...gone] } };
     }
     const staged = {
       ...checked,

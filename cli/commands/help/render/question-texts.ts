@@ -133,6 +133,10 @@ export const questionTexts: readonly PlanQuestion[] = [
     "A service gets several replicas, and one of its mount paths looks like a database's directory. If the service is a database, [a second replica damages or splits its data](../guides/volumes.md#second-writers).",
   ),
   planQuestion(
+    'second-rollback',
+    'You roll back without a number, but the running release is itself a rollback. The release that it has replaced would return. To go further back, give a number.',
+  ),
+  planQuestion(
     'open/SERVICE',
     'A route of the service, or a path of it, would lose its password, its login or its allow list.',
   ),

@@ -59,7 +59,7 @@ export function renderPlan(
   const lines = [
     ...Services.map(
       (one) =>
-        `${signs[one.Action]} ${one.Name.padEnd(width)}  ${one.Action === 'orphan' ? orphanText : serviceText(one)}`,
+        `${signs[one.Action]} ${one.Name.padEnd(width)}  ${one.Action === 'orphan' ? orphanText : serviceText(Stack, one)}`,
     ),
     ...Creates.map(({ Kind, Name }) => `+ ${Kind} ${Name}`),
     ...HostPaths.map(hostPathText),
@@ -97,7 +97,7 @@ export function noteText({ Service, Message }: PlanNote): string {
   return Service ? `${Service}: ${Message}` : Message;
 }
 
-function serviceText(service: PlannedService): string {
+function serviceText(stack: string, service: PlannedService): string {
   const { Action, Job, Changes, Node, SharesNodeWith, Downtime } = service;
   if (Action === 'remove')
     return `${['remove', ...Changes].join(' ')}${Downtime === 'none' ? '' : `; ${downtimes[Downtime]}`}; its volumes stay`;
@@ -107,7 +107,7 @@ function serviceText(service: PlannedService): string {
   const restarts = !Job && Action !== 'create' && Action !== 'unchanged';
   return [
     `${Action}${Job ? ' job' : ''}${Changes.length > 0 ? `: ${Changes.join(', ')}` : ''}`,
-    rerunText(service),
+    rerunText(stack, service),
     Node ? `on ${Node}` : '',
     SharesNodeWith.length > 0 ? `shares a node with ${shortList(SharesNodeWith)}` : '',
     restarts ? downtime : '',
@@ -117,9 +117,9 @@ function serviceText(service: PlannedService): string {
 }
 
 /** Compose would start the same container again in both cases. */
-function rerunText({ Name, Action, Job, Finished }: PlannedService): string {
-  if (Finished)
-    return `has finished and does not run again ("shoal compose start ${Name}" starts it)`;
+function rerunText(stack: string, { Name, Action, Job, Finished }: PlannedService): string {
+  const start = Job ? `job run ${stack}_${Name}` : `compose start ${Name}`;
+  if (Finished) return `has finished and does not run again ("shoal ${start}" starts it)`;
   return Action === 'restart' && !Job ? 'gets new containers' : '';
 }
 
@@ -158,9 +158,7 @@ export function renderReleases(
     release.Actor,
     // Scripts pass `{{.Commit}}` to git.
     `${release.Origin?.Commit?.slice(0, 8) ?? ''}${release.Origin?.Dirty && !format ? '-dirty' : ''}`,
-    release.DataBefore
-      ? `data to before ${release.DataBefore}; ${release.Summary}`
-      : release.Summary,
+    changesText(release, format),
     ...column(checkpointCell(release.Checkpoint)),
     release.Failure?.Cause ?? '',
   ]);
@@ -183,4 +181,12 @@ export function renderReleases(
 
 function keptText({ Kept }: ReleaseSummary): string {
   return Kept ? 'yes' : 'no';
+}
+
+function changesText(
+  { DataBefore, RollbackTo, Summary }: ReleaseSummary,
+  format: string | undefined,
+): string {
+  if (DataBefore) return `data to before ${DataBefore}; ${Summary}`;
+  return RollbackTo && !format ? `back to ${RollbackTo}; ${Summary}` : Summary;
 }

@@ -52,12 +52,41 @@ test.for([false, true])(
   },
 );
 
+test("a plain rollback asks before it undoes a teammate's", async () => {
+  const rig = await Rig.after(2);
+  const questions = async (request) => (await rig.planned({ Data: false, ...request })).Questions;
+  expect(await questions()).toEqual([]);
+  await rig.back({ Data: false });
+  await rig.work();
+  expect(await questions()).toMatchObject([
+    {
+      ID: 'second-rollback',
+      Consent: 'optional',
+      Text: expect.stringMatching(/rolled back to release 1\..* brings back release 2/),
+    },
+  ]);
+  expect(await questions({ To: 2 })).toEqual([]);
+});
+
+test("a service's timeline has the change that a data rollback has made", async () => {
+  const rig = await Rig.after(2);
+  await rig.back();
+  await rig.work();
+  const { Entries } = await rig.api.timeline(rig.caller.context, { service: '' });
+  const changes = Entries.filter(({ Message }) => /^service .* by release 3/.test(Message));
+  expect(changes.length).toBeGreaterThan(0);
+  for (const { Service, Message } of changes) expect(Message).toContain(`service ${Service} was`);
+});
+
 test('an undo brings back the replaced data with its code, which a plain rollback asks about', async () => {
   const rig = await Rig.after(2);
   await expect(rig.back({ Undo: true })).rejects.toThrow('no data rollback that can be undone');
   await rig.back();
   await rig.work();
-  expect((await rig.planned({ Data: false })).Questions).toMatchObject([{ ID: 'older-data' }]);
+  expect((await rig.planned({ Data: false })).Questions).toMatchObject([
+    { ID: 'older-data' },
+    { ID: 'second-rollback' },
+  ]);
   const notes = (volume) => rollbackNotes(rig.view, volume, rig.jobs[0].keepAs).join();
   expect(notes('shop_data')).toMatch(/^Release 3 of shop .*rollback shop --data --undo/);
   expect(notes('other')).toBe('');
