@@ -70,6 +70,8 @@ export interface DeployRequest extends ReleaseRequest, ReleaseOptions {
   readonly PendingImages?:
     | readonly { readonly Tag: string; readonly ID?: string | undefined }[]
     | undefined;
+  /** The image that the client has built for each pushed tag. The services get it, even if another push has moved the tag since. Ignored before 0.7.0. */
+  readonly BuiltImages?: readonly { readonly Tag: string; readonly ID: string }[] | undefined;
   /** For a plan only: the hashes of the file trees that will be uploaded first. */
   readonly PendingTrees?: readonly string[] | undefined;
 }

@@ -67,6 +67,8 @@ export interface Project {
   readonly preferredNodes: ReadonlyMap<string, string>;
   /** The id, or an empty text, by tag. */
   readonly pendingImages: ReadonlyMap<string, string>;
+  /** The id that each of these pushed tags is to mean. */
+  readonly builtImages?: ReadonlyMap<string, string>;
   readonly pendingTrees: readonly string[];
   /** What was wrong with the parts of the request that are left out. */
   readonly errors: readonly http.PlanNote[];

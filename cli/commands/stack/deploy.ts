@@ -263,7 +263,7 @@ export async function acceptAndUpload(
   context: CommandContext,
   { plan, paths: all, flags, locate, archives, disk, images, offer }: PlannedDeploy,
   signal: AbortSignal,
-): Promise<Pick<DeployRequest, 'Answers' | 'HostPaths' | 'Lookups'> | undefined> {
+): Promise<Pick<DeployRequest, 'Answers' | 'HostPaths' | 'Lookups' | 'BuiltImages'> | undefined> {
   const restored = new Set([...(await offer.choose(signal)), ...(plan.Copy?.Volumes ?? [])]);
   const paths = all.filter(
     ({ pathClass, volume = '' }) => pathClass === 'config' || !restored.has(volume),
@@ -297,7 +297,7 @@ export async function acceptAndUpload(
   context.timer?.enter('plan');
   // A restore has given its host path a home.
   const HostPaths = plan.HostPaths?.filter(({ Path }) => !restored.has(Path));
-  return { Answers: answers, HostPaths, Lookups: plan.Lookups };
+  return { Answers: answers, HostPaths, Lookups: plan.Lookups, BuiltImages: images.pushed() };
 }
 
 async function remembered(

@@ -213,6 +213,11 @@ export class ProjectImages implements AsyncDisposable {
     await this.#sender[Symbol.asyncDispose]();
   }
 
+  /** What each tag is to mean, once `push` has ended. */
+  pushed(): DeployRequest['BuiltImages'] {
+    return this.#targets.flatMap(({ tag, id }) => (id ? { Tag: tag, ID: id } : []));
+  }
+
   /** Pushes the built images side by side, and prints their results in order. */
   async #pushAll(given: AbortSignal): Promise<void> {
     const [{ context, stack }, failed] = [this.#parts, new AbortController()];

@@ -40,11 +40,15 @@ export async function chooseImages(
   { stack, scope, project }: ImageUser & { readonly project: Project },
 ): Promise<ReadonlyMap<string, ImageChoice>> {
   const pending = new Map([...project.pendingImages].map(([tag, id]) => [canonicalTag(tag), id]));
+  const built = new Map(
+    [...(project.builtImages ?? [])].map(([tag, id]) => [canonicalTag(tag), id]),
+  );
   const choose = async (service: ProjectService): Promise<ImageChoice> => {
     const row = serviceNamed(view, service.spec.name);
     const current = row && stackOf(row.current.spec) === stack ? row.current.spec : undefined;
     const spec = withLoginOf(current, service.spec);
-    const known = knownChoice(view, { ...service, spec, stack, scope }, current, pending);
+    const user = { ...service, spec, stack, scope };
+    const known = builtChoice(view, user, built) ?? knownChoice(view, user, current, pending);
     if (known !== undefined) return known;
     const left = current || service.pull ? undefined : leftImage(view, stack, spec);
     const again = left && (await choose({ ...service, spec: withImage(spec, left, []) }));
@@ -101,6 +105,28 @@ function leftUnpinned(doubt: Doubt): Doubt {
     message: `${message || lookupError}. ${consequence}`,
     ...(message === '' && { missingImage: '' }),
   };
+}
+
+/** Two deploys at once push the same tags, so a release names the ids of its own images. */
+function builtChoice(
+  view: StoreView,
+  user: ProjectService & ImageUser,
+  built: ReadonlyMap<string, string>,
+): ImageChoice | undefined {
+  const { spec, scope } = user;
+  const tag =
+    isImageReference(imageOf(spec)) && digestOf(imageOf(spec)) === ''
+      ? canonicalTag(imageOf(spec))
+      : '';
+  const id = built.get(tag);
+  if (!id) return undefined;
+  const version = pushedVersion(view, `${tag}@${id}`, user);
+  // A digest counts as the admin's own choice, so a stack token's image must pass admission by its tag.
+  if (version && (scope !== undefined || !version.isConfined))
+    return { spec: withImage(spec, `${tag}@${id}`, []) };
+  if (pushedVersion(view, tag, user)?.imageId === id) return undefined;
+  const message = `another push has replaced the image ${tag} meanwhile: repeat the command`;
+  return { spec, doubt: { kind: 'missing', message } };
 }
 
 /** The choice that needs no registry, if there is one. Admission pins a pushed tag, and refuses a malformed one. */

@@ -64,7 +64,8 @@ export function readProject(body: JsonFields, describe: (error: ShoalError) => s
     services.map(({ spec }) => spec.name.toLowerCase()),
   );
   const digests = body.texts('NoteDigests').filter(({ length }) => length <= noteDigestLengthMax);
-  const pending = body.children('PendingImages');
+  const idsByTag = (field: string): Map<string, string> =>
+    new Map(body.children(field).map((image) => [image.text('Tag'), image.text('ID')]));
   return {
     services,
     networks: each('Networks', (fields, name) => {
@@ -93,7 +94,8 @@ export function readProject(body: JsonFields, describe: (error: ShoalError) => s
     pathClasses: readPathMap(body, 'PathClasses', pathClassesLengthMax),
     pathStates: readPathMap(body, 'PathStates', 8 * pathClassesLengthMax),
     preferredNodes: body.textMap('PreferredNodes'),
-    pendingImages: new Map(pending.map((image) => [image.text('Tag'), image.text('ID')])),
+    pendingImages: idsByTag('PendingImages'),
+    builtImages: idsByTag('BuiltImages'),
     pendingTrees: body.texts('PendingTrees'),
     errors,
   };

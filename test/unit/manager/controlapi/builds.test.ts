@@ -147,6 +147,31 @@ test("a release stores and renews the client's login, without a restart or showi
   expect((await rig.plan({ web: {} }, withLogin('a\r\nb'))).Errors[0].Message).toContain('base64');
 });
 
+describe('a tag that two deploys of one stack push at once', () => {
+  const own = (digit) => ({ options: { BuiltImages: [{ Tag, ID: idOf(digit) }] } });
+
+  test('gives a release its own image', async () => {
+    push(1);
+    push(2);
+    await rig.deploy({ web: {} }, own(1));
+    expect(rig.named('web').current.spec.task.container).toMatchObject({
+      image: `${Tag}@${idOf(1)}`,
+      pushedImage: true,
+    });
+  });
+
+  test("is refused if that image is gone, or is a stack token's that an admin names", async () => {
+    push(1, { isConfined: true });
+    push(2, { isConfined: true });
+    const errors = async (digit) =>
+      JSON.stringify((await rig.plan({ web: {} }, own(digit))).Errors);
+    for (const digit of [1, 3]) expect(await errors(digit)).toContain('another push has replaced');
+    expect(await errors(2)).toBe('[]');
+    const { Errors } = await rig.plan({ web: { privileged: true } }, own(2));
+    expect(Errors[0].Message).toContain('a stack token has pushed');
+  });
+});
+
 describe('a tag that two stacks build', () => {
   const built = (web = {}) => ({
     options: { Services: requestOf({ web }).Services.map((one) => ({ ...one, Built: true })) },
