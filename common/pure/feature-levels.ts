@@ -285,6 +285,8 @@ export const featureLevel = {
   notifierUpdates: 7,
   /** Nodes keep the logs of removed containers, and the store records which stacks' logs are deleted. */
   keptLogs: 7,
+  /** A restored volume records since when its data has lacked the runs of jobs. */
+  missedSince: 7,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

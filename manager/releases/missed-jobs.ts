@@ -5,6 +5,7 @@ import {
   Table,
   type Release,
   type ReleasePartSpec,
+  type VolumeHome,
   type VolumeOperation,
 } from '../../proto/gen/objects.ts';
 import { isScheduled } from '../specs/cron-labels.ts';
@@ -79,16 +80,33 @@ function migrationsIn(view: StoreView, release: Release | undefined): readonly M
   });
 }
 
-/** The migrations whose work the volume's data of that time lacks. */
+/** The migrations whose work the volume's data of that time lacks: the later ones, and those that a restore had undone by then. */
 export function migrationsAfter(
   view: StoreView,
   volume: string,
   timeMs: number,
 ): readonly Migration[] {
+  const { missedRuns = [], missedSinceMs = 0 } = volumeRow(view, volume)?.home ?? {};
+  const undone = missedSinceMs > 0 && timeMs >= missedSinceMs ? missedRuns : [];
   return view
     .rows(Table.stacks)
     .flatMap(({ id }) => migrationsOf(view, id))
-    .filter(({ volumes, endedAtMs }) => volumes.includes(volume) && endedAtMs > timeMs);
+    .filter(({ volumes }) => volumes.includes(volume))
+    .filter(({ runId, endedAtMs }) => endedAtMs > timeMs || undone.includes(runId));
+}
+
+/** The fields of the home of a volume whose data lacks these runs from now on. */
+export function missedFields(
+  view: StoreView,
+  volume: string,
+  missedRuns: readonly string[],
+  nowMs: number,
+): Pick<VolumeHome, 'missedRuns' | 'missedSinceMs'> {
+  if (missedRuns.length === 0 || !hasFeature(view, 'missedSince'))
+    return { missedRuns, missedSinceMs: 0 };
+  const { missedRuns: before = [], missedSinceMs = 0 } = volumeRow(view, volume)?.home ?? {};
+  const isContinued = missedSinceMs > 0 && missedRuns.every((run) => before.includes(run));
+  return { missedRuns, missedSinceMs: isContinued ? missedSinceMs : nowMs };
 }
 
 /** The value of `missedRuns` for a volume that returns to that time. */

@@ -44,7 +44,7 @@ import { isLeaving } from './rules/standby/conversions.ts';
 import { activeStandby } from './rules/standby/pairs.ts';
 import { setPlainHome } from './rules/standby/lost.ts';
 import { runStep } from '../leader/node-step.ts';
-import { runsUndoneBy } from '../releases/missed-jobs.ts';
+import { missedFields, runsUndoneBy } from '../releases/missed-jobs.ts';
 import { nodeIs } from '../store/node-status.ts';
 import { givesUpAtMs, turnChange } from './placement/turn.ts';
 
@@ -197,7 +197,8 @@ export class VolumeKeeper {
     if (kind !== VolumeOperationKind.operationRestore)
       return [...done, setHome(view, row.id, node, nowMs)];
     const home = (row.home.nodeId === toNodeId ? setHome : setPlainHome)(view, row.id, node, nowMs);
-    return [...done, withHomeFields(home, { missedRuns: runsUndoneBy(view, row.id, operation) })];
+    const missed = missedFields(view, row.id, runsUndoneBy(view, row.id, operation), nowMs);
+    return [...done, withHomeFields(home, missed)];
   }
 
   async #beginStop(id: string, signal: AbortSignal): Promise<void> {

@@ -6927,6 +6927,8 @@ export interface VolumeHome {
   readonly machineId: string;
   /** The runs of jobs, as `<service id>/<iteration>`, that are later than the restored data. Level 5. */
   readonly missedRuns: readonly string[];
+  /** Cluster time since which the data has lacked those runs, so that later backups lack them too; or 0. Needs the feature `missedSince`. */
+  readonly missedSinceMs: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -6950,6 +6952,7 @@ export function newVolumeHome(fields: Partial<VolumeHome> = {}): VolumeHome {
     givenUpCopyIds: fields.givenUpCopyIds ?? noItems,
     machineId: fields.machineId ?? '',
     missedRuns: fields.missedRuns ?? noItems,
+    missedSinceMs: fields.missedSinceMs ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -6987,10 +6990,11 @@ export function writeVolumeHome(writer: Writer, value: VolumeHome): void {
   for (const item of value.givenUpCopyIds) writer.string(2642, item);
   if (value.machineId !== '') writer.string(4402, value.machineId);
   for (const item of value.missedRuns) writer.string(4882, item);
+  if (value.missedSinceMs !== 0) writer.uint64(8800, value.missedSinceMs, 'VolumeHome.missedSinceMs');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeHomeFields: readonly number[] = [1, 2, 3, 4, 5, 6, 140, 141, 142, 300, 301, 315, 320, 330, 550, 610];
+const volumeHomeFields: readonly number[] = [1, 2, 3, 4, 5, 6, 140, 141, 142, 300, 301, 315, 320, 330, 550, 610, 1100];
 
 export function readVolumeHome(reader: Reader): VolumeHome {
   const value: Draft<VolumeHome> = {
@@ -7010,6 +7014,7 @@ export function readVolumeHome(reader: Reader): VolumeHome {
     givenUpCopyIds: noItems,
     machineId: '',
     missedRuns: noItems,
+    missedSinceMs: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -7065,6 +7070,9 @@ export function readVolumeHome(reader: Reader): VolumeHome {
         break;
       case 4882:
         value.missedRuns = reader.added('missedRuns', value.missedRuns, reader.string('missedRuns'));
+        break;
+      case 8800:
+        value.missedSinceMs = reader.uint64('missedSinceMs');
         break;
       default:
         unknown = reader.skip(tag, volumeHomeFields, unknown);

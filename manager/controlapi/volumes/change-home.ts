@@ -30,7 +30,7 @@ import {
   setPlainHome,
 } from '../../volumes/rules/standby/lost.ts';
 import { adoptableImages, adoptImage } from './adopt-image.ts';
-import { runsAfter } from '../../releases/missed-jobs.ts';
+import { missedFields, runsAfter } from '../../releases/missed-jobs.ts';
 import { isLeftover } from './remove-copies.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { holdsData } from '../../volumes/rules/vanished.ts';
@@ -198,7 +198,10 @@ function homeChange(
     claims: [],
     ops: [
       ...failures,
-      withHomeFields(home, { hadData, ...(from && { missedRuns: runsAfter(view, name, dataMs) }) }),
+      withHomeFields(home, {
+        hadData,
+        ...(from && missedFields(view, name, runsAfter(view, name, dataMs), nowMs)),
+      }),
       ...series.ops,
     ],
     result: undefined,

@@ -59,6 +59,7 @@ export const volumes: TableDescription<VolumeRow, Volume> = plainTable({
       levelOf: (value: VolumeHome) =>
         levelNeeded({
           missedJobs: value.missedRuns.length > 0,
+          missedSince: value.missedSinceMs > 0,
           vanishedData: value.hadData,
           standbyChecks: value.standby?.check !== undefined,
           nodeMachines: value.machineId !== '',

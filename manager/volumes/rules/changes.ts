@@ -81,6 +81,7 @@ export function plainHome(
     established: copy !== undefined,
     givenUpCopyIds: before?.givenUpCopyIds ?? [],
     missedRuns: before?.missedRuns ?? [],
+    missedSinceMs: before?.missedSinceMs ?? 0,
     staleCopyIds: before?.staleCopyIds ?? [],
     discardedCopyIds: before?.discardedCopyIds ?? [],
   });

@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest';
-import { missedJobNotes, runsAfter } from '../../../../manager/releases/missed-jobs.ts';
+import {
+  missedFields,
+  missedJobNotes,
+  runsAfter,
+} from '../../../../manager/releases/missed-jobs.ts';
 import { missedJobFindings } from '../../../../manager/reports/problems/missed-jobs.ts';
 import { putHome } from '../../../../manager/volumes/rules/changes.ts';
 import { volumeRow } from '../../../../manager/volumes/rules/users.ts';
@@ -32,7 +36,10 @@ async function restored() {
   await rig.deploy(project(2), more);
   rig.run(5000);
   const missedRuns = runsAfter(rig.view, 'shop_data', snapshotMs);
-  const home = { ...volumeRow(rig.view, 'shop_data').home, missedRuns };
+  const home = {
+    ...volumeRow(rig.view, 'shop_data').home,
+    ...missedFields(rig.view, 'shop_data', missedRuns, rig.view.clusterMs + 1000),
+  };
   rig.fixture.change({ ops: [putHome('shop_data', home)] });
   return { rig, snapshotMs };
 }
@@ -43,7 +50,17 @@ test('a restore names the later jobs that work on its volume', async () => {
     'job run shop_migrate',
   );
   expect(missedJobNotes(rig.view, 'shop_uploads', snapshotMs)).toEqual([]);
-  expect(missedJobNotes(rig.view, 'shop_data', rig.view.clusterMs)).toEqual([]);
+  const beforeRestoreMs = volumeRow(rig.view, 'shop_data').home.missedSinceMs - 1;
+  expect(missedJobNotes(rig.view, 'shop_data', beforeRestoreMs)).toEqual([]);
+});
+
+test('a backup of restored data lacks the undone run too, and one from before the restore has it', async () => {
+  const { rig } = await restored();
+  const { missedRuns, missedSinceMs } = volumeRow(rig.view, 'shop_data').home;
+  expect(runsAfter(rig.view, 'shop_data', missedSinceMs - 1)).toEqual([]);
+  expect(runsAfter(rig.view, 'shop_data', missedSinceMs + 1)).toEqual([expect.any(String)]);
+  const again = missedFields(rig.view, 'shop_data', missedRuns, missedSinceMs + 9000);
+  expect(again).toEqual({ missedRuns, missedSinceMs });
 });
 
 test.for([
