@@ -38,6 +38,8 @@ export interface Receipt {
   /** Empty if the data lies in the container. */
   readonly volume: string;
   readonly image: string;
+  /** The container's id. */
+  readonly container: string;
 }
 
 /** What the user of a walk can do and see. */

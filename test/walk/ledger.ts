@@ -68,9 +68,11 @@ export class Ledger {
     return result;
   }
 
-  #isFromLeftTask({ node, volume }: Receipt): boolean {
+  #isFromLeftTask({ node, volume, container }: Receipt): boolean {
     const left = this.#left;
-    if (left?.node !== node || left.volume !== volume || this.#consents.length > 0) return false;
+    if (left?.node !== node || left.volume !== volume) return false;
+    // The user may have agreed to return to that data, but that takes a new container.
+    if (this.#consents.length > 0 && left.container !== container) return false;
     const faults = this.#cluster
       .faultsSince(this.#cluster.nowMs() - aftermathMs)
       .filter(({ beganMs }) => beganMs < left.atMs);

@@ -326,7 +326,8 @@ export class Programs {
 
   #receiptOf(process: Process): Receipt {
     const { node, volume, container } = process;
-    return { rows: this.#rowsOf(process), node: node.name, volume, image: imageOf(container) };
+    const place = { node: node.name, volume, image: imageOf(container), container: container.id };
+    return { rows: this.#rowsOf(process), ...place };
   }
 
   #servers(stack: string, role: Role): readonly Process[] {
