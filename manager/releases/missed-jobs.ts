@@ -87,7 +87,7 @@ export function migrationsAfter(
   timeMs: number,
 ): readonly Migration[] {
   const { missedRuns = [], missedSinceMs = 0 } = volumeRow(view, volume)?.home ?? {};
-  const undone = missedSinceMs > 0 && timeMs >= missedSinceMs ? missedRuns : [];
+  const undone = missedSinceMs > 0 && timeMs > missedSinceMs ? missedRuns : [];
   return view
     .rows(Table.stacks)
     .flatMap(({ id }) => migrationsOf(view, id))

@@ -1,3 +1,4 @@
+import { planQuestion } from '../../../proto/http/plan-questions.ts';
 import type { DeployRequest, Stack } from '../../../proto/http/stacks.ts';
 import type { ComposeProject } from '../../compose/load/load.ts';
 import { printable } from '../../render/text.ts';
@@ -73,9 +74,30 @@ export async function shipServices(
     signal,
   );
   const offer = new SnapshotOffer(context, { plan, paths, flags });
-  const warnings = plan.Warnings.map(noteText);
+  const repeats = Services.filter(({ Name }) => images.withdrawn.has(Name)).map(({ Name }) =>
+    planQuestion(
+      `repeat/${Name}`,
+      `Your files give ${Name} the image that a rollback has replaced, and this runs it again.`,
+      'optional',
+    ),
+  );
+  // A dependency may be the migration for which the stack was rolled back.
+  const Questions = [...plan.Questions, ...(more.ForOneOff ? repeats : [])];
+  const warnings = [
+    ...plan.Warnings.map(noteText),
+    ...(more.ForOneOff ? [] : repeats.map(({ Text }) => Text)),
+  ];
   for (const note of [...warnings, ...(await offer.find(signal))])
     context.err(`! ${printable(note)}\n`);
-  const parts = { plan, paths, flags, locate, archives, disk, images, offer };
+  const parts = {
+    plan: { ...plan, Questions },
+    paths,
+    flags,
+    locate,
+    archives,
+    disk,
+    images,
+    offer,
+  };
   return { ...body, ...(await acceptAndUpload(context, parts, signal)) };
 }

@@ -1,4 +1,4 @@
-import { digestOf } from '../../../common/pure/image-reference.ts';
+import { canonicalTag, digestOf } from '../../../common/pure/image-reference.ts';
 import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { ListedImage } from '../../../proto/http/images.ts';
 import type { Stack } from '../../../proto/http/stacks.ts';
@@ -7,7 +7,7 @@ import { listServices } from '../resources.ts';
 
 /**
  * A rollback does not move a pushed tag back, so the tag may still mean the bad image, with its migrations.
- * @returns a test for the images that were pushed before the stack's last rollback, and that none of its services runs
+ * @returns a test for the images that were pushed before the stack's last rollback, and in whose place its services run another version
  */
 export async function withdrawnImages(
   context: CommandContext,
@@ -23,7 +23,9 @@ export async function withdrawnImages(
   const endedMs = parseRfc3339(rollback.EndedAt ?? '') ?? Infinity;
   const label = [`com.docker.stack.namespace=${stack.Name}`];
   const services = await listServices(context, { label }, signal);
-  return ({ ID, PushedAt }) =>
-    (parseRfc3339(PushedAt) ?? 0) <= endedMs &&
-    services.every(({ image }) => digestOf(image) !== ID);
+  return ({ Tag, ID, PushedAt }) => {
+    const running = services.filter(({ image }) => canonicalTag(image) === canonicalTag(Tag));
+    const isReplaced = running.length > 0 && running.every(({ image }) => digestOf(image) !== ID);
+    return isReplaced && (parseRfc3339(PushedAt) ?? 0) <= endedMs;
+  };
 }

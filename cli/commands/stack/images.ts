@@ -55,6 +55,8 @@ export class ProjectImages implements AsyncDisposable {
   #setup: Setup | undefined;
   #current = new Map<string, ListedImage>();
   #targets: readonly Target[] = [];
+  /** The services whose files are those of an image that a rollback has replaced. */
+  readonly withdrawn: Set<string> = new Set();
 
   constructor(parts: ImageParts) {
     this.#parts = parts;
@@ -319,7 +321,11 @@ export class ProjectImages implements AsyncDisposable {
     const held = tags.flatMap((tag) => this.#held(tag) ?? []);
     if (isAlwaysBuilt || held.length < tags.length) return false;
     const others = held.filter(({ ID }, index) => ID !== ids?.[index]);
-    if (others.length === 0) return true;
+    if (others.length === 0) {
+      if (held.some((image) => this.#parts.isWithdrawn?.(image)))
+        for (const { Name } of users) this.withdrawn.add(Name);
+      return true;
+    }
     const isWithdrawn = others.some((image) => this.#parts.isWithdrawn?.(image));
     const service = users.map(({ Name }) => Name).join(', ');
     const text = isWithdrawn

@@ -35,7 +35,9 @@ export function staleCheckoutNotes(
   const { Commit, Remote } = running?.Origin ?? {};
   if (Preview || !running || !Commit || !own?.Commit || Remote !== own.Remote) return [];
   if (Commit === own.Commit || !lacks(Commit)) return [];
-  const source = `release ${running.Number}, by ${running.Actor}, is from commit ${Commit.slice(0, 8)}`;
+  // A rollback has the origin of the release that it restores.
+  const author = running.RollbackTo ? '' : `, by ${running.Actor},`;
+  const source = `release ${running.Number}${author} is from commit ${Commit.slice(0, 8)}`;
   return [
     printable(`the running ${source}, which your checkout lacks: this deploy may undo its changes`),
   ];

@@ -8,10 +8,11 @@ import type { ServicePlan } from './plan-service.ts';
 
 /**
  * Refuses a new or changed service whose `shoal.depends-on` names a service that will not exist, because its tasks would never start.
+ * A service that a partial deploy leaves out may follow, so that only warns.
  * @param declared the services of the whole project, also if only some are planned
  */
 export function checkDependencies(
-  { view, stack, errors }: PlanDraft,
+  { view, stack, errors, warnings }: PlanDraft,
   members: readonly ServicePlan[],
   declared: readonly string[],
 ): void {
@@ -29,6 +30,7 @@ export function checkDependencies(
       const hint = near === undefined ? '' : `; did you mean "${near}"?`;
       const advice = declared.includes(name) ? ' yet; deploy that service too' : hint;
       const Message = `label ${dependsOnLabel}: the stack has no service "${name}"${advice}`;
-      errors.push({ Service, Message, ServiceLabel: dependsOnLabel });
+      if (declared.includes(name)) warnings.push({ Service, Message });
+      else errors.push({ Service, Message, ServiceLabel: dependsOnLabel });
     }
 }

@@ -12,7 +12,7 @@ export type TimeKind = 'event' | 'countdown' | 'retry' | 'due';
 const names: Readonly<Record<TimeKind, string>> = {
   event: `allocatedAtMs appliedAtMs atMs beganAtMs changedAtMs completedAtMs createdAtMs damagedSinceMs
     delaySinceMs endedAtMs failedAtMs failedOverAtMs failingSinceMs limitedSinceMs locationSinceMs
-    newBackupAtMs placedAtMs plannedAtMs pushedAtMs releasesAfterMs removingSinceMs runningSinceMs
+    missedSinceMs newBackupAtMs placedAtMs plannedAtMs pushedAtMs releasesAfterMs removingSinceMs runningSinceMs
     seriesMs sinceMs startedAtMs stoppedAtMs updatedAtMs vanishedAtMs verifiedAtMs waitingSinceMs
     wallMs writtenAtMs`,
   countdown: 'deployedAtMs graceUntilMs queuedAtMs untilMs unusedSinceMs wantedAtMs',

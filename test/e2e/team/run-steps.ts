@@ -74,6 +74,9 @@ export function runSteps(cluster: Cluster): void {
 
   test('a one-off does not run the image that a rollback has replaced', async () => {
     await must('echo bad >app/code; shoal deploy --yes; shoal stack rollback live --yes');
+    expect(await must('shoal compose run --rm app cat /code 2>&1')).toMatch(
+      /a rollback has replaced.*bad/s,
+    );
     await must('echo two >app/code');
     expect([await state(), await codeOf('app')]).toEqual(['two orders', 'two']);
   });

@@ -133,6 +133,11 @@ export const questionTexts: readonly PlanQuestion[] = [
     "A service gets several replicas, and one of its mount paths looks like a database's directory. If the service is a database, [a second replica damages or splits its data](../guides/volumes.md#second-writers).",
   ),
   planQuestion(
+    'repeat/SERVICE',
+    '`compose run` would first start this dependency, such as a migration, with the image that a rollback has replaced. `--no-deps` leaves it out.',
+    'optional',
+  ),
+  planQuestion(
     'second-rollback',
     'You roll back without a number, but the running release is itself a rollback. The release that it has replaced would return. To go further back, give a number.',
   ),

@@ -57,7 +57,7 @@ test('a restore names the later jobs that work on its volume', async () => {
 test('a backup of restored data lacks the undone run too, and one from before the restore has it', async () => {
   const { rig } = await restored();
   const { missedRuns, missedSinceMs } = volumeRow(rig.view, 'shop_data').home;
-  expect(runsAfter(rig.view, 'shop_data', missedSinceMs - 1)).toEqual([]);
+  expect(runsAfter(rig.view, 'shop_data', missedSinceMs)).toEqual([]);
   expect(runsAfter(rig.view, 'shop_data', missedSinceMs + 1)).toEqual([expect.any(String)]);
   const again = missedFields(rig.view, 'shop_data', missedRuns, missedSinceMs + 9000);
   expect(again).toEqual({ missedRuns, missedSinceMs });
