@@ -35,6 +35,9 @@ import { withProxyNote } from './proxies.ts';
 import { projectNotes, staleCheckoutNotes } from './notes.ts';
 import { type TimedContext, TimedImages, withTimer } from './timed-deploy.ts';
 
+/** One scheduled update can outdate two plans: when it starts, and when it writes its first service. */
+const attemptsMax = 3;
+
 export interface DeployFlags extends ComposeOptions, OfferFlags {
   readonly checkpoint?: boolean;
   readonly prune?: boolean;
@@ -84,14 +87,15 @@ async function loadAndDeploy(
     ExpiresSeconds: expiresSeconds(args.flags.expires),
   };
   const loaded = { ...args, ...(await load(context, args, signal)), times };
-  try {
-    return await deployProject(context, loaded, signal);
-  } catch (error) {
-    if (!isRefusal(error, 'conflict')) throw error;
-    if (!(await getStack(context, loaded.project.model.name, signal))?.Release?.Scheduled)
-      throw error;
-    context.err('a scheduled update has changed the stack: planning again\n');
-    return await deployProject(context, loaded, signal);
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await deployProject(context, loaded, signal);
+    } catch (error) {
+      if (!isRefusal(error, 'conflict') || attempt === attemptsMax) throw error;
+      if (!(await getStack(context, loaded.project.model.name, signal))?.Release?.Scheduled)
+        throw error;
+      context.err('a scheduled update has changed the stack: planning again\n');
+    }
   }
 }
 
