@@ -51,12 +51,12 @@ export class HeaderRule {
     await this.#write(rule);
     const plan = outputOf(await this.#run('deploy'));
     expect(plan).toContain('pair is up to date, but some keys of web have no effect');
-    expect(await this.#answer()).toBe('200 ');
+    expect(await this.#answer()).toBe('200,');
     const [, cure = ''] =
       /shoal.http.response-headers was stored .* run "shoal (.*)"/.exec(plan) ?? [];
     expect((await this.#run('status')).stdout).toContain('shoal.http.response-headers');
     expect(outputOf(await this.#run(cure))).toContain('restarts the proxy that an older release');
-    await expect.poll(() => this.#answer(), { timeout: 20_000 }).toBe('200 yes');
+    await expect.poll(() => this.#answer(), { timeout: 20_000 }).toBe('200,yes');
     expect(outputOf(await this.#run('deploy'))).toMatch(/pair is up to date$/);
     expect((await this.#run('status')).stdout).not.toContain('shoal.http.response-headers');
     outputOf(await this.#run('stack rm --yes pair'));
@@ -65,7 +65,7 @@ export class HeaderRule {
   /** Returns the status of the route's response, and the value of the header. */
   async #answer(): Promise<string> {
     const curl = 'curl -s --noproxy * -m 5 -o /dev/null -H Host:one.test -w'.split(' ');
-    const rest = ['%{http_code} %header{x-rule}', this.#bed.host(1).address];
+    const rest = ['%{http_code},%header{x-rule}', this.#bed.host(1).address];
     return (await runCommand([...this.#bed.outside, ...curl, ...rest], {})).stdout;
   }
 
