@@ -77,7 +77,9 @@ export class ImageStoreClient implements ImageStore {
   }
 
   async pruneBuildCache(unusedSeconds: number, signal: AbortSignal): Promise<void> {
-    const path = `/build/prune?all=${this.#prunesShared}&filters=${encodeURIComponent(`{"until":["${unusedSeconds}s"]}`)}`;
+    // Newer engines round the limit down to a whole second, so `0s` would keep the records of a build that has just ended.
+    const filters = JSON.stringify(unusedSeconds > 0 ? { until: [`${unusedSeconds}s`] } : {});
+    const path = `/build/prune?all=${this.#prunesShared}&filters=${encodeURIComponent(filters)}`;
     await this.#transport.request({ ...ordinary, pool: 'wait', method: 'POST', path }, signal);
   }
 

@@ -63,5 +63,8 @@ test.for(hasContainerdStore ? [false, true] : [false])(
     const images = { kind: 'images', measure() {}, free: () => store.remove('old', signal) };
     await cache.after(images).free(until('old.result'), signal);
     expect(await files()).toEqual(['new.result']);
+    await build('last');
+    await store.pruneBuildCache(0, signal);
+    expect(await files()).toEqual(['last.result', 'new.result']);
   },
 );
