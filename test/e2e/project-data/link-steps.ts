@@ -58,9 +58,10 @@ export function linkSteps(cluster: Cluster): void {
 
       await onHost('rm /srv/private/file');
       await cluster.must('shoal compose stop', 'site');
-      expect(await cluster.refusal(`shoal volume restore --yes ${path}`)).toContain(
-        'the symbolic link /srv/disk/uploads',
-      );
+      // Until the node's next report, the restore may be refused for the file that was just removed.
+      await expect
+        .poll(() => cluster.refusal(`shoal volume restore --yes ${path}`), patience)
+        .toContain('the symbolic link /srv/disk/uploads');
       await onHost(`rm ${path}`);
       await cluster.must(`shoal volume restore --yes ${path}`);
       expect(await onHost(`cat ${path}/file; ls -A /srv/private`)).toBe('photo');
