@@ -95,18 +95,21 @@ function projectSteps(cluster: Cluster, release?: Release): void {
     };
   });
 
-  restartSteps(cluster);
-  writerSteps(cluster);
-  vanishedDataSteps(cluster);
+  // CI runs the shared steps on a fresh deploy, and the gate on each upgraded one.
+  const hasSharedSteps = release !== undefined || !isLongRun;
+  if (hasSharedSteps) {
+    restartSteps(cluster);
+    writerSteps(cluster);
+    vanishedDataSteps(cluster);
+  }
   // These steps use nothing that an earlier release has deployed.
   if (release === undefined) {
     backupSteps(cluster);
     hostPathSteps(cluster);
     largeUploadStep(cluster);
   }
-  originSteps(cluster);
-  // CI runs these on a fresh deploy, and the gate on each upgraded one.
-  if (release !== undefined || !isLongRun) {
+  if (hasSharedSteps) {
+    originSteps(cluster);
     importSteps(cluster);
     replacementSteps(cluster);
   }
