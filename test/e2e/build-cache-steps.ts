@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 
 import { outputOf, runCommand } from './lib/clients.ts';
-import { shoalProgram } from './lib/shoal-node.ts';
+import { sourceProgram } from './lib/shoal-node.ts';
 
 const slow = { timeout: 180_000 };
 
@@ -15,7 +15,7 @@ function projectOn({ engine, node, disk, image }) {
     parseInt(await shell(`df --output=${field} -B 1M "$1" | tail -1`), 10);
   // Debian's client has BuildKit built in; later ones need the buildx plugin.
   const path = 'PATH=/usr/bin';
-  const main = join(dirname(shoalProgram), 'main.ts');
+  const main = join(dirname(sourceProgram), 'main.ts');
   const deploy = async ({ kit, version, megabytes, isLocal = false }) => {
     await fs.mkdir(directory, { recursive: true });
     await fs.copyFile('/bin/busybox', join(directory, 'busybox'));

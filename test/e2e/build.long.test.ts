@@ -13,7 +13,7 @@ import { shoalSwarm, Swarm } from '../integration/testbed/swarm.ts';
 import { Testbed } from '../integration/testbed/testbed.ts';
 import { releases, unpackRelease } from '../lib/releases.ts';
 import { outputOf, runCommand } from './lib/clients.ts';
-import { shoalProgram } from './lib/shoal-node.ts';
+import { sourceProgram } from './lib/shoal-node.ts';
 
 const started = new AsyncDisposableStack();
 const tokens = { admin: '', operator: '' };
@@ -81,7 +81,7 @@ function shoal(
   args: string[],
   { PATH = process.env['PATH'], ...env }: Record<string, string> = {},
 ) {
-  const main = join(dirname(shoalProgram), 'main.ts');
+  const main = join(dirname(sourceProgram), 'main.ts');
   return runCommand(
     [...laptop.engine.inside, 'env', `PATH=${PATH}`, process.execPath, main, ...args],
     {
@@ -90,7 +90,7 @@ function shoal(
       SHOAL_TOKEN: tokens.admin,
       DOCKER_HOST: `unix://${laptop.engine.socketPath}`,
       DOCKER_CONFIG: directory,
-      NODE_COMPILE_CACHE: join(dirname(shoalProgram), '../node_modules/.cache/shoal'),
+      NODE_COMPILE_CACHE: join(dirname(sourceProgram), '../node_modules/.cache/shoal'),
       ...env,
     },
   );

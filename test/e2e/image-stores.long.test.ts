@@ -18,7 +18,7 @@ import { shoalSwarm, Swarm } from '../integration/testbed/swarm.ts';
 import { Testbed } from '../integration/testbed/testbed.ts';
 import { releases, unpackRelease } from '../lib/releases.ts';
 import { outputOf, runCommand } from './lib/clients.ts';
-import { shoalProgram } from './lib/shoal-node.ts';
+import { sourceProgram } from './lib/shoal-node.ts';
 
 const started = new AsyncDisposableStack();
 let bed: Testbed;
@@ -54,12 +54,12 @@ function shoal(client: number, manager: number, args: string[], env = {}, networ
   // The folder of Node.js has no `docker`, so builds use the engine's API.
   const node = ['env', `PATH=${dirname(process.execPath)}`, process.execPath];
   return runCommand(
-    [...bed.host(network).engine.inside, ...node, join(dirname(shoalProgram), 'main.ts'), ...args],
+    [...bed.host(network).engine.inside, ...node, join(dirname(sourceProgram), 'main.ts'), ...args],
     {
       SHOAL_HOST: `unix://${bed.host(manager).node.socketPath}`,
       DOCKER_HOST: `unix://${engine.socketPath}`,
       DOCKER_CONFIG: directory,
-      NODE_COMPILE_CACHE: join(dirname(shoalProgram), '../node_modules/.cache/shoal'),
+      NODE_COMPILE_CACHE: join(dirname(sourceProgram), '../node_modules/.cache/shoal'),
       ...env,
     },
   );

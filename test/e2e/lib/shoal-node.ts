@@ -12,8 +12,10 @@ import { endProxies } from '../../lib/worker/end-proxies.ts';
 import { runCommand, type CommandResult, type DockerClient } from './clients.ts';
 
 const answerLimitMs = 120_000;
-/** Path of the `shoal` launcher in this checkout. */
-export const shoalProgram: string = resolve(import.meta.dirname, '..', '..', '..', 'cli', 'shoal');
+/** Path of the `shoal` launcher in this checkout, which runs the sources. */
+export const sourceProgram: string = resolve(import.meta.dirname, '..', '..', '..', 'cli', 'shoal');
+/** The `shoal` under test. The gate names a built one, which starts with a fraction of the CPU time. */
+export const shoalProgram: string = process.env['SHOAL_TEST_PROGRAM'] ?? sourceProgram;
 /** Programs that imitate the faults of other distributions' versions. */
 const wrappers = resolve(import.meta.dirname, '..', '..', 'testdata', 'programs');
 

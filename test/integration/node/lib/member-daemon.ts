@@ -4,16 +4,16 @@ import { closeSync, openSync } from 'node:fs';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { type IncomingMessage, request } from 'node:http';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { NodeClock } from '../../../../common/platform/clock.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { runCommand, type CommandResult } from '../../../e2e/lib/clients.ts';
+import { shoalProgram } from '../../../e2e/lib/shoal-node.ts';
 import { FakeEngine } from '../../../lib/fakes/engine/fake-engine.ts';
 import { serveFakeEngine, type FakeDockerd } from '../../../lib/fakes/engine/serve.ts';
 
-const program = resolve(import.meta.dirname, '..', '..', '..', '..', 'cli', 'shoal');
 const answerLimitMs = 60_000;
 
 export interface Answer {
@@ -57,7 +57,7 @@ export class MemberDaemon implements AsyncDisposable {
   readonly engine: FakeEngine;
   readonly directory: string;
   /** The `shoal` that the next daemon runs from. */
-  program: string = program;
+  program: string = shoalProgram;
   readonly #dockerd: FakeDockerd;
   #process: ChildProcess | undefined;
 
@@ -79,7 +79,7 @@ export class MemberDaemon implements AsyncDisposable {
   static async start(
     name: string,
     address: string,
-    launcher = program,
+    launcher = shoalProgram,
     options: Readonly<Record<string, string>> = {},
   ): Promise<MemberDaemon> {
     const directory = await mkdtemp(join(tmpdir(), 'shoal-member-'));
@@ -185,7 +185,7 @@ export class MemberDaemon implements AsyncDisposable {
 
   /** Runs a `shoal` command against this daemon. */
   async shoal(...args: readonly string[]): Promise<CommandResult> {
-    return await runCommand([program, ...args], { SHOAL_HOST: `unix://${this.socketPath}` });
+    return await runCommand([shoalProgram, ...args], { SHOAL_HOST: `unix://${this.socketPath}` });
   }
 
   /** Initialises a swarm. */
