@@ -26,7 +26,8 @@ try {
       status: { type: 'boolean' },
       save: { type: 'boolean' },
       minutes: { type: 'string' },
-      jobs: { type: 'string', default: '2' },
+      // Most light files spend more time waiting than computing.
+      jobs: { type: 'string', default: String(2 * availableParallelism()) },
       fix: { type: 'string' },
     },
   });

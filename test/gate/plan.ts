@@ -10,7 +10,7 @@ export interface Run {
   readonly name: string;
   readonly command: readonly string[];
   readonly limitMs: number;
-  /** It uses at most about one core, so another light file may run beside it. */
+  /** It mostly waits, or uses at most about one core, so other light files may run beside it. */
   readonly isLight?: boolean;
   readonly testHash: () => string;
   /** Why this machine cannot run the file. */
