@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 
 import { runCommand } from '../../e2e/lib/clients.ts';
-import { freePort } from '../../lib/sockets.ts';
 import { MemberDaemon } from '../node/lib/member-daemon.ts';
 import { launcher } from './lib/run.ts';
 
@@ -45,9 +44,7 @@ const usual = { prod: 'ssh://live', test: 'ssh://trial', old: 'ssh://gone' };
 beforeAll(async () => {
   home = await mkdtemp(join(tmpdir(), 'shoal-clusters-'));
   [live, trial] = await Promise.all(
-    ['live', 'trial'].map(async (name) =>
-      MemberDaemon.start(name, `127.0.0.1:${await freePort()}`),
-    ),
+    ['live', 'trial'].map((name, index) => MemberDaemon.start(name, `127.0.0.${85 + index}:24885`)),
   );
   const relay =
     's=net.connect(process.argv[1]);process.stdin.pipe(s).pipe(process.stdout);s.on("close",()=>process.exit())';
