@@ -1,23 +1,12 @@
 // Measures the memory that a node's history takes after a simulated day.
-import { Session } from 'node:inspector/promises';
 import { expect, test } from 'vitest';
 
+import { liveMegabytes } from '../lib/live-memory.ts';
 import { HistoryRig } from '../lib/worker/history-rig.ts';
 
 const services = 100;
 const hours = process.env['SHOAL_BENCH'] === 'full' ? 24 : 1;
 const targetMegabytes = 10;
-
-/** The heap and the array buffers that survive a full garbage collection. */
-async function liveMegabytes(): Promise<number> {
-  const session = new Session();
-  session.connect();
-  // The second collection waits until the buffers that the first one found are freed.
-  for (let round = 0; round < 2; round++) await session.post('HeapProfiler.collectGarbage');
-  session.disconnect();
-  const { heapUsed, arrayBuffers } = process.memoryUsage();
-  return (heapUsed + arrayBuffers) / 1e6;
-}
 
 test('the history of 100 services with a task and a route each', async () => {
   const before = await liveMegabytes();

@@ -10,6 +10,7 @@ import { ControlApi } from '../../../manager/controlapi/control-api.ts';
 import { createOp } from '../../../manager/store/ops.ts';
 import { newTask, newTaskDesired, newTaskStatus, TaskState } from '../../../proto/gen/objects.ts';
 import { FakeNodeControl } from '../../lib/fakes/fake-cluster.ts';
+import { liveMegabytes } from '../../lib/live-memory.ts';
 import { putValue } from '../../lib/manager/store-fixture.ts';
 import { StoreProposer } from '../../lib/manager/store-proposer.ts';
 import { TestApi } from './test-api.ts';
@@ -129,18 +130,17 @@ describe('a list of ten thousand tasks', () => {
 
   it('costs little while forty clients do not read it, and holds nobody up', async () => {
     await readAll(await ask('/v1.41/tasks'));
-    const before = process.memoryUsage();
+    const before = await liveMegabytes();
     const stalled = await Promise.all(Array.from({ length: 40 }, () => ask('/v1.41/tasks')));
     await sleep(300);
-    const after = process.memoryUsage();
-    const grownBytes = after.heapUsed + after.external - before.heapUsed - before.external;
+    const grown = (await liveMegabytes()) - before;
     // One list is 5 MB of text, forty are 200 MB.
-    expect(grownBytes).toBeLessThan(100_000_000);
+    expect(grown).toBeLessThan(50);
     const startMs = performance.now();
     expect(await readAll(await ask('/v1.41/tasks'))).toHaveLength(taskCount);
     const besideMs = performance.now() - startMs;
     console.log(
-      `40 stalled lists: ${(grownBytes / 1e6).toFixed(0)} MB; another beside them: ${besideMs.toFixed(0)} ms`,
+      `40 stalled lists: ${grown.toFixed(0)} MB; another beside them: ${besideMs.toFixed(0)} ms`,
     );
     for (const answer of stalled) answer.destroy();
   });
