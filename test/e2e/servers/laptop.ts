@@ -31,7 +31,8 @@ export async function onTerminal(
 /** Builds the Debian package into the servers' share, and unpacks it on the laptop, where `shoal` is then on the PATH. */
 export async function installOnLaptop(bed: Servers): Promise<void> {
   const build = [process.execPath, join(root, 'deploy/package/main.ts'), bed.share];
-  outputOf(await runCommand(build, {}, buildLimitMs));
+  // Every build writes the checkout's build/, so files that run side by side take turns.
+  outputOf(await runCommand(['flock', join(root, 'deploy'), ...build], {}, buildLimitMs));
   const files = join(bed.home, 'root');
   outputOf(await bed.laptop('dpkg-deb', '-x', globSync(join(bed.share, '*.deb')).join(), files));
   await symlink(join(files, 'usr/bin/shoal'), join(bed.home, 'bin/shoal'));
