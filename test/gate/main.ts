@@ -26,8 +26,8 @@ try {
       status: { type: 'boolean' },
       save: { type: 'boolean' },
       minutes: { type: 'string' },
-      // Most light files spend more time waiting than computing.
-      jobs: { type: 'string', default: String(2 * availableParallelism()) },
+      // Light files wait for a part of their time. With two for each core, daemons starve and tests time out.
+      jobs: { type: 'string', default: String(Math.floor(1.5 * availableParallelism())) },
       fix: { type: 'string' },
     },
   });

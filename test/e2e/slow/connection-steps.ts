@@ -101,6 +101,8 @@ export function connectionSteps(cluster: SlowCluster): void {
     const pools = await connectToWorker(cluster);
     const names = pools.names.filter((name) => name !== unreachable);
     onTestFinished(() => cluster.swarm.settled());
+    // A stopped server's kernel still acknowledges a request, and its client would then only wait.
+    await cluster.bed.host(4).cutOff();
     await using _dead = await pauseHost(cluster.bed.host(4));
     const diedAtMs = performance.now();
     await pools.untilServed(/n3/, names).finally(() => {
