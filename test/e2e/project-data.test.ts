@@ -13,6 +13,7 @@ import {
 } from '../integration/lib/database-images.ts';
 import { isLongRun } from '../lib/long-run.ts';
 import { releases, type Release } from '../lib/releases.ts';
+import { setBackupRepository } from './lib/backup-repository.ts';
 import { Cluster } from './lib/project-cluster.ts';
 import { backupSteps } from './project-data/backup-steps.ts';
 import {
@@ -101,6 +102,9 @@ function projectSteps(cluster: Cluster, release?: Release): void {
     restartSteps(cluster);
     writerSteps(cluster);
     vanishedDataSteps(cluster);
+  } else {
+    // The last of those steps sets the repository that the next ones need.
+    beforeAll(() => setBackupRepository(cluster.bed.host(1)));
   }
   // These steps use nothing that an earlier release has deployed.
   if (release === undefined) {

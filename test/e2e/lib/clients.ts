@@ -64,7 +64,12 @@ export async function runCommand(
     });
   }
   const timer = setTimeout(() => {
-    if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
+    try {
+      if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
+    } catch (error) {
+      // The program has just exited, and its last output is still being read.
+      if (error.code !== 'ESRCH') throw error;
+    }
   }, limitMs);
   const [code] = (await once(child, 'close')) as [number | null];
   clearTimeout(timer);
