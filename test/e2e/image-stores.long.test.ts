@@ -226,25 +226,21 @@ test.for([
     const service = (target) =>
       `{ build: { context: ., target: ${target} }, deploy: { mode: global, update_config: { monitor: 1s } } }`;
     await write('compose.yaml', `services: { web: ${service('web')}, job: ${service('job')} }`);
-    await write(
-      'Dockerfile',
-      `FROM ${bed.image} AS web\nCOPY app /app\nFROM web AS job\nENV IS=job`,
-    );
+    // Both builds run this step. A new directory would get the time of each, and their layers would differ.
+    await write('Dockerfile', `FROM ${bed.image} AS web\nCOPY app /\nFROM web AS job\nENV IS=job`);
     const deploy = async (manager, text) => {
       await write(
         'app/large',
         Buffer.concat([large.subarray(0, 4e6), Buffer.from(text), large.subarray(4e6)]),
       );
       await write('app/text', text);
-      // Builds that run side by side would each make their own layer.
-      await onEngine(client, 'build', join(directory, name));
       const args = ['deploy', name, '--project-directory', join(directory, name)];
       const result = await shoal(client, manager, args, {}, network);
       outputOf(result);
       expect(result.stderr).not.toContain('cannot send single layers');
       for (const number of [1, 2])
         for (const id of await running(number, name))
-          expect(await onEngine(number, 'cp', `${id}:/app/text`, '-')).toContain(text);
+          expect(await onEngine(number, 'cp', `${id}:/text`, '-')).toContain(text);
       expect(await running(manager, name)).toHaveLength(2);
       return sent(result);
     };
