@@ -75,6 +75,10 @@ for project in $other_projects; do run_project "$project" "$@"; done
 if [ -z "$lacking" ]; then
   case $files in *e2e/project-data*) prepare_compose ;; esac
   prepare_compile_cache
+  if [ "$tier" = hosts ]; then
+    SHOAL_TEST_PROGRAM=$(node test/built-program.ts) || exit 1
+    export SHOAL_TEST_PROGRAM
+  fi
   for project in $engine_projects; do run_project "$project" "$@"; done
 else
   left_out "$engine_projects. $lacking"

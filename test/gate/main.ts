@@ -1,10 +1,9 @@
 // `npm run test:long -- [OPTION...] [FILTER...]`: the release gate, as docs/development/releasing.md describes it.
 import { execFileSync } from 'node:child_process';
-import { rm } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 
-import { installClient } from '../bench/cli/install.ts';
+import { buildProgram } from '../built-program.ts';
 import { root } from '../tidy/repository.ts';
 import { runGate } from './gate.ts';
 import { sourceHash } from './hashes.ts';
@@ -50,11 +49,7 @@ try {
     minutes,
     jobs: Number(values.jobs),
   };
-  if (!options.status) {
-    const folder = `${root}/node_modules/.cache/gate`;
-    await rm(folder, { recursive: true, force: true });
-    process.env['SHOAL_TEST_PROGRAM'] = await installClient(folder);
-  }
+  if (!options.status) process.env['SHOAL_TEST_PROGRAM'] = await buildProgram('long');
   process.exitCode = (await runGate(gate, options)) ? 0 : 1;
 } catch (error) {
   const usage =
