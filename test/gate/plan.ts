@@ -62,7 +62,7 @@ export const lists = {
   /** These may take two hours instead of 30 minutes. */
   slow: [
     'e2e/{smoke,careless,project-data,upgrade}',
-    'e2e/{servers*,standby*,internet,slow,team,tutorial,lost-managers}.long',
+    'e2e/{servers*,standby*,internet,slow,small-disks,team,tutorial,lost-managers}.long',
   ],
 };
 
