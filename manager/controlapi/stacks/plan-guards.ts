@@ -28,7 +28,7 @@ export function checkGuards(draft: PlanDraft, services: readonly ServicePlan[]):
     if (opened.length > 0)
       draft.ask(
         `open/${service}`,
-        `Visitors who are refused now may get into ${opened.join(', ')}.`,
+        `This release may open ${opened.join(', ')} to visitors who cannot get in today.`,
       );
   }
 }
