@@ -24,7 +24,7 @@ const localDrivers: ReadonlySet<string> = new Set(['json-file', 'local', 'journa
 const hurriedLines = 20_000;
 /** A log without rotation can be far larger than the bound. No more lines are read than would fit at this compressed size. */
 const lineBytesMin = 16;
-/** A first line that comes this soon after the task's creation has not followed a rotation. */
+/** A first line that comes this soon after the container's start has not followed a rotation. */
 const startMs = 2000;
 /** An engine that keeps breaking a log off must not prevent the removal. */
 const attemptsMax = 3;
@@ -192,7 +192,7 @@ export class LogCopier implements LogKeeper {
     if (count >= (tail ?? Infinity))
       await this.#addLoss(copy, `only the last ${tail} lines were kept`, log.createdAtMs, firstMs);
     else if (engineBytes > (rotationBytes(container) ?? Infinity))
-      if (firstMs > log.createdAtMs + startMs)
+      if (firstMs > beginningMs(copy, firstMs) + startMs)
         await this.#addLoss(copy, 'the engine has rotated them', log.createdAtMs, firstMs);
   }
 
@@ -225,6 +225,12 @@ export class LogCopier implements LogKeeper {
     const name = `${copy.id}.${String(copy.segments++).padStart(6, '0')}.zst`;
     await archive.add(name, segment, compressed, copy.maxBytes);
   }
+}
+
+/** A task may wait long for its image. The engine reports only a container's last start, which earlier lines may precede. */
+function beginningMs({ container, log }: Copy, firstMs: number): number {
+  const startedMs = parseRfc3339(container.State.StartedAt) ?? Infinity;
+  return startedMs <= firstMs + startMs ? startedMs : log.createdAtMs;
 }
 
 function runOf({ Id, State }: ContainerDetails): string {

@@ -12,7 +12,7 @@ type Batches = () => Iterable<readonly ContainerLogLine[]>;
 
 /** A node's kept logs on a disk, with an engine whose logs are given. A container has the id of its task. */
 export function keptLogsRig(disk: Disk, clock: Clock, directory = '/worker') {
-  const containers = new Map<string, { LogConfig: object; batches: Batches }>();
+  const containers = new Map<string, { LogConfig: object; StartedAt: string; batches: Batches }>();
   const content = { assignments: new Map(), topology: { logPurges: new Array<PurgedStack>() } };
   const spare = { bytes: Infinity, inodes: Infinity };
   const engine = {
@@ -20,7 +20,10 @@ export function keptLogsRig(disk: Disk, clock: Clock, directory = '/worker') {
     inspectContainer: async (Id: string) => ({
       Id,
       Labels: { 'com.docker.swarm.task.id': Id },
-      State: { FinishedAt: new Date(clock.wallMs()).toISOString() },
+      State: {
+        StartedAt: containers.get(Id).StartedAt,
+        FinishedAt: new Date(clock.wallMs()).toISOString(),
+      },
       LogConfig: containers.get(Id).LogConfig,
     }),
     containerLogs: async (id: string, { tail }) => {
@@ -35,7 +38,7 @@ export function keptLogsRig(disk: Disk, clock: Clock, directory = '/worker') {
   /** Keeps the log of a task of the stack `shop`, which the node then forgets. */
   const keep = async (taskId: string, batches: Batches, options = {}) => {
     const { service = 'web', urgency = 'background', specVersion = 1, ...rest } = options;
-    const { LogConfig = { Type: 'json-file', Config: {} }, ...policy } = rest;
+    const { LogConfig = { Type: 'json-file', Config: {} }, startedAtMs = 1, ...policy } = rest;
     const keepsLogs = {
       keepMs: 7 * 86_400_000,
       maxBytes: 2 ** 30,
@@ -46,7 +49,7 @@ export function keptLogsRig(disk: Disk, clock: Clock, directory = '/worker') {
     const serviceLabels = new Map([['com.docker.stack.namespace', 'shop']]);
     const names = { taskId, serviceId: service, serviceName: `shop_${service}`, serviceLabels };
     content.assignments.set(taskId, newAssignment({ ...names, slot: 1, specVersion, keepsLogs }));
-    containers.set(taskId, { LogConfig, batches });
+    containers.set(taskId, { LogConfig, StartedAt: new Date(startedAtMs).toISOString(), batches });
     await keeping.logKeeper
       .keep(taskId, urgency, signal)
       .finally(() => content.assignments.delete(taskId));

@@ -188,6 +188,8 @@ test('a rotation and a hurried copy are recorded as losses', async () => {
   const LogConfig = { Type: 'json-file', Config: { 'max-size': '10k', 'max-file': '2' } };
   await node.keep('a', noise(100, 15), { LogConfig });
   await node.keep('b', noise(100, 2), { LogConfig });
+  await node.keep('pulled', noise(50, 15), { LogConfig, startedAtMs: 49_000 });
+  await node.keep('restarted', noise(60, 15), { LogConfig, startedAtMs: 70_000, service: 'x' });
   const single = { Type: 'json-file', Config: { 'max-size': '10m' } };
   await node.keep('short', () => [[line(100, 'up\n')]], { LogConfig: single });
   const many = () => [Array.from({ length: 20_005 }, (_, index) => line(index + 1, 'x\n'))];
@@ -195,6 +197,7 @@ test('a rotation and a hurried copy are recorded as losses', async () => {
   expect(await node.losses()).toEqual([
     ['the engine has rotated them', 100],
     ['only the last 20000 lines were kept', 6],
+    ['the engine has rotated them', 60],
   ]);
 });
 
