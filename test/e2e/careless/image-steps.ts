@@ -65,8 +65,7 @@ function pruneSteps(cluster: Cluster, project: Project): void {
   });
 
   test('the images of a service and its rollback survive a prune on all nodes', async () => {
-    // If the deploy has archived an image on a third node, that node keeps it for an hour.
-    await expect.poll(() => counts().map((count) => count >= 2), waiting).toEqual([true, true]);
+    await expect.poll(counts, waiting).toEqual([2, 2]);
     await pruneAll();
     await shoal('service', 'scale', 'pruned_app=3');
     await shoal('service', 'scale', 'pruned_app=0');
