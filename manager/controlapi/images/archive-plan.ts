@@ -9,6 +9,7 @@ import type {
 } from '../../../proto/gen/images.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
+import { firstArchiver } from '../../releases/archive-needs.ts';
 import { versionsWithId } from '../../releases/contents.ts';
 import { imageUsers, nodesRunning } from '../../releases/image-users.ts';
 import { compareText } from '../../store/order.ts';
@@ -33,7 +34,7 @@ export function planArchives(
   for (const [imageId, image] of needed) {
     const [version] = versionsWithId(view, imageId);
     if (version === undefined) continue;
-    const ranked = candidates(view, inventories, imageId).toSorted(byFitness(imageId));
+    const ranked = candidates(view, inventories, imageId).toSorted(byFitness(view, imageId));
     for (const { node } of ranked.slice(0, archiveCount))
       assigned.get(node.id)?.push(newImageToArchive({ image, sizeBytes: version.sizeBytes }));
   }
@@ -64,12 +65,17 @@ function candidates(
 }
 
 /** Archives gather on the same nodes, where they share layers. */
-function byFitness(imageId: string): (left: NodeInventory, right: NodeInventory) => number {
+function byFitness(
+  view: StoreView,
+  imageId: string,
+): (left: NodeInventory, right: NodeInventory) => number {
+  const first = firstArchiver(view, imageId);
   const drawbacks = ({ node, held, archived, failed }: NodeInventory): readonly number[] => [
     Number(!archived.includes(imageId)),
     Number(failed.includes(imageId)),
     Number(node.status.description?.diskNearlyFull === true),
     Number(node.spec.availability === NodeAvailability.drain),
+    Number(node.id !== first?.id),
     Number(!held.includes(imageId)),
     -archived.length,
   ];

@@ -23,6 +23,7 @@ import {
   newRegistryLoginSpec,
 } from '../../../../proto/gen/objects.ts';
 import { newContainerSpec, newPlatform, newTaskSpec } from '../../../../proto/gen/specs.ts';
+import { firstArchiver } from '../../../../manager/releases/archive-needs.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 import { context, ControlRig, spec } from '../../../lib/manager/control-rig.ts';
 
@@ -215,6 +216,23 @@ describe('pushed images', () => {
       request.archives.map(({ image }) => [name, image]),
     );
     expect(planned).toEqual(expected.map((name) => [name, `app:latest@${idOf(1)}`]));
+  });
+
+  test('the holder on which a release archives an image is one of the two', async () => {
+    const { rig, add, push } = pushing();
+    await push(1);
+    await rig.create(running('app'));
+    for (const name of ['a', 'b']) add(name);
+    const { view } = rig.proposer;
+    const inventories = ['a', 'b', 'n1'].map((name) => ({
+      node: view.node(name),
+      held: [idOf(1)],
+      archived: name === 'n1' ? [] : [idOf(9)],
+      failed: [],
+    }));
+    const planned = [...planArchives(view, inventories)].filter(([, one]) => one.archives.length);
+    expect(firstArchiver(view, idOf(1)).id).toBe('n1');
+    expect(planned.map(([name]) => name)).toEqual(['a', 'n1']);
   });
 
   test('an image is assigned to an archive as soon as a node has it again', async () => {
