@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -13,14 +13,22 @@ export class ShiftedClock implements Disposable {
   readonly program = join(this.#directory, 'shoal');
 
   constructor(seconds = 0, program = shoalProgram) {
-    const library = execFileSync('faketime', ['-m', '-f', '+0', 'printenv', 'LD_PRELOAD']);
+    // The `faketime` command could name the library, but fails if a semaphore has its process id.
+    const files = execFileSync('dpkg', ['--listfiles', 'libfaketime'], { encoding: 'utf8' });
+    const [library] = /^.*\/libfaketimeMT\.so\.1$/m.exec(files);
     const variables = [
-      `LD_PRELOAD='${library.toString().trim()}'`,
+      `LD_PRELOAD='${library}'`,
       `FAKETIME_TIMESTAMP_FILE='${this.#directory}/offset'`,
       'FAKETIME_CACHE_DURATION=1 FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0',
     ];
-    const script = `#!/bin/sh\nexport ${variables.join(' ')}\nexec '${program}' "$@"\n`;
-    writeFileSync(this.program, script, { mode: 0o755 });
+    const script = [
+      '#!/bin/sh',
+      `echo $$ >> '${this.#directory}/pids'`,
+      `export ${variables.join(' ')}`,
+      `exec '${program}' "$@"\n`,
+    ];
+    writeFileSync(this.program, script.join('\n'), { mode: 0o755 });
+    writeFileSync(join(this.#directory, 'pids'), '');
     this.shift(seconds);
   }
 
@@ -32,6 +40,10 @@ export class ShiftedClock implements Disposable {
   }
 
   [Symbol.dispose](): void {
+    // The library creates these two files for each launch, and never removes them after an `exec`.
+    for (const pid of readFileSync(join(this.#directory, 'pids'), 'utf8').match(/\d+/g) ?? [])
+      for (const name of ['sem.faketime_sem', 'faketime_shm'])
+        rmSync(`/dev/shm/${name}_${pid}`, { force: true });
     rmSync(this.#directory, { recursive: true, force: true });
   }
 }
