@@ -66,6 +66,9 @@ export async function runCommand(
   const timer = setTimeout(() => {
     try {
       if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
+      // A process outside the group may hold the pipes, such as the master of a shared SSH connection.
+      child.stdout.destroy();
+      child.stderr.destroy();
     } catch (error) {
       // The program has just exited, and its last output is still being read.
       if (error.code !== 'ESRCH') throw error;
