@@ -12,7 +12,11 @@ const limitMs = 600_000;
 const maskedUnits = `systemd-networkd.service systemd-networkd.socket systemd-networkd-wait-online.service systemd-resolved.service
   systemd-logind.service getty.target timers.target e2scrub_reap.service ufw.service keepalived.service`;
 
+/** After `cmpxchg16b`, QEMU 7.2 can leave an earlier operand in the flags register. A busy kernel then dies of a double fault. */
+export const emulatorWorkaround = 'clearcpuid=cx16';
+
 const kernelParameters = [
+  emulatorWorkaround,
   'root=/dev/vda rw console=hvc0 quiet net.ifnames=0 systemd.wants=await-orders.service systemd.show_status=0',
   // Each of these saves the emulator work. With fixed addresses, it translates a program only once.
   'mitigations=off apparmor=0 audit=0 norandmaps nokaslr init_on_alloc=0 tsc=reliable nowatchdog cryptomgr.notests',

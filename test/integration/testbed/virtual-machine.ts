@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { outputOf, runCommand, type CommandResult } from '../../e2e/lib/clients.ts';
 import { eventually } from '../../e2e/lib/shoal-node.ts';
 import { endOf, hasEnded } from '../lib/processes.ts';
+import { emulatorWorkaround } from './emulator.ts';
 import { addressOf, outsideAddress, type Network } from './network.ts';
 
 const bootLimitMs = 400_000;
@@ -90,6 +91,7 @@ export class VirtualMachine {
     const parameters = [
       'root=/dev/vda rw console=ttyS0 net.ifnames=0 mitigations=off init=/usr/sbin/personalize',
       'quiet damon_stat.enabled=0 cryptomgr.notests systemd.condition_needs_update=0 systemd.mask=user@0.service',
+      emulatorWorkaround,
       // On a busy host, systemd would give the console up after 90 s, and never show the login prompt.
       `systemd.default_device_timeout_sec=${String(bootLimitMs / 1000)}`,
       `machine_name=${this.name} machine_address=${this.address} machine_gateway=${outsideAddress} machine_key=${key}`,
