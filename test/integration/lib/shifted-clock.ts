@@ -1,5 +1,4 @@
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -14,8 +13,8 @@ export class ShiftedClock implements Disposable {
 
   constructor(seconds = 0, program = shoalProgram) {
     // The `faketime` command could name the library, but fails if a semaphore has its process id.
-    const files = execFileSync('dpkg', ['--listfiles', 'libfaketime'], { encoding: 'utf8' });
-    const [library] = /^.*\/libfaketimeMT\.so\.1$/m.exec(files);
+    const [library] = globSync('/usr/lib/*/faketime/libfaketimeMT.so.1');
+    if (library === undefined) throw new Error('libfaketime is not installed');
     const variables = [
       `LD_PRELOAD='${library}'`,
       `FAKETIME_TIMESTAMP_FILE='${this.#directory}/offset'`,
