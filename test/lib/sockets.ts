@@ -1,20 +1,41 @@
-import { createConnection, createServer, type Server, type Socket } from 'node:net';
+import { randomInt } from 'node:crypto';
+import {
+  createConnection,
+  createServer,
+  type ListenOptions,
+  type Server,
+  type Socket,
+} from 'node:net';
 import { once } from 'node:events';
 
-/** Finds a TCP port that was free on every local address a moment ago. */
+/** The ports above Linux's default ephemeral range, which the kernel gives to no socket by itself. */
+const [firstPort, lastPort] = [61_000, 65_000];
+
+/**
+ * Reserves a TCP port until this process ends, so that it stays free while a server starts or restarts. The reservation is an abstract
+ * Unix socket, which every test process in this network namespace sees.
+ */
 export async function freePort(): Promise<number> {
-  const server = createServer().listen(0);
-  await once(server, 'listening');
-  const port = portOf(server);
-  server.close();
-  await once(server, 'close');
-  return port;
+  for (let tries = 0; tries < 1000; tries += 1) {
+    const port = randomInt(firstPort, lastPort);
+    const reservation = await listenIfFree({ path: `\0shoal-test-port-${port}` });
+    const probe = reservation && (await listenIfFree({ port }));
+    if (probe === undefined) continue;
+    await probe[Symbol.asyncDispose]();
+    return port;
+  }
+  throw new Error(`no port from ${firstPort} to ${lastPort} is free`);
 }
 
-function portOf(server: Server): number {
-  const address = server.address();
-  if (address === null || typeof address === 'string') throw new Error('no port');
-  return address.port;
+async function listenIfFree(place: ListenOptions): Promise<Server | undefined> {
+  const server = createServer().listen(place);
+  try {
+    await once(server, 'listening');
+    return server.unref();
+  } catch (error) {
+    if (error.code === 'EADDRINUSE') return undefined;
+    throw error;
+  }
 }
 
 /**

@@ -69,11 +69,13 @@ export class ThreadMember implements AsyncDisposable {
     return found?.kind === 'outcome' ? found.outcome : undefined;
   }
 
-  /** Calls `look` after each message from the thread until it returns a defined value. */
+  /** Calls `look` after each message from the thread until it returns a defined value. @throws if the thread fails first */
   async until<T>(look: () => T | undefined): Promise<T> {
     for (;;) {
       const found = look();
       if (found !== undefined) return found;
+      const last = this.heard.at(-1);
+      if (last?.kind === 'failed') throw new Error(`member ${this.id} failed: ${last.message}`);
       const { promise, resolve } = Promise.withResolvers<void>();
       this.#wakes.add(resolve);
       await promise;
