@@ -15,7 +15,8 @@ hosts_needs="$quick_needs zsh=zsh fish=fish haproxy=haproxy chromium=chromium na
 long_needs="$hosts_needs wrk=wrk etcd=etcd-server dig=bind9-dnsutils dnsmasq=dnsmasq-base
   systemd-analyze=systemd man=man-db tcpdump=tcpdump patchelf=patchelf /usr/sbin/mariadbd=mariadb-server-core mariadb=mariadb-client-core
   /usr/lib/python3/dist-packages/psycopg=python3-psycopg keepalived=keepalived arping=iputils-arping lego=lego named=bind9 iperf3=iperf3 smtpctl=opensmtpd
-  qemu-system-x86_64=qemu-system-x86 qemu-img=qemu-utils qemu-aarch64=qemu-user /usr/aarch64-linux-gnu/lib/libstdc++.so.6=libstdc++6-arm64-cross bsdtar=libarchive-tools
+  qemu-system-x86_64=qemu-system-x86 qemu-img=qemu-utils qemu-aarch64=qemu-user /usr/aarch64-linux-gnu/lib/libstdc++.so.6=libstdc++6-arm64-cross /usr/aarch64-linux-gnu/lib/libatomic.so.1=libatomic1-arm64-cross
+  bsdtar=libarchive-tools
   caddy=caddy /usr/share/nodejs/express=node-express"
 
 missing_packages() {

@@ -18,7 +18,7 @@ jobs:
     timeout-minutes: 90
     # The tests use Debian 12's packages, and start Docker Engines in network namespaces.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init --cgroupns host
       volumes:
         # An engine's data cannot lie on the container's overlay file system.
@@ -49,7 +49,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
       - run: sudo env "PATH=$PATH" CI=true sh test/run.sh quick main-job
 
   # The build fails on a dead link, and on anything that a page loads from another site.
@@ -62,5 +62,5 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
       - run: npm run site

@@ -22,7 +22,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
       - name: Compare the tag with the version
         run: |
           version=$(node -p 'require("./package.json").version')
@@ -58,7 +58,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
       - id: pages
         uses: actions/configure-pages@v5
       - run: npm run site

@@ -134,7 +134,8 @@ function dialStdio(program: string, env: Environment): Duplex {
     env,
     stdio: ['pipe', 'pipe', 'ignore'],
   });
-  const ends = { readable: child.stdout, writable: child.stdin };
+  // Node's types allow only web streams here, whereas Node.js also takes its own.
+  const ends = { readable: child.stdout, writable: child.stdin } as unknown as Duplex;
   const stream = process.getBuiltinModule('node:stream').Duplex.from(ends);
   child.on('error', (error) => stream.destroy(error));
   stream.on('close', () => child.kill());

@@ -69,11 +69,9 @@ export async function readLine(signal: AbortSignal): Promise<string> {
 
 /** Leaves standard input open, for a command that asks a second question. */
 async function readTypedLine(signal: AbortSignal): Promise<string> {
-  const lines = process
+  using lines = process
     .getBuiltinModule('node:readline')
     .createInterface({ input: process.stdin, terminal: false, signal });
-  // In Node.js 22.12, `lines` itself is not disposable.
-  using _ = { [Symbol.dispose]: (): void => lines.close() };
   for await (const line of lines) return decoded(() => decodeValue('the input', line));
   signal.throwIfAborted();
   return '';

@@ -1,10 +1,8 @@
-const fs = process.getBuiltinModule('node:fs/promises');
-
-/** Makes a private directory, which disposal removes. Node.js 22 has no function for that. */
-export async function temporaryDirectory(
+/** Makes a private directory, which disposal removes. */
+export function temporaryDirectory(
   prefix: string,
 ): Promise<AsyncDisposable & { readonly path: string }> {
   const parent = process.getBuiltinModule('node:os').tmpdir();
-  const path = await fs.mkdtemp(process.getBuiltinModule('node:path').resolve(parent, prefix));
-  return { path, [Symbol.asyncDispose]: () => fs.rm(path, { recursive: true, force: true }) };
+  const path = process.getBuiltinModule('node:path').resolve(parent, prefix);
+  return process.getBuiltinModule('node:fs/promises').mkdtempDisposable(path);
 }

@@ -51,7 +51,10 @@ export class ImageArchiveFiles implements ImageArchives {
     if (names.length === 0) throw new ShoalError('notFound', 'the node has no such archive');
     for (const name of names) for await (const _ of this.layers.readFile(name));
     const [config, ...blobs] = names.flatMap((name) => blobOf(name) ?? []);
-    if (config) return void (yield* layerArchive(this.layers, { config, blobs, held: [] }));
+    if (config) {
+      yield* layerArchive(this.layers, { config, blobs, held: [] });
+      return;
+    }
     for (const name of names) yield* this.layers.readFile(name);
     yield new Uint8Array(2 * blockBytes);
   }

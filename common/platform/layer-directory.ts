@@ -219,10 +219,9 @@ export class LayerDirectory implements LayerFiles {
     opened.adopt(this.writing.add(name), (names) => void names.delete(name));
     // Only a sender can continue a file.
     if (stem === 'new')
-      opened.defer(
-        async () =>
-          void ((await disk.exists(`${this.#path}/${name}`)) && (await this.#remove(name))),
-      );
+      opened.defer(async () => {
+        if (await disk.exists(`${this.#path}/${name}`)) await this.#remove(name);
+      });
     const file = opened.use(await disk.open(`${this.#path}/${name}`, 'create'));
     let size = 0;
     const append = (bytes: Uint8Array): Promise<void> =>
@@ -242,7 +241,11 @@ interface NewFile extends AsyncDisposable, Pick<DiskFile, 'sync'> {
 
 async function* digested(content: Chunks | readonly Uint8Array[]): Encoded {
   const blocks = inBlocks(content, blockBytes);
-  await using _ = { [Symbol.asyncDispose]: async () => void (await blocks.return(0)) };
+  await using _ = {
+    [Symbol.asyncDispose]: async () => {
+      await blocks.return(0);
+    },
+  };
   const first = await blocks.next();
   return yield* digestLayer(first.done === true ? new Uint8Array(0) : first.value, blocks);
 }

@@ -17,7 +17,7 @@ interface RunOptions extends Options {
 }
 
 /** `code` is the exit code, or an errno such as `ENOENT` if the program did not start. */
-export type ProgramFailure = Node.ExecFileException;
+export type ProgramFailure = Node.ExecException & { stdout?: string; stderr?: string };
 
 /**
  * Node.js gives a child a socket as standard input, which `wg` cannot open as `/dev/stdin`, and nftables 1.0.9 refuses. A here-document

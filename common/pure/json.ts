@@ -124,11 +124,6 @@ function checkKeys(value: JsonValue, path: string): void {
   }
 }
 
-/** The ES2025 reviver context of `JSON.parse`, which TypeScript's library types lack. */
-interface SourceText {
-  readonly source?: string;
-}
-
 /**
  * Matches numbers long enough to lose precision. Digits inside a word, as in a digest, do not
  * match.
@@ -142,9 +137,8 @@ const longNumber = /\b\d{16}/;
  */
 export function parseExactJson(text: string): JsonValue {
   if (!longNumber.test(text)) return JSON.parse(text) as JsonValue;
-  const reviver = (_: string, value: unknown, context?: SourceText): unknown => {
+  const reviver = (_: string, value: unknown, { source }: { source?: string }): unknown => {
     const isInexact = typeof value === 'number' && !Number.isSafeInteger(value);
-    const source = context?.source;
     if (!isInexact || source === undefined || !/^-?\d{16,20}$/.test(source)) return value;
     return jsonInteger(value, source);
   };

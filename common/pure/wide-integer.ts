@@ -8,14 +8,6 @@ export interface WideInteger {
   readonly digits: string;
 }
 
-/** ES2025's raw JSON values, which the compiler's library does not declare yet. */
-interface RawJsonApi {
-  rawJSON(text: string): number;
-  isRawJSON(value: unknown): value is { readonly rawJSON: string };
-}
-
-const json = JSON as unknown as RawJsonApi;
-
 export function wideInteger(exact: bigint): WideInteger {
   const value = Number(exact);
   if (Number.isSafeInteger(value)) return { value, digits: '' };
@@ -24,12 +16,12 @@ export function wideInteger(exact: bigint): WideInteger {
 
 /** A value that `JSON.stringify` writes as the exact number. It is of no use for arithmetic. */
 export function jsonInteger(value: number, digits: string): number {
-  return /^-?[1-9]\d*$/.test(digits) ? json.rawJSON(digits) : value;
+  return /^-?[1-9]\d*$/.test(digits) ? (JSON.rawJSON(digits) as unknown as number) : value;
 }
 
 /** The digits of a number that `jsonInteger` kept exact; undefined for any other value. */
 export function exactDigits(value: unknown): string | undefined {
-  return json.isRawJSON(value) ? value.rawJSON : undefined;
+  return JSON.isRawJSON(value) ? value.rawJSON : undefined;
 }
 
 /** The JSON value that follows an unsigned 64-bit counter. It skips 0, which means "not set". */

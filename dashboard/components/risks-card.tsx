@@ -52,8 +52,9 @@ function Row({ risk }: { readonly risk: Risk }): VNode {
   const { client, role } = useSession();
   const { ID, Kind, Subject, Cause, Remedy, Accepted } = risk;
   const verb = Accepted ? 'unaccept' : 'accept';
-  const run = async (): Promise<void> =>
-    void (await client.post(`/shoal/risks/${verb}`, { IDs: [ID] }));
+  const run = async (): Promise<void> => {
+    await client.post(`/shoal/risks/${verb}`, { IDs: [ID] });
+  };
   return (
     <li class="problem risk">
       <Badge

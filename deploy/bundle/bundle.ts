@@ -9,7 +9,6 @@ import { packageCommit, packageVersion } from '../../common/platform/package-ver
 import { bundleDashboard } from './dashboard/dashboard.ts';
 import { faithfulBuild } from './faithful-build.ts';
 import { billOfMaterials, librariesOf, licenseNotices } from './libraries.ts';
-import { forOlderNode } from './older-node/transform.ts';
 
 const root = resolve(import.meta.dirname, '..', '..');
 
@@ -60,7 +59,6 @@ export async function bundleClient(file: string): Promise<RolldownOutput> {
     cwd: root,
     input: 'cli/main.ts',
     platform: 'node',
-    transform: forOlderNode,
     plugins: [
       withoutChildProcesses,
       lazyFile('yaml', yamlFile),
@@ -87,7 +85,6 @@ async function bundleAge(file: string): Promise<RolldownOutput> {
     cwd: root,
     input: fileURLToPath(import.meta.resolve(agePackage)),
     platform: 'node',
-    transform: forOlderNode,
     output: { file, format: 'esm', codeSplitting: false },
   });
 }
@@ -115,7 +112,6 @@ async function bundleModule(
     cwd: root,
     input,
     platform,
-    transform: forOlderNode,
     output: { file, format: 'cjs', exports: 'named', codeSplitting: false },
   });
 }

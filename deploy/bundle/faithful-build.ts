@@ -1,4 +1,4 @@
-import type { BuildOptions, OutputOptions, RolldownOutput } from 'rolldown';
+import { build, type BuildOptions, type OutputOptions, type RolldownOutput } from 'rolldown';
 
 type Minify = Omit<Exclude<OutputOptions['minify'], boolean | string | undefined>, 'compress'>;
 
@@ -13,8 +13,6 @@ interface Options extends Omit<BuildOptions, 'treeshake' | 'output'> {
  * effects, and drop them if their result is unused, although they can throw. No narrower option prevents that.
  */
 export async function faithfulBuild({ output, ...options }: Options): Promise<RolldownOutput> {
-  // On Node.js 22 every command of a checkout loads this module, and few need the bundler.
-  const { build } = await import('rolldown');
   return await build({
     ...options,
     treeshake: false,

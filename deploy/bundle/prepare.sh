@@ -29,4 +29,7 @@ if $needs_runtime && [ -x node_modules/.bin/node ]; then
   cp node_modules/.bin/node node_modules/node-linux-*/LICENSE runtime/
 fi
 
-PATH=$PWD/node_modules/.bin:$PATH sh deploy/bundle/node.sh deploy/bundle/main.ts
+PATH=$PWD/node_modules/.bin:$PATH
+. deploy/quickstart/modules.sh
+require_node
+node deploy/bundle/main.ts

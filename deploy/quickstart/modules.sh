@@ -1,4 +1,4 @@
-# Sourced by other scripts in the root of the checkout: installs the npm packages, which include Node 24.
+# Sourced by other scripts in the root of the checkout: installs the npm packages, which include Node.js 26.
 
 # True when node_modules matches package-lock.json. Timestamps are unreliable: a checkout touches unchanged files.
 has_modules() {
@@ -19,8 +19,17 @@ install_modules() {
     cp package-lock.json node_modules/.installed-lock.json
     hash -r
   fi
-  node -e 'process.exit(Number(process.versions.node.split(".")[0]) >= 24 ? 0 : 1)' && return 0
-  printf '\n*** Node 24 or newer is needed, and "npm ci" brings one for Linux on x64 and arm64 only; found %s\n' \
-    "$(node --version)" >&2
+  require_node
+}
+
+# Prints the reason and fails unless the `node` on PATH is new enough.
+require_node() {
+  node -e 'process.exit(Number(process.versions.node.split(".")[0]) >= 26 ? 0 : 1)' && return 0
+  if ! found=$(node --version 2>&1); then
+    case $found in
+      *libatomic*) found="one that needs libatomic.so.1: install the package libatomic1" ;;
+    esac
+  fi
+  printf '\n*** Node.js 26 or later is needed, and "npm ci" brings one for Linux on x64 and arm64 only; found %s\n' "$found" >&2
   return 1
 }

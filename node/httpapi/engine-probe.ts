@@ -63,7 +63,7 @@ export class EngineProbe {
       const response = await this.#engine.request(request, inner);
       this.#builderVersion = response.headers.get(builderHeader);
       if (response.body instanceof Uint8Array) return;
-      for await (const piece of response.body) void piece;
+      for await (const _ of response.body) continue;
     });
   }
 }

@@ -17,7 +17,7 @@ export interface ProductInfo {
   readonly gitCommit: string;
   /** The build time in RFC 3339, or empty. */
   readonly buildTime: string;
-  /** The Node.js version, such as `24.21.0`. */
+  /** The Node.js version, such as `26.15.1`. */
   readonly nodeVersion: string;
   readonly hostname: string;
   /** The CPU architecture in Go's notation: `amd64`, `arm64`. */

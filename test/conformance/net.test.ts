@@ -235,6 +235,6 @@ describe.each(worlds)('Net over %s', (_name, newWorld) => {
 });
 
 it('knows the handles of no version of Node that it was not tested with', () => {
-  expect(tcpHandles('26.0.0')).toBeUndefined();
+  expect(tcpHandles('28.0.0')).toBeUndefined();
   expect(tcpHandles()).toBeDefined();
 });

@@ -245,9 +245,10 @@ describe.each(findDockerClients())('docker $version', (client) => {
     expect(created.stderr).not.toContain(unpinned);
     await taskWhere(({ state }) => state === 'running');
     const secret = Buffer.from(registryLogin.password).toString('base64').slice(0, 8);
+    const tasks = outputOf(await docker('service', 'ps', '-q', 'web')).split('\n');
     const shown = await Promise.all([
       docker('service', 'inspect', 'web'),
-      docker('inspect', ...outputOf(await docker('service', 'ps', '-q', 'web')).split('\n')),
+      docker('inspect', ...tasks),
     ]);
     for (const { stdout } of shown) expect(stdout).not.toMatch(/auth/i);
 

@@ -1,4 +1,4 @@
-/** An imitated Mac with Node.js 22 and BSD tar, and an arm64 client under qemu-user, each set up an x86 server and deploy. */
+/** An imitated Mac with Node.js 26.0 and BSD tar, and an arm64 client under qemu-user, each set up an x86 server and deploy. */
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -52,7 +52,7 @@ async function upAndDeploy({ home, inside }, server, modes: string): Promise<voi
   await expect.poll(() => bed.curl(server, 8080), { timeout: 20_000 }).toBe('hello');
 }
 
-describe('a Mac with Node.js 22', () => {
+describe('a Mac with Node.js 26.0', () => {
   const shoal = async (line: string) =>
     outputOf(await clients.mac.inside('shoal', ...line.split(' ')));
 

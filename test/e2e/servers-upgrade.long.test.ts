@@ -26,8 +26,11 @@ let bed: Servers;
 async function buildOldPackage(): Promise<string> {
   const [sources, directory] = [join(bed.home, 'old'), join(bed.share, 'old')];
   await mkdir(sources);
-  for (const release of releases.slice(0, 1)) unpackRelease(release, sources);
-  const build = [process.execPath, join(sources, 'deploy/package/main.ts'), directory];
+  const build = [
+    unpackRelease(releases[0], sources),
+    join(sources, 'deploy/package/main.ts'),
+    directory,
+  ];
   outputOf(await runCommand(build, {}, limitMs));
   return `/mnt/share/old/${globSync('*.deb', { cwd: directory }).join()}`;
 }

@@ -69,13 +69,11 @@ export const lists = {
 const variants = ['current-engine', 'current-nats', 'current-restic', 'rust-coreutils'] as const;
 
 export function planRuns(cores: number): Run[] {
-  return (
-    projects
-      .flatMap((project) => testFiles(project, undefined).toSorted())
-      .flatMap((file) => runsOf(file, cores))
-      // The slow files start first, so that none of them ends up running alone.
-      .toSorted((a, b) => Number(b.isLight) - Number(a.isLight) || b.limitMs - a.limitMs)
-  );
+  return projects
+    .flatMap((project) => testFiles(project, undefined).toSorted())
+    .flatMap((file) => runsOf(file, cores))
+    // The slow files start first, so that none of them ends up running alone.
+    .toSorted((a, b) => Number(b.isLight) - Number(a.isLight) || b.limitMs - a.limitMs);
 }
 
 function runsOf(file: string, cores: number): Run[] {

@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { symlinkSync } from 'node:fs';
+import { existsSync, symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
 const root = resolve(import.meta.dirname, '..', '..');
@@ -25,10 +25,28 @@ export function hasRelease({ commit }: Release): boolean {
   return spawnSync('git', ['-C', root, 'cat-file', '-e', `${commit}^{commit}`]).status === 0;
 }
 
-/** Writes the sources of a release into `directory`, where they run on this checkout's packages. */
-export function unpackRelease({ commit }: Release, directory: string): void {
+export function unpackSources({ commit }: Release, directory: string): void {
   const archive = join(directory, 'release.tar');
   execFileSync('git', ['-C', root, 'archive', '-o', archive, commit]);
   execFileSync('tar', ['-C', directory, '-xf', archive]);
-  symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));
+}
+
+/** Writes the sources of a release into `directory`, with the packages of its own lockfile. Returns the Node.js among them. */
+export function unpackRelease(release: Release, directory: string): string {
+  unpackSources(release, directory);
+  symlinkSync(installedPackages(release, directory), join(directory, 'node_modules'));
+  return join(directory, `node_modules/node-linux-${process.arch}/bin/node`);
+}
+
+/** Installs a release's packages once. The lock keeps two test files from doing so at the same time. */
+function installedPackages({ commit }: Release, sources: string): string {
+  const cache = join(root, 'node_modules/.cache/releases', commit);
+  const script = `mkdir -p "$1"; cd "$1"; exec 9>lock; flock 9
+    [ ! -e complete ] || exit 0
+    cp "$2/package.json" "$2/package-lock.json" .
+    npm ci --prefix . --ignore-scripts --no-audit --no-fund --prefer-offline --loglevel=error
+    touch complete`;
+  if (!existsSync(join(cache, 'complete')))
+    execFileSync('sh', ['-ec', script, 'sh', cache, sources]);
+  return join(cache, 'node_modules');
 }

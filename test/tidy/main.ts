@@ -6,14 +6,14 @@ import { globsOf } from './layout.ts';
 import { apiReference } from './openapi.ts';
 import { root } from './repository.ts';
 
-const lib = ['es2025', 'esnext.disposable'];
+const lib = ['es2026', 'esnext.disposable'];
 
 /**
  * The TypeScript projects to generate. Each sees only its own libraries and the projects that it
  * references.
  */
 const projects = [
-  { codeClass: 'pure', options: { lib: ['es2025'] }, references: [] },
+  { codeClass: 'pure', options: { lib: ['es2026'] }, references: [] },
   { codeClass: 'shell', options: { lib }, references: ['pure'] },
   { codeClass: 'edge', options: { lib, types: ['node'] }, references: ['pure', 'shell'] },
 ] as const;

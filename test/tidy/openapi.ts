@@ -1,6 +1,6 @@
 // Describes the table of `/shoal` routes in OpenAPI 3.1 and as a page. The schemas come from TypeScript's own view of the types.
 import { join } from 'node:path';
-import { API, type Checker, SymbolFlags, type Type, TypeFlags } from 'typescript/unstable/sync';
+import { API, type Checker, SymbolFlags, type Type, TypeFlags } from 'typescript/sync';
 import { stackRules } from '../../node/httpapi/access/stack-routes.ts';
 import { type ShoalRoute, shoalRoutes } from '../../proto/http/shoal-routes.ts';
 import { readText, root } from './repository.ts';
@@ -127,7 +127,7 @@ export function apiReference(): Record<string, string> {
   const api = new API({ cwd: root });
   using _ = { [Symbol.dispose]: () => api.close() };
   const [config, file] = [join(root, 'tsconfig/pure.json'), 'proto/http/shoal-routes.ts'];
-  const { checker } = api.updateSnapshot({ openProjects: [config] }).getProject(config);
+  const { checker } = api.createSnapshot({ openProjects: [config] }).getConfiguredProject(config);
   const table = checker.getTypeAtPosition(
     join(root, file),
     readText(file).indexOf('shoalRoutes ='),

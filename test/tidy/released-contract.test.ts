@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 
 import { readContractSources } from '../../proto/generate/contract-files.ts';
 import { parseContract } from '../../proto/generate/parse.ts';
-import { hasRelease, releases, unpackRelease } from '../lib/releases.ts';
+import { hasRelease, releases, unpackSources } from '../lib/releases.ts';
 
 function contractOf(root: string): ReadonlySet<string> {
   const files = parseContract(readContractSources(join(root, 'proto')));
@@ -32,7 +32,7 @@ test.for(releases.slice(0, 1))(
   (release, { skip }) => {
     skip(!hasRelease(release), `the git history lacks commit ${release.commit}`);
     using folder = mkdtempDisposableSync(join(tmpdir(), 'shoal-release-'));
-    unpackRelease(release, folder.path);
+    unpackSources(release, folder.path);
     const released = contractOf(folder.path);
     expect(released).toContain('get /shoal/problems');
     expect([...released.difference(contractOf(join(import.meta.dirname, '../..')))]).toEqual([]);

@@ -28,7 +28,9 @@ export function buildRoom(
     // No build of this deploy runs during the clean-up, so its stages may go.
     const deploy = { isBuilding: false };
     cache.deploys.set(ID, deploy);
-    held.defer(() => void (cache.deploys.get(ID) === deploy && cache.deploys.delete(ID)));
+    held.defer(() => {
+      if (cache.deploys.get(ID) === deploy) cache.deploys.delete(ID);
+    });
     await cache.noteBuilds(signal);
     if (Phase === 'repeat') await clock.sleep(settleMs, signal);
     const path = await store.directory(signal);

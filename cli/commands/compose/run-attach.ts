@@ -120,7 +120,9 @@ async function follow(
     throw new CliError(`the connection to the manager has ended before ${Name}`);
   };
   // Aborting a response that has arrived whole would raise an error on its idle socket. A pending read ends only by the abort.
-  const close = async (): Promise<void> => void (isIdle && (await lines.return(undefined)));
+  const close = async (): Promise<void> => {
+    if (isIdle) await lines.return(undefined);
+  };
   return Object.assign(until, { [Symbol.asyncDispose]: close });
 }
 

@@ -19,8 +19,9 @@ export async function createObjects(
   objects: Objects,
   signal: AbortSignal,
 ): Promise<void> {
-  const post = async (path: string, body: object, query = {}): Promise<void> =>
-    void (await run.api.call({ method: 'POST', path, query, body }, signal));
+  const post = async (path: string, body: object, query = {}): Promise<void> => {
+    await run.api.call({ method: 'POST', path, query, body }, signal);
+  };
   const copyOf = ({ ID, Spec }: DataObject): object => ({
     ...Spec,
     Labels: { ...Spec.Labels, [sourceLabel]: ID },

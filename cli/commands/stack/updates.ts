@@ -91,8 +91,10 @@ export async function runStackUpdate(
   );
   if (flags.plan !== true && (await awaitSchedule(context, plan, signal)))
     return await runStackUpdate(context, args, signal);
-  if (plan.Unchanged && !(flags.json === true && flags.plan === true))
-    return void (await followRelease(context, { plan, number: undefined }, flags, signal));
+  if (plan.Unchanged && !(flags.json === true && flags.plan === true)) {
+    await followRelease(context, { plan, number: undefined }, flags, signal);
+    return;
+  }
   const text = renderPlan(plan, 'not in the project; it does not run again');
   await printPlan(context, { json: { ...plan, Lookups: undefined }, text, flags }, signal);
   const Answers = await acceptPlan(context, { plan, flags }, signal);

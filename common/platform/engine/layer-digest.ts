@@ -43,18 +43,13 @@ export async function* digestLayer(
   }
 }
 
-/** Undefined for content that is not compressed. Node.js has zstd from 22.15, so an older client takes that for such content. */
+/** Undefined for content that is not compressed. */
 export function decompressorFor(head: Uint8Array): Gunzip | undefined {
   const magic = Buffer.from(head.subarray(0, 4)).toString('hex');
   if (magic !== '28b52ffd' && !magic.startsWith('1f8b08')) return undefined;
-  const zlib: Zlib = process.getBuiltinModule('node:zlib');
+  const zlib = process.getBuiltinModule('node:zlib');
   const options = { chunkSize: 1 << 18 };
-  return magic === '28b52ffd' ? zlib.createZstdDecompress?.(options) : zlib.createGunzip(options);
-}
-
-interface Zlib {
-  readonly createGunzip: (options: object) => Gunzip;
-  readonly createZstdDecompress?: (options: object) => Gunzip;
+  return magic === '28b52ffd' ? zlib.createZstdDecompress(options) : zlib.createGunzip(options);
 }
 
 /** Compresses a block into one member of a gzip file. Every engine reads gzip, and a higher level would delay the deploy. */

@@ -86,7 +86,9 @@ export function readerOf(
   const iterator = chunks[Symbol.asyncIterator]();
   return {
     reader: new TarReader(async () => (await iterator.next()).value as Uint8Array | undefined),
-    [Symbol.asyncDispose]: async () => void (await iterator.return?.()),
+    [Symbol.asyncDispose]: async () => {
+      await iterator.return?.();
+    },
   };
 }
 

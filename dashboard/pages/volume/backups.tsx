@@ -28,8 +28,9 @@ export function BackupsCard({ name }: { readonly name: string }): VNode {
     volumePollMs(isBusy),
   );
   if (status && status.Served < status.Requested !== isBusy) setBusy(!isBusy);
-  const run = async (): Promise<void> =>
-    void (await client.post(`/shoal/volumes/backup?${new URLSearchParams(query)}`, {}));
+  const run = async (): Promise<void> => {
+    await client.post(`/shoal/volumes/backup?${new URLSearchParams(query)}`, {});
+  };
   const aside = isBusy ? (
     <Badge health={{ tone: 'busy', label: 'Backing up' }} />
   ) : (

@@ -101,7 +101,9 @@ export function OperationCard({ volume }: { readonly volume: ClusterVolume }): V
   const activities = Copies.flatMap(({ Activity }) => Activity ?? []);
   const activity = activities.find(({ DoneBytes }) => DoneBytes > 0) ?? activities[0];
   const { Text = '', DoneBytes = 0, TotalBytes = 0 } = activity ?? {};
-  const cancel = async (): Promise<void> => void (await postMove(client, { Name, Cancel: true }));
+  const cancel = async (): Promise<void> => {
+    await postMove(client, { Name, Cancel: true });
+  };
   const aside = stacks === undefined && Operation.Kind === 'move' && (
     <Action verb="Stop moving" subject={Name} run={cancel}>
       <p>The home stays on {Home?.Node}, and no data is lost.</p>

@@ -1,5 +1,6 @@
 import type * as http from 'node:http';
 
+import { relayBody } from './chunks.ts';
 import type { EngineSocket } from './engine-http.ts';
 import { mayRetry } from './engine-http.ts';
 import { hasBody, requestHeaders } from './request-headers.ts';
@@ -96,7 +97,7 @@ export function relayResponse(
   incoming.on('error', () => {
     response.destroy();
   });
-  incoming.pipe(response, { end: false });
+  relayBody(incoming, response);
   incoming.once('end', () => {
     addTrailers(response, incoming);
     response.end();

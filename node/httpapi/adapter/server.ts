@@ -13,6 +13,7 @@ import type { Caller, Handler, Request, Response } from '../http.ts';
 import { messageReply, withHeaders } from '../reply.ts';
 import { isClusterPath } from '../router.ts';
 import { requestTarget } from '../target.ts';
+import { isJson, writeLines } from './chunks.ts';
 import { onClientEnd } from './client-end.ts';
 import type { EngineSocket } from './engine-http.ts';
 import { flatHeaders, maxHeaderSize } from './engine-http.ts';
@@ -25,7 +26,7 @@ import { respondRaw } from './error-responses.ts';
 import { requestBody, requestPieces } from './request-body.ts';
 import { respondOnSocket } from './serve-hijack.ts';
 import { prepareSocketPath, publishSocket, type SocketOptions } from './socket-file.ts';
-import { readUpgradeBody } from './upgrade-body.ts';
+import { UpgradeBody } from './upgrade-body.ts';
 import { sendInterimResponse } from './interim-responses.ts';
 
 /** The dependencies of `ApiServer`. */
@@ -49,7 +50,6 @@ export interface ApiServerParts {
 export interface Upgrade {
   readonly request: http.IncomingMessage;
   readonly socket: Duplex;
-  readonly head: Buffer;
   readonly caller: Caller;
 }
 
@@ -95,8 +95,8 @@ export class ApiServer implements AsyncDisposable {
     this.#server.on('checkExpectation', (request, response) => {
       if (this.#takes(request, response)) response.writeHead(417, { connection: 'close' }).end();
     });
-    this.#server.on('upgrade', (request, socket, head) => {
-      void this.#upgrade(request, socket, head);
+    this.#server.on('upgrade', (request, stream, head) => {
+      void this.#upgrade(request, new UpgradeBody(request, stream, head));
     });
     this.#server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
       const status = statusOfParseError[error.code ?? ''] ?? 400;
@@ -213,8 +213,8 @@ export class ApiServer implements AsyncDisposable {
     if (error instanceof InvariantError) throw error;
   }
 
-  async #upgrade(request: http.IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
-    const url = request.url ?? '/';
+  async #upgrade(request: http.IncomingMessage, pending: UpgradeBody): Promise<void> {
+    const { socket, url = '/' } = request;
     // Node's server has removed its error listener, and an unhandled socket error would end the
     // process.
     socket.on('error', () => socket.destroy());
@@ -222,20 +222,20 @@ export class ApiServer implements AsyncDisposable {
     const admitted =
       this.#parts.admit === undefined
         ? this.#local.admit(request)
-        : await this.#admitUpgrade(request, socket);
+        : await this.#admitUpgrade(request, pending);
     if (admitted === undefined) return;
     const upgrader = this.#parts.upgraderOf?.(request);
-    if (upgrader !== undefined) {
+    if (upgrader !== undefined && request.complete) {
       const caller = callerOf(admitted, this.#parts.traceId());
-      upgrader({ request, socket, head, caller });
+      upgrader({ request, socket, caller });
       return;
     }
     const refusal = upgradeRefusal(request, admitted);
     if (refusal !== undefined) {
-      respondRaw(socket, ...refusal);
+      pending.refuse(...refusal);
       return;
     }
-    const body = await readUpgradeBody(request, socket, head);
+    const body = await pending.read();
     if (body === undefined) return;
     if (isServedUpgrade(request) && (await this.#serveUpgrade(request, socket, body, admitted)))
       return;
@@ -273,14 +273,15 @@ export class ApiServer implements AsyncDisposable {
   /** Identifies the caller of an upgrade request. Responds to an unknown one. */
   async #admitUpgrade(
     request: http.IncomingMessage,
-    socket: Duplex,
+    pending: UpgradeBody,
   ): Promise<Admitted | undefined> {
+    const { socket } = request;
     this.#gates.get(socket)?.hold();
     const admission = await this.#parts.admit?.(request).catch(() => undefined);
     if (admission?.kind === 'caller') this.#gates.get(socket)?.open();
     if (admission === undefined || socket.destroyed) socket.destroy();
     else if (admission.kind !== 'caller')
-      respondRaw(socket, admission.response.status, 'the caller could not be authenticated');
+      pending.refuse(admission.response.status, 'the caller could not be authenticated');
     else return admission;
     return undefined;
   }
@@ -384,17 +385,18 @@ async function writeResponse(
   }
   response.writeHead(answer.status, headers);
   response.flushHeaders();
-  await writePieces(body, response);
+  await writePieces(body, response, isJson(answer.headers.get('content-type')));
 }
 
 /** Streams a response body, with backpressure. */
 async function writePieces(
   body: AsyncIterable<Uint8Array>,
   response: http.ServerResponse,
+  byLine: boolean,
 ): Promise<void> {
   for await (const piece of body) {
     if (response.destroyed) return;
-    if (!response.write(piece)) await drained(response);
+    if (!(byLine ? writeLines(response, piece) : response.write(piece))) await drained(response);
   }
   response.end();
 }

@@ -24,12 +24,12 @@ server.on('wsClientError', (error, socket) => {
  */
 export async function serveTerminal(
   parts: TaskShellParts,
-  { request, socket, head, caller }: Upgrade,
+  { request, socket, caller }: Upgrade,
   taskId: string,
 ): Promise<void> {
   let running: Promise<void> | undefined;
   // Without `verifyClient` the callback runs at once, or never.
-  server.handleUpgrade(request, socket, head, (webSocket) => {
+  server.handleUpgrade(request, socket, Buffer.alloc(0), (webSocket) => {
     running = new TerminalSession(webSocket, parts.clock).run(
       () => new TaskShell(parts, caller, taskId),
     );

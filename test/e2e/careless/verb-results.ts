@@ -54,7 +54,9 @@ export function verbResultStep(cluster: Cluster): void {
     const engine = `DOCKER_HOST=unix://${cluster.bed.host(1).engine.socketPath}`;
     const run = (line: string) =>
       cluster.run(`C() { ${engine} timeout 60 ${command} "$@"; }; ${line}`, folder);
-    onTestFinished(async () => void (await run(removal)), patience.timeout);
+    onTestFinished(async () => {
+      await run(removal);
+    }, patience.timeout);
     await run(`echo one > version; printf 'FROM ${image}\\nCOPY version /\\n' > Dockerfile`);
     const all = [];
     for (const line of lines) all.push(await run(line));

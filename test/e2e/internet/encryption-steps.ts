@@ -100,7 +100,9 @@ function natStep(cluster: Cluster): void {
     const { bed, swarm } = cluster;
     await cluster.must('shoal encryption on');
     await using added = new AsyncDisposableStack();
-    added.defer(async () => void (await cluster.run('docker service rm natted')));
+    added.defer(async () => {
+      await cluster.run('docker service rm natted');
+    });
     const workers = await Promise.all(
       (['masquerade', 'one-to-one'] as const).map((nat) =>
         bed.addHost({ nat, privateAddress: '192.168.77.2' }),

@@ -20,7 +20,9 @@ esac
 export function secretSteps(cluster: Cluster): void {
   test('secrets come from sops and 1Password, through the environment and a pipe', async () => {
     const reader = new Reader(cluster, 'billing');
-    onTestFinished(async () => void (await reader.run('shoal stack rm billing')));
+    onTestFinished(async () => {
+      await reader.run('shoal stack rm billing');
+    });
     reader.write('bin/op', op, 0o755);
     const keys = 'config/sops/age/keys.txt';
     await reader.must(`mkdir -p config/sops/age; age-keygen -o ${keys}`);

@@ -17,7 +17,9 @@ export function signOnSteps(cluster: Cluster): void {
     const { image, outside } = cluster.bed;
     const { address } = cluster.bed.host(1);
     const reader = new Reader(cluster, 'intranet');
-    onTestFinished(async () => void (await reader.run('shoal stack rm intranet')));
+    onTestFinished(async () => {
+      await reader.run('shoal stack rm intranet');
+    });
     const page = readText('docs/recipes/single-sign-on.md')
       .replaceAll('=example.com', '=wiki.test')
       .replaceAll('.example.com', '.test')

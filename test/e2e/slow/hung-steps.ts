@@ -31,7 +31,9 @@ export function hungSteps(cluster: SlowCluster): void {
       await expectStatus(via, problem);
       await via.mustDocker('service', 'create', '-d', '--name=hung', '--replicas=4', bed.image);
       await using _service = {
-        [Symbol.asyncDispose]: async () => void (await via.docker('service', 'rm', 'hung')),
+        [Symbol.asyncDispose]: async () => {
+          await via.docker('service', 'rm', 'hung');
+        },
       };
       const tasks = () =>
         via.mustDocker('service', 'ps', 'hung', '--format', '{{.Node}} {{.CurrentState}}');

@@ -12,6 +12,7 @@ const onTwo = '--constraint node.hostname!=n1 --constraint node.hostname!=n2';
 export function lifeCycleSteps(cluster: SlowCluster): void {
   const host = (number: number) => cluster.bed.host(number);
   const docker = (command: string) => host(1).mustDocker(...command.split(' '));
+  const dockerAfterTest = (command) => onTestFinished(() => docker(command).then(() => {}));
   const shoal = (command: string) => host(1).shoal(...command.split(' '));
   const status = async () => (await shoal('status')).stdout;
   const running = async (hosts: readonly Host[] = cluster.bed.hosts) => {
@@ -20,7 +21,7 @@ export function lifeCycleSteps(cluster: SlowCluster): void {
   };
 
   async function create(name: string, flags: string): Promise<void> {
-    onTestFinished(async () => void (await docker(`service rm ${name}`)));
+    dockerAfterTest(`service rm ${name}`);
     await docker(`service create --name ${name} ${flags} ${cluster.bed.image}`);
   }
 
@@ -66,7 +67,7 @@ export function lifeCycleSteps(cluster: SlowCluster): void {
       await create('web', `--update-order start-first -p 8080:80 ${onTwo}`);
       const before = await running();
       const [from, to] = (await running([host(3)])).length > 0 ? [3, 4] : [4, 3];
-      onTestFinished(async () => void (await docker(`node update --availability active n${from}`)));
+      dockerAfterTest(`node update --availability active n${from}`);
       {
         await using _hung = await hangEngine(host(to));
         await shoal(`node drain n${from}`);

@@ -63,7 +63,9 @@ function toolsOf(cluster: SlowCluster) {
         });
         await until().finally(() => child.kill('SIGKILL'));
       },
-      [Symbol.asyncDispose]: async () => void (await shoal(`stack rm --volumes --yes ${name}`)),
+      [Symbol.asyncDispose]: async () => {
+        await shoal(`stack rm --volumes --yes ${name}`);
+      },
     };
   }
 

@@ -24,7 +24,9 @@ export function recoverySteps(cluster: SlowCluster, databases = 4): void {
     const file = join(manager.node.directory, 'recovery.yaml');
     await writeFile(file, JSON.stringify(projectOf(image, worker.name, databases)));
     await using _stack = {
-      [Symbol.asyncDispose]: async () => void (await shoal('stack rm --volumes --yes back')),
+      [Symbol.asyncDispose]: async () => {
+        await shoal('stack rm --volumes --yes back');
+      },
     };
     await shoal('deploy --yes');
     const running = async () => (await engine('ps', '-qf', 'name=back_')).match(/\w+/g) ?? [];

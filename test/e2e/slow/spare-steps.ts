@@ -32,7 +32,9 @@ export function spareSteps(cluster: SlowCluster): void {
     await docker(`rm ${container}`);
     const [digest] = /sha256:\w+/.exec(await docker(`push ${registry}/spare:1`));
     const image = `127.0.0.1:${port}/spare:1@${digest}`;
-    onTestFinished(async () => void (await docker('service rm spare')));
+    onTestFinished(async () => {
+      await docker('service rm spare');
+    });
     await docker(`service create --name spare -p 8080:80 --constraint node.hostname!=n1 ${image}`);
     const holders = () => hostsWith(`image inspect -f {{.Id}} ${image}`);
     await expect.poll(async () => (await holders()).length, soon).toBe(2);
@@ -41,7 +43,9 @@ export function spareSteps(cluster: SlowCluster): void {
     expect(await status()).not.toContain('image-no-spare');
 
     // This load makes the third node the scheduler's ordinary choice.
-    onTestFinished(async () => void (await docker('service rm load')));
+    onTestFinished(async () => {
+      await docker('service rm load');
+    });
     await docker(`service create --name load --constraint node.hostname==${spare.name} ${image}`);
     await writeFile(file, '');
     {

@@ -123,7 +123,11 @@ function trafficSteps(cluster: Cluster): void {
 /** Adds a rule in an nftables table of its own, which no rule of Shoal can override. */
 async function blocked(host: Host, hook: string, rule: string): Promise<AsyncDisposable> {
   await sh(host, `nft 'table ip fault { chain fault { type filter hook ${hook}; ${rule}; }; }'`);
-  return { [Symbol.asyncDispose]: async () => void (await sh(host, 'nft delete table ip fault')) };
+  return {
+    [Symbol.asyncDispose]: async () => {
+      await sh(host, 'nft delete table ip fault');
+    },
+  };
 }
 
 async function expectNoLeftovers(host: Host): Promise<void> {

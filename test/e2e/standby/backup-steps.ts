@@ -30,7 +30,9 @@ export async function backUpAndRestore(database: Database, say: Say): Promise<vo
   // An emulated CPU is slower than the link, so the kernel's encryption would starve the daemon until its stream times out.
   await using undo = new AsyncDisposableStack();
   await home.must('tc qdisc replace dev eth0 root tbf rate 2mbit burst 64k latency 400ms');
-  undo.defer(async () => void (await home.sh('tc qdisc delete dev eth0 root')));
+  undo.defer(async () => {
+    await home.sh('tc qdisc delete dev eth0 root');
+  });
   await volume('restore', 'shop_pgdata', '--yes');
   await database.untilInSync();
   const lost = (await database.missingRows()).filter(({ atMs }) => atMs < startedMs);

@@ -174,11 +174,9 @@ export class MachineCluster implements AsyncDisposable {
   async #install(files: string, release?: Release): Promise<void> {
     const script = join(import.meta.dirname, 'install.sh');
     const sources = release ? `${files}-sources` : checkout;
-    if (release) {
-      await mkdir(sources);
-      unpackRelease(release, sources);
-    }
-    await run('sh', [script, sources, files, process.execPath, registry]);
+    if (release) await mkdir(sources);
+    const node = release ? unpackRelease(release, sources) : process.execPath;
+    await run('sh', [script, sources, files, node, registry]);
   }
 
   /** The machines get a copy of an engine's image store, because a pull is slow under emulation. They pull if it has another format. */

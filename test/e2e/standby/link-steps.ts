@@ -14,7 +14,9 @@ export async function guardedLink(database: Database): Promise<void> {
 
   await using undo = new AsyncDisposableStack();
   for (const machine of [home, standby]) {
-    undo.defer(async () => void (await machine.sh('ufw disable')));
+    undo.defer(async () => {
+      await machine.sh('ufw disable');
+    });
     await machine.must('ufw allow in on eth0 && ufw --force enable');
   }
   const handshakes = () => home.must('dmesg | grep -c "drbd.*Handshake successful"');

@@ -159,7 +159,9 @@ export class Billing {
     const onHome = (script: string) =>
       engine.exec('sh', ['-ec', script, 'gate', program, argument, folder]);
     await onHome(wrap);
-    onTestFinished(async () => void (await onHome(unwrap)));
+    onTestFinished(async () => {
+      await onHome(unwrap);
+    });
     const command = this.start(line);
     await until(() => existsSync(`${folder}/reached`));
     return { command, open: () => writeFile(`${folder}/open`, '') };

@@ -42,7 +42,9 @@ export function tagSteps(cluster: Cluster): void {
   const subscribe = async () => {
     const { origin, messages } = await startWebhook(cluster.bed);
     await cluster.must(`shoal notify add ops ${origin}`);
-    onTestFinished(async () => void (await cluster.must('shoal notify rm ops')));
+    onTestFinished(async () => {
+      await cluster.must('shoal notify rm ops');
+    });
     return (list: string) => messages().flatMap((one) => one[list] ?? []);
   };
 

@@ -152,30 +152,30 @@ describe('the launcher', () => {
     expect(await run(['daemon'], { file: await fakePackage(), env })).toMatchObject({ code: 0 });
   });
 
-  test.each(['20.1.0', '24.9.0', '26.10.0', '240.21.0'])(
+  test.each(['24.21.0', '26.9.0', '28.15.0', '260.15.0'])(
     'uses no Node %s, neither packaged nor on the search path, and says what it needs',
     async (version) => {
       const file = await fakePackage(version);
       const outcome = await run(['daemon'], { file, env: { PATH: await pathWithNode(version) } });
       expect(outcome).toMatchObject({ code: 1, out: '' });
       expect(outcome.err).toContain(
-        `needs Node.js 24 (24.21 or later), the only version that it is tested on, and ${folder}/other/node on PATH is v${version}.`,
+        `needs Node.js 26 (26.15 or later), the only version that it is tested on, and ${folder}/other/node on PATH is v${version}.`,
       );
     },
   );
 
   test('falls back to a tested Node on the search path', async () => {
-    const file = await fakePackage('26.10.0');
+    const file = await fakePackage('28.15.0');
     const env = { PATH: `${dirname(process.execPath)}:/usr/bin:/bin` };
     expect(await run(['daemon'], { file, env })).toMatchObject({ code: 0, err: '' });
   });
 
   test.each([
-    ['Darwin arm64', '24.21.0', 'daemon', 'the daemon runs only on Linux'],
-    ['Darwin arm64', '22.11.0', 'status', 'needs Node.js 22.12 or later'],
-    ['Darwin arm64', '22.12.0', 'status', /^v22.12.0/],
-    ['Darwin x86_64', '26.1.0', 'status', /^v26.1.0/],
-    ['MINGW64_NT-10.0 x86_64', '24.21.0', 'status', 'only inside WSL'],
+    ['Darwin arm64', '26.15.1', 'daemon', 'the daemon runs only on Linux'],
+    ['Darwin arm64', '25.9.0', 'status', 'needs Node.js 26 or later'],
+    ['Darwin arm64', '26.0.0', 'status', /^v26.0.0/],
+    ['Darwin x86_64', '28.1.0', 'status', /^v28.1.0/],
+    ['MINGW64_NT-10.0 x86_64', '26.15.1', 'status', 'only inside WSL'],
   ])('on %s with Node %s, %s gives %s', async (system, version, verb, expected) => {
     const file = await fakePackage();
     await cp(launcher, join(file, '../../build/cli/shoal.cjs'));
@@ -202,7 +202,7 @@ describe('the launcher', () => {
   }
 
   /** An installed package: built code, and the packaged Node hoisted to the folder above. */
-  async function fakePackage(version = '24.21.0'): Promise<string> {
+  async function fakePackage(version = '26.15.1'): Promise<string> {
     const root = join(folder, 'node_modules', 'shoal');
     const main = join(root, 'build', 'node', 'daemon', 'main.js');
     await cp(launcher, join(root, 'cli', 'shoal'), { recursive: true });

@@ -55,9 +55,9 @@ async function startCluster() {
           program: { exitAfterMs: 10, exitCode },
         });
       // Leave the swarm, so that the proxy process exits.
-      running.defer(
-        async () => void (await daemon.ask('POST', '/swarm/leave?force=1').catch(() => undefined)),
-      );
+      running.defer(async () => {
+        await daemon.ask('POST', '/swarm/leave?force=1').catch(() => undefined);
+      });
       return daemon;
     }),
   );

@@ -238,6 +238,14 @@ describe('a call that passes through', () => {
   });
 });
 
+test('events that the engine sent at once reach the client in a chunk each', async () => {
+  const chunks = ['a', 'b'].map((id) => `20\r\n{"Type":"container","id":"${id}00"}\n\r\n`).join('');
+  engine.answersHead(`HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n${chunks}`);
+  const client = await say('GET /events HTTP/1.1\r\nHost: x\r\n\r\n');
+  await client.untilReceived('b00"}\n\r\n');
+  expect(client.received).toContain(`\r\n\r\n${chunks}`);
+});
+
 const execStart = '{"Detach":false,"Tty":false}\n';
 const upgradeHead =
   'POST /v1.41/exec/x/start HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: tcp\r\nContent-Type: application/json\r\n';
@@ -295,7 +303,7 @@ describe('an upgrade', () => {
   });
 
   test.each([
-    [400, 'malformed chunked body', 'two\r\n'],
+    [400, 'a chunk is malformed', 'two\r\n'],
     [400, 'ended before the request body', '2\r\n{'],
     [413, 'is larger than', `ffffff\r\n${'x'.repeat(maxApiBodyBytes)}`],
   ])('with bad chunks gets %i, %s, and reaches no engine', async (status, message, body) => {

@@ -136,7 +136,7 @@ describe.runIf(definitions !== undefined)('a route of the engine', { tags: ['sha
 
   const ways = engineRoutes.flatMap(([method, path]) =>
     [false, true].map((isChunked) => [method, path, isChunked ? 'in chunks' : 'with its length']),
-  ) as [string, string, string][];
+  );
 
   test.each(ways)('%s %s passes unchanged, %s', async (method, path, way) => {
     const isChunked = way === 'in chunks';

@@ -44,8 +44,10 @@ function bodyOf(response: string): string {
 
 describe('a body', () => {
   test('keeps the small chunks that the engine made, as clients decode one event per chunk', async () => {
-    answers(() => chunked('ab', 'cde', 'f'));
-    expect(await rig.get('/a')).toMatch(/\r\n\r\n2\r\nab\r\n3\r\ncde\r\n1\r\nf\r\n0\r\n\r\n$/);
+    const stream = chunked('{}\n', '{"a":"\\n"}\r\n', '[]');
+    answers(() => stream.replace('\r\n', '\r\nContent-Type: application/json\r\n'));
+    const framed = (response) => response.slice(response.indexOf('\r\n\r\n'));
+    expect(framed(await rig.get('/a'))).toBe(framed(stream));
   });
 
   test('that comes byte by byte, head included, is the same', async () => {

@@ -30,7 +30,7 @@ test.for(releases)(
   (release, { skip }) => {
     skip(!hasRelease(release), `the git history lacks commit ${release.commit}`);
     using folder = mkdtempDisposableSync(join(tmpdir(), 'shoal-release-'));
-    unpackRelease(release, folder.path);
+    const node = unpackRelease(release, folder.path);
     const filled = filledMessage('NodeDescription') as unknown as NodeDescription;
     const storesListeners = release.level >= featureLevel.hostListeners;
     const description = {
@@ -47,14 +47,10 @@ test.for(releases)(
     expect(store.view.nodes()[0]?.status.description).toEqual(description);
 
     const entries = log.map((data) => Buffer.from(data).toString('hex'));
-    const output = execFileSync(
-      process.execPath,
-      ['--input-type=module', '-e', replay, ...entries],
-      {
-        cwd: folder.path,
-        encoding: 'utf8',
-      },
-    );
+    const output = execFileSync(node, ['--input-type=module', '-e', replay, ...entries], {
+      cwd: folder.path,
+      encoding: 'utf8',
+    });
     expect(JSON.parse(output)).toEqual({ check: store.check, hash: stateHash(store) });
   },
 );

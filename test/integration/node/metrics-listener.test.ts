@@ -73,7 +73,9 @@ test('a long scrape lets other work run, and concurrent requests share it', asyn
   await using listener = new MetricsListener(new NodeClock(), [], metrics);
   const port = await listener.listen('127.0.0.1', 0);
   let requests = 0;
-  const count = () => void (++requests === 3 && arrived.resolve());
+  const count = () => {
+    if (++requests === 3) arrived.resolve();
+  };
   subscribe('http.server.request.start', count);
   const scrape = async () => await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
   const texts = await Promise.all([scrape(), scrape(), scrape()]);

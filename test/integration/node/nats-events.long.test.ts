@@ -70,9 +70,9 @@ test('a subscriber sees each event once while the leader and NATS are killed', a
         await MemberDaemon.start(name, `127.0.0.${141 + at}:25130`, undefined, flags),
       );
       // Leave the swarm, so that the proxy process exits.
-      stack.defer(
-        async () => void (await daemon.ask('POST', '/swarm/leave?force=1').catch(() => undefined)),
-      );
+      stack.defer(async () => {
+        await daemon.ask('POST', '/swarm/leave?force=1').catch(() => undefined);
+      });
       daemon.engine.addImage({ reference: 'web:1' });
       return daemon;
     }),

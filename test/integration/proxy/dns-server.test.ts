@@ -6,7 +6,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import dnsPacket, { type DecodedPacket, type Packet } from 'dns-packet';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { NodeClock } from '../../../common/platform/clock.ts';
 import { noDnsSettings } from '../../../common/pure/resolv-conf.ts';
@@ -318,7 +318,7 @@ describe('bad input', () => {
     });
     const noise = fc.uint8Array({ maxLength: 80 }).map((bytes) => Buffer.from(bytes));
     await fc.assert(
-      fc.asyncProperty(fc.oneof(damaged, damaged, noise), async (message) => {
+      fc.property(fc.oneof(damaged, damaged, noise), async (message) => {
         const response = await responder.respond(message, plain, 'udp');
         expect(response === undefined).toBe(parseQuery(message) === undefined);
         if (response === undefined) return;

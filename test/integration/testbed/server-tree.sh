@@ -8,7 +8,7 @@ directory=$1
 [ ! -e "$directory/complete" ] || exit 0
 base=$directory/base
 export DEBIAN_FRONTEND=noninteractive LC_ALL=C
-packages='docker.io docker-cli conntrack rsync restic wireguard-tools wireguard-go keepalived iputils-arping iputils-ping lego'
+packages='docker.io docker-cli libatomic1 conntrack rsync restic wireguard-tools wireguard-go keepalived iputils-arping iputils-ping lego'
 
 rm -rf "$directory"
 mkdir -p "$directory/engine" "$directory/work" "$directory/merged"

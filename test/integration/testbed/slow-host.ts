@@ -70,7 +70,12 @@ async function holdOpen([program, ...args]: readonly string[]): Promise<AsyncDis
   const closed = once(child, 'close');
   const hasBegun = await Promise.race([once(child.stdout, 'data').then(() => true), closed]);
   if (hasBegun !== true) throw new Error(`the fault did not begin: ${args.join(' ')}`);
-  return { [Symbol.asyncDispose]: async () => void (child.stdin.end(), await closed) };
+  return {
+    [Symbol.asyncDispose]: async () => {
+      child.stdin.end();
+      await closed;
+    },
+  };
 }
 
 /** The engine, the daemon and what they have started, apart from containers. Scripts that hold a fault are left out. */

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import { createOp, deleteOp, giveBack } from '../../../manager/store/ops.ts';
 import type { ServiceRow, TaskRow } from '../../../manager/store/rows.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { ChangeSet, Claim, Op, Read } from '../../../proto/gen/changeset.ts';
 import {
   Facet,

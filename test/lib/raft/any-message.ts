@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { memberIdMax, type MemberId } from '../../../manager/raft/member.ts';
 import type { Message, MessageType } from '../../../manager/raft/message.ts';
 import { entriesOf } from './network.ts';

@@ -79,7 +79,7 @@ function describesItself(world: () => ContractWorld): void {
   it('fails a pull that the registry refuses', async () => {
     const { engine, run } = world();
     const pull = async (): Promise<void> => {
-      for await (const line of engine.pullImage('127.0.0.1:1/none:1', '', signal)) void line;
+      for await (const _ of engine.pullImage('127.0.0.1:1/none:1', '', signal)) continue;
     };
     const code = await run(
       pull().then(
@@ -343,7 +343,7 @@ function givesLogs(world: () => ContractWorld): void {
     const stream = await run(engine.containerLogs(name, follow, over.signal));
     const reason = new Error('seen enough');
     const end = (async () => {
-      for await (const lines of stream) void lines;
+      for await (const _ of stream) continue;
     })().catch((error: unknown) => error);
     await world().pause();
     over.abort(reason);

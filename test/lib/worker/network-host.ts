@@ -32,7 +32,9 @@ export function makeHost(
   const repairs = new Set<string | undefined>();
   const metrics = {
     ...noMetrics,
-    counter: (_: unknown, kind?: string) => (by: number) => void (by > 0 && repairs.add(kind)),
+    counter: (_: unknown, kind?: string) => (by: number) => {
+      if (by > 0) repairs.add(kind);
+    },
   };
   /** Whether the remote task had a route, each time that a change of routes was announced. */
   const seenRoutes: boolean[] = [];

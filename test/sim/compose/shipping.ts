@@ -78,7 +78,9 @@ export class Shipping {
     return {
       engineImages: this.#client(node, life),
       imageArchives: new ImageArchiveFiles(disk, `${folder}/images`, uncompressed),
-      treeHost: this.on(node).trees.host(clock, async () => void (await disk.exists('/'))),
+      treeHost: this.on(node).trees.host(clock, async () => {
+        await disk.exists('/');
+      }),
     };
   }
 

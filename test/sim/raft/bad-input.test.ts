@@ -3,7 +3,7 @@
  * with absurd numbers or from future terms. All invariants must hold and the group must converge.
  * Byzantine messages, which no member can detect, may throw only the listed invariant errors.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { seededRandom } from '../../../common/pure/random.ts';
 import { RaftInvariantError } from '../../../manager/raft/invariant.ts';
@@ -75,14 +75,14 @@ function expectValid(member: ScriptMember, before: { term: number; commit: numbe
 }
 
 describe('a member in the middle of the life of a group, that hears whatever a message can say', () => {
-  test('takes it or says why not, and its state stays one that can be', () => {
+  test('takes it or says why not, and its state stays one that can be', async () => {
     const lives = fc.record({
       seed: fc.integer({ min: 1, max: 1000 }),
       steps: fc.integer({ min: 0, max: 300 }),
       who: fc.nat(),
       lies: fc.array(fc.tuple(anyMessage(1), fc.integer({ min: -1, max: 1 })), { maxLength: 10 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(lives, ({ seed, steps, who, lies }) => {
         const { world, chooser } = worldOf(seed);
         for (let step = 0; step < steps; step += 1) world.do(chooser.next());

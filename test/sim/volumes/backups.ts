@@ -101,7 +101,12 @@ export function simContainers(engine: FakeEngine, life: Incarnation): BackupCont
       };
       set(true);
       const forget = life.onEnd(() => set(false));
-      return { [Symbol.asyncDispose]: async () => void [set(false), forget()] };
+      return {
+        [Symbol.asyncDispose]: async () => {
+          set(false);
+          forget();
+        },
+      };
     },
     output: notSimulated,
     resumeLeftovers: async () => [],

@@ -83,7 +83,7 @@ describe('trouble', () => {
     const { engine, run } = makeWorld();
     const stream = await run(engine.events({ sinceMs: 0, filters: {} }, signal));
     const reading = (async () => {
-      for await (const event of stream) void event;
+      for await (const _ of stream) continue;
     })();
     engine.breakEvents();
     expect(await run(codeOf(reading))).toBe('engineUnavailable');
@@ -102,7 +102,7 @@ describe('trouble', () => {
     engine.addImage({ reference: 'slow', isLocal: false, pullMs: 5000 });
     expect(await run(codeOf(engine.inspectImage('slow:latest', signal)))).toBe('notFound');
     const pull = (async () => {
-      for await (const line of engine.pullImage('docker.io/library/slow', '', signal)) void line;
+      for await (const _ of engine.pullImage('docker.io/library/slow', '', signal)) continue;
     })();
     await run(pull);
     expect(clock.nowMs()).toBe(5000);

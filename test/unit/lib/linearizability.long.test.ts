@@ -1,7 +1,7 @@
 // Tests the linearizability checker: on histories with known verdicts, on all small register
 // histories against brute force, and on histories of an atomic register, both intact and with one
 // result changed.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { seededRandom, type Random } from '../../../common/pure/random.ts';
 import { checkHistory, explain, type Verdict } from '../../lib/linearizability/check.ts';
@@ -195,14 +195,14 @@ function isRead({ input, returned }: Step): boolean {
   return input.kind === 'read' && returned !== undefined;
 }
 
-test('what a register that is one has answered is always accepted, and what it cannot have answered never', () => {
+test('what a register that is one has answered is always accepted, and what it cannot have answered never', async () => {
   const histories = fc.record({
     seed: fc.integer(),
     count: fc.nat({ max: 60 }),
     clients: fc.integer({ min: 1, max: 5 }),
     openOneIn: fc.constantFrom(0, 5, 20),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(histories, (options) => {
       const history = atomicHistory(options);
       expect(verdictOf(history)).toEqual({ kind: 'linearizable' });
@@ -241,7 +241,7 @@ function isExplained(history: readonly Step[], state: number): boolean {
   });
 }
 
-test('small histories with any answers have the verdict that trying all orders has', () => {
+test('small histories with any answers have the verdict that trying all orders has', async () => {
   const number = fc.nat({ max: 2 });
   const call = fc.record({
     invokedAt: fc.nat({ max: 12 }),
@@ -262,7 +262,7 @@ test('small histories with any answers have the verdict that trying all orders h
     returned: isOpen && lasts > 3 ? undefined : { at: invokedAt + lasts, output },
   }));
   const seen = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 7 }), (history) => {
       const expected = isExplained(history, 0) ? 'linearizable' : 'not linearizable';
       seen.add(expected);

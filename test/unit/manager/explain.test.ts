@@ -1,5 +1,5 @@
 // Shows what `shoal explain` prints, by scripts, and that its verdicts and suggestions agree with the real scheduler.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Allocator } from '../../../manager/allocator/allocator.ts';
 import { GlobalDecider } from '../../../manager/orchestrator/global/global.ts';
@@ -126,7 +126,7 @@ function settle(rig) {
   }
 }
 
-test('a task fits on a node exactly when the scheduler would place it there', () => {
+test('a task fits on a node exactly when the scheduler would place it there', async () => {
   const seen = new Set();
   const property = fc.property(clusterShape, (shape) => {
     const group = placementOf(build(shape));
@@ -140,7 +140,7 @@ test('a task fits on a node exactly when the scheduler would place it there', ()
     }
     expect(group.Blocked).toBe(group.Nodes.every(({ Problems }) => Problems.length > 0));
   });
-  fc.assert(property, { numRuns: 150 });
+  await fc.assert(property, { numRuns: 150 });
   expect(seen.size).toBe(2);
 });
 
@@ -173,7 +173,7 @@ function follow(rig, web, { Description, Commands }) {
   }
 }
 
-test('each suggested change gets one more task placed', () => {
+test('each suggested change gets one more task placed', async () => {
   let followed = 0;
   const property = fc.property(clusterShape, (shape) => {
     const stuck = () => {
@@ -190,6 +190,6 @@ test('each suggested change gets one more task placed', () => {
       followed += 1;
     }
   });
-  fc.assert(property, { numRuns: 150 });
+  await fc.assert(property, { numRuns: 150 });
   expect(followed).toBeGreaterThan(10);
 });

@@ -67,7 +67,7 @@ export interface TcpHandles {
 }
 
 /** The major Node versions whose internal bindings this code was tested with. */
-const knownMajors: readonly string[] = ['24'];
+const knownMajors: readonly string[] = ['26'];
 /** The read count with which `onread` reports end of file (UV_EOF). */
 export const endOfFile = -4095;
 

@@ -61,7 +61,9 @@ export class PlaneHost implements AsyncDisposable {
       },
       metrics: {
         ...noMetrics,
-        counter: (_, kind) => (by) => void (by > 0 && this.repairs.add(kind ?? '')),
+        counter: (_, kind) => (by) => {
+          if (by > 0) this.repairs.add(kind ?? '');
+        },
         collector: (collect) => {
           this.#collect = collect;
           return () => undefined;

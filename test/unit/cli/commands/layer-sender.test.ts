@@ -246,7 +246,9 @@ describe('a stack token', () => {
 
 test('a push begins again if the manager has failed while the images were built', async () => {
   const faults = [new DaemonError(503, 'no leader')];
-  const before = async () => void (faults.length > 0 && (await Promise.reject(faults.pop())));
+  const before = async () => {
+    if (faults.length > 0) await Promise.reject(faults.pop());
+  };
   const sender = client(await holderOfOld(), { before });
   await expect(sender.stage(edited)).rejects.toThrow('no leader');
   expect(await sender.push(edited)).toBeLessThan(0.02 * layerBytes);

@@ -1,5 +1,5 @@
 // Shows that IPv4 texts are read strictly and that subnet arithmetic holds at both ends of the address space.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   firstAddress,
@@ -16,8 +16,8 @@ const address = fc.nat({ max: 2 ** 32 - 1 });
 const cidr = fc.record({ address, prefix: fc.nat({ max: 32 }) });
 
 describe('texts', () => {
-  test('what is written is read back', () => {
-    fc.assert(
+  test('what is written is read back', async () => {
+    await fc.assert(
       fc.property(cidr, (value) => {
         expect(parseIpv4(formatIpv4(value.address))).toBe(value.address);
         expect(parseCidr(formatCidr(value))).toEqual(value);
@@ -48,8 +48,8 @@ describe('subnets', () => {
     expect([firstAddress(all), lastAddress(all)]).toEqual([0, 2 ** 32 - 1]);
   });
 
-  test('two overlap when one contains the first address of the other', () => {
-    fc.assert(
+  test('two overlap when one contains the first address of the other', async () => {
+    await fc.assert(
       fc.property(cidr, cidr, (left, right) => {
         const isWithin =
           subnetContains(left, firstAddress(right)) || subnetContains(right, firstAddress(left));

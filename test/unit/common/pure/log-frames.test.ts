@@ -8,10 +8,10 @@ import { logFrame } from '../../../lib/cli/cli-objects.ts';
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 
-test('frames come out whole, however their bytes are cut', () => {
+test('frames come out whole, however their bytes are cut', async () => {
   const frame = fc.tuple(fc.constantFrom(1, 2, 3), fc.string({ maxLength: 40 }));
   const cuts = fc.array(fc.nat({ max: 600 }), { maxLength: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(frame, { maxLength: 8 }), cuts, (frames, at) => {
       const bytes = Buffer.concat(frames.map(([source, line]) => logFrame(line, source)));
       const ends = [0, ...at.filter((cut) => cut < bytes.length), bytes.length].toSorted(

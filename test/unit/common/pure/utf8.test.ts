@@ -8,9 +8,9 @@ const anyUnits = fc
   .map((units) => String.fromCharCode(...units));
 
 describe('encodeUtf8', () => {
-  test('writes every text as the platform does, lone surrogates as U+FFFD', () => {
+  test('writes every text as the platform does, lone surrogates as U+FFFD', async () => {
     const model = new TextEncoder();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(anyUnits, fc.string({ unit: 'binary' })), (text) => {
         expect([...encodeUtf8(text)]).toEqual([...model.encode(text)]);
         expect(utf8Length(text)).toBe(model.encode(text).length);
@@ -53,8 +53,8 @@ describe('decodeUtf8', () => {
       .map((bytes) => Uint8Array.from(bytes)),
   );
 
-  test('reads what the platform reads and refuses what it refuses', () => {
-    fc.assert(
+  test('reads what the platform reads and refuses what it refuses', async () => {
+    await fc.assert(
       fc.property(nearUtf8, (bytes) => {
         expect(readUtf8(bytes, 0, bytes.length)).toBe(modelText(bytes));
       }),

@@ -1,6 +1,6 @@
 // Shows that no address or port is ever given out twice, that network, gateway and broadcast addresses stay free, and that
 // all addresses of a subnet can be used.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
 import { Allocator } from '../../../../manager/allocator/allocator.ts';
@@ -43,11 +43,11 @@ function liveAddresses(rig: DeciderRig): string[] {
 }
 
 describe('addresses', () => {
-  test('are each held by one task while tasks come and go, whatever the budget', () => {
+  test('are each held by one task while tasks come and go, whatever the budget', async () => {
     const steps = fc.array(fc.record({ fail: fc.nat(), replicas: fc.nat({ max: 20 }) }), {
       maxLength: 15,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(steps, fc.constantFrom(1, 1000), (histories, rows) => {
         const rig = newRig('10.0.0.0/28');
         addService(rig, 'web', { replicas: '5', ports: '8080:80' });

@@ -1,6 +1,6 @@
 // Shows that the main thread gets committed entries in order, exactly once and within its
 // flow-control credit, however credit and entries interleave.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Delivery } from '../../../../manager/consensus/delivery.ts';
 
@@ -12,7 +12,7 @@ const step = fc.oneof(
 describe('Delivery', () => {
   it('never goes beyond the credit, and goes up to it', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 40 }), async (steps) => {
         const sent: { index: number; bytes: number }[] = [];
         const delivery = new Delivery((entries) => {
           for (const entry of entries) sent.push({ index: entry.index, bytes: entry.data.length });

@@ -1,6 +1,6 @@
 // Shows that Raft messages survive encoding and decoding, and that truncated or changed bytes are
 // either refused or decode to a valid message.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isShoalError } from '../../../../common/pure/errors.ts';
 import { fromWire, toWire } from '../../../../manager/consensus/peer-codec.ts';
@@ -35,8 +35,8 @@ const plainMessages = anyMessage(to)
   .map((one) => ({ ...one, vote: 0 }));
 
 describe('messages between members', () => {
-  it('come out as they went in, in their order', () => {
-    fc.assert(
+  it('come out as they went in, in their order', async () => {
+    await fc.assert(
       fc.property(fc.array(plainMessages, { maxLength: 5 }), (messages) => {
         expect(decode(encode(messages))).toEqual(messages);
       }),
@@ -49,9 +49,9 @@ describe('messages between members', () => {
     expect(decode(encode([sent]))).toEqual([sent]);
   });
 
-  it('that are cut off are refused, or end between two fields; that are changed are refused, or others', () => {
+  it('that are cut off are refused, or end between two fields; that are changed are refused, or others', async () => {
     let refused = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(plainMessages, fc.nat(), fc.nat(255), (one, at, byte) => {
         const whole = encode([one]);
         const changed = whole.with(at % whole.length, byte);

@@ -111,8 +111,9 @@ describe('shoal.http.tls=secret:NAME', () => {
     expect(rig.status('shop.test')).toMatchObject({ State: 'valid', Source: 'secret:pem' });
   });
 
-  const locked = { format: 'pem', cipher: 'aes-128-cbc', passphrase: 'word' };
-  const lockedKey = (type) => String(createPrivateKey(shop.keyPem).export({ ...locked, type }));
+  const locked = { format: 'pem', cipher: 'aes-128-cbc', passphrase: 'word' } as const;
+  const lockedKey = (type: 'pkcs8' | 'sec1') =>
+    createPrivateKey(shop.keyPem).export({ ...locked, type });
   const junk = '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n';
   test.each([
     ['it has no certificate', 'hunter2'],

@@ -1,6 +1,6 @@
 // Checks the control loop's invariants over random histories: scaling, removals, task failures and
 // node changes, with dropped change sets, lost responses and leader changes.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'vitest';
 import { NodeState } from '../../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../../proto/gen/specs.ts';
@@ -16,11 +16,12 @@ import {
 } from '../../../lib/deciders/decider-history.ts';
 import { allDeciders, LoopBench, type Fate } from '../../../lib/manager/loop-bench.ts';
 
-const fates = fc.infiniteStream(
+const fates = fc.iterator(
   fc.oneof(
     { weight: 12, arbitrary: fc.constant<Fate>('apply') },
     { weight: 1, arbitrary: fc.constantFrom<Fate>('drop', 'lose answer', 'lose set') },
   ),
+  { minLength: Infinity },
 );
 const step = fc.record({
   action: action.filter(({ kind }) => kind !== 'decide' && kind !== 'advance'),
@@ -50,7 +51,7 @@ async function calmDown(bench: LoopBench): Promise<void> {
   await bench.clock.advance(20_000);
 }
 
-const settles = fc.asyncProperty(
+const settles = fc.property(
   fc.array(step, { minLength: 5, maxLength: 40 }),
   fates,
   async (steps, stream) => {

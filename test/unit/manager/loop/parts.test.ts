@@ -1,5 +1,5 @@
 // Shows the parts of the control loop on their own: the queue, the budget, cluster time, and the stamping of ids.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { ClusterTime } from '../../../../manager/store/cluster-time.ts';
 import { Resync } from '../../../../manager/loop/resync.ts';
@@ -76,11 +76,11 @@ describe('the queue', () => {
     expect(keysIn(queue)).toEqual(['a']);
   });
 
-  test('wakes items in the order of their time, each at its earliest', () => {
+  test('wakes items in the order of their time, each at its earliest', async () => {
     const wakes = fc.array(
       fc.record({ key: fc.constantFrom('a', 'b', 'c', 'd'), atMs: fc.nat(50) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(wakes, fc.nat(60), (asked, nowMs) => {
         const queue = new WorkQueue();
         const earliest = new Map<string, number>();

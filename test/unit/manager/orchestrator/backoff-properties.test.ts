@@ -1,5 +1,5 @@
 // Compares the restart delays of random histories with a model that counts consecutive crashes.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { shownError } from '../../../../manager/orchestrator/slot/hold-reason.ts';
 import { TaskState } from '../../../../proto/gen/objects.ts';
@@ -16,8 +16,8 @@ const policy = fc.record({
   attempts: fc.constantFrom(0, 0, 4),
 });
 
-test('the delay doubles with each consecutive crash, and the attempts are counted as without it', () => {
-  fc.assert(
+test('the delay doubles with each consecutive crash, and the attempts are counted as without it', async () => {
+  await fc.assert(
     fc.property(policy, fc.array(life, { minLength: 4, maxLength: 14 }), (given, lives) => {
       const { delayMs, attempts } = given;
       const rig = new DeciderRig();

@@ -1,5 +1,5 @@
 // Runs the control loop on random stacks with failures, redeployments and changes of leader, and checks the start order.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { shownError } from '../../../../manager/orchestrator/slot/hold-reason.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
@@ -133,28 +133,24 @@ function isRunning(task) {
 test('no task starts or is replaced before its dependencies are met, and in the end all run', async () => {
   const members = fc.array(member, { minLength: count, maxLength: count });
   await fc.assert(
-    fc.asyncProperty(
-      members,
-      fc.array(step, { minLength: 30, maxLength: 60 }),
-      async (given, steps) => {
-        const stack = new Stack(given);
-        const all = given.map((_, at) => at);
-        for (const one of steps) await stack.take(one);
-        for (const at of all.filter((one) => stack.service(one) === undefined)) stack.deploy(at);
-        const isDone = (at) =>
-          stack.isMet(at) &&
-          stack
-            .tasks(at)
-            .filter(isLive)
-            .every((task) => isRunning(task) && task.revision === stack.service(at).current);
-        for (let round = 0; round < 100 && !all.every(isDone); round += 1) {
-          for (const at of all) await stack.take({ kind: 'work', at });
-          await stack.take({ kind: 'wait', at: 0 });
-        }
-        expect(all.filter(isDone)).toEqual(all);
-        await stack.bench.stop();
-      },
-    ),
+    fc.property(members, fc.array(step, { minLength: 30, maxLength: 60 }), async (given, steps) => {
+      const stack = new Stack(given);
+      const all = given.map((_, at) => at);
+      for (const one of steps) await stack.take(one);
+      for (const at of all.filter((one) => stack.service(one) === undefined)) stack.deploy(at);
+      const isDone = (at) =>
+        stack.isMet(at) &&
+        stack
+          .tasks(at)
+          .filter(isLive)
+          .every((task) => isRunning(task) && task.revision === stack.service(at).current);
+      for (let round = 0; round < 100 && !all.every(isDone); round += 1) {
+        for (const at of all) await stack.take({ kind: 'work', at });
+        await stack.take({ kind: 'wait', at: 0 });
+      }
+      expect(all.filter(isDone)).toEqual(all);
+      await stack.bench.stop();
+    }),
     { numRuns: 25 },
   );
 });

@@ -1,6 +1,6 @@
 // Checks over random histories that every decider converges at once, that no slot has two tasks
 // that should run, and that each service finally has its tasks or reports why not.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   action,
@@ -18,8 +18,8 @@ import { hasRoom } from '../../../../manager/scheduler/has-room.ts';
 import { DeciderRig } from '../../../lib/deciders/decider-rig.ts';
 
 describe('the deciders together', () => {
-  test('keep every slot to one wanted task, and settle on what was asked for', () => {
-    fc.assert(
+  test('keep every slot to one wanted task, and settle on what was asked for', async () => {
+    await fc.assert(
       fc.property(fc.array(action, { minLength: 20, maxLength: 120 }), (steps) => {
         const rig = newWorld(new DeciderRig());
         for (const step of steps) {
@@ -34,9 +34,9 @@ describe('the deciders together', () => {
     );
   });
 
-  test('have nothing to do in a scope that a pass over everything leaves out', () => {
+  test('have nothing to do in a scope that a pass over everything leaves out', async () => {
     const deciders = [new RestartDecider(), new ReaperDecider(), new UpdateDecider(hasRoom)];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(action, { minLength: 20, maxLength: 80 }), (steps) => {
         const rig = newWorld(new DeciderRig());
         for (const step of steps) {

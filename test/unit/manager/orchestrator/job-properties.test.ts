@@ -1,6 +1,6 @@
 // Runs jobs through random histories of reports, node failures, updates and passing time. New decider objects take every step, as after a
 // change of leader.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { systemCalendar } from '../../../../common/platform/calendar.ts';
 import { asId } from '../../../../common/pure/ids.ts';
@@ -91,7 +91,7 @@ function slotsOf(rig: DeciderRig, iteration: number) {
   return [...Map.groupBy(tasks, (task) => task.slot || task.nodeId).values()];
 }
 
-test('a job keeps to its limits, and its last run ends as its slots did', () => {
+test('a job keeps to its limits, and its last run ends as its slots did', async () => {
   const property = fc.property(job, history, (options, steps) => {
     const rig = newRig(options);
     const isGlobal = options.mode === 'global-job';
@@ -128,10 +128,10 @@ test('a job keeps to its limits, and its last run ends as its slots did', () => 
     if (completed.length < total) expect(latestRun(service)?.state).toBe(JobRunState.runFailed);
     expect(new Set(rig.tasks('job').map((task) => task.jobIteration)).size).toBeLessThanOrEqual(5);
   });
-  fc.assert(property, runs);
+  await fc.assert(property, runs);
 });
 
-test('a schedule fires once for a minute, never early, and leaves nothing due', () => {
+test('a schedule fires once for a minute, never early, and leaves nothing due', async () => {
   const overlap = fc.constantFrom('skip', 'replace', 'allow');
   const property = fc.property(job, overlap, history, (options, policy, steps) => {
     const rig = newRig({ ...options, schedule: '* * * * *', overlap: policy });
@@ -154,5 +154,5 @@ test('a schedule fires once for a minute, never early, and leaves nothing due', 
         expect(minuteOf(nextRunAtMs)).toBe(minuteOf(rig.fixture.wallMs) + 1);
     }
   });
-  fc.assert(property, runs);
+  await fc.assert(property, runs);
 });

@@ -1,6 +1,6 @@
 // Shows that drains and rebalances never lower the number of running replicas, whatever happens in between, and that a rebalance plan is
 // even, minimal and within the placement rules.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { runSteps } from '../../../../common/pure/steps.ts';
 import { rebalanceChange } from '../../../../manager/controlapi/moves/move-control.ts';
@@ -51,7 +51,7 @@ function watchMoves(rig: DeciderRig, seen: Set<string>): () => void {
   };
 }
 
-test('a move never stops a replica early, a slot has at most two tasks, and all moves end', () => {
+test('a move never stops a replica early, a slot has at most two tasks, and all moves end', async () => {
   const seen = new Set<string>();
   const step = fc.oneof(
     { weight: 6, arbitrary: action },
@@ -62,7 +62,7 @@ test('a move never stops a replica early, a slot has at most two tasks, and all 
       arbitrary: fc.record({ node: fc.constantFrom('n1', 'n2', 'n3'), isSuspect: fc.boolean() }),
     },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 30, maxLength: 100 }), (steps) => {
       const rig = new DeciderRig();
       const check = watchMoves(rig, seen);
@@ -159,8 +159,8 @@ test('a plan stays sound when the store changes after any of its steps', () => {
 
 const nodeCount = fc.integer({ min: 1, max: 3 });
 
-test('a rebalance evens a service out with the fewest moves', () => {
-  fc.assert(
+test('a rebalance evens a service out with the fewest moves', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 2, max: 14 }), nodeCount, nodeCount, (replicas, old, added) => {
       const rig = grownCluster([`replicas=${replicas}`], old, added);
       // The fullest nodes keep the remainder, and every task above a node's share has to move.
@@ -176,7 +176,7 @@ test('a rebalance evens a service out with the fewest moves', () => {
   );
 });
 
-test('the scheduler accepts every planned move, and no spread over zones gets worse', () => {
+test('the scheduler accepts every planned move, and no spread over zones gets worse', async () => {
   const rules = ['', 'max=2', 'cpus=1', 'ports=host:80:80', 'constraints=node.labels.zone==0'];
   const service = fc
     .tuple(fc.integer({ min: 1, max: 6 }), fc.constantFrom(...rules), fc.boolean())
@@ -185,7 +185,7 @@ test('the scheduler accepts every planned move, and no spread over zones gets wo
         `replicas=${replicas} order=start-first ${rule} ${isZoned ? 'spread=node.labels.zone' : ''}`,
     );
   const services = fc.array(service, { minLength: 1, maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(services, nodeCount, nodeCount, (specs, old, added) => {
       const rig = grownCluster(specs, old, added);
       const skews = () =>

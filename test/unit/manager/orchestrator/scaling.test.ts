@@ -1,6 +1,6 @@
 // Shows that scaling keeps exactly the requested number of slots, prefers the lowest slot numbers,
 // and removes tasks from the fullest node first.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { ServiceSlots } from '../../../../manager/orchestrator/replicated/service-slots.ts';
 import { slotsOf, type Slot } from '../../../../manager/orchestrator/slot/slot.ts';
@@ -52,8 +52,8 @@ function removeNaively(slots: readonly Slot[], count: number): number[] {
 }
 
 describe('scaling', () => {
-  test('down equals taking slots away one by one', () => {
-    fc.assert(
+  test('down equals taking slots away one by one', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 9 }),
         fc.array(fc.integer({ min: 1, max: 9 }), { maxLength: 4 }),
@@ -69,14 +69,14 @@ describe('scaling', () => {
     );
   });
 
-  test('is decided by what came and went as if all were looked at anew', () => {
+  test('is decided by what came and went as if all were looked at anew', async () => {
     const slots = slotsWith(9, [2, 7]);
     const step = fc.record({
       at: fc.nat({ max: 8 }),
       isGone: fc.boolean(),
       count: fc.nat({ max: 4 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step), (steps) => {
         const there = new Set(slots);
         const kept = slotsFrom(slots);

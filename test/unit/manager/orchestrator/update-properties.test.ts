@@ -1,7 +1,7 @@
 // Checks the invariants of rolling updates over random histories of failures, lost nodes, new specs
 // and rollbacks. The deciders use only the store, and a naive model counts the slots in progress
 // and the failures.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Allocator } from '../../../../manager/allocator/allocator.ts';
 import { ReaperDecider } from '../../../../manager/orchestrator/reaper/reaper.ts';
@@ -395,8 +395,8 @@ const examples: [Shape, Step[]][] = [
 ];
 
 describe('a rolling update', () => {
-  test('keeps to its workers, order and failures, and comes to an end', () => {
-    fc.assert(
+  test('keeps to its workers, order and failures, and comes to an end', async () => {
+    await fc.assert(
       fc.property(
         shape,
         fc.array(step, { minLength: 30, maxLength: 150, size: 'max' }),

@@ -1,5 +1,5 @@
 // Shows that updates keep their order, the per-node limit and an even spread, and make progress, while tasks are pending or nodes are short.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Allocator } from '../../../../manager/allocator/allocator.ts';
 import { GlobalDecider } from '../../../../manager/orchestrator/global/global.ts';
@@ -259,8 +259,8 @@ const history = fc.record({
   ),
 });
 
-test('after any history, a stop-first update keeps order, limit and parallelism and reaches every task', () => {
-  fc.assert(
+test('after any history, a stop-first update keeps order, limit and parallelism and reaches every task', async () => {
+  await fc.assert(
     fc.property(history, ({ nodes, replicas, limit, stopSeconds, changes }) => {
       const cluster = new Cluster(nodes, { ...limit, replicas });
       cluster.stopSeconds = stopSeconds;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Entry } from '../../../../manager/raft/entry.ts';
 import { RaftInvariantError } from '../../../../manager/raft/invariant.ts';
@@ -201,9 +201,9 @@ const contradictions: readonly string[] = [
 ].map((what) => `raft invariant broken: ${what}`);
 
 describe('whatever the storage says', () => {
-  it('the member starts, or says what contradicts itself; what starts has a state that can be', () => {
+  it('the member starts, or says what contradicts itself; what starts has a state that can be', async () => {
     let started = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(storages, (said) => {
         const options = { ...usualOptions, id: 1, trace: silentTrace, applied: said.applied };
         let node: RawNode | undefined;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { RaftInvariantError } from '../../../../manager/raft/invariant.ts';
 import { appendThread, applyThread, memberIdMax } from '../../../../manager/raft/member.ts';
@@ -174,9 +174,9 @@ function withinPromise(run: () => void): void {
 }
 
 describe('whatever comes, in whatever role', () => {
-  it.each(roles)('%s takes it or says why not, and what it says is well formed', (role) => {
+  it.each(roles)('%s takes it or says why not, and what it says is well formed', async (role) => {
     for (const options of [{}, { checkQuorum: true, uncommittedBytesMax: 3 }]) {
-      fc.assert(
+      await fc.assert(
         fc.property(fc.array(anyMessage(1), { maxLength: 8 }), (received) => {
           const member = memberAs(role, options);
           withinPromise(() => {
@@ -198,8 +198,8 @@ describe('whatever comes, in whatever role', () => {
     }
   });
 
-  it('a member that has nothing yet takes it or says why not', () => {
-    fc.assert(
+  it('a member that has nothing yet takes it or says why not', async () => {
+    await fc.assert(
       fc.property(fc.array(anyMessage(1), { maxLength: 8 }), (received) => {
         const member = new TestMember(1, { voters: [], options: { preVote: true } });
         withinPromise(() => {

@@ -1,6 +1,6 @@
 // Shows that placement matches a naive implementation and never overcommits a node, and that the
 // incrementally updated index matches a fresh one.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Allocator } from '../../../../manager/allocator/allocator.ts';
 import { ReplicatedDecider } from '../../../../manager/orchestrator/replicated/replicated.ts';
@@ -105,8 +105,8 @@ function nodesOf(tasks: readonly TaskRow[]): (string | undefined)[] {
 }
 
 describe('placement', () => {
-  test('equals that of a naive implementation, whatever the budget', () => {
-    fc.assert(
+  test('equals that of a naive implementation, whatever the budget', async () => {
+    await fc.assert(
       fc.property(cluster, fc.boolean(), (shape, isTight) => {
         const { rig, ids } = build(shape);
         const scheduler = new Scheduler();
@@ -117,8 +117,8 @@ describe('placement', () => {
     );
   });
 
-  test('never reserves more than a node has', () => {
-    fc.assert(
+  test('never reserves more than a node has', async () => {
+    await fc.assert(
       fc.property(cluster, (shape) => {
         const { rig, ids } = build(shape);
         for (const id of ids) rig.settle(new Scheduler(), `service/${id}`);
@@ -134,8 +134,8 @@ describe('placement', () => {
 });
 
 describe('the index', () => {
-  test('follows the view as if it were made anew', () => {
-    fc.assert(
+  test('follows the view as if it were made anew', async () => {
+    await fc.assert(
       fc.property(cluster, fc.array(fc.nat(), { maxLength: 30 }), (shape, picks) => {
         const { rig, ids } = build(shape);
         const followed = new NodeIndex();

@@ -1,6 +1,6 @@
 // Shows that the scheduler, which tries nodes in ranked order until one fits, picks the same nodes
 // as a full scan and gives the same reasons for unschedulable tasks.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Allocator } from '../../../../manager/allocator/allocator.ts';
 import { ReplicatedDecider } from '../../../../manager/orchestrator/replicated/replicated.ts';
@@ -205,10 +205,10 @@ function outcomeOf(view: StoreView, task: TaskRow | undefined): string {
   return isPlaced(task) ? task.nodeId : taskError(task, view);
 }
 
-test('the pick in kept order is the pick of a look at every node', () => {
+test('the pick in kept order is the pick of a look at every node', async () => {
   let refused = 0;
   let placed = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(cluster, fc.boolean(), (shape, isFollowed) => {
       const rig = new DeciderRig();
       for (const [at, { zone, rack, cpus }] of shape.nodes.entries()) {

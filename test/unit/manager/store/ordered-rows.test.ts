@@ -1,5 +1,5 @@
 // OrderedRows and Table against plain arrays and Maps: same rows, same order, and lists that never change once handed out.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { compareIds } from '../../../../manager/store/order.ts';
 import { OrderedRows } from '../../../../manager/store/ordered-rows.ts';
@@ -16,8 +16,8 @@ const changes = fc.array(
 );
 
 describe('OrderedRows', () => {
-  it('is a sorted list of the rows that were put and not removed', () => {
-    fc.assert(
+  it('is a sorted list of the rows that were put and not removed', async () => {
+    await fc.assert(
       fc.property(changes, (list) => {
         const rows = new OrderedRows<Row>(compareIds);
         const model = new Map<string, Row>();
@@ -70,8 +70,8 @@ describe('OrderedRows', () => {
 });
 
 describe('Table', () => {
-  it('holds what a Map holds', () => {
-    fc.assert(
+  it('holds what a Map holds', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.record({ key: fc.string({ maxLength: 3 }), isDelete: fc.boolean() })),
         (list) => {
@@ -91,12 +91,12 @@ describe('Table', () => {
     );
   });
 
-  it('is read as it was while it goes on', () => {
+  it('is read as it was while it goes on', async () => {
     // Use few keys, so that each changes often. Keys with the same suffix share a shard.
     const keys = fc.stringMatching(/^[a-d]-shard[0-4]$/);
     const step = fc.record({ key: keys, isDelete: fc.boolean() });
     const steps = fc.array(step, { size: 'medium' });
-    fc.assert(
+    await fc.assert(
       fc.property(steps, steps, (before, after) => {
         const table = new Table<string>();
         const take = ({ key, isDelete }: { key: string; isDelete: boolean }, row: string): void => {

@@ -1,6 +1,6 @@
 // Checks the store after random change sets: all members have the same state, indexes match the
 // tables, claims are unique, snapshots lose nothing, and the pending view predicts the store.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
 import type { ChangeSet } from '../../../../proto/gen/changeset.ts';
@@ -99,8 +99,8 @@ function sortedIds(rows: readonly TaskRow[], matches: (row: TaskRow) => boolean)
 }
 
 describe('any sequence of sets', () => {
-  it('gives every member the same state and the same outcomes', () => {
-    fc.assert(
+  it('gives every member the same state and the same outcomes', async () => {
+    await fc.assert(
       fc.property(anyEntries, (entries) => {
         const one = new StoreFixture();
         const two = new StoreFixture();
@@ -112,8 +112,8 @@ describe('any sequence of sets', () => {
     );
   });
 
-  it('leaves indexes that agree with the tables', () => {
-    fc.assert(
+  it('leaves indexes that agree with the tables', async () => {
+    await fc.assert(
       fc.property(anyEntries, (entries) => {
         const { view } = filled(entries);
         const tasks = [...view.tasks()];
@@ -145,8 +145,8 @@ describe('any sequence of sets', () => {
     );
   });
 
-  it('never gives one key to two owners', () => {
-    fc.assert(
+  it('never gives one key to two owners', async () => {
+    await fc.assert(
       fc.property(anyEntries, (entries) => {
         const { view } = filled(entries);
         const held = ['a', 'b'].flatMap((owner) =>
@@ -162,8 +162,8 @@ describe('any sequence of sets', () => {
     );
   });
 
-  it('is whole after a snapshot, and goes on alike', () => {
-    fc.assert(
+  it('is whole after a snapshot, and goes on alike', async () => {
+    await fc.assert(
       fc.property(anyEntries, anyEntries, fc.integer({ min: 1, max: 20 }), (first, more, slice) => {
         const fixture = filled(first);
         const other = restored(fixture.store, slice);
@@ -189,8 +189,8 @@ describe('any sequence of sets', () => {
     );
   });
 
-  it('is in a snapshot as it was at its cut, whatever is applied meanwhile', () => {
-    fc.assert(
+  it('is in a snapshot as it was at its cut, whatever is applied meanwhile', async () => {
+    await fc.assert(
       fc.property(anyEntries, anyEntries, (entries, later) => {
         const fixture = filled(entries);
         const applied = { ...fixture.store.applied };
@@ -204,8 +204,8 @@ describe('any sequence of sets', () => {
     );
   });
 
-  it('is told to a watcher event by event, from any revision', () => {
-    fc.assert(
+  it('is told to a watcher event by event, from any revision', async () => {
+    await fc.assert(
       fc.property(anyEntries, fc.nat(60), (entries, from) => {
         const fixture = new StoreFixture();
         const all: StoreEvent[] = [];
@@ -235,8 +235,8 @@ describe('any sequence of sets', () => {
 });
 
 describe('the pending view', () => {
-  it('shows what the store shows once the sets are applied', () => {
-    fc.assert(
+  it('shows what the store shows once the sets are applied', async () => {
+    await fc.assert(
       fc.property(anyEntries, fc.array(anySet, { maxLength: 12 }), (entries, sets) => {
         const fixture = filled(entries);
         const pending = new PendingView(fixture.store);
@@ -262,8 +262,8 @@ describe('the pending view', () => {
     );
   });
 
-  it('shows the store again once nothing is in flight, whatever others did meanwhile', () => {
-    fc.assert(
+  it('shows the store again once nothing is in flight, whatever others did meanwhile', async () => {
+    await fc.assert(
       fc.property(anyEntries, fc.array(anySet), anyEntries, (entries, sets, others) => {
         const fixture = filled(entries);
         const pending = new PendingView(fixture.store);
@@ -281,8 +281,8 @@ describe('the pending view', () => {
     );
   });
 
-  it('gives a key to one of two sets in flight', () => {
-    fc.assert(
+  it('gives a key to one of two sets in flight', async () => {
+    await fc.assert(
       fc.property(fc.array(anySet, { maxLength: 20 }), (sets) => {
         const fixture = new StoreFixture();
         const pending = new PendingView(fixture.store);

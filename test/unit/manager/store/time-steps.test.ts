@@ -1,5 +1,5 @@
 // What a step of cluster time does to the stored times.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 
@@ -100,9 +100,9 @@ test.each([yearMs, 5 * hourMs, -5 * hourMs, -yearMs])(
   },
 );
 
-test('any step back keeps the order of events, leaves none in the future, and can be undone', () => {
+test('any step back keeps the order of events, leaves none in the future, and can be undone', async () => {
   const span = fc.integer({ min: 1, max: 2_000_000_000 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uniqueArray(span, { maxLength: 80, size: 'max' }), span, (ages, byMs) => {
       const times = [0, ...ages].map((age) => startMs - age).toSorted((a, b) => a - b);
       const toMs = startMs - byMs;

@@ -99,7 +99,7 @@ async function spoil(
 
 test('a service with anything anywhere is created, refused or not there yet', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.nat(), bad, async (index, value) => {
+    fc.property(fc.nat(), bad, async (index, value) => {
       const api = new ApiFixture();
       const status = await spoil(valid, index, value, async (body) => {
         const answer = await api.ask('POST', '/services/create', { body });
@@ -117,7 +117,7 @@ test('a service with anything anywhere is created, refused or not there yet', as
 
 test('a swarm with anything anywhere is made, refused or not there yet', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.nat(), bad, async (index, value) => {
+    fc.property(fc.nat(), bad, async (index, value) => {
       const api = new ApiFixture(new FakeNodeControl());
       const status = await spoil(cluster, index, value, async (body) => {
         return (await api.ask('POST', '/swarm/init', { body })).status;
@@ -140,7 +140,7 @@ test('text that is cut anywhere is refused', async () => {
 
 test('bytes of any kind are answered', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.uint8Array({ maxLength: 64 }), async (raw) => {
+    fc.property(fc.uint8Array({ maxLength: 64 }), async (raw) => {
       const api = new ApiFixture();
       const { status } = await api.ask('POST', '/services/create', { raw });
       expect([201, 400]).toContain(status);

@@ -42,10 +42,7 @@ test('the end of one source ends the stream and the others, after what was offer
 
 test('a reader that leaves ends the sources', async () => {
   const ended: string[] = [];
-  for await (const piece of mergeStreams([waiting('a', ended), waiting('b', ended)], never)) {
-    void piece;
-    break;
-  }
+  for await (const _ of mergeStreams([waiting('a', ended), waiting('b', ended)], never)) break;
   expect(ended.sort()).toEqual(['a', 'b']);
 });
 

@@ -64,8 +64,8 @@ describe.each(messageNames)('%s', (name) => {
   const { create, encode, decode } = codecOf(name);
   const values = messageArbitrary(name);
 
-  test('comes back from its bytes as it was', () => {
-    fc.assert(
+  test('comes back from its bytes as it was', async () => {
+    await fc.assert(
       fc.property(values, (value) => {
         const bytes = encode(value);
         expect(decode(bytes)).toStrictEqual(value);
@@ -87,8 +87,8 @@ describe.each(messageNames)('%s', (name) => {
     expect(encode(create(value))).toStrictEqual(laterField);
   });
 
-  test('is refused, or a prefix of itself, when cut at any byte', () => {
-    fc.assert(
+  test('is refused, or a prefix of itself, when cut at any byte', async () => {
+    await fc.assert(
       fc.property(values, (value) => {
         const bytes = encode(value);
         const step = Math.max(1, Math.floor(bytes.length / 200));
@@ -100,9 +100,9 @@ describe.each(messageNames)('%s', (name) => {
     );
   });
 
-  test('only ever fails as corrupt on mutated bytes', () => {
+  test('only ever fails as corrupt on mutated bytes', async () => {
     const mutation = fc.tuple(fc.nat(), fc.integer({ min: 0, max: 255 }));
-    fc.assert(
+    await fc.assert(
       fc.property(
         values,
         fc.array(mutation, { minLength: 1, maxLength: 4 }),
@@ -117,8 +117,8 @@ describe.each(messageNames)('%s', (name) => {
     );
   });
 
-  test('only ever fails as corrupt on arbitrary bytes', () => {
-    fc.assert(
+  test('only ever fails as corrupt on arbitrary bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         decodeOrRefuse(decode, bytes);
       }),

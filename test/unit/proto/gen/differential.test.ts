@@ -66,8 +66,8 @@ describe.each(messageNames)('%s', (name) => {
   const type = root.lookupType(`shoal.${name}`);
   const { encode, decode } = codecOf(name);
 
-  test('is read by protobufjs as it was written here', () => {
-    fc.assert(
+  test('is read by protobufjs as it was written here', async () => {
+    await fc.assert(
       fc.property(messageArbitrary(name), (value) => {
         const read = type.toObject(type.decode(encode(value)), { longs: Number, bytes: Array });
         expect(read).toEqual(toPlain(name, value));
@@ -76,8 +76,8 @@ describe.each(messageNames)('%s', (name) => {
     );
   });
 
-  test('is read here as protobufjs wrote it', () => {
-    fc.assert(
+  test('is read here as protobufjs wrote it', async () => {
+    await fc.assert(
       fc.property(messageArbitrary(name), (value) => {
         const written = type.encode(type.fromObject(toPlain(name, value))).finish();
         const read = decode(Uint8Array.from(written));

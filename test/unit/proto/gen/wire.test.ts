@@ -17,8 +17,8 @@ function readZigzag(bytes: Uint8Array): number {
 }
 
 describe('sint64', () => {
-  test('comes back as it was, for every safe integer', () => {
-    fc.assert(
+  test('comes back as it was, for every safe integer', async () => {
+    await fc.assert(
       fc.property(fc.maxSafeInteger(), (value) => {
         expect(readZigzag(zigzag(value))).toBe(value);
       }),

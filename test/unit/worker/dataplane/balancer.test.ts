@@ -1,5 +1,5 @@
 // Where the next connection goes: even spread, no endpoint twice for one connection, health learned from failed connects.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { Balancer, type BalancedEndpoint } from '../../../../worker/dataplane/balancer.ts';
@@ -150,7 +150,7 @@ describe('Balancer', () => {
     expect([...balancer.busy()].map(({ target }) => target.taskId)).toEqual(['t9']);
   });
 
-  it('chooses as a naive reading of its rules does', () => {
+  it('chooses as a naive reading of its rules does', async () => {
     const step = fc.oneof(
       fc.record({ kind: fc.constant('pick' as const) }),
       fc.record({ kind: fc.constant('close' as const), which: fc.nat() }),
@@ -158,7 +158,7 @@ describe('Balancer', () => {
       fc.record({ kind: fc.constant('follow' as const), first: fc.nat(3), count: fc.nat(5) }),
       fc.record({ kind: fc.constant('wait' as const), ms: fc.nat(2_000) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
         const balancer = balancerOf(3);
         const model = new NaiveModel(targets(3));

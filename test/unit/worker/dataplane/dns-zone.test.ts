@@ -1,6 +1,6 @@
 // Shows which cluster DNS names a container can resolve, and that incremental updates give the same
 // answers as a full state.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { objectName } from '../../../../cli/compose/translate/names.ts';
 import { newNetworkUpdate, type EndpointSet } from '../../../../proto/gen/dispatcher.ts';
@@ -295,7 +295,7 @@ describe('DnsZone', () => {
     expect(ask(zone, '127.50.0.7', 'db.1.a')).toBe('forward');
   });
 
-  it('answers after any differences as a zone built from the final state does', () => {
+  it('answers after any differences as a zone built from the final state does', async () => {
     const ids = [1, 2, 3];
     const change = fc.record({
       id: fc.constantFrom(...ids),
@@ -312,7 +312,7 @@ describe('DnsZone', () => {
     const sources = [onFront, ...ids.map((id) => `127.50.${id}.1`)];
     const answers = (zone: DnsZone) =>
       sources.map((source) => names.map((name) => ask(zone, source, name)));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change), (changes) => {
         const zone = zoneOf();
         const state = new Map<string, EndpointSet>();

@@ -386,7 +386,7 @@ describe('the sink for service names', () => {
 describe('the end of a task’s connections', () => {
   async function connected(stage: Stage): Promise<StreamPeer> {
     const net = stage.network.host('a', ['10.0.0.1']);
-    await net.listen({ kind: 'tcp', host: '', port: 80 }, (stream) => void new StreamPeer(stream));
+    await net.listen({ kind: 'tcp', host: '', port: 80 }, (stream) => new StreamPeer(stream));
     const dialled = stage.network
       .host('client', ['192.168.0.9'])
       .dial({ kind: 'tcp', host: '192.168.0.1', port: 8080 }, never);

@@ -1,14 +1,14 @@
 // Shows that frames between the daemon and the proxy are decoded however the stream is chunked.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { concatBytes } from '../../../../common/pure/bytes.ts';
 import { encodeFrame, FrameReader } from '../../../../worker/proxy/frames.ts';
 import { maxProxyFrameBytes } from '../../../../worker/proxy/frames.ts';
 
 describe('FrameReader', () => {
-  it('gives back what was framed, wherever the stream is cut', () => {
+  it('gives back what was framed, wherever the stream is cut', async () => {
     const payloads = fc.array(fc.uint8Array({ maxLength: 50 }), { maxLength: 8 });
-    fc.assert(
+    await fc.assert(
       fc.property(payloads, fc.array(fc.nat(20)), (sent, cuts) => {
         const all = concatBytes(sent.map((payload) => encodeFrame(payload)));
         const reader = new FrameReader();

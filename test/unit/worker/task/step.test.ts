@@ -247,8 +247,8 @@ const anyFacts: fc.Arbitrary<TaskStepInput> = fc.record({
 });
 
 describe('every step', () => {
-  test('only moves forward, or says once why the task is stopped', () => {
-    fc.assert(
+  test('only moves forward, or says once why the task is stopped', async () => {
+    await fc.assert(
       fc.property(anyFacts, (before) => {
         const step = stepTask(before);
         if (step.report === undefined) return;
@@ -261,8 +261,8 @@ describe('every step', () => {
     );
   });
 
-  test('never starts or prepares what is over, what failed, or what is to stop', () => {
-    fc.assert(
+  test('never starts or prepares what is over, what failed, or what is to stop', async () => {
+    await fc.assert(
       fc.property(anyFacts, (before) => {
         const isWanted =
           before.state <= TaskState.running &&
@@ -274,8 +274,8 @@ describe('every step', () => {
     );
   });
 
-  test('stops only what runs', () => {
-    fc.assert(
+  test('stops only what runs', async () => {
+    await fc.assert(
       fc.property(anyFacts, (before) => {
         if (stepTask(before).action === 'stop') expect(before.container?.state).toBe('running');
       }),

@@ -197,7 +197,9 @@ test('a stream waits for a manager that is slow to shake hands', async () => {
 });
 
 test('a lost connection is an error, not the end of the bytes', async () => {
-  const { far, nearServer } = await rig(async (stream) => void (await stream.read()));
+  const { far, nearServer } = await rig(async (stream) => {
+    await stream.read();
+  });
   using stream = await open(far);
   await nearServer[Symbol.asyncDispose]();
   await expect(stream.read()).rejects.toMatchObject({ code: 'unavailable' });
@@ -235,7 +237,12 @@ test('closing a stream with unread bytes does not look like their end', async ()
 });
 
 test("workers' streams leave room for those of managers", async () => {
-  const { far, v } = await rig(async (stream) => void (await stream.read()), ['manager', 'worker']);
+  const { far, v } = await rig(
+    async (stream) => {
+      await stream.read();
+    },
+    ['manager', 'worker'],
+  );
   for (let count = 0; count < maxNodeWorkerStreams; count += 1) stack.use(await open(v));
   await expect(open(v)).rejects.toMatchObject({ code: 'tooBusy' });
   stack.use(await open(far));

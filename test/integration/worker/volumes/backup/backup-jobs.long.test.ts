@@ -159,7 +159,9 @@ async function startContainer(name: string, isTask = true): Promise<string> {
   const labels = [`-l${taskLabels.nodeId}=node`, `-l${taskLabels.taskId}=task-${name}`];
   const options = ['-d', '--network=none', `-v${name}:/data`, ...(isTask ? labels : [])];
   const id = await docker('run', ...options, busyboxImage, 'sleep', '600');
-  onTestFinished(async () => void (await docker('rm', '-f', id)));
+  onTestFinished(async () => {
+    await docker('rm', '-f', id);
+  });
   return id;
 }
 
@@ -240,7 +242,9 @@ for line in sys.stdin: page[:] = line.strip().encode(); print(flush=True)`;
     await writeFile(join(name, 'file'), 'readable');
     await writeFile(join(name, 'broken'), '');
     await run('mount', ['--bind', `/proc/${process.pid}/clear_refs`, join(name, 'broken')]);
-    onTestFinished(async () => void (await run('umount', [join(name, 'broken')])));
+    onTestFinished(async () => {
+      await run('umount', [join(name, 'broken')]);
+    });
     await expect(client('gaps').backUp({ name, ...home }, signal)).rejects.toThrow(
       /restic could not read every file: .*broken/,
     );
@@ -299,7 +303,9 @@ for line in sys.stdin: page[:] = line.strip().encode(); print(flush=True)`;
     ).rejects.toMatchObject({ code: 'permissionDenied' });
     const data = join(root, 'full/data');
     await run('mount', ['-t', 'tmpfs', '-o', 'size=64k', 'tmpfs', data]);
-    onTestFinished(async () => void (await run('umount', [data])));
+    onTestFinished(async () => {
+      await run('umount', [data]);
+    });
     await run('dd', ['if=/dev/urandom', `of=${volume.directory}/large`, 'bs=1M', 'count=1']);
     await expect(client('full').backUp({ name: 'full', ...home }, signal)).rejects.toMatchObject({
       code: 'diskFull',

@@ -64,7 +64,9 @@ async function start(mounts, script = 'sleep 600') {
     '-c',
     script,
   );
-  onTestFinished(async () => void (await docker('rm', '-f', id)));
+  onTestFinished(async () => {
+    await docker('rm', '-f', id);
+  });
   return id;
 }
 

@@ -9,5 +9,7 @@ export async function mountDisk(path: string, type: 'ext4' | 'xfs', size = '2G')
   const script = `mkdir -p "$0"; truncate -s ${size} "$0.img"; mkfs.${type} -q "$0.img"
     mount -o loop "$0.img" "$0"; rm -rf "$0.img" "$0/lost+found"`;
   await run('sh', ['-ec', script, path]);
-  onTestFinished(async () => void (await run('umount', ['-l', path])));
+  onTestFinished(async () => {
+    await run('umount', ['-l', path]);
+  });
 }

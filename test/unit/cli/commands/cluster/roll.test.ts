@@ -375,7 +375,9 @@ describe('the lock', () => {
     const rig = new RollRig();
     const ages = [];
     rig.node('m2').taskState = 'stopping';
-    rig.onRequest = () => void (rig.lock && ages.push(rig.nowMs - Date.parse(rig.lock.UpdatedAt)));
+    rig.onRequest = () => {
+      if (rig.lock) ages.push(rig.nowMs - Date.parse(rig.lock.UpdatedAt));
+    };
     expect(await rig.run(reboot)).toContain('after 5m');
     expect(Math.max(...ages)).toBeLessThan(60_000);
   });

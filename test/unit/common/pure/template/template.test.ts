@@ -184,12 +184,12 @@ test.each([
   expect(() => run(source)).toThrow(message);
 });
 
-test('any sequence of tokens gives a result or a template error', () => {
+test('any sequence of tokens gives a result or a template error', async () => {
   const tokens =
     `{{ }} {{- -}} if else end range with break $ $x := = , | ( ) . .a nil 1 -1 1.5 "a" "%*[2]q" é \\
     and eq lt len index slice printf js json split`.split(/\s+/);
   const action = fc.array(fc.constantFrom(...tokens), { maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(action, { maxLength: 3 }), (actions) => {
       try {
         expect(run(actions.map((each) => `{{${each.join(' ')}}}`).join(''))).toBeTypeOf('string');

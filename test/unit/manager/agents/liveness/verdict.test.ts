@@ -1,6 +1,6 @@
 // Shows when nodes count as down: scripts that drive the liveness table, and properties of the verdict.
 import { readdirSync, readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 
 import { judgeNodes } from '../../../../../manager/agents/liveness/verdict.ts';
@@ -123,26 +123,26 @@ const anyCluster = fc
   .map((nodes) => nodes.map((node, index) => ({ ...node, nodeId: ids[index] })));
 
 /** Checks every node of random clusters, with the time that the verdict gives it after its last heartbeat. */
-function forEveryNode(check, clusters = anyCluster) {
+async function forEveryNode(check, clusters = anyCluster) {
   const property = fc.property(clusters, (nodes) => {
     const verdicts = judgeNodes(nodes, nowMs);
     for (const node of nodes)
       check({ node, nodes, graceMs: verdicts.get(node.nodeId).downAtMs - node.heardAtMs });
   });
-  fc.assert(property, { numRuns: 1000 });
+  await fc.assert(property, { numRuns: 1000 });
 }
 
-test('no reports keep a node up beyond 30 s, three heartbeats or a new leader’s grace', () => {
-  forEveryNode(({ node, graceMs }) => {
+test('no reports keep a node up beyond 30 s, three heartbeats or a new leader’s grace', async () => {
+  await forEveryNode(({ node, graceMs }) => {
     const { periodMs, notBeforeMs, heardAtMs } = node;
     expect(graceMs).toBeLessThanOrEqual(Math.max(30_000, 3 * periodMs, notBeforeMs - heardAtMs));
     expect(heardAtMs + graceMs).toBeGreaterThanOrEqual(notBeforeMs);
   });
 });
 
-test('a node gets three heartbeats, or 4 s if it can be asked and more than one worker reports it', () => {
+test('a node gets three heartbeats, or 4 s if it can be asked and more than one worker reports it', async () => {
   let hurried = 0;
-  forEveryNode(({ node, nodes, graceMs }) => {
+  await forEveryNode(({ node, nodes, graceMs }) => {
     const accusers = nodes.filter((one) => one !== node && one.silentSinceMs.has(node.nodeId));
     const isReported = accusers.length > 1 || accusers.some(({ isManager }) => isManager);
     const mayHurry = isReported && node.reportsProbes && node.canBeAsked && node.periodMs === 5000;
@@ -152,31 +152,31 @@ test('a node gets three heartbeats, or 4 s if it can be asked and more than one 
   expect(hurried).toBeGreaterThan(0);
 });
 
-test('a node that answers the probes of a live peer gets 30 s', () => {
+test('a node that answers the probes of a live peer gets 30 s', async () => {
   const witness = { nodeId: 'witness', heardAtMs: nowMs, answering: ids };
   const clusters = anyCluster.map((nodes) => [...nodes, { ...nodes[0], ...witness }]);
-  forEveryNode(({ node, graceMs }) => {
+  await forEveryNode(({ node, graceMs }) => {
     const isJudged = node.reportsProbes && node.nodeId !== witness.nodeId;
     expect(graceMs).toBeGreaterThanOrEqual(isJudged ? 30_000 : 0);
   }, clusters);
 });
 
-test('if over a third of the nodes, and more than one, are silent, each of them gets 30 s', () => {
+test('if over a third of the nodes, and more than one, are silent, each of them gets 30 s', async () => {
   const isSilent = ({ heardAtMs, periodMs }) => nowMs - heardAtMs >= 2 * periodMs;
-  forEveryNode(({ node, nodes, graceMs }) => {
+  await forEveryNode(({ node, nodes, graceMs }) => {
     const areMany = nodes.filter(isSilent).length > Math.max(1, nodes.length / 3);
     expect(graceMs).toBeGreaterThanOrEqual(areMany && isSilent(node) ? 30_000 : 0);
   });
 });
 
-test('the order of the nodes does not matter', () => {
+test('the order of the nodes does not matter', async () => {
   const property = fc.property(anyCluster, (nodes) => {
     expect(judgeNodes(nodes.toReversed(), nowMs)).toEqual(judgeNodes(nodes, nowMs));
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
-test('a node whose daemon lags accuses no peer', () => {
+test('a node whose daemon lags accuses no peer', async () => {
   const property = fc.property(anyCluster, (nodes) => {
     const judged = (change) =>
       judgeNodes(
@@ -185,5 +185,5 @@ test('a node whose daemon lags accuses no peer', () => {
       );
     expect(judged({ isLagging: true })).toEqual(judged({ silentSinceMs: new Map() }));
   });
-  fc.assert(property);
+  await fc.assert(property);
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   decodeRecord,
@@ -96,21 +96,21 @@ function expectRecordOrNone(frame: PlainFrame): void {
 }
 
 describe('a record of the log', () => {
-  it('is read as it was written', () => {
-    fc.assert(
+  it('is read as it was written', async () => {
+    await fc.assert(
       fc.property(records, (record) => {
         expect(decodeRecord(encodeRecord(record))).toEqual(record);
       }),
     );
   });
 
-  it('any bytes are one or none', () => {
-    fc.assert(fc.property(frames, expectRecordOrNone), { numRuns: 2000 });
+  it('any bytes are one or none', async () => {
+    await fc.assert(fc.property(frames, expectRecordOrNone), { numRuns: 2000 });
   });
 
-  it('with bytes changed or cut off is another one or none', () => {
+  it('with bytes changed or cut off is another one or none', async () => {
     const damage = fc.record({ at: fc.nat(), byte: fc.nat(255), length: fc.nat() });
-    fc.assert(
+    await fc.assert(
       fc.property(records, fc.array(damage, { minLength: 1, maxLength: 4 }), (record, damages) => {
         const frame = encodeRecord(record);
         let payload = frame.payload.slice();
@@ -124,8 +124,8 @@ describe('a record of the log', () => {
     );
   });
 
-  it('any bytes are the header of a frame or none', () => {
-    fc.assert(
+  it('any bytes are the header of a frame or none', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), fc.nat(120), (bytes, offset) => {
         expect(readFrameHeader(bytes, offset)).toBe(undefined);
       }),
@@ -133,7 +133,7 @@ describe('a record of the log', () => {
     );
   });
 
-  it('a header whose frame does not fit, or that knows flags of its own, is none, though its check holds', () => {
+  it('a header whose frame does not fit, or that knows flags of its own, is none, though its check holds', async () => {
     const headers = fc.record({
       length: fc.oneof(fc.nat(120), fc.constantFrom(2 ** 31, 2 ** 32 - 1)),
       type: fc.constantFrom(...Object.values(FrameType)),
@@ -142,7 +142,7 @@ describe('a record of the log', () => {
       term: counts,
       nonce: bytesOf(nonceBytes),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(headers, fc.nat(40), (header, offset) => {
         const bytes = new Uint8Array(offset + frameHeaderBytes + 64);
         sealFrame(bytes, offset, header, 0);

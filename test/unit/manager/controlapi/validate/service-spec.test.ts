@@ -253,10 +253,10 @@ describe('a service spec is fine', () => {
     expect(verdict(() => checkServiceSpec(spec))).toBe('fine');
   });
 
-  test('or not in time that grows with the name or image only a little', () => {
+  test('or not in time that grows with the name or image only a little', async () => {
     const name = `${'a'.repeat(31)}${'-'.repeat(31)}!`;
     expect(verdict(() => checkServiceSpec(service({ name })))).toContain('DNS name component');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.stringMatching(/^[a-z.:/@_-]{0,200}$/), (text) => {
         expect(typeof isImageReference(`${text}!`)).toBe('boolean');
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { message } from '../../../../../manager/raft/message.ts';
 import { groupOf } from '../../../../lib/raft/network.ts';
@@ -29,8 +29,8 @@ const proposals = fc.array(
 describe('whatever bytes are proposed as a change of the configuration', () => {
   it.each([false, true])(
     'all members that have applied them have the same configuration (validation off: %s)',
-    (disableConfChangeValidation) => {
-      fc.assert(
+    async (disableConfChangeValidation) => {
+      await fc.assert(
         fc.property(proposals, (proposed) => {
           const group = groupOf(3, { disableConfChangeValidation });
           group.elect(1);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   decodeConfChange,
@@ -31,16 +31,16 @@ const changes: fc.Arbitrary<ConfChange> = fc.record({
 });
 
 describe('changes of the configuration as bytes', () => {
-  it('come back as what they were', () => {
-    fc.assert(
+  it('come back as what they were', async () => {
+    await fc.assert(
       fc.property(changes, (change) => {
         expect(decodeConfChange(encodeConfChange('EntryConfChangeV2', change))).toEqual(change);
       }),
     );
   });
 
-  it('in the first form exactly one change without transition comes back, and nothing else', () => {
-    fc.assert(
+  it('in the first form exactly one change without transition comes back, and nothing else', async () => {
+    await fc.assert(
       fc.property(changes, (change) => {
         const isSingle =
           change.changes.length === 1 && change.transition === 'ConfChangeTransitionAuto';
@@ -50,7 +50,7 @@ describe('changes of the configuration as bytes', () => {
     );
   });
 
-  it('any bytes are a change or none, and a change has only one writing', () => {
+  it('any bytes are a change or none, and a change has only one writing', async () => {
     const types = fc.constantFrom('EntryNormal', 'EntryConfChange', 'EntryConfChangeV2');
     const data = fc.oneof(
       fc.uint8Array({ maxLength: 40 }),
@@ -62,7 +62,7 @@ describe('changes of the configuration as bytes', () => {
         )
         .map(([transition, type, id]) => Uint8Array.of(transition, type, ...id)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(types, data, (type, bytes) => {
         const change = decodeConfChange({ type, data: bytes });
         if (change === undefined) return;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type {
   ChangeType,
@@ -96,8 +96,8 @@ function majorities(config: Config): readonly ReadonlySet<number>[] {
 }
 
 describe('changes of a configuration', () => {
-  it('touch nothing that was given, whether they succeed or not', () => {
-    fc.assert(
+  it('touch nothing that was given, whether they succeed or not', async () => {
+    await fc.assert(
       fc.property(configs, change, (base, one) => {
         const before = confStateOf(base.config);
         const members = [...base.progress.entries()].map(([id, { isLearner }]) => [id, isLearner]);
@@ -111,8 +111,8 @@ describe('changes of a configuration', () => {
     );
   });
 
-  it('never throw, and always leave a voter', () => {
-    fc.assert(
+  it('never throw, and always leave a voter', async () => {
+    await fc.assert(
       fc.property(configs, change, (base, one) => {
         const result = applyConfChange(base, one);
         if (result.ok) expect(result.config.voters.incoming.size).toBeGreaterThan(0);
@@ -122,8 +122,8 @@ describe('changes of a configuration', () => {
     );
   });
 
-  it('give the voters that a plain list gives', () => {
-    fc.assert(
+  it('give the voters that a plain list gives', async () => {
+    await fc.assert(
       fc.property(configs, fc.array(single, { maxLength: 5 }), (base, changes) => {
         const joint = enterJoint(base, changes, false);
         const plain = votersNaively([...base.config.voters.incoming], changes);
@@ -138,8 +138,8 @@ describe('changes of a configuration', () => {
     );
   });
 
-  it('keep a member in common to any majority before and any majority after (thesis, §4.1)', () => {
-    fc.assert(
+  it('keep a member in common to any majority before and any majority after (thesis, §4.1)', async () => {
+    await fc.assert(
       fc.property(configs, change, (base, one) => {
         const result = applyConfChange(base, one);
         if (!result.ok) return;
@@ -152,8 +152,8 @@ describe('changes of a configuration', () => {
     );
   });
 
-  it('made twice are made once', () => {
-    fc.assert(
+  it('made twice are made once', async () => {
+    await fc.assert(
       fc.property(configs, single, (base, one) => {
         const once = simpleChange(base, [one]);
         if (!once.ok) return;
@@ -164,8 +164,8 @@ describe('changes of a configuration', () => {
     );
   });
 
-  it('a joint configuration that is left has the incoming voters, and the learners to be', () => {
-    fc.assert(
+  it('a joint configuration that is left has the incoming voters, and the learners to be', async () => {
+    await fc.assert(
       fc.property(configs, fc.array(single, { maxLength: 5 }), (base, changes) => {
         const joint = enterJoint(base, changes, true);
         if (!joint.ok) return;
@@ -204,8 +204,8 @@ describe('changes of a configuration', () => {
 });
 
 describe('a stored configuration', () => {
-  it('is restored as it was stored, whatever changes made it', () => {
-    fc.assert(
+  it('is restored as it was stored, whatever changes made it', async () => {
+    await fc.assert(
       fc.property(configs, ({ config, progress }) => {
         const stored = confStateOf(config);
         const result = restored(stored);
@@ -246,7 +246,7 @@ describe('a stored configuration', () => {
     expect(restored(state).ok).toBe(false);
   });
 
-  it('of any lists whatever is restored exactly, or refused', () => {
+  it('of any lists whatever is restored exactly, or refused', async () => {
     const ids = fc.array(fc.integer({ min: 0, max: 4 }), { maxLength: 4 });
     const states = fc.record({
       voters: ids,
@@ -255,7 +255,7 @@ describe('a stored configuration', () => {
       learnersNext: ids,
       autoLeave: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(states, (state) => {
         const result = restored(state);
         if (!result.ok) return;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { entriesBytes, limitBytes, type Entry } from '../../../../../manager/raft/entry.ts';
 import { RaftInvariantError } from '../../../../../manager/raft/invariant.ts';
@@ -133,8 +133,8 @@ describe('the log', () => {
     expect(verdicts).toEqual([false, true, true, false, true]);
   });
 
-  it('slices are those of a plain list, whatever is stable, compacted and allowed', () => {
-    fc.assert(
+  it('slices are those of a plain list, whatever is stable, compacted and allowed', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.string({ maxLength: 12 }), { minLength: 1, maxLength: 8 }),
         fc.nat(8),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   committedByBoth,
@@ -39,8 +39,8 @@ function votedNaively(voters: readonly number[], votes: Readonly<Record<string, 
 }
 
 describe('majorities', () => {
-  it('commit what more than half have, as counted by hand', () => {
-    fc.assert(
+  it('commit what more than half have, as counted by hand', async () => {
+    await fc.assert(
       fc.property(voterSets, indexes, (voters, acked) => {
         const found = committedByMajority(new Set(voters), (id) => acked[id]);
         expect(found).toBe(committedNaively(voters, acked));
@@ -48,9 +48,9 @@ describe('majorities', () => {
     );
   });
 
-  it('vote as counted by hand', () => {
+  it('vote as counted by hand', async () => {
     const votes = fc.dictionary(fc.constantFrom('1', '2', '3', '4', '5', '6', '7'), fc.boolean());
-    fc.assert(
+    await fc.assert(
       fc.property(voterSets, votes, (voters, given) => {
         const cast = new Map(Object.entries(given).map(([id, vote]) => [Number(id), vote]));
         expect(votedByMajority(new Set(voters), cast)).toBe(votedNaively(voters, given));
@@ -58,8 +58,8 @@ describe('majorities', () => {
     );
   });
 
-  it('once won or lost, no further vote changes that', () => {
-    fc.assert(
+  it('once won or lost, no further vote changes that', async () => {
+    await fc.assert(
       fc.property(voterSets, fc.array(fc.boolean(), { maxLength: 8 }), (voters, given) => {
         let before = 'VotePending';
         const cast = new Map<number, boolean>();
@@ -73,8 +73,8 @@ describe('majorities', () => {
     );
   });
 
-  it('any two of one configuration share a member', () => {
-    fc.assert(
+  it('any two of one configuration share a member', async () => {
+    await fc.assert(
       fc.property(
         voterSets,
         fc.array(fc.boolean(), { minLength: 8, maxLength: 8 }),
@@ -92,8 +92,8 @@ describe('majorities', () => {
 });
 
 describe('joint majorities', () => {
-  it('commit what both halves commit, whichever is which', () => {
-    fc.assert(
+  it('commit what both halves commit, whichever is which', async () => {
+    await fc.assert(
       fc.property(voterSets, voterSets, indexes, (incoming, outgoing, acked) => {
         const voters = { incoming: new Set(incoming), outgoing: new Set(outgoing) };
         const swapped = { incoming: voters.outgoing, outgoing: voters.incoming };

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { RaftInvariantError } from '../../../../../manager/raft/invariant.ts';
 import { Inflights } from '../../../../../manager/raft/tracker/inflights.ts';
@@ -25,7 +25,7 @@ describe('what is under way to a follower', () => {
     expect(() => inflights.add(2, 1)).toThrow(RaftInvariantError);
   });
 
-  it('is as a plain list would be', () => {
+  it('is as a plain list would be', async () => {
     const steps = fc.array(
       fc.oneof(
         fc.record({ add: fc.integer({ min: 0, max: 3 }), bytes: fc.integer({ min: 0, max: 9 }) }),
@@ -34,7 +34,7 @@ describe('what is under way to a follower', () => {
       ),
       { maxLength: 60 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (taken) => {
         const limits = { messagesMax: 5, bytesMax: 20 };
         let inflights = new Inflights(limits);

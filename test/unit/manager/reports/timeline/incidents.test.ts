@@ -26,7 +26,10 @@ function lead(rig, problems = () => []) {
   const parts = { proposer, clock, newSetId: proposer.newSetId, log: new KeptLog(), problems };
   const stop = new AbortController();
   const ended = new ProblemRecorder(parts, rig.fixture.term).run(stop.signal).catch(String);
-  const resign = async () => (stop.abort(), void (await ended));
+  const resign = async () => {
+    stop.abort();
+    await ended;
+  };
   onTestFinished(resign);
   const pass = async (seconds) => {
     await clock.advance(seconds * 1000);

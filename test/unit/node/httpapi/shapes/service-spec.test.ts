@@ -150,8 +150,8 @@ const serviceSpec = fc
   .map(newServiceSpec);
 
 describe('a service spec', () => {
-  test('comes back from JSON as the same bytes', () => {
-    fc.assert(
+  test('comes back from JSON as the same bytes', async () => {
+    await fc.assert(
       fc.property(serviceSpec, (spec) => {
         expect(encodeServiceSpec(throughJson(spec))).toEqual(encodeServiceSpec(spec));
       }),

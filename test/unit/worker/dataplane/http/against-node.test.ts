@@ -208,7 +208,9 @@ async function readResponseWithNode(input: Buffer): Promise<Message[]> {
 
 function messageOf(start: string, incoming: IncomingMessage): Message {
   incoming.on('error', () => undefined);
-  return incoming.complete ? { start, body: incoming.read()?.toString('latin1') ?? '' } : { start };
+  return incoming.complete
+    ? { start, body: incoming.read(incoming.readableLength)?.toString('latin1') ?? '' }
+    : { start };
 }
 
 function socketWith(input: Buffer): Duplex {

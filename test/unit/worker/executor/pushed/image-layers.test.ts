@@ -47,7 +47,9 @@ test.each([0, 1])(
   async (prunes) => {
     const n1 = node(node());
     let reads = 0;
-    n1.engine.tag = async () => void (reads <= prunes && n1.engine.images.clear());
+    n1.engine.tag = async () => {
+      if (reads <= prunes) n1.engine.images.clear();
+    };
     await n1.server.load(first.id, () => ((reads += 1), first.save()), signal);
     n1.engine.images.clear();
     expect([await n1.ensure(first), reads]).toEqual([first.id, prunes + 1]);

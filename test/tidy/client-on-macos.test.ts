@@ -1,4 +1,4 @@
-// The client also runs on Node.js 22.12 and on macOS, which the other quick tests do not use.
+// The client also runs on macOS, which the other quick tests do not use.
 import { mkdtempDisposableSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
@@ -7,16 +7,12 @@ import { expect, test } from 'vitest';
 import { bundleClient } from '../../deploy/bundle/bundle.ts';
 import { root } from './repository.ts';
 
-/** What the types of Node.js 24 allow, and Node.js 22.12 lacks. */
-const newerApis =
-  /\b(?:await using |using \w+=|(?:Async)?DisposableStack|mkdtempDisposable|RegExp\.escape|Promise\.try|Error\.isError|Float16Array|URLPattern|DurationFormat|createZstd(?!Decompress\?\.\()|zstd[CD]|execve|[gs]et\w*CACertificates|setGlobalProxyFromEnv|SocketAddress\.parse|randomUUIDv7|convertProcessSignalToExitCode)/g;
 const linuxOnly =
   /(?:Program|outputOrNothing)\(\s*'(?:flock|setsid|timeout|stat|readlink|sha256sum|getent|ip|ss)'|\(\s*['`]\/(?:proc|sys|dev\/shm)\//g;
 
-test('the built client uses nothing that Node.js 22 or macOS lacks', async () => {
+test('the built client uses nothing that macOS lacks', async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'shoal-client-'));
-  const [{ code, modules }] = (await bundleClient(join(folder.path, 'shoal.cjs'))).output;
-  expect(code.match(newerApis)).toBeNull();
+  const [{ modules }] = (await bundleClient(join(folder.path, 'shoal.cjs'))).output;
   const sources = Object.keys(modules).filter((path) => path.endsWith('.ts'));
   expect(sources).toContain(join(root, 'cli/main.ts'));
   const found = sources.flatMap((path) =>
