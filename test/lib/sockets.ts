@@ -134,9 +134,9 @@ export async function exchange(port: number, text: string): Promise<string> {
   return await readAll(socket);
 }
 
-/** Reads a socket as text until the peer closes it. */
+/** Reads a socket as text until the peer ends its side. A half-open socket stays writable. */
 export async function readAll(socket: Socket): Promise<string> {
   let received = '';
-  for await (const chunk of socket) received += String(chunk);
+  for await (const chunk of socket.iterator({ destroyOnReturn: false })) received += String(chunk);
   return received;
 }

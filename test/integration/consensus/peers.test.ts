@@ -138,7 +138,12 @@ function opened(context: SecureContext): OpenStream {
   const client = new Client(
     places.of(1).address,
     ChannelCredentials.createFromSecureContext(context, { checkServerIdentity: () => undefined }),
-    { ...raftChannelOptions, 'grpc.max_send_message_length': -1 },
+    {
+      ...raftChannelOptions,
+      'grpc.max_send_message_length': -1,
+      // Node.js refuses an IP address as the server name.
+      'grpc.ssl_target_name_override': 'peer',
+    },
   );
   const stream = client.makeClientStreamRequest<Uint8Array, PeerAnswer>(
     messagesMethod.path,
