@@ -184,11 +184,7 @@ describe('TLS', () => {
       (name) => `GET / HTTP/1.1\r\nHost: ${name}.test\r\n\r\n`,
     );
     const text = await readAll(resumed.end(requests.join('')));
-    expect(text.match(/(?<=HTTP\/1.1 )\d+/g)).toEqual([
-      '200',
-      maxVersion === 'TLSv1.2' ? '200' : '421',
-      '421',
-    ]);
+    expect(text.match(/(?<=HTTP\/1.1 )\d+/g)).toEqual(['200', '421', '421']);
   });
 
   it('redirects plain HTTP, except for a pending challenge', async () => {

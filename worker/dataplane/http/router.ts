@@ -198,7 +198,7 @@ export class Router {
     if (serverName === undefined) return undefined;
     if (!this.#table.hasTls(host)) return refusal(421, 'no route with TLS for this host');
     if (host === serverName) return undefined;
-    // A CDN may send no server name, or the node's. Node also reports none for a resumed TLS 1.2 session.
+    // A CDN may send no server name, or the node's.
     if (!this.#table.hasTls(serverName) || this.#table.defaultFor(serverName) !== undefined)
       return undefined;
     // A browser reuses an HTTP/2 connection for the other names of its certificate.
