@@ -92,7 +92,7 @@ export class MachineCluster implements AsyncDisposable {
     await Promise.all(machines.map((machine) => this.join(machine)));
   }
 
-  /** Gives the managers the bundle of this checkout, one at a time. @returns a function that does so for a machine */
+  /** Gives the managers the package of this checkout, one at a time. @returns a function that does so for a machine */
   async upgrade(): Promise<(machine: WorkerMachine) => Promise<void>> {
     const files = `${this.files}-upgraded`;
     await this.#install(files);
@@ -104,8 +104,12 @@ export class MachineCluster implements AsyncDisposable {
       await until('the managers have a leader', () => this.swarm.agreedLeader());
     }
     return async (machine) => {
+      const put = (part: string) =>
+        machine.put(join(files, 'usr/lib/shoal', part), `/usr/lib/shoal/${part}`);
+      // Copying Node.js is slow under emulation, so the old daemon runs meanwhile.
+      await put('runtime');
       await machine.must('systemctl stop shoal');
-      await machine.put(join(files, 'usr/lib/shoal/build'), '/usr/lib/shoal/build');
+      for (const part of ['cli', 'build']) await put(part);
       await machine.must('sync; systemctl start --no-block shoal');
     };
   }
