@@ -19,6 +19,11 @@ services:
 volumes: { data: }
 `;
 
+const migration = `services:
+  migrate: { image: myapp, command: "true", restart: "no" }
+  tool: { depends_on: { migrate: { condition: service_completed_successfully } } }
+`;
+
 export function runSteps(cluster: Cluster): void {
   const must = (line: string) => cluster.must(line, 'live');
   const codeOf = (service: string) => must(`shoal compose run --rm ${service} cat /code`);
@@ -77,6 +82,12 @@ export function runSteps(cluster: Cluster): void {
     expect(await must('shoal compose run --rm app cat /code 2>&1')).toMatch(
       /a rollback has replaced.*bad/s,
     );
+    await writeFile(cluster.path('live/migration.yaml'), migration);
+    const dependent = 'shoal compose -f compose.yaml -f migration.yaml run --rm tool true';
+    expect(await cluster.refusal(`echo n | script -qec '${dependent}' /dev/null`, 'live')).toMatch(
+      /give migrate the image that a rollback has replaced.*Continue\?/s,
+    );
+    expect(await must('shoal service ls')).not.toContain('live_migrate');
     await must('echo two >app/code');
     expect([await state(), await codeOf('app')]).toEqual(['two orders', 'two']);
   });
