@@ -33,6 +33,7 @@ describe('a request', () => {
     ],
     ['GET http://web.test/ HTTP/1.0\r\n\r\n', head()],
     [head().replace('test', 'test:'), head().replace('test', 'test:')],
+    [head('GET /', 'Connection: close keep-alive'), head()],
     [head('OPTIONS *'), head('OPTIONS *')],
     [head('GET  / '), head()],
     [head().replace('1.1', '1.2'), head()],
