@@ -1,29 +1,23 @@
 // Real daemons of the first release and of this version on the loopback: certificates in a mixed cluster, and an upgrade after expiry.
-import { execFileSync, spawnSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 
 import { shoalProgram } from '../../e2e/lib/shoal-node.ts';
+import { hasRelease, releases, unpackRelease } from '../../lib/releases.ts';
 import { daySeconds, ShiftedClock } from '../lib/shifted-clock.ts';
 import { MemberDaemon } from './lib/member-daemon.ts';
 
-const release = '6dc9ade';
-const root = resolve(import.meta.dirname, '..', '..', '..');
-const hasRelease =
-  spawnSync('git', ['-C', root, 'cat-file', '-e', `${release}^{commit}`]).status === 0;
+const release = releases.at(-1);
 
 function releasedProgram(): string {
   const directory = mkdtempSync(join(tmpdir(), 'shoal-release-'));
   onTestFinished(() => {
     rmSync(directory, { recursive: true });
   });
-  const archive = join(directory, 'release.tar');
-  execFileSync('git', ['-C', root, 'archive', '-o', archive, release]);
-  execFileSync('tar', ['-C', directory, '-xf', archive]);
-  symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));
+  unpackRelease(release, directory);
   return join(directory, 'cli', 'shoal');
 }
 
@@ -39,7 +33,7 @@ async function restart(node: MemberDaemon, program: string): Promise<void> {
   await node.start();
 }
 
-test.runIf(hasRelease)(
+test.runIf(hasRelease(release))(
   'certificates of the first release renew, and its nodes keep working',
   async () => {
     const old = releasedProgram();
