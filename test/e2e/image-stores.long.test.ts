@@ -341,6 +341,8 @@ test('the containerd store gets no damaged layer, however often its archive is d
     const openLowest = async () => await fs.open(`${folder}/entries/${(await files())[1]}`, 'r+');
     await using file = await vi.waitFor(openLowest, waiting);
     await file.write('damage', offset);
+    // The engine fails a prune while it removes a container.
+    await expect.poll(() => onEngine(1, 'ps', '-aq', '--filter', 'name=idle'), waiting).toBe('');
     await onEngine(1, 'system', 'prune', '-af');
     await manager.mustDocker('service', 'scale', '-d', 'idle=1');
     await expect.poll(() => running(1, 'idle'), waiting).toHaveLength(1);
