@@ -1,6 +1,8 @@
+import { canonicalTag } from '../../../common/pure/image-reference.ts';
 import { planQuestion } from '../../../proto/http/plan-questions.ts';
 import type { DeployRequest, Stack } from '../../../proto/http/stacks.ts';
 import type { ComposeProject } from '../../compose/load/load.ts';
+import { textAt } from '../../render/json-fields.ts';
 import { printable } from '../../render/text.ts';
 import type { CommandContext } from '../context.ts';
 import { buildAndPlan } from '../stack/build-and-plan.ts';
@@ -74,7 +76,10 @@ export async function shipServices(
     signal,
   );
   const offer = new SnapshotOffer(context, { plan, paths, flags });
-  const repeats = Services.filter(({ Name }) => images.withdrawn.has(Name)).map(({ Name }) =>
+  // A migration often has no `build`, and names the image that another service builds.
+  const repeats = Services.filter(({ Spec }) =>
+    images.withdrawn.has(canonicalTag(textAt(Spec, 'TaskTemplate', 'ContainerSpec', 'Image'))),
+  ).map(({ Name }) =>
     planQuestion(
       `repeat/${Name}`,
       `Your files give ${Name} the image that a rollback has replaced, and this runs it again.`,

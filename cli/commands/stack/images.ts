@@ -55,7 +55,7 @@ export class ProjectImages implements AsyncDisposable {
   #setup: Setup | undefined;
   #current = new Map<string, ListedImage>();
   #targets: readonly Target[] = [];
-  /** The services whose files are those of an image that a rollback has replaced. */
+  /** The canonical tags whose files are those of an image that a rollback has replaced. */
   readonly withdrawn: Set<string> = new Set();
 
   constructor(parts: ImageParts) {
@@ -323,7 +323,7 @@ export class ProjectImages implements AsyncDisposable {
     const others = held.filter(({ ID }, index) => ID !== ids?.[index]);
     if (others.length === 0) {
       if (held.some((image) => this.#parts.isWithdrawn?.(image)))
-        for (const { Name } of users) this.withdrawn.add(Name);
+        for (const tag of tags) this.withdrawn.add(canonicalTag(tag));
       return true;
     }
     const isWithdrawn = others.some((image) => this.#parts.isWithdrawn?.(image));
