@@ -7,7 +7,7 @@ export interface Peer {
   readonly address: string;
   /** The proxy's port that the client connected to. */
   readonly port: number;
-  /** The lower-case TLS server name. Undefined on a plain connection, and empty if the client has sent none or a resumed session has lost it. */
+  /** The lower-case TLS server name. Undefined on a plain connection, and empty if the client has sent none. */
   readonly serverName: string | undefined;
 }
 
