@@ -25,8 +25,11 @@ export async function hasDemoImage(engineSocket: string): Promise<boolean> {
   return (await callSocket(call)).status === 200;
 }
 
-/** Removes the image and the volume. The engine keeps what one of the user's own containers uses. */
-export async function removeDemoFiles(engineSocket: string): Promise<void> {
+/**
+ * Removes the image and the volume. The engine keeps what one of the user's own containers uses.
+ * @returns the engine's reason for each refusal
+ */
+export async function removeDemoFiles(engineSocket: string): Promise<readonly string[]> {
   const prefix = await versionPrefix(engineSocket);
   const names = member(
     await getJson(engineSocket, `${prefix}/images/${demoImage}/json`),
@@ -36,13 +39,17 @@ export async function removeDemoFiles(engineSocket: string): Promise<void> {
   const tags = (Array.isArray(names) ? names.map(String) : []).filter(
     (tag) => tag === demoImage || tag.startsWith('shoal-pushed:'),
   );
-  for (const path of [...tags.map((tag) => `/images/${tag}`), `/volumes/${demoVolume}`])
-    await callSocket({
+  const refusals: string[] = [];
+  for (const path of [...tags.map((tag) => `/images/${tag}`), `/volumes/${demoVolume}`]) {
+    const { status, text } = await callSocket({
       socketPath: engineSocket,
       method: 'DELETE',
       path: prefix + path,
       limitMs: 30_000,
     });
+    if (status >= 400 && status !== 404) refusals.push(String(member(JSON.parse(text), 'message')));
+  }
+  return refusals;
 }
 
 /**

@@ -137,7 +137,8 @@ async function stop(settings: Settings): Promise<void> {
   if (member(info, 'Swarm', 'LocalNodeState') !== 'inactive')
     await shoal(settings, ['leave', '--force']);
   await stopDaemon(settings);
-  await removeDemoFiles(settings.engineSocket);
+  for (const reason of await removeDemoFiles(settings.engineSocket))
+    say(`The engine keeps a part of the demo: ${reason}`);
   rmSync(settings.dataRoot, { recursive: true, force: true });
   say(`Stopped the daemon and removed ${settings.dataRoot}`);
 }

@@ -5,6 +5,7 @@ import { join, resolve } from 'node:path';
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
+import { demoImage } from '../../deploy/quickstart/demo-image.ts';
 import { startDockerd, type Dockerd } from '../integration/lib/dockerd.ts';
 import { runCommand, outputOf, type CommandResult } from './lib/clients.ts';
 import { curl } from './lib/traffic.ts';
@@ -104,7 +105,7 @@ test('starts a two-tier stack, changes no task when run again, keeps its count i
   const counts = [...third.matchAll(/: guest (\d+),/g)].map(([, text]) => Number(text));
   expect(counts.map((later) => later > count)).toEqual([true, true, true]);
 
-  outputOf(await run('stop.sh'));
+  expect(outputOf(await run('stop.sh'))).not.toContain('The engine keeps');
   expect(await hostState()).toEqual(before);
   await expect(access(join(directory, 'data'))).rejects.toThrow('ENOENT');
 });
@@ -115,7 +116,8 @@ test('runs only the web tier on a host whose nft does not work', async () => {
   const output = outputOf(await run('start.sh', path));
   expect(output).toContain('without its counter: this node cannot run overlay networks');
   expect(await curl(engine, 8080)).toContain('read the secret; there is no counter');
-  outputOf(await run('stop.sh', path));
+  await docker(engine.socketPath, `create --name mine ${demoImage}`);
+  expect(outputOf(await run('stop.sh', path))).toMatch(/The engine keeps .*: conflict: /);
 });
 
 test('says what to do when the engine that was named does not answer', async () => {
