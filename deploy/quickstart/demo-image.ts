@@ -35,9 +35,9 @@ export async function removeDemoFiles(engineSocket: string): Promise<readonly st
     await getJson(engineSocket, `${prefix}/images/${demoImage}/json`),
     'RepoTags',
   );
-  // `shoal push` has given the image a second tag.
+  // `shoal push` has given the image a second tag, and a daemon that was killed while it archived the image has left a third.
   const tags = (Array.isArray(names) ? names.map(String) : []).filter(
-    (tag) => tag === demoImage || tag.startsWith('shoal-pushed:'),
+    (tag) => tag === demoImage || /^shoal-pushed:|\/shoal-export:/.test(tag),
   );
   const refusals: string[] = [];
   for (const path of [...tags.map((tag) => `/images/${tag}`), `/volumes/${demoVolume}`]) {

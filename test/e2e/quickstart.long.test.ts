@@ -105,6 +105,8 @@ test('starts a two-tier stack, changes no task when run again, keeps its count i
   const counts = [...third.matchAll(/: guest (\d+),/g)].map(([, text]) => Number(text));
   expect(counts.map((later) => later > count)).toEqual([true, true, true]);
 
+  // On a slow machine, the kill above interrupts an export, which leaves such a tag.
+  await docker(engine.socketPath, `tag ${demoImage} 127.0.0.1:40000/shoal-export:${Date.now()}`);
   expect(outputOf(await run('stop.sh'))).not.toContain('The engine keeps');
   expect(await hostState()).toEqual(before);
   await expect(access(join(directory, 'data'))).rejects.toThrow('ENOENT');
