@@ -116,7 +116,7 @@ describe('dynamic ports', () => {
 });
 
 describe('the index', () => {
-  test('follows the view as if it were made anew', () => {
+  test('follows the view as if it were rebuilt', () => {
     const rig = newRig('10.0.0.0/28');
     const followed = new AllocationIndex();
     buildIndex(followed, rig.view);

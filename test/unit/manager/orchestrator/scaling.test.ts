@@ -69,7 +69,7 @@ describe('scaling', () => {
     );
   });
 
-  test('is decided by what came and went as if all were looked at anew', async () => {
+  test('is decided from added and removed tasks as from a full scan', async () => {
     const slots = slotsWith(9, [2, 7]);
     const step = fc.record({
       at: fc.nat({ max: 8 }),

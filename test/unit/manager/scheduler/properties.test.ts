@@ -134,7 +134,7 @@ describe('placement', () => {
 });
 
 describe('the index', () => {
-  test('follows the view as if it were made anew', async () => {
+  test('follows the view as if it were rebuilt', async () => {
     await fc.assert(
       fc.property(cluster, fc.array(fc.nat(), { maxLength: 30 }), (shape, picks) => {
         const { rig, ids } = build(shape);
