@@ -56,8 +56,13 @@ export function parseRequestHead(head: string): RequestHead | LocalResponse {
   const isMixed = text !== head && mixesLineEndings(head);
   if (isMixed && (bodyLength !== 0 || upgrade !== ''))
     return refusal(400, 'both CRLF and bare LF in the headers of a request with a body');
-  const keepsAlive = version === '1.1' && !isMixed && !fields.connection.includes('close');
+  const keepsAlive = version === '1.1' && !isMixed && !fields.connection.some(meansClose);
   return { method, target, authority, host, version, fields, bodyLength, upgrade, keepsAlive };
+}
+
+/** Node's parser also takes `close` for that option if another word follows it without a comma. */
+function meansClose(option: string): boolean {
+  return /^close(?:$|[ \t])/.test(option);
 }
 
 /** The switch may come in the middle of the body, from where on the proxy relays raw bytes. A chunked body could not survive that. */

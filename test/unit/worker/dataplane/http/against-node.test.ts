@@ -43,7 +43,6 @@ const tolerated = new RegExp(
     /[^\t\r\n -~\x80-\xff]/, // A control character.
     /[ \t]\r\n|;[ \t\r;]|[ \t];|[ \t]=|=[ \t]/, // White space at the end of a line or in a chunk extension, or an empty extension.
     /HTTP\/(?!1\.[01])\d\.\d|HTTP\/1\.[01] (?: |\d+\t)/, // Another version, or other white space in the status line.
-    /(?i:connection:[ \t]*close)[ \t]+[^ \t,\r]/, // An unknown option that begins with "close", which Node takes for that word.
   ]
     .map(({ source }) => source)
     .join('|'),

@@ -33,7 +33,6 @@ describe('a request', () => {
     ],
     ['GET http://web.test/ HTTP/1.0\r\n\r\n', head()],
     [head().replace('test', 'test:'), head().replace('test', 'test:')],
-    [head('GET /', 'Connection: close keep-alive'), head()],
     [head('OPTIONS *'), head('OPTIONS *')],
     [head('GET  / '), head()],
     [head().replace('1.1', '1.2'), head()],
@@ -66,6 +65,12 @@ describe('a request', () => {
     expect(statuses(await stage.send(head('GET /%00') + head('GET /%zz')))).toEqual([400, 400]);
     await stage.route([route([1]), route([1], { pathPrefix: '/admin' }, '*.test')]);
     expect(statuses(await stage.send(head('GET /a/../admin')))).toEqual([400]);
+  });
+
+  it('with a word after the option close is the last of its connection', async () => {
+    await using stage = await Stage.start(1);
+    const client = await stage.send(head('GET /', 'Connection: close keep-alive') + head());
+    expect([statuses(client), withoutForwarding(stage.task.text)]).toEqual([[200], head()]);
   });
 
   it('that ends with a spare CRLF does not begin another that times out', async () => {
