@@ -53,7 +53,8 @@ interface Networks {
 export class TrialNetwork {
   readonly #networks: Networks;
   readonly #clock: Clock;
-  #holders = 0;
+  /** The ring of each holder, by the id of its endpoint set. */
+  readonly #rings = new Map<string, string>();
 
   constructor(networks: Networks, clock: Clock) {
     this.#networks = networks;
@@ -77,6 +78,9 @@ export class TrialNetwork {
     { setId, ring, ready }: { setId: string; ring: readonly string[]; ready: () => void },
     signal: AbortSignal,
   ): Promise<void> {
+    // A node's address is its place in the ring, so two rings would give one address to two nodes.
+    if (this.#rings.values().some((other) => other !== ring.join()))
+      throw refused('another run of shoal doctor is testing a different set of nodes');
     const { plan, topology } = this.applied();
     const subnet = trialSubnet(topology, ring.length);
     const network = newNodeNetwork({
@@ -96,7 +100,7 @@ export class TrialNetwork {
       return [newNetworkMember({ id: nodeId, nodeId, addresses, serving: true })];
     });
     const put = [newEndpointSet({ serviceId: setId, serviceName: setId, members })];
-    this.#holders += 1;
+    this.#rings.set(setId, ring.join());
     try {
       await this.#networks.apply(newNetworkUpdate({ put }), signal);
       while (this.#networks.isRunning) {
@@ -105,7 +109,7 @@ export class TrialNetwork {
         await this.#clock.sleep(bridgeSpareMs / 3, signal);
       }
     } finally {
-      this.#holders -= 1;
+      this.#rings.delete(setId);
       // A node that has left its swarm must not set up its networks again.
       if (this.#networks.isRunning) await this.#remove(setId);
     }
@@ -114,7 +118,7 @@ export class TrialNetwork {
   async #remove(setId: string): Promise<void> {
     const { signal: never } = new AbortController();
     await this.#networks.apply(newNetworkUpdate({ remove: [setId] }), never);
-    if (this.#holders === 0) await this.#networks.release(trialNetworkId, never);
+    if (this.#rings.size === 0) await this.#networks.release(trialNetworkId, never);
   }
 }
 
