@@ -20,7 +20,7 @@ const projects: readonly Project[] = [
   { name: 'conformance', testTimeoutMs: 60_000, sequential: false },
   { name: 'sim', testTimeoutMs: 300_000, sequential: false },
   { name: 'integration', testTimeoutMs: 300_000, sequential: tier !== 'hosts' },
-  { name: 'e2e', testTimeoutMs: 300_000, sequential: true },
+  { name: 'e2e', testTimeoutMs: 300_000, sequential: tier !== 'hosts' },
   { name: 'bench', testTimeoutMs: 600_000, sequential: true },
 ];
 
