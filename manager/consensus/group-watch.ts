@@ -24,6 +24,9 @@ const standStepMs = 50;
  */
 const passOnEveryMs = 5 * 60_000;
 
+/** Election timeouts for which a leader with a full disk waits for a successor before it refuses proposals. */
+const handoverTimeouts = 4;
+
 /**
  * Election timeouts for which a leader's disk may stall before it counts as stuck. One write can
  * take a second during an image pull.
@@ -83,6 +86,8 @@ export class GroupWatch {
   #hangingMs: number | undefined;
   #hasAskedTransfer = false;
   #passedOnMs = Number.NEGATIVE_INFINITY;
+  /** When this leader began to wait for a successor because its disk is full. */
+  #handoverMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: GroupWatchParts) {
     this.#parts = parts;
@@ -159,16 +164,19 @@ export class GroupWatch {
 
   /**
    * Tries to transfer leadership because the leader's disk is full.
-   * @returns whether a transfer to another member, which may have space, is in progress.
+   * @returns whether another member, which may have space, could still take over: a follower may be catching up, or campaigning.
    */
   passOn(): boolean {
-    const { clock, electionMs } = this.#parts;
+    const { clock, electionMs, member, timing } = this.#parts;
+    if (member.voterProgress.length === 0) return false;
     const nowMs = clock.nowMs();
+    if (nowMs - this.#handoverMs >= passOnEveryMs) this.#handoverMs = nowMs;
     if (nowMs - this.#passedOnMs >= passOnEveryMs && this.#canDoWithoutThis) {
       this.#passedOnMs = nowMs;
+      this.#handoverMs = nowMs;
       this.transferToBest();
     }
-    return nowMs - this.#passedOnMs < electionMs;
+    return nowMs - this.#handoverMs < handoverTimeouts * electionMs + timing.lagMs;
   }
 
   /** Handles the exit of a member's process. If it was the leader, schedules an early election. */

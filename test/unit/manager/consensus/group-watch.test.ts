@@ -348,6 +348,35 @@ describe('a leader', () => {
     },
   );
 
+  it('that has no room refuses nothing while a follower is an entry behind', async () => {
+    const group = new ConsensusGroup({ changes: { segmentBytes: 128 * 512 } });
+    const first = await group.untilLeader();
+    const [slow = 0] = others(group, first);
+    await group.clock.advance(1000);
+    group.limitDisk(first, 0);
+    const propose = async (bytes: number) => {
+      const request = group.probe(first).propose('x'.repeat(bytes));
+      await group.clock.advance(100);
+      return group.probe(first).outcomeOf(request);
+    };
+    // The large entry is the first that does not fit, and the follower then lacks the small one.
+    let outcome;
+    do {
+      group.resumeDisk(slow);
+      await group.clock.advance(100);
+      group.hangDisk(slow);
+      expect(await propose(1)).toBe('committed');
+      outcome = await propose(4000);
+    } while (outcome === 'committed');
+    expect(outcome).toBe('dropped');
+    await group.clock.advance(1000);
+    expect(await propose(4000)).toBe('dropped');
+    group.resumeDisk(slow);
+    await group.clock.advance(100);
+    expect(await propose(4000)).toBe('dropped');
+    expect(await group.untilLeader()).not.toBe(first);
+  });
+
   it('without another voter goes on whatever its main does', async () => {
     const group = new ConsensusGroup({ members: 1 });
     const first = await group.untilLeader();
