@@ -12,6 +12,8 @@ interface Project {
   readonly testTimeoutMs: number;
   /** Runs one file at a time: for tests that start engines or measure time. */
   readonly sequential: boolean;
+  /** A file that runs alone after the others, also if they run side by side. */
+  readonly alone?: string;
 }
 
 const projects: readonly Project[] = [
@@ -20,15 +22,32 @@ const projects: readonly Project[] = [
   { name: 'conformance', testTimeoutMs: 60_000, sequential: false },
   { name: 'sim', testTimeoutMs: 300_000, sequential: false },
   { name: 'integration', testTimeoutMs: 300_000, sequential: tier !== 'hosts' },
-  { name: 'e2e', testTimeoutMs: 300_000, sequential: tier !== 'hosts' },
+  {
+    name: 'e2e',
+    testTimeoutMs: 300_000,
+    sequential: tier !== 'hosts',
+    // Its four hosts need both cores of a small machine.
+    alone: 'test/e2e/smoke.test.ts',
+  },
   { name: 'bench', testTimeoutMs: 600_000, sequential: true },
 ];
 
-function projectConfig(project: Project): TestProjectInlineConfiguration {
+function projectConfigs(project: Project): TestProjectInlineConfiguration[] {
+  const { name, sequential, alone } = project;
+  const files = testFiles(name, tier);
+  if (sequential || alone === undefined) return [projectConfig(project, files)];
+  const others = files.filter((file) => file !== alone);
+  return [
+    projectConfig(project, others),
+    projectConfig({ ...project, name: `${name}-alone`, sequential: true }, [alone]),
+  ];
+}
+
+function projectConfig(project: Project, include: string[]): TestProjectInlineConfiguration {
   return {
     test: {
       name: project.name,
-      include: testFiles(project.name, tier),
+      include,
       setupFiles: ['unit', 'sim', 'integration'].includes(project.name)
         ? ['test/fixed-seed.ts']
         : [],
@@ -52,7 +71,7 @@ export default defineConfig({
   test: {
     // vitest's default leaves one core idle, which is half of a small machine.
     maxWorkers: availableParallelism(),
-    projects: projects.map(projectConfig),
+    projects: projects.flatMap(projectConfigs),
     coverage: {
       provider: 'v8',
       include: ['{common,proto,manager,worker,node,cli}/**/*.ts'],

@@ -44,12 +44,12 @@ run_part() {
   say "$part $? $(($(date +%s) - started))" >>"$reports/parts.txt"
 }
 
-# run_project NAME [FILTER...]: does nothing if the project has no matching file in this tier.
+# run_project NAME [FILTER...]: runs the project and its part NAME-alone. Does nothing if they have no matching file in this tier.
 run_project() {
   project=$1
   shift
-  printf '%s\n' "$files" | grep -q "^\[$project\]" || return 0
-  run_part "$project" vitest run --project "$project" '--tagsFilter=!long' --reporter=default --reporter=./test/reporter.ts "$@"
+  printf '%s\n' "$files" | grep -q "^\[$project[]-]" || return 0
+  run_part "$project" vitest run --project "$project*" '--tagsFilter=!long' --reporter=default --reporter=./test/reporter.ts "$@"
 }
 
 reports=${SHOAL_TEST_REPORTS:-}
