@@ -362,6 +362,8 @@ export interface ContainerDetails {
   readonly Image: string;
   readonly ImageId?: string;
   readonly Hostname?: string;
+  /** The creation time in RFC 3339. */
+  readonly Created: string;
   readonly State: ContainerStateDetails;
   readonly Labels: StringMap;
   readonly HasMemoryLimit?: boolean;

@@ -192,7 +192,7 @@ export class LogCopier implements LogKeeper {
     if (count >= (tail ?? Infinity))
       await this.#addLoss(copy, `only the last ${tail} lines were kept`, log.createdAtMs, firstMs);
     else if (engineBytes > (rotationBytes(container) ?? Infinity))
-      if (firstMs > beginningMs(copy, firstMs) + startMs)
+      if (firstMs > beginningMs(container, firstMs) + startMs)
         await this.#addLoss(copy, 'the engine has rotated them', log.createdAtMs, firstMs);
   }
 
@@ -227,10 +227,10 @@ export class LogCopier implements LogKeeper {
   }
 }
 
-/** A task may wait long for its image. The engine reports only a container's last start, which earlier lines may precede. */
-function beginningMs({ container, log }: Copy, firstMs: number): number {
-  const startedMs = parseRfc3339(container.State.StartedAt) ?? Infinity;
-  return startedMs <= firstMs + startMs ? startedMs : log.createdAtMs;
+/** The engine reports only a container's last start. If earlier lines precede it, the container's creation stands for its first start. */
+function beginningMs({ Created, State }: ContainerDetails, firstMs: number): number {
+  const startedMs = parseRfc3339(State.StartedAt) ?? Infinity;
+  return startedMs <= firstMs + startMs ? startedMs : (parseRfc3339(Created) ?? 0);
 }
 
 function runOf({ Id, State }: ContainerDetails): string {

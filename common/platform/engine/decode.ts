@@ -114,6 +114,7 @@ export function readContainer(body: unknown): ContainerDetails {
     Image: textOf(member(body, 'Config'), 'Image'),
     ...(textOf(body, 'Image') !== '' && { ImageId: textOf(body, 'Image') }),
     Hostname: textOf(member(body, 'Config'), 'Hostname'),
+    Created: textOf(body, 'Created'),
     State: readState(member(body, 'State'), member(member(body, 'Config'), 'Healthcheck')),
     Labels: textMapOf(member(body, 'Config'), 'Labels'),
     LogConfig: { Type: textOf(logs, 'Type'), Config: textMapOf(logs, 'Config') },

@@ -105,6 +105,7 @@ function makesContainers(world: () => ContractWorld): void {
       });
       expect(details.State).toMatchObject({ Status: 'created', Pid: 0, ExitCode: 0, Error: '' });
       expect(details.State.Health).toBe('none');
+      expect(Date.parse(details.Created)).toBeGreaterThan(0);
     }
     const label = [`contract.name=${name}`];
     const listed = await run(engine.listContainers({ label }, signal));

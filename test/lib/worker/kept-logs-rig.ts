@@ -12,13 +12,17 @@ type Batches = () => Iterable<readonly ContainerLogLine[]>;
 
 /** A node's kept logs on a disk, with an engine whose logs are given. A container has the id of its task. */
 export function keptLogsRig(disk: Disk, clock: Clock, directory = '/worker') {
-  const containers = new Map<string, { LogConfig: object; StartedAt: string; batches: Batches }>();
+  const containers = new Map<
+    string,
+    { LogConfig: object; Created: string; StartedAt: string; batches: Batches }
+  >();
   const content = { assignments: new Map(), topology: { logPurges: new Array<PurgedStack>() } };
   const spare = { bytes: Infinity, inodes: Infinity };
   const engine = {
     reads: 0,
     inspectContainer: async (Id: string) => ({
       Id,
+      Created: containers.get(Id).Created,
       Labels: { 'com.docker.swarm.task.id': Id },
       State: {
         StartedAt: containers.get(Id).StartedAt,
@@ -38,7 +42,8 @@ export function keptLogsRig(disk: Disk, clock: Clock, directory = '/worker') {
   /** Keeps the log of a task of the stack `shop`, which the node then forgets. */
   const keep = async (taskId: string, batches: Batches, options = {}) => {
     const { service = 'web', urgency = 'background', specVersion = 1, ...rest } = options;
-    const { LogConfig = { Type: 'json-file', Config: {} }, startedAtMs = 1, ...policy } = rest;
+    const { LogConfig = { Type: 'json-file', Config: {} }, ...timed } = rest;
+    const { pulledAtMs = 1, startedAtMs = 1, ...policy } = timed;
     const keepsLogs = {
       keepMs: 7 * 86_400_000,
       maxBytes: 2 ** 30,
@@ -49,7 +54,8 @@ export function keptLogsRig(disk: Disk, clock: Clock, directory = '/worker') {
     const serviceLabels = new Map([['com.docker.stack.namespace', 'shop']]);
     const names = { taskId, serviceId: service, serviceName: `shop_${service}`, serviceLabels };
     content.assignments.set(taskId, newAssignment({ ...names, slot: 1, specVersion, keepsLogs }));
-    containers.set(taskId, { LogConfig, StartedAt: new Date(startedAtMs).toISOString(), batches });
+    const [Created, StartedAt] = [pulledAtMs, startedAtMs].map((ms) => new Date(ms).toISOString());
+    containers.set(taskId, { LogConfig, Created, StartedAt, batches });
     await keeping.logKeeper
       .keep(taskId, urgency, signal)
       .finally(() => content.assignments.delete(taskId));

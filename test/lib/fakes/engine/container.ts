@@ -24,6 +24,7 @@ export interface FakeContainer {
   imageVolumes: readonly string[];
   /** The container's position in the engine's order of creation. */
   readonly sequence: number;
+  readonly createdAtMs: number;
   status: ContainerStatus;
   /** True while a backup has frozen it. Its status stays `running`. */
   isPaused: boolean;
@@ -54,7 +55,7 @@ export interface FakeContainer {
 }
 
 export function newContainer(
-  given: Pick<FakeContainer, 'id' | 'name' | 'body' | 'sequence'>,
+  given: Pick<FakeContainer, 'id' | 'name' | 'body' | 'sequence' | 'createdAtMs'>,
 ): FakeContainer {
   const mode = given.body.HostConfig?.NetworkMode ?? 'default';
   const named = mode === 'default' ? 'bridge' : mode;
@@ -88,6 +89,7 @@ export function containerDetails(container: FakeContainer): ContainerDetails {
     Id: container.id,
     Name: `/${container.name}`,
     Image: container.body.Image,
+    Created: formatTime(container.createdAtMs),
     State: {
       Status: container.isPaused ? 'paused' : container.status,
       Pid: container.pid,

@@ -70,7 +70,14 @@ export class FakeContainers {
     if (other !== undefined) throw nameTaken(name, other.id);
     const sequence = this.#sequence;
     this.#sequence += 1;
-    const container = newContainer({ id: this.#options.newId(), name, body, sequence });
+    const createdAtMs = this.#options.clock.wallMs();
+    const container = newContainer({
+      id: this.#options.newId(),
+      name,
+      body,
+      sequence,
+      createdAtMs,
+    });
     this.#byId.set(container.id, container);
     this.#publish(container, 'create');
     return container;

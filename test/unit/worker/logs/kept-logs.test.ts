@@ -190,6 +190,7 @@ test('a rotation and a hurried copy are recorded as losses', async () => {
   await node.keep('b', noise(100, 2), { LogConfig });
   await node.keep('pulled', noise(50, 15), { LogConfig, startedAtMs: 49_000 });
   await node.keep('restarted', noise(60, 15), { LogConfig, startedAtMs: 70_000, service: 'x' });
+  await node.keep('both', noise(50, 15), { LogConfig, pulledAtMs: 49_000, startedAtMs: 70_000 });
   const single = { Type: 'json-file', Config: { 'max-size': '10m' } };
   await node.keep('short', () => [[line(100, 'up\n')]], { LogConfig: single });
   const many = () => [Array.from({ length: 20_005 }, (_, index) => line(index + 1, 'x\n'))];
