@@ -56,6 +56,11 @@ export const levels: readonly Level[] = [
     story:
       'The name of the cluster; the nodes that need a reboot; operations that wait for each other; the deletion of kept logs.',
   },
+  {
+    level: 8,
+    release: '0.8.0',
+    story: 'A release that runs a job or takes a one-way step requires its checkpoint.',
+  },
 ];
 
 /** The level that introduced each feature. Code gates a feature by its name here, never by a number. */
