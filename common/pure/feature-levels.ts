@@ -292,6 +292,8 @@ export const featureLevel = {
   keptLogs: 7,
   /** A restored volume records since when its data has lacked the runs of jobs. */
   missedSince: 7,
+  /** A release that runs a job or takes a one-way step fails without its checkpoint. */
+  neededCheckpoints: 8,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

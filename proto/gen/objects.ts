@@ -8923,7 +8923,7 @@ export interface StackReleases {
   readonly commands: readonly StackCommand[];
   /** The row exists only for the commands of a stack of `docker stack deploy`. */
   readonly isForCommands: boolean;
-  /** The stack was created with the feature `checkpoints`, so it gets automatic ones by default. */
+  /** Unused. Releases before 0.8.0 gave automatic checkpoints only to a stack with this mark. */
   readonly takesCheckpoints: boolean;
   /** The releases of a removed stack that a data rollback may need. The next release puts them back into the history. */
   readonly removed: readonly Release[];
@@ -9898,6 +9898,8 @@ export interface Checkpoint {
   /** Its release was rolled back before it had started a job, or changed any service. They need the feature `heldReleases`. */
   readonly ranNoJob: boolean;
   readonly changedNothing: boolean;
+  /** The release runs a job or takes a one-way step, so it fails without it. Its copy has no time limit. Needs the feature `neededCheckpoints`. */
+  readonly isNeeded: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -9919,6 +9921,7 @@ export function newCheckpoint(fields: Partial<Checkpoint> = {}): Checkpoint {
     pauseLimitMs: fields.pauseLimitMs ?? 0,
     ranNoJob: fields.ranNoJob ?? false,
     changedNothing: fields.changedNothing ?? false,
+    isNeeded: fields.isNeeded ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -9958,10 +9961,11 @@ export function writeCheckpoint(writer: Writer, value: Checkpoint): void {
   if (value.pauseLimitMs !== 0) writer.uint64(168, value.pauseLimitMs, 'Checkpoint.pauseLimitMs');
   if (value.ranNoJob) writer.bool(240, value.ranNoJob);
   if (value.changedNothing) writer.bool(248, value.changedNothing);
+  if (value.isNeeded) writer.bool(400, value.isNeeded);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const checkpointFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 20, 21, 30, 31];
+const checkpointFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 20, 21, 30, 31, 50];
 
 export function readCheckpoint(reader: Reader): Checkpoint {
   const value: Draft<Checkpoint> = {
@@ -9979,6 +9983,7 @@ export function readCheckpoint(reader: Reader): Checkpoint {
     pauseLimitMs: 0,
     ranNoJob: false,
     changedNothing: false,
+    isNeeded: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -10031,6 +10036,9 @@ export function readCheckpoint(reader: Reader): Checkpoint {
         break;
       case 248:
         value.changedNothing = reader.bool('changedNothing');
+        break;
+      case 400:
+        value.isNeeded = reader.bool('isNeeded');
         break;
       default:
         unknown = reader.skip(tag, checkpointFields, unknown);

@@ -106,6 +106,7 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
             ),
           dataRecords: answers.length > 0,
           checkpointLimits: history.some(({ checkpoint }) => checkpoint?.copyLimitMs),
+          neededCheckpoints: [...rest.removed, ...history].some((one) => one.checkpoint?.isNeeded),
           previews: preview !== undefined,
           stackCommands: commands.length > 0 || isForCommands,
           patientReleases: history.some((one) => one.isExtensible || one.isWithdrawn),
