@@ -59,7 +59,8 @@ export const levels: readonly Level[] = [
   {
     level: 8,
     release: '0.8.0',
-    story: 'A release that runs a job or takes a one-way step requires its checkpoint.',
+    story:
+      'A release that runs a job or takes a one-way step requires its checkpoint. A release records the way back from such a step.',
   },
 ];
 
@@ -294,6 +295,8 @@ export const featureLevel = {
   missedSince: 7,
   /** A release that runs a job or takes a one-way step fails without its checkpoint. */
   neededCheckpoints: 8,
+  /** A database whose new version fails before it has had a client returns to its old one. */
+  databaseReturns: 8,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

@@ -1684,6 +1684,8 @@ export interface ReadinessChecks {
   readonly sharesPorts: boolean;
   /** A task that has not run yet stays STARTING while this request gets a 5xx status. */
   readonly probe: RouteProbe | undefined;
+  /** The node reports `TaskReadiness.has_listened`. Until then, a task without a health check stays STARTING for up to a minute. */
+  readonly awaitsListener: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1700,6 +1702,7 @@ export function newReadinessChecks(fields: Partial<ReadinessChecks> = {}): Readi
     checksWhenListening: fields.checksWhenListening ?? false,
     sharesPorts: fields.sharesPorts ?? false,
     probe: fields.probe,
+    awaitsListener: fields.awaitsListener ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1742,10 +1745,11 @@ export function writeReadinessChecks(writer: Writer, value: ReadinessChecks): vo
     writeRouteProbe(writer, value.probe);
     writer.finish(mark);
   }
+  if (value.awaitsListener) writer.bool(10080, value.awaitsListener);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const readinessChecksFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 590, 750];
+const readinessChecksFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 590, 750, 1260];
 
 export function readReadinessChecks(reader: Reader): ReadinessChecks {
   const value: Draft<ReadinessChecks> = {
@@ -1758,6 +1762,7 @@ export function readReadinessChecks(reader: Reader): ReadinessChecks {
     checksWhenListening: false,
     sharesPorts: false,
     probe: undefined,
+    awaitsListener: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1802,6 +1807,9 @@ export function readReadinessChecks(reader: Reader): ReadinessChecks {
         reader.leave(outerEnd);
         break;
       }
+      case 10080:
+        value.awaitsListener = reader.bool('awaitsListener');
+        break;
       default:
         unknown = reader.skip(tag, readinessChecksFields, unknown);
     }

@@ -447,6 +447,37 @@ export function volumeOperationStateName(volumeOperationState: number): string {
   }
 }
 
+export const ReturnPhase = {
+  /** The old version stops, and its volumes are copied. */
+  returnCopying: 0,
+  /** The new version may run. */
+  returnReady: 1,
+  /** The release has failed, and the new version stops. */
+  returnStopping: 2,
+  returnRestoring: 3,
+  /** The volumes are as the old version has left them. */
+  returnDone: 4,
+} as const;
+export type ReturnPhase = (typeof ReturnPhase)[keyof typeof ReturnPhase];
+
+/** Key of `returnPhase` in `ReturnPhase`; the number itself when this version does not know it. */
+export function returnPhaseName(returnPhase: number): string {
+  switch (returnPhase) {
+    case 0:
+      return 'returnCopying';
+    case 1:
+      return 'returnReady';
+    case 2:
+      return 'returnStopping';
+    case 3:
+      return 'returnRestoring';
+    case 4:
+      return 'returnDone';
+    default:
+      return String(returnPhase);
+  }
+}
+
 export const DataPhase = {
   dataWanted: 0,
   /** The nodes fill new directories while the tasks run. */
@@ -9077,6 +9108,96 @@ export function readStackReleases(reader: Reader): StackReleases {
   return value;
 }
 
+/** The way back from a database's one-way step. It is deleted once a client may have reached the new version. */
+export interface DatabaseReturn {
+  readonly serviceId: string;
+  /** The new image. */
+  readonly image: string;
+  readonly phase: ReturnPhase;
+  /** Names the copies on the node. */
+  readonly copyId: string;
+  readonly volumes: readonly CheckpointVolume[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A DatabaseReturn of `fields`, with defaults for the rest. */
+export function newDatabaseReturn(fields: Partial<DatabaseReturn> = {}): DatabaseReturn {
+  const value: DatabaseReturn = {
+    serviceId: fields.serviceId ?? '',
+    image: fields.image ?? '',
+    phase: fields.phase ?? ReturnPhase.returnCopying,
+    copyId: fields.copyId ?? '',
+    volumes: fields.volumes ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeDatabaseReturn(value: DatabaseReturn): Uint8Array {
+  const writer = new Writer();
+  writeDatabaseReturn(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeDatabaseReturn(bytes: Uint8Array): DatabaseReturn {
+  return readDatabaseReturn(new Reader(bytes, 'DatabaseReturn'));
+}
+
+export function writeDatabaseReturn(writer: Writer, value: DatabaseReturn): void {
+  if (value.serviceId !== '') writer.string(10, value.serviceId);
+  if (value.image !== '') writer.string(18, value.image);
+  if (value.phase !== ReturnPhase.returnCopying) writer.int32(24, value.phase, 'DatabaseReturn.phase');
+  if (value.copyId !== '') writer.string(34, value.copyId);
+  for (const item of value.volumes) {
+    const mark = writer.begin(42);
+    writeCheckpointVolume(writer, item);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const databaseReturnFields: readonly number[] = [1, 2, 3, 4, 5];
+
+export function readDatabaseReturn(reader: Reader): DatabaseReturn {
+  const value: Draft<DatabaseReturn> = {
+    serviceId: '',
+    image: '',
+    phase: ReturnPhase.returnCopying,
+    copyId: '',
+    volumes: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.serviceId = reader.string('serviceId');
+        break;
+      case 18:
+        value.image = reader.string('image');
+        break;
+      case 24:
+        value.phase = reader.int32('phase') as ReturnPhase;
+        break;
+      case 34:
+        value.copyId = reader.string('copyId');
+        break;
+      case 42: {
+        const outerEnd = reader.enter('volumes');
+        value.volumes = reader.added('volumes', value.volumes, readCheckpointVolume(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, databaseReturnFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
 /** The tasks of a stack that must not start. */
 export interface DataHold {
   /** Only some of these may have been swapped, so no task of the stack runs. */
@@ -9502,6 +9623,8 @@ export interface Release {
    * replaced has an empty image. Needs the feature `databaseVersions`.
    */
   readonly keptImages: ReadonlyMap<string, string>;
+  /** Needs the feature `databaseReturns`. */
+  readonly returns: readonly DatabaseReturn[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -9543,6 +9666,7 @@ export function newRelease(fields: Partial<Release> = {}): Release {
     nodeIds: fields.nodeIds ?? noItems,
     interruption: fields.interruption ?? '',
     keptImages: fields.keptImages ?? noEntries,
+    returns: fields.returns ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -9630,10 +9754,15 @@ export function writeRelease(writer: Writer, value: Release): void {
   for (const item of value.nodeIds) writer.string(8730, item);
   if (value.interruption !== '') writer.string(8738, value.interruption);
   writer.stringMap(8746, value.keptImages);
+  for (const item of value.returns) {
+    const mark = writer.begin(10082);
+    writeDatabaseReturn(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150, 750, 760, 761, 762, 800, 801, 820, 830, 845, 846, 847, 930, 970, 1083, 1090, 1091, 1092, 1093];
+const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150, 750, 760, 761, 762, 800, 801, 820, 830, 845, 846, 847, 930, 970, 1083, 1090, 1091, 1092, 1093, 1260];
 
 export function readRelease(reader: Reader): Release {
   const value: Draft<Release> = {
@@ -9671,6 +9800,7 @@ export function readRelease(reader: Reader): Release {
     nodeIds: noItems,
     interruption: '',
     keptImages: noEntries,
+    returns: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -9805,6 +9935,12 @@ export function readRelease(reader: Reader): Release {
       case 8746:
         value.keptImages = reader.stringEntry('keptImages', value.keptImages);
         break;
+      case 10082: {
+        const outerEnd = reader.enter('returns');
+        value.returns = reader.added('returns', value.returns, readDatabaseReturn(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, releaseFields, unknown);
     }
@@ -13235,6 +13371,8 @@ export interface TaskReadiness {
   readonly earlyCheck: EarlyCheck;
   /** With `early_check`, the engine's failed checks before that one passed. Only the node's journal keeps them. */
   readonly excusedChecks: number;
+  /** With `ReadinessChecks.awaits_listener`, a run of the task has listened on a TCP port. Needs the feature `databaseReturns`. */
+  readonly hasListened: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -13252,6 +13390,7 @@ export function newTaskReadiness(fields: Partial<TaskReadiness> = {}): TaskReadi
     route: fields.route ?? '',
     earlyCheck: fields.earlyCheck ?? EarlyCheck.earlyNone,
     excusedChecks: fields.excusedChecks ?? 0,
+    hasListened: fields.hasListened ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -13283,10 +13422,11 @@ export function writeTaskReadiness(writer: Writer, value: TaskReadiness): void {
   if (value.route !== '') writer.string(66, value.route);
   if (value.earlyCheck !== EarlyCheck.earlyNone) writer.int32(72, value.earlyCheck, 'TaskReadiness.earlyCheck');
   if (value.excusedChecks !== 0) writer.uint32(80, value.excusedChecks, 'TaskReadiness.excusedChecks');
+  if (value.hasListened) writer.bool(10080, value.hasListened);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const taskReadinessFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
+const taskReadinessFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 1260];
 
 export function readTaskReadiness(reader: Reader): TaskReadiness {
   const value: Draft<TaskReadiness> = {
@@ -13300,6 +13440,7 @@ export function readTaskReadiness(reader: Reader): TaskReadiness {
     route: '',
     earlyCheck: EarlyCheck.earlyNone,
     excusedChecks: 0,
+    hasListened: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -13337,6 +13478,9 @@ export function readTaskReadiness(reader: Reader): TaskReadiness {
         break;
       case 80:
         value.excusedChecks = reader.uint32('excusedChecks');
+        break;
+      case 10080:
+        value.hasListened = reader.bool('hasListened');
         break;
       default:
         unknown = reader.skip(tag, taskReadinessFields, unknown);

@@ -98,6 +98,7 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
               (one) => one.beganAtMs > 0 || one.interruption !== '' || one.failure?.isRemoval,
             ),
           databaseVersions: [...rest.removed, ...history].some((one) => one.keptImages.size > 0),
+          databaseReturns: history.some(({ returns }) => returns.length > 0),
           rollbackProbes: history.some(({ siteFailure }) => siteFailure !== ''),
           heldReleases:
             rest.lastNumber > 0 ||

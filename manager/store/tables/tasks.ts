@@ -58,6 +58,7 @@ export const tasks: TableDescription<TaskRow, Task> = {
           portsLevel(value),
           levelNeeded({
             readiness: value.readiness !== undefined,
+            databaseReturns: Boolean(value.readiness?.hasListened),
             earlyChecks: Boolean(value.readiness?.earlyCheck),
             restartsInPlace: value.restart !== undefined,
             statusCodes: value.output !== '' || value.notice !== '' || value.errorCode !== '',
