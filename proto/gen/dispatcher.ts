@@ -1091,6 +1091,10 @@ export interface Assignment {
   readonly keepsImage: boolean;
   /** How the node keeps the container's log when it removes the container. Absent below level 7, and for a one-off. */
   readonly keepsLogs: LogKeeping | undefined;
+  /** A deploy in progress gives the task other project files. Since 0.8.0. */
+  readonly deploysFiles: boolean;
+  /** The writable copies in which that deploy may replace a container's database or open file. */
+  readonly acceptedCopies: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1130,6 +1134,8 @@ export function newAssignment(fields: Partial<Assignment> = {}): Assignment {
     startOrder: fields.startOrder,
     keepsImage: fields.keepsImage ?? false,
     keepsLogs: fields.keepsLogs,
+    deploysFiles: fields.deploysFiles ?? false,
+    acceptedCopies: fields.acceptedCopies ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1231,10 +1237,12 @@ export function writeAssignment(writer: Writer, value: Assignment): void {
     writeLogKeeping(writer, value.keepsLogs);
     writer.finish(mark);
   }
+  if (value.deploysFiles) writer.bool(9280, value.deploysFiles);
+  for (const item of value.acceptedCopies) writer.string(9290, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 23, 30, 48, 100, 101, 110, 120, 340, 490, 500, 530, 531, 950, 960, 1130];
+const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 23, 30, 48, 100, 101, 110, 120, 340, 490, 500, 530, 531, 950, 960, 1130, 1160, 1161];
 
 export function readAssignment(reader: Reader): Assignment {
   const value: Draft<Assignment> = {
@@ -1270,6 +1278,8 @@ export function readAssignment(reader: Reader): Assignment {
     startOrder: undefined,
     keepsImage: false,
     keepsLogs: undefined,
+    deploysFiles: false,
+    acceptedCopies: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1410,6 +1420,12 @@ export function readAssignment(reader: Reader): Assignment {
         reader.leave(outerEnd);
         break;
       }
+      case 9280:
+        value.deploysFiles = reader.bool('deploysFiles');
+        break;
+      case 9290:
+        value.acceptedCopies = reader.added('acceptedCopies', value.acceptedCopies, reader.string('acceptedCopies'));
+        break;
       default:
         unknown = reader.skip(tag, assignmentFields, unknown);
     }

@@ -491,6 +491,9 @@ export function readFetchImageResponse(reader: Reader): FetchImageResponse {
 export interface PrepareFilesRequest {
   readonly serviceId: string;
   readonly trees: readonly TreeMount[];
+  /** See `Assignment`. With `deploys_files`, the call fails with `failedPrecondition` if a copy needs the user's consent. */
+  readonly deploysFiles: boolean;
+  readonly acceptedCopies: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -500,6 +503,8 @@ export function newPrepareFilesRequest(fields: Partial<PrepareFilesRequest> = {}
   const value: PrepareFilesRequest = {
     serviceId: fields.serviceId ?? '',
     trees: fields.trees ?? noItems,
+    deploysFiles: fields.deploysFiles ?? false,
+    acceptedCopies: fields.acceptedCopies ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -523,15 +528,19 @@ export function writePrepareFilesRequest(writer: Writer, value: PrepareFilesRequ
     writeTreeMount(writer, item);
     writer.finish(mark);
   }
+  if (value.deploysFiles) writer.bool(24, value.deploysFiles);
+  for (const item of value.acceptedCopies) writer.string(34, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const prepareFilesRequestFields: readonly number[] = [1, 2];
+const prepareFilesRequestFields: readonly number[] = [1, 2, 3, 4];
 
 export function readPrepareFilesRequest(reader: Reader): PrepareFilesRequest {
   const value: Draft<PrepareFilesRequest> = {
     serviceId: '',
     trees: noItems,
+    deploysFiles: false,
+    acceptedCopies: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -546,6 +555,12 @@ export function readPrepareFilesRequest(reader: Reader): PrepareFilesRequest {
         reader.leave(outerEnd);
         break;
       }
+      case 24:
+        value.deploysFiles = reader.bool('deploysFiles');
+        break;
+      case 34:
+        value.acceptedCopies = reader.added('acceptedCopies', value.acceptedCopies, reader.string('acceptedCopies'));
+        break;
       default:
         unknown = reader.skip(tag, prepareFilesRequestFields, unknown);
     }
