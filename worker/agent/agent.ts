@@ -547,6 +547,7 @@ export class Agent implements AsyncDisposable {
       certificates: this.#parts.certificates,
       traffic: this.#parts.traffic,
       heldImages: this.#parts.heldImages,
+      agentGroup: this.#group,
       opened: (open) => {
         this.#session = session;
         this.#parts.floating?.setExpelled(false);

@@ -3,6 +3,7 @@ import { limits } from '../../common/pure/limits.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { RpcChannel } from '../../common/ports/rpc.ts';
+import { awaitSignal } from '../../common/run/await-signal.ts';
 import { unlessCode } from '../../common/run/failures.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
@@ -106,6 +107,8 @@ export interface SessionParts {
   /** Reports the traffic of HTTP routes. */
   readonly traffic?: SessionServer | undefined;
   readonly heldImages?: Pick<HeldImages, 'report'> | undefined;
+  /** The agent's group, which waits for the servers of sessions that have ended. */
+  readonly agentGroup: Pick<TaskGroup, 'spawn'>;
   /** Called when the manager has accepted the session. `signal` aborts when that session closes. */
   readonly opened: (signal: AbortSignal) => void;
 }
@@ -222,11 +225,16 @@ export class Session {
       group.spawn('held images', (signal) => this.#keepStream(signal, () => report(signal)));
     }
     for (const [name, server] of Object.entries({ logs, calls, certificates, traffic })) {
-      if (server === undefined) continue;
-      group.spawn(name, (signal) =>
-        this.#keepStream(signal, () => server.serve(channel, this.#sessionId, signal)),
-      );
+      if (server !== undefined) group.spawn(name, (signal) => this.#serve(name, server, signal));
     }
+  }
+
+  /** A request that waits for a hung disk cannot be cancelled. The next session does not wait for it, or the node would count as down. */
+  #serve(name: string, server: SessionServer, signal: AbortSignal): Promise<void> {
+    const { channel, agentGroup } = this.#parts;
+    const serving = this.#keepStream(signal, () => server.serve(channel, this.#sessionId, signal));
+    agentGroup.spawn(name, () => serving.catch(() => undefined));
+    return awaitSignal(serving, signal);
   }
 
   /** Opening a session takes a commit, so pings tell a slow manager from a lost one meanwhile. */

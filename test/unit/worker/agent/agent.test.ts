@@ -35,7 +35,7 @@ import {
   newServiceSpec,
 } from '../../../../proto/gen/specs.ts';
 import { dispatcherHandlers } from '../../../../proto/rpc/dispatcher.ts';
-import { Agent } from '../../../../worker/agent/agent.ts';
+import { Agent, type AgentParts } from '../../../../worker/agent/agent.ts';
 import type { EndpointServer } from '../../../../worker/agent/port-sink.ts';
 import { Journal } from '../../../../worker/journal/journal.ts';
 import { DeadBackends } from '../../../../worker/probes/dead-backends.ts';
@@ -110,6 +110,7 @@ class Rig {
   disk = new MemoryDisk({ random: seededRandom(1) });
   agent: Agent | undefined;
   isReachable = true;
+  calls: AgentParts['calls'];
 
   constructor() {
     let sessions = 0;
@@ -156,6 +157,7 @@ class Rig {
       nodeId: 'one',
       networkSinks: [],
       volumes,
+      calls: this.calls,
       executor: this.executor,
       secrets: new TaskSecrets(this.files, this.log, { node: { nodeId: 'n1', hostname: 'host' } }),
       endpointServer: this.endpoints,
@@ -406,6 +408,21 @@ describe('an agent without a manager', () => {
     rig.channels[0]?.disconnect();
     await rig.clock.advance(200);
     expect(rig.channels).toHaveLength(2);
+  });
+
+  test('dials again while a call waits for a hung disk, and only its disposal awaits that call', async () => {
+    const disk = Promise.withResolvers<void>();
+    rig.calls = { serve: () => disk.promise };
+    const agent = await rig.startAgent();
+    rig.channels[0]?.disconnect();
+    await rig.clock.advance(60_000);
+    const state = rig.proposer.view.node(one)?.status.state;
+    let isDisposed = false;
+    void agent[Symbol.asyncDispose]().then(() => (isDisposed = true));
+    await rig.clock.advance(1000);
+    const seen = { state, isDisposed };
+    disk.resolve();
+    expect(seen).toEqual({ state: NodeState.nodeReady, isDisposed: false });
   });
 
   test('dials with growing pauses', async () => {
