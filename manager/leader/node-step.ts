@@ -95,7 +95,9 @@ export async function runStep<Result>(
       const cause = stalled
         ? `, while node ${nodeName(stalled)} is impaired: ${describeImpairment(stalled)}`
         : '';
-      if (clock.nowMs() - sinceMs >= retryTimeMs(error))
+      // Once the tasks have stopped, giving up early would only lengthen their outage.
+      const hasOwnLimit = blockedMs < Infinity && isInterruption(error);
+      if (!hasOwnLimit && clock.nowMs() - sinceMs >= retryTimeMs(error))
         throw givenUp(error, `${attempts} attempts${cause}`);
       step.retrying?.(error);
     }

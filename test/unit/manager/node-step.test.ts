@@ -19,6 +19,7 @@ async function outcome({
   fields,
   fails = 0,
   seconds = 0,
+  blocksAt = undefined,
   ...policy
 }) {
   const clock = new VirtualClock();
@@ -29,6 +30,7 @@ async function outcome({
   };
   const { signal } = new AbortController();
   const step = { nodes: [{ nodeId: 'w' }], repeat: 'bounded', signal, ...policy };
+  if (blocksAt) step.isBlocking = () => clock.nowMs() >= blocksAt * 1000;
   let attempts = 0;
   const ended = runStep({ clock, proposer: { view: { node } } }, step, async (inner) => {
     if (seconds > 0) await clock.sleep(seconds * 1000, inner);
@@ -60,6 +62,11 @@ test.each([
     'gives up on a connection that keeps breaking while it blocks',
     { isBlocking, ...cut, seconds: 7 },
     'failed (given up after 40 s with tasks stopped) at 47',
+  ],
+  [
+    'has its whole time with tasks stopped, whatever came before',
+    { blocksAt: 130, ...cut, fails: 19, seconds: 7 },
+    'done at 159',
   ],
   [
     'blocks past rare lost connections',
