@@ -1,4 +1,4 @@
-import { TaskState } from '../../proto/gen/objects.ts';
+import { Table, TaskState } from '../../proto/gen/objects.ts';
 import { shortList } from '../../proto/http/doctor-report.ts';
 import { describeImpairment, healthOf, isStalled } from '../lifecycle/node-health.ts';
 import type { ServiceRow } from '../store/rows.ts';
@@ -9,6 +9,9 @@ import { nodeName } from '../volumes/rules/copies.ts';
 import type { Condition } from './condition.ts';
 import { nodeHold } from '../lifecycle/update-hold.ts';
 import { nodeIs } from '../store/node-status.ts';
+import { engineDoubt } from '../reports/timeline/engine-outage.ts';
+import { runtimeDependencies } from '../specs/compose-dependencies.ts';
+import { lacksEngine } from '../specs/serving.ts';
 import { stackOf, tasksOfRemoved } from '../specs/stack.ts';
 
 /** Names the impaired nodes on which a service's tasks fail, start or stop, so that a verdict does not blame the version alone. */
@@ -26,13 +29,25 @@ export function withImpairedNodes(
   const texts = [...new Set(tasks.flatMap(({ nodeId }) => view.node(nodeId) ?? []))]
     .filter((node) => healthOf(node) === 'impaired')
     .map((node) => `node ${nodeName(node)} is impaired (${describeImpairment(node)})`);
-  if (condition.state === 'failed') texts.push(...strandedTasks(view, service));
+  if (condition.state === 'failed')
+    texts.push(...lostDependencies(view, service), ...strandedTasks(view, service));
   if (texts.length === 0) return condition;
   // The message may quote a task's output, which must come last.
   return {
     ...condition,
     message: [shortList(texts), condition.message].filter(Boolean).join('; '),
   };
+}
+
+/** A migration fails if its database has died with an engine, which cannot report that. */
+function lostDependencies(view: StoreView, { current }: ServiceRow): readonly string[] {
+  return runtimeDependencies(view, current.spec).flatMap(({ name }) => {
+    const lost = view
+      .named(Table.services, name)
+      .flatMap(({ id }) => view.tasksOfService(id))
+      .find((task) => isWanted(task) && lacksEngine(view, task));
+    return lost === undefined ? [] : [`${name} ${engineDoubt(view, lost)}`];
+  });
 }
 
 /** A container that its node could not stop may hold a lock, even if its service was removed and created again. */

@@ -73,6 +73,19 @@ test('a job waits for a dependency that may have died with its engine', async ()
   expect(rig.started).toContain('migrate migrate:done');
 });
 
+test('the failure of a job names a dependency whose engine has died under it', async () => {
+  const rig = new ReleasesRig();
+  rig.onReport = () => {
+    if (rig.started.length === 2) rig.nodeDescription('n1', { engineAvailable: false });
+  };
+  const { Failure } = await rig.deploy({
+    ...services,
+    migrate: { image: 'migrate:crash', depends_on: { web: { condition: 'service_started' } } },
+    app: { depends_on: { migrate: { condition: 'service_completed_successfully' } } },
+  });
+  expect(Failure.Cause).toMatch(new RegExp(`^migrate failed: shop_web ${doubt}; .*code 1$`));
+});
+
 test.each(['always', 'no', undefined])(
   'a drain moves a task with restart %s although its node reports nothing',
   async (restart) => {
