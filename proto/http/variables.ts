@@ -27,12 +27,22 @@ export interface VariableGeneration {
   readonly Encoding?: string | undefined;
 }
 
+/** One use of a variable that is unset, or that is empty and gives way to a default. */
+export interface UnsetVariable {
+  readonly Name: string;
+  /** The Compose key that it fills, such as `environment.DEBUG`. With an empty key, a name counts only if an earlier release has recorded it. */
+  readonly Key: string;
+  /** The digest of the default that takes its place, if there is one. */
+  readonly Default?: string | undefined;
+  /** True if the key only passes the variable on, as `environment: [NAME]` does. */
+  readonly Bare?: boolean | undefined;
+}
+
 /** The variables that the client has filled into a service. */
 export interface ServiceVariables {
   /** The first 16 hexadecimal digits of each value's SHA-256, or an empty text for an unset variable. */
   readonly Digests: Readonly<Record<string, string>>;
-  /** The unset variables without a default, each with the Compose key that it fills, such as `environment.DEBUG`. With an empty key, a name counts only if an earlier release has recorded it. */
-  readonly Unset: readonly { readonly Name: string; readonly Key: string }[];
+  readonly Unset: readonly UnsetVariable[];
   /** The local `env_file` of each name in the environment that comes from one. */
   readonly Files: Readonly<Record<string, string>>;
   /** The files of `env_file` that are missing or empty. */

@@ -130,11 +130,14 @@ function variablesOf(
   ];
   return {
     Digests: Object.fromEntries(setLast.map(({ name, value }) => [name, digestOf(value)])),
-    Unset: reads.flatMap(({ name, key, value, hasDefault, isHidden }) =>
-      value === undefined && hasDefault !== true
-        ? { Name: name, Key: isHidden === true ? '' : key }
-        : [],
-    ),
+    Unset: reads
+      .filter(({ value, fallback }) => value === undefined || Boolean(fallback))
+      .map(({ name, key, fallback, isHidden, isBare }) => ({
+        Name: name,
+        Key: isHidden === true ? '' : key,
+        Default: digestOf(fallback),
+        Bare: isBare,
+      })),
     Files: files,
     MissingFiles: missingFiles,
     DotenvFiles: dotenvFiles,

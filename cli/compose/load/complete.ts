@@ -145,7 +145,7 @@ function lookedUp(tree: Tree, name: string, value: string | null | undefined): T
   return {
     ...tree,
     value,
-    origin: { ...tree.origin, reads: [{ name, value: value ?? undefined }] },
+    origin: { ...tree.origin, reads: [{ name, value: value ?? undefined, isBare: true }] },
   };
 }
 

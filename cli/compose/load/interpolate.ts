@@ -60,13 +60,17 @@ export function interpolate(
     if (name === undefined) refuseSyntax();
     if (operator === undefined) return valueOf(name);
     const value = variables(name);
-    reads.push({ name, value, hasDefault: true });
-    const isSet = value !== undefined && (colon === '' || value !== '');
-    if (operator === '+') return isSet ? substitute(operand, depth + 1) : '';
-    if (isSet) return value;
-    if (operator === '-') return substitute(operand, depth + 1);
-    problems.missing.add(name);
-    return refuse(`the variable ${name} needs a value${operand === '' ? '' : `: ${operand}`}`);
+    if (value !== undefined && (colon === '' || value !== '')) {
+      reads.push({ name, value });
+      return operator === '+' ? substitute(operand, depth + 1) : value;
+    }
+    if (operator === '?') {
+      problems.missing.add(name);
+      refuse(`the variable ${name} needs a value${operand === '' ? '' : `: ${operand}`}`);
+    }
+    const fallback = operator === '-' ? substitute(operand, depth + 1) : '';
+    reads.push({ name, value, fallback });
+    return fallback;
   };
   const substitute = (template: string, depth: number): string => {
     if (depth > nestingMax) refuse(`variables are nested more than ${nestingMax} levels deep`);

@@ -68,9 +68,7 @@ export function loadDotenv(
   const all = sources.variables([{ path }], host.variable, new Map(stored), origins);
   const values = new Map([...all].filter(([name]) => origins.has(name)));
   for (const [key, { reads = [] }] of origins) {
-    const hasGap = reads.some(
-      ({ value, hasDefault }) => value === undefined && hasDefault !== true,
-    );
+    const hasGap = reads.some(({ value, fallback }) => (value ?? fallback) === undefined);
     if (hasGap && stored.get(key) && stored.get(key) !== values.get(key))
       sources.problems.error(
         undefined,

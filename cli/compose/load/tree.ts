@@ -22,8 +22,10 @@ export interface VariableRead {
   readonly name: string;
   /** Undefined if the variable is not set. */
   readonly value: string | undefined;
-  /** True if the text says what stands for an unset variable. */
-  readonly hasDefault?: boolean;
+  /** The text that has taken the place of an unset or empty variable, as in `${NAME:-text}`. */
+  readonly fallback?: string;
+  /** True for a name without a value, as in `environment: [NAME]`. Compose leaves it out if it is unset. */
+  readonly isBare?: boolean;
   /** The name may be a part of a password with a dollar sign, so it must not be shown or recorded. */
   readonly isHidden?: boolean;
 }

@@ -24,7 +24,7 @@ export function variableUses(
   const service = treeAt(tree, 'services', name);
   const reads = new Map<string, VariableUses['reads'][number]>();
   const add = (read: VariableRead, key: string): void => {
-    const id = [key, read.name, read.hasDefault, read.value === undefined].join();
+    const id = [key, read.name, read.fallback, read.value === undefined].join();
     if (reads.has(id) || read.name === 'PWD') return;
     reads.set(id, { ...read, key });
     for (const inner of derived.get(`${read.name}=${read.value}`) ?? []) add(inner, key);
@@ -44,7 +44,7 @@ export function variableUses(
       (one) => textAt(one, 'source') === used,
     );
     if (from !== '' && (isMounted || host.stored?.values.has(from) === true))
-      add({ name: from, value: variables(from), hasDefault: true }, section);
+      add({ name: from, value: variables(from), isBare: true }, section);
   }
   // Another checkout has the same relative paths.
   const relative = (path: string): string => {

@@ -2,7 +2,7 @@
 import { hasValue } from '../../../common/pure/variables.ts';
 import type { GivenVariable, VariableRecord } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import type { ServiceVariables } from '../../../proto/http/variables.ts';
+import type { ServiceVariables, UnsetVariable } from '../../../proto/http/variables.ts';
 import { environmentOf, givenTo } from '../../releases/given-variables.ts';
 import { routesOf, hostsOf } from '../../../common/pure/service-routes.ts';
 
@@ -13,14 +13,19 @@ interface Update {
   readonly record: VariableRecord | undefined;
 }
 
-/** The names of the variables that had a value and are now unset. */
+/** The names of the variables that had a value and are now unset, also if a default takes their place. */
 export function blankedVariables(
   { before, after, record }: Update,
   facts: ServiceVariables,
 ): ReadonlySet<string> {
-  const unset = facts.Unset.filter(({ Name, Key }) => {
+  const mayBeRenamed =
+    record?.digests.entries().some(([name, one]) => hasValue(one) && !(name in facts.Digests)) ??
+    true;
+  const unset = changedUses(record, facts).filter(({ Name, Key, Default }) => {
     const digest = record?.digests.get(Name);
     if (digest !== undefined) return hasValue(digest);
+    // A default that the file gains is an edit like any other.
+    if (Default && !mayBeRenamed) return false;
     // The variable is new to the service, or nothing is recorded. The evidence is then a text that its key loses.
     const kept = textsAt(after, Key);
     return textsAt(before, Key).some((text) => Boolean(text) && !kept.includes(text));
@@ -34,15 +39,26 @@ export function blankedVariables(
   return new Set([...unset.map(({ Name }) => Name), ...dropped]);
 }
 
+/** The uses of unset variables, without those that give the service what `record` has already. */
+export function changedUses(
+  record: VariableRecord | undefined,
+  { Unset, Digests }: ServiceVariables,
+): readonly UnsetVariable[] {
+  return Unset.filter(({ Name, Default }) => {
+    const digest = record?.digests.get(Name);
+    return digest === undefined || (digest !== Digests[Name] && digest !== Default);
+  });
+}
+
 /** The names among `given` that are unset, have left `.env`, or whose file is missing. */
 export function lostVariables(
   given: readonly GivenVariable[],
   after: ServiceSpec,
-  { Unset, Files, MissingFiles, DotenvFiles }: ServiceVariables,
+  { Unset, Digests, Files, MissingFiles, DotenvFiles }: ServiceVariables,
 ): readonly string[] {
   const next = environmentOf(after);
   const lost = given.filter(({ name, file }) => {
-    if (file === '') return Unset.some(({ Name }) => Name === name);
+    if (file === '') return !hasValue(Digests[name]) && Unset.some(({ Name }) => Name === name);
     // A file of defaults may have `NAME=` beneath that file.
     const isGone = !next.has(name) || (next.get(name) === '' && (Files[name] ?? file) !== file);
     return isGone && (MissingFiles.includes(file) || DotenvFiles.includes(file));

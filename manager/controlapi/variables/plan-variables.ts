@@ -1,6 +1,5 @@
 // What a plan says about variables, and what its release records of them.
 import { equalBytes } from '../../../common/pure/bytes.ts';
-import { hasValue } from '../../../common/pure/variables.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import {
   encodeVariableRecord,
@@ -17,7 +16,7 @@ import { homeOf, putOp } from '../../store/ops.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { PlanDraft } from '../stacks/draft.ts';
 import type { ServicePlan } from '../stacks/plan-service.ts';
-import { blankedVariables, lostVariables } from './blanks.ts';
+import { blankedVariables, changedUses, lostVariables } from './blanks.ts';
 import { deployedRecords, digestOf, storedFor, type Hasher } from './stored.ts';
 
 interface Context extends Hasher {
@@ -58,29 +57,22 @@ export function checkVariableChanges(context: Context, members: readonly Service
     const { name: Service, action, before, spec: after, variableFacts: facts } = service;
     if (action === 'unchanged' || action === 'restart') continue;
     const record = records.get(Service);
-    const warn = (text: string, names: readonly string[]): void => {
-      if (names.length > 0)
-        draft.warnings.push({ Service, Message: `${text}: ${names.join(', ')}` });
-    };
-    if (!context.runsJobs)
-      warn(
-        'until the next deploy, it gets earlier values of stored variables',
-        revived(context, service, record),
-      );
+    const earlier = context.runsJobs ? [] : revived(context, service, record);
+    if (earlier.length > 0) {
+      const Message = `until the next deploy, it gets earlier values of stored variables: ${earlier.join(', ')}`;
+      draft.warnings.push({ Service, Message });
+    }
     if (facts === undefined) continue;
+    const Unset = changedUses(record, facts);
     const blanked = before
       ? blankedVariables({ before: before.current.spec, after, record }, facts)
-      : new Set(lostVariables(given, after, facts));
+      : new Set(lostVariables(given, after, { ...facts, Unset }));
     for (const name of blanked) losers.set(name, [...(losers.get(name) ?? []), Service]);
-    const defaulted = [...(record?.digests ?? [])].flatMap(([name, digest]) =>
-      hasValue(digest) && facts.Digests[name] === '' && !blanked.has(name) ? name : [],
-    );
-    warn('defaults replace variables that are no longer set', defaulted);
   }
   for (const [name, services] of losers)
     draft.ask(
       `unset/${name}`,
-      `${name} is not set, so ${services.join(', ')} would lose its value. Set it in .env or with "shoal env set -p ${draft.stack} ${name}"; ${name}= empties it on purpose.`,
+      `${name} is not set, so ${services.join(', ')} would lose its value. Set it in .env or with "shoal env set -p ${draft.stack} ${name}".`,
     );
 }
 

@@ -195,9 +195,12 @@ function readVariables(fields: JsonFields | undefined): ProjectService['variable
   return (
     fields && {
       Digests: Object.fromEntries(fields.textMap('Digests')),
-      Unset: fields
-        .children('Unset')
-        .map((one) => ({ Name: one.text('Name'), Key: one.text('Key') })),
+      Unset: fields.children('Unset').map((one) => ({
+        Name: one.text('Name'),
+        Key: one.text('Key'),
+        Default: one.text('Default'),
+        Bare: one.flag('Bare'),
+      })),
       Files: Object.fromEntries(fields.textMap('Files')),
       MissingFiles: fields.texts('MissingFiles'),
       DotenvFiles: fields.texts('DotenvFiles'),

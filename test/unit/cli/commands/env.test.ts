@@ -258,6 +258,8 @@ describe.each([false, true])('an unset variable; deployed by 0.4.0: %s', (isOld)
   test.each([
     { environment: ['URL=db://${PW}@db'] },
     { environment: ['PW'] },
+    { environment: { KEY: '${PW:-dev}' } },
+    { command: 'serve ${PW:+--password=$PW}' },
     { command: 'serve --password=$PW' },
     { labels: { key: '${OTHER:-$PW}' } },
     { env_file: [{ path: '.env', required: false }] },
@@ -269,7 +271,7 @@ describe.each([false, true])('an unset variable; deployed by 0.4.0: %s', (isOld)
     const { revision } = rig.view;
     expect(await deploy({ files })).toMatch(/PW is not set, so web would lose.*exit 1$/s);
     expect(rig.view.revision).toBe(revision);
-    expect(await deploy({ files, accept: ['unset/PW'] })).toContain('succeeded');
+    expect(await deploy({ files, accept: ['unset/PW', 'unset/OTHER'] })).toContain('succeeded');
   });
 
   test('stops a deploy for which only a part of .env is stored', async () => {
@@ -279,18 +281,28 @@ describe.each([false, true])('an unset variable; deployed by 0.4.0: %s', (isOld)
     expect(await deploy()).toMatch(/unset\/PW.*exit 1$/s);
   });
 
-  test('passes if it is empty on purpose, has a default, or never had a value', async () => {
+  test('passes if it is empty on purpose, equals its default, or never had a value', async () => {
     web = { environment: { A: '$PW', B: '${B:-1}', C: 'x$C$D' } };
-    await deploy({ ...dotenv('PW=hunter2\nB=2'), isOld });
+    await deploy({ ...dotenv('PW=hunter2\nB=1'), isOld });
     const said = await deploy(dotenv('PW='));
     expect(said.match(/WARNING.*/g)).toEqual([
       'WARNING: 2 variables are not set, so they are empty: C, D',
     ]);
-    expect(said.includes('defaults replace variables that are no longer set: B')).toBe(!isOld);
     web.environment.C = 'y$C';
     await deploy();
     expect(await running()).toEqual(['A=', 'B=1', 'C=y']);
   });
+});
+
+test('a default does not replace a value that has become empty, or has another name', async () => {
+  web = { environment: { KEY: '${PW:-dev}', LOG: 'info' } };
+  await deploy(dotenv('PW=hunter2'));
+  expect(await deploy({ shell: { PW: '' } })).toMatch(/unset\/PW.*exit 1$/s);
+  web.environment.LOG = '${LOG:-debug}';
+  expect(await deploy(dotenv('PW=hunter2'))).toContain('succeeded');
+  web.environment.KEY = '${DB_PW:-dev}';
+  expect(await deploy(dotenv('PW=hunter2'))).toMatch(/unset\/DB_PW.*exit 1$/s);
+  expect(await running()).toEqual(['KEY=hunter2', 'LOG=debug']);
 });
 
 test('a line that leaves .env is unset, unlike one that leaves another file', async () => {
@@ -302,29 +314,30 @@ test('a line that leaves .env is unset, unlike one that leaves another file', as
   expect(await next('K=2')).toContain('succeeded');
 });
 
-test.each([{ environment: ['URL=db://$PW@db'] }, { env_file: '.env' }])(
-  'kept data remembers the variables of %j',
-  async (service) => {
-    web = { ...service, volumes: ['data:/data'] };
-    const down = async () => {
-      await rig.must('DELETE', '/shoal/stacks/shop');
-      rig.settle(1000);
-    };
-    expect(await deploy(dotenv('K=1\nPW=hunter2'))).toContain('succeeded');
-    const copies = [newVolumeCopy({ name: 'shop_data' })];
-    rig.cluster.nodeDescription([...rig.view.tasks()][0].nodeId, {
-      volumes: newVolumeInventory({ copies }),
-    });
-    await down();
-    expect(await generate('PW')).toContain('shop was deployed with a value of PW');
-    const files = { 'compose.yaml': 'services: { web: { image: "${PW:?}" } }' };
-    expect(await deploy({ files })).toMatch(/PW needs a value\nexit 1$/);
-    expect(await deploy(dotenv('K=1'))).toMatch(/confirm with --accept unset\/PW\nexit 1$/);
-    expect(await deploy({ ...dotenv('K=1'), accept: ['unset/PW'] })).toContain('succeeded');
-    await down();
-    expect(await deploy(dotenv('K=1'))).toContain('succeeded');
-  },
-);
+test.each([
+  { environment: ['URL=db://$PW@db'] },
+  { environment: ['KEY=${PW:-dev}'] },
+  { env_file: '.env' },
+])('kept data remembers the variables of %j', async (service) => {
+  web = { ...service, volumes: ['data:/data'] };
+  const down = async () => {
+    await rig.must('DELETE', '/shoal/stacks/shop');
+    rig.settle(1000);
+  };
+  expect(await deploy(dotenv('K=1\nPW=hunter2'))).toContain('succeeded');
+  const copies = [newVolumeCopy({ name: 'shop_data' })];
+  rig.cluster.nodeDescription([...rig.view.tasks()][0].nodeId, {
+    volumes: newVolumeInventory({ copies }),
+  });
+  await down();
+  expect(await generate('PW')).toContain('shop was deployed with a value of PW');
+  const files = { 'compose.yaml': 'services: { web: { image: "${PW:?}" } }' };
+  expect(await deploy({ files })).toMatch(/PW needs a value\nexit 1$/);
+  expect(await deploy(dotenv('K=1'))).toMatch(/confirm with --accept unset\/PW\nexit 1$/);
+  expect(await deploy({ ...dotenv('K=1'), accept: ['unset/PW'] })).toContain('succeeded');
+  await down();
+  expect(await deploy(dotenv('K=1'))).toContain('succeeded');
+});
 
 describe('env generate', () => {
   test('is named by a first deploy, and prints no value', async () => {
