@@ -4,7 +4,7 @@ import type { RpcHandler } from '../../common/ports/rpc.ts';
 import { volumeHomesHandlers } from '../../proto/rpc/volumes.ts';
 import { submitAnyway, type SubmitParts } from '../proposer/submit.ts';
 import { activeOperation } from '../volumes/rules/changes.ts';
-import { volumeRow } from '../volumes/rules/users.ts';
+import { isDeclared, volumeRow } from '../volumes/rules/users.ts';
 import { giveUpData } from '../volumes/rules/vanished.ts';
 import { hasFeature } from '../store/levels.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
@@ -29,6 +29,10 @@ export function volumeHandlers(parts: SubmitParts): readonly RpcHandler[] {
         const change = row === undefined ? { reads: [], ops: [] } : giveUpData(view, row);
         return { ...change, reason: reasonWith('volume remove', name), claims: [], result: {} };
       });
+    },
+    declaredVolumes: async ({ names }, { signal }) => {
+      await parts.proposer.barrier(signal);
+      return { names: names.filter((name) => isDeclared(parts.proposer.view, name)) };
     },
     spareCheckpoints: async ({ giveUp }, { peer: { nodeId }, signal }) => {
       await parts.proposer.barrier(signal);

@@ -28,11 +28,16 @@ export function isListed({ meta, spec }: ShownNetwork, filters: Filters): boolea
  */
 export function pruneFilter(filters: Filters, wallMs: number): (network: ShownNetwork) => boolean {
   const untilMs = readUntil(filters.get('until') ?? [], wallMs);
+  return ({ meta, spec }) => meta.createdAtMs <= untilMs && hasPrunedLabels(spec.labels, filters);
+}
+
+/** Applies the filters `label` and `label!` of a prune. */
+export function hasPrunedLabels(labels: ReadonlyMap<string, string>, filters: Filters): boolean {
   const spared = filters.get('label!') ?? [];
-  return ({ meta, spec }) =>
-    meta.createdAtMs <= untilMs &&
-    hasLabels(spec.labels, filters.get('label') ?? []) &&
-    (spared.length === 0 || !hasLabels(spec.labels, spared));
+  return (
+    hasLabels(labels, filters.get('label') ?? []) &&
+    (spared.length === 0 || !hasLabels(labels, spared))
+  );
 }
 
 function hasLabels(labels: ReadonlyMap<string, string>, all: readonly string[]): boolean {

@@ -44,6 +44,7 @@ import { backupCheckRoutes } from './routes/backup-checks.ts';
 import { volumeBackupRoutes } from './routes/volume-backups.ts';
 import { volumeRoutes } from './routes/volumes.ts';
 import { treeRoutes } from './routes/trees.ts';
+import { volumePruneRoute } from './routes/volume-prune.ts';
 import { volumeRemovalRoute } from './routes/volume-removal.ts';
 import { standbyRoutes } from './routes/standbys.ts';
 import { variableRoutes } from './routes/variables.ts';
@@ -99,6 +100,7 @@ export function allRoutes(
     ...standbyRoutes(parts),
     ...volumeArchiveRoutes(parts),
     volumeRemovalRoute(parts, engine),
+    volumePruneRoute(parts, engine),
     ...volumeBackupRoutes(parts),
     ...backupCheckRoutes(parts),
   ];

@@ -14,6 +14,58 @@ import {
 } from './objects.ts';
 import { type Draft, noBytes, noItems, Reader, Writer } from './wire.ts';
 
+export interface VolumeNames {
+  readonly names: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A VolumeNames of `fields`, with defaults for the rest. */
+export function newVolumeNames(fields: Partial<VolumeNames> = {}): VolumeNames {
+  const value: VolumeNames = {
+    names: fields.names ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeVolumeNames(value: VolumeNames): Uint8Array {
+  const writer = new Writer();
+  writeVolumeNames(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeVolumeNames(bytes: Uint8Array): VolumeNames {
+  return readVolumeNames(new Reader(bytes, 'VolumeNames'));
+}
+
+export function writeVolumeNames(writer: Writer, value: VolumeNames): void {
+  for (const item of value.names) writer.string(10, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const volumeNamesFields: readonly number[] = [1];
+
+export function readVolumeNames(reader: Reader): VolumeNames {
+  const value: Draft<VolumeNames> = {
+    names: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.names = reader.added('names', value.names, reader.string('names'));
+        break;
+      default:
+        unknown = reader.skip(tag, volumeNamesFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
 export interface SpareCheckpointsRequest {
   /** If the response lists this checkpoint, its record has been ended. */
   readonly giveUp: string;

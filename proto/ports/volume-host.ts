@@ -137,6 +137,8 @@ export interface VolumeRemovals {
   hasStandby(name: string, signal: AbortSignal): Promise<boolean>;
   /** Tells the managers that a user has removed this node's copy by name. */
   reportRemoval(name: string, signal: AbortSignal): Promise<void>;
+  /** Asks the managers which of this node's volumes a service mounts, even one without a task. */
+  declaredAmong(names: readonly string[], signal: AbortSignal): Promise<readonly string[]>;
 }
 
 /** The home's copy of a pair. */

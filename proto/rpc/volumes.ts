@@ -30,6 +30,7 @@ import {
   decodeReportRemovalRequest,
   decodeReportRemovalResponse,
   decodeSpareCheckpointsRequest,
+  decodeVolumeNames,
   encodeCheckpointIds,
   encodeChecksumCopyRequest,
   encodeChecksumCopyResponse,
@@ -50,6 +51,7 @@ import {
   encodeReportRemovalRequest,
   encodeReportRemovalResponse,
   encodeSpareCheckpointsRequest,
+  encodeVolumeNames,
   type InspectVolumesRequest,
   type InspectVolumesResponse,
   type LeavePairRequest,
@@ -67,6 +69,7 @@ import {
   type ReportRemovalRequest,
   type ReportRemovalResponse,
   type SpareCheckpointsRequest,
+  type VolumeNames,
 } from '../gen/volumes.ts';
 
 /** The methods of NodeVolumes: names, roles and codecs. */
@@ -298,6 +301,7 @@ export function nodeVolumesHandlers(
 export const volumeHomesMethods: {
   readonly reportRemoval: RpcMethod<ReportRemovalRequest, ReportRemovalResponse>;
   readonly spareCheckpoints: RpcMethod<SpareCheckpointsRequest, CheckpointIds>;
+  readonly declaredVolumes: RpcMethod<VolumeNames, VolumeNames>;
 } = {
   reportRemoval: {
     name: 'VolumeHomes/reportRemoval',
@@ -317,6 +321,15 @@ export const volumeHomesMethods: {
     encodeResponse: encodeCheckpointIds,
     decodeResponse: decodeCheckpointIds,
   },
+  declaredVolumes: {
+    name: 'VolumeHomes/declaredVolumes',
+    kind: 'unary',
+    roles: ['worker', 'manager'],
+    encodeRequest: encodeVolumeNames,
+    decodeRequest: decodeVolumeNames,
+    encodeResponse: encodeVolumeNames,
+    decodeResponse: decodeVolumeNames,
+  },
 };
 
 /** Served by every manager. */
@@ -325,6 +338,8 @@ export interface VolumeHomesServer {
   reportRemoval(request: ReportRemovalRequest, call: ServerCall): Promise<ReportRemovalResponse>;
   /** Lists the checkpoints that the calling node may delete for disk space, oldest first. Since 0.6.0. */
   spareCheckpoints(request: SpareCheckpointsRequest, call: ServerCall): Promise<CheckpointIds>;
+  /** Selects the calling node's volumes that a service mounts, even one without a task. Since 0.8.0. */
+  declaredVolumes(request: VolumeNames, call: ServerCall): Promise<VolumeNames>;
 }
 
 /** Served by every manager. */
@@ -339,6 +354,11 @@ export interface VolumeHomesClient {
     request: SpareCheckpointsRequest,
     options: CallOptions,
   ): Promise<CheckpointIds>;
+  /** Selects the calling node's volumes that a service mounts, even one without a task. Since 0.8.0. */
+  declaredVolumes(
+    request: VolumeNames,
+    options: CallOptions,
+  ): Promise<VolumeNames>;
 }
 
 /** Calls VolumeHomes over `channel`. */
@@ -348,6 +368,8 @@ export function volumeHomesClient(channel: RpcChannel): VolumeHomesClient {
       channel.unary(volumeHomesMethods.reportRemoval, request, options),
     spareCheckpoints: (request, options) =>
       channel.unary(volumeHomesMethods.spareCheckpoints, request, options),
+    declaredVolumes: (request, options) =>
+      channel.unary(volumeHomesMethods.declaredVolumes, request, options),
   };
 }
 
@@ -367,6 +389,12 @@ export function volumeHomesHandlers(
       method: volumeHomesMethods.spareCheckpoints,
       handle: (request, call) =>
         server.spareCheckpoints(request as SpareCheckpointsRequest, call),
+    },
+    {
+      kind: 'unary',
+      method: volumeHomesMethods.declaredVolumes,
+      handle: (request, call) =>
+        server.declaredVolumes(request as VolumeNames, call),
     },
   ];
 }

@@ -29,7 +29,7 @@ import { watchFrozen } from './backup/leftover-pauses.ts';
 import { TaskDatabases } from './task-databases.ts';
 import { retryingHost } from './retrying-host.ts';
 
-/** How long `docker volume rm` waits for the managers. */
+/** How long `docker volume rm` or `prune` waits for the managers. */
 const reportMs = 5_000;
 
 /** The ports through which a worker reaches its volumes. They are part of `WorkerParts`. */
@@ -154,5 +154,9 @@ function volumeRemovals(parts: NodeVolumesParts, host: VolumeHost): VolumeRemova
   };
   const hasStandby = async (name: string, signal: AbortSignal): Promise<boolean> =>
     (await host.pairs?.isExposed(name, signal)) === true;
-  return { reportRemoval, hasStandby };
+  const declaredAmong: VolumeRemovals['declaredAmong'] = async (names, signal) => {
+    const client = volumeHomesClient(parts.cluster.manager());
+    return (await client.declaredVolumes({ names }, { signal, deadlineMs: reportMs })).names;
+  };
+  return { reportRemoval, hasStandby, declaredAmong };
 }

@@ -1,5 +1,6 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { Table } from '../../../proto/gen/objects.ts';
+import { MountType } from '../../../proto/gen/specs.ts';
 import { isEndedOneOff, shownSlot } from '../../specs/job.ts';
 import { mountsKey } from '../../store/buckets.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
@@ -62,6 +63,23 @@ export function possibleUsers(view: StoreView, name: string): readonly ServiceRo
       ),
   );
   return [...new Set([...bySpec, ...(owner ? [owner] : []), ...borrowers])];
+}
+
+/** True if a service mounts the volume in any slot and on any node, whether or not it has a task. */
+export function isDeclared(view: StoreView, name: string): boolean {
+  const fits = ({ current: { spec } }: ServiceRow): boolean =>
+    (spec.task?.container?.mounts ?? []).some(
+      ({ type, source }) => type === MountType.volume && mayExpandTo(source, spec.name, name),
+    );
+  return slotOfImageVolume(view, name) !== undefined || possibleUsers(view, name).some(fits);
+}
+
+/** Any template but the service's name counts as a wildcard. No later task finds a volume that is named after a task. */
+function mayExpandTo(source: string, service: string, name: string): boolean {
+  if (/\.Task\.(?:ID|Name)/.test(source)) return false;
+  const parts = source.replaceAll(/\{\{\s*\.Service\.Name\s*\}\}/g, service).split(/\{\{.*\}\}/s);
+  const [first = '', last] = parts;
+  return last === undefined ? name === first : name.startsWith(first) && name.endsWith(last);
 }
 
 /** The slots of all services that mount the volume, with any policy. */

@@ -32,17 +32,26 @@ async function untilAsleep(cluster: Cluster): Promise<void> {
 }
 
 export function vanishedDataSteps(cluster: Cluster): void {
-  // Up to the version of the API that this call uses, a prune removes named volumes too.
-  const prune = () => cluster.bed.host(2).api('POST', '/volumes/prune');
+  const pruneAll = ['volume', 'prune', '--all', '--force'];
+  const prune = async () => outputOf(await cluster.bed.host(2).dockerOfEngine(...pruneAll));
   const starts = async (): Promise<string> => {
     const curl = ['curl', '-sfm', '3', '-H', 'Host: diary.test', cluster.bed.host(1).address];
     return (await runCommand([...cluster.bed.outside, ...curl], {})).stdout;
   };
 
+  test("a prune on Shoal's socket spares the volume of a sleeping service", async () => {
+    const host = cluster.bed.host(2);
+    outputOf(await host.docker('volume', 'create', 'unused'));
+    const said = outputOf(await host.docker(...pruneAll));
+    expect(said).toContain('unused');
+    expect(said).not.toContain('diary_rows');
+    expect(outputOf(await host.docker('volume', 'ls', '-q'))).toContain('diary_rows');
+  });
+
   test('a sleeping service does not wake after a prune of its volume, until it is recovered', async () => {
     await setBackupRepository(cluster.bed.host(1));
     await cluster.must('shoal volume backup diary_rows');
-    expect((await prune()).text).toContain('diary_rows');
+    expect(await prune()).toContain('diary_rows');
     expect(await starts()).toBe('');
     await cluster.expectProblem('volume-vanished', 'diary_rows');
     expect(await cluster.containers('diary_app')).toHaveLength(0);
@@ -54,7 +63,7 @@ export function vanishedDataSteps(cluster: Cluster): void {
   test('a deploy asks if the data vanished while no service used it', async () => {
     await cluster.must('shoal stack rm diary');
     await untilAsleep(cluster);
-    expect((await prune()).text).toContain('diary_rows');
+    expect(await prune()).toContain('diary_rows');
     expect(await cluster.refusal('shoal deploy', 'diary')).toContain('diary_rows has vanished');
   });
 }

@@ -132,6 +132,16 @@ test.for([
   expect(kinds(rig)).toEqual(problems);
 });
 
+test('a prune learns which volumes a service without tasks declares', async () => {
+  const rig = new HomesRig();
+  const mounts = ['data', '{{.Service.Name}}-{{.Task.Slot}}', 'tmp-{{.Task.ID}}'];
+  rig.create('db', { mounts, replicas: 0 });
+  const proposer = { view: rig.view, barrier: async () => undefined };
+  const handler = volumeHandlers({ proposer }).find(({ method }) => /declared/.test(method.name));
+  const names = ['data', 'data2', 'db-3', 'web-3', 'tmp-1'];
+  expect(await handler.handle({ names }, {})).toEqual({ names: ['data', 'db-3'] });
+});
+
 test('the Docker API warns and starts empty if no service used the volume', () => {
   const rig = stopped();
   rig.remove('db');
