@@ -20,7 +20,6 @@ import { hasRelease, releases, unpackRelease, type Release } from '../lib/releas
 import { outputOf, runCommand } from './lib/clients.ts';
 import { Endurance } from './lib/endurance.ts';
 import { unexplained, type Outage } from './lib/failures.ts';
-import { HeaderRule } from './lib/header-rule.ts';
 import { termOf } from './lib/raft-term.ts';
 import { eventually, shoalProgram } from './lib/shoal-node.ts';
 import { Traffic } from './lib/traffic.ts';
@@ -105,26 +104,12 @@ function lastReleaseSteps(release: Release): void {
   homeSteps();
   engineUpgradeSteps(() => bed, port);
   overlayStep();
-  test('the plan and the status name the stored header, and their command applies it', async () => {
-    await new HeaderRule(bed).expectNamedAndCured();
-  });
   oldManagerStep();
 }
 
 function newClientSteps(): void {
   test('the new client finds nothing to change or ask in the old cluster', async () => {
     await stacks.expectWikiUnchanged(shoalProgram);
-  });
-
-  test('the new client refuses a header rule, which the old client stores without effect', async () => {
-    await new HeaderRule(bed).expectRefused([bed.host(1)]);
-    await new HeaderRule(bed).store(oldProgram());
-  });
-}
-
-function mixedHeaderRuleStep(): void {
-  test('a header rule is refused through an old and a new manager', async () => {
-    await new HeaderRule(bed).expectRefused([bed.host(1), bed.host(2)]);
   });
 }
 
@@ -149,8 +134,6 @@ function managerSteps(release: Release): void {
     // A manager before 0.3.0 knows no versions, and still lists the nodes.
     expect((await bed.host(3).shoal('node', 'ls')).stdout).toContain('n4');
   });
-
-  if (!isFirst(release)) mixedHeaderRuleStep();
 
   test('an old manager agrees with a new leader', async () => {
     await upgrade(bed.host(1));
@@ -294,7 +277,7 @@ function stackDataSteps(): void {
 }
 
 function wikiSteps(): void {
-  test('named routes keep their ports and timeouts', async () => {
+  test('named routes keep their ports, timeouts and header rules', async () => {
     await stacks.expectRoutesServed();
   });
 

@@ -12,6 +12,7 @@ export interface Release {
 
 /** The earlier releases, newest first. */
 export const releases: readonly Release[] = [
+  { version: '0.7.0', commit: '9529f7a9', level: 7 },
   { version: '0.6.0', commit: '131d834a', level: 6 },
   { version: '0.5.0', commit: '18ba5c65', level: 5 },
   { version: '0.4.0', commit: '65f550b6', level: 4 },

@@ -14,7 +14,7 @@ const noteStacks = ['notes', 'staging'];
 /**
  * The stacks of `test/testdata/compose/upgrade`: `blog` and the stopped `paused` of an admin, and `shop` and the preview `pr-1` of a stack token.
  * There are also `notes`, with stored variables and a checkpoint, and its copy `staging`.
- * `wiki` has named routes, layer archives and an update schedule, and the cluster has a mail notifier.
+ * `wiki` has named routes, a header rule, layer archives and an update schedule, and the cluster has a mail notifier.
  * The first host must serve the remote API.
  */
 export class UpgradeStacks {
@@ -88,7 +88,7 @@ export class UpgradeStacks {
       await this.#get('admin.wiki.test', `${address}/cgi-bin/slow`),
     ];
     for (const answers of await Promise.all(this.#bed.hosts.map(answersOf)))
-      expect(answers).toEqual(['front\n200', 'admin\n200', expect.stringMatching(/504$/)]);
+      expect(answers).toEqual(['front\nkept200', 'admin\n200', expect.stringMatching(/504$/)]);
   }
 
   async expectArchiveLoaded(program: string): Promise<void> {
@@ -155,9 +155,9 @@ export class UpgradeStacks {
     await docker('push', tag);
   }
 
-  /** Returns the response's body, followed by its status. */
+  /** Returns the response's body, followed by its header `X-Rule` and its status. */
   async #get(site: string, url: string): Promise<string> {
-    const curl = ['curl', '-s', '--noproxy', '*', '-m', '20', '-w', '%{http_code}'];
+    const curl = 'curl -s --noproxy * -m 20 -w %header{x-rule}%{http_code}'.split(' ');
     return (await runCommand([...this.#bed.outside, ...curl, '-H', `Host: ${site}`, url], {}))
       .stdout;
   }

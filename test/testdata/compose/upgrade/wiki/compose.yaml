@@ -8,7 +8,7 @@ services:
     deploy: { update_config: { monitor: 1s } }
     x-shoal:
       route:
-        - { host: wiki.test, port: 80 }
+        - { host: wiki.test, port: 80, response_headers: { X-Rule: kept } }
         - { name: admin, host: admin.wiki.test, port: 81, timeout: 2s }
   # No container holds this image, so only its archives outlast a prune.
   spare:
