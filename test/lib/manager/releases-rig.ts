@@ -154,7 +154,7 @@ export class ReleasesRig extends DeciderRig {
       calls: {
         channelTo: (id) => ({
           unary: async (method, request) =>
-            this.answerCall?.(method, request) ?? this.#survey(id, request),
+            this.answerCall?.(method, request, id) ?? this.#survey(id, request),
         }),
       },
       streams: { openStream: async () => this.#estimate() },
