@@ -58,6 +58,8 @@ export const deadlines = {
 
   /** A request that changes a stack advances. The leader then takes its lock away, and the request fails. */
   stackLockMs: 90_000,
+  /** The one-offs end that a deploy would disturb, counted from its start. The deploy then fails without a change. */
+  oneOffWaitMs: 600_000,
   /** Another task of a removed stack stops. The removal then waits only for the users of its volumes, as long as their grace periods. */
   stackStopMs: 35_000,
   /** A stack's removal takes its next step. It then fails, and can be repeated. */

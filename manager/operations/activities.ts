@@ -21,6 +21,7 @@ import {
 import { homeNode, nodeName } from '../volumes/rules/copies.ts';
 import { describeVolume } from '../volumes/rules/policy.ts';
 import type { Activity } from './activity.ts';
+import { heldByMigrations } from './migrations.ts';
 import type { ActivityKind } from './table.ts';
 import {
   hasData,
@@ -90,7 +91,10 @@ function ofRelease(view: StoreView, stack: StackRow, release: Release): Activity
     sinceMs: release.beganAtMs || release.startedAtMs,
     stack: stack.id,
     release,
-    stops: stoppedByRelease(view, stack.id, release),
+    stops: [
+      ...stoppedByRelease(view, stack.id, release),
+      ...heldByMigrations(view, stack.id, release),
+    ],
     nodeIds: isAtWork(view, release) ? [...release.nodeIds, ...nodesOfStack(view, stack.id)] : [],
   };
 }

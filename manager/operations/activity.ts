@@ -15,7 +15,7 @@ export interface Activity {
   readonly release?: Release;
   /** The volumes that it keeps to itself. */
   readonly volumes?: readonly string[];
-  /** The ids of the services whose tasks it stops. */
+  /** The ids of the services whose tasks it stops, or does not let work beside it. */
   readonly stops?: readonly string[];
   /** The ids of the services that must keep running for it. */
   readonly needs?: readonly string[];

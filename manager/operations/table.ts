@@ -64,7 +64,7 @@ export const table: Readonly<Record<ActivityKind, Row>> = {
   held:             [_, W, _, _,    W, W, W,    _, R, R, _, _,    _, _, _, _, _, _],
   command:          [_, W, _, _,    _, _, W,    _, _, _, I, I,    _, _, _, _, _, _],
   job:              [W, W, I, I,    _, _, _,    I, _, W, I, I,    W, W, W, W, _, I],
-  'one-off':        [I, W, I, I,    _, _, _,    I, _, W, I, I,    W, W, W, W, _, I],
+  'one-off':        [W, W, I, I,    _, _, _,    I, _, W, I, I,    W, W, W, W, _, I],
   copying:          [W, W, _, W,    _, _, _,    _, _, _, _, _,    R, R, W, W, R, I],
   finishing:        [W, W, _, W,    W, W, W,    _, _, _, _, _,    R, R, W, W, R, I],
   resuming:         [W, W, _, _,    W, W, W,    _, _, _, _, _,    _, _, W, _, _, _],

@@ -5,12 +5,20 @@ import { isScheduled } from '../specs/cron-labels.ts';
 import { type Hold, placementHold } from '../specs/dependencies.ts';
 import { deployedStack, isDeployed } from '../specs/deployed.ts';
 import { isPatientDrain } from '../specs/reboot.ts';
-import { activeRelease, partsOf, servicesOfStack, stackOf } from '../specs/stack.ts';
+import { isSameVersion } from '../specs/same-container.ts';
+import {
+  activeRelease,
+  oneOffsOfStack,
+  partsOf,
+  servicesOfStack,
+  stackOf,
+} from '../specs/stack.ts';
 import type { ServiceRow, SpecRevisionRow } from '../store/rows.ts';
 import type { StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 import { volumesOfService } from '../volumes/rules/users.ts';
 import type { Activity, Wanted } from './activity.ts';
+import { migrationsOf } from './migrations.ts';
 import { onStack, rulingOn } from './ruling.ts';
 import type { OperationKind } from './table.ts';
 import { isAtWork, needsOf, stoppedByRelease } from './work.ts';
@@ -53,7 +61,13 @@ function isCronJob(service: ServiceRow | undefined): boolean {
 /** The first step of a stored release. */
 export function firstStepOf(view: StoreView, stack: StackRow, release: Release): Wanted {
   const stops = stoppedByRelease(view, stack.id, release);
-  return releaseWork(view, releaseKind(release), stack.id, stops);
+  const oneOffs = migrationsOf(view, release).length > 0 ? oneOffIds(view, stack.id) : [];
+  return releaseWork(view, releaseKind(release), stack.id, [...stops, ...oneOffs]);
+}
+
+/** Each of them may be a migration too, so a release that runs a job meets them all. */
+export function oneOffIds(view: StoreView, stack: string): readonly string[] {
+  return oneOffsOfStack(view, stack).map(({ id }) => id);
 }
 
 /** What a release waits for before its checkpoint. */
@@ -81,7 +95,8 @@ export function awaitedByJob(
   const isAwaited = parts.some((one) =>
     one.spec.dependsOn.some(({ name }) => name === part?.spec.name),
   );
-  const isOfRelease = isAwaited || (part?.step !== undefined && !isScheduled(spec));
+  // A release never waits for the run of a cron job.
+  const isOfRelease = !isScheduled(spec) && (isAwaited || part?.step !== undefined);
   const owns = (one: Activity): boolean =>
     one.kind === 'held'
       ? !one.stops?.includes(job.id)
@@ -123,6 +138,10 @@ export function startHold(
   clusterMs: number,
 ): Hold | undefined {
   const hold = placementHold(view, service, revision, clusterMs);
-  const awaited = hold || !service.job ? undefined : awaitedByJob(view, service, 'job', clusterMs);
-  return awaited ? { reason: `waiting for ${awaited.title}`, restMs: holdMs } : hold;
+  if (hold || !service.job) return hold;
+  // The job decider replaces the task.
+  if (!isSameVersion(revision.spec, service.current.spec))
+    return { reason: 'waiting for the new version of its job', restMs: undefined };
+  const awaited = awaitedByJob(view, service, 'job', clusterMs);
+  return awaited && { reason: `waiting for ${awaited.title}`, restMs: holdMs };
 }

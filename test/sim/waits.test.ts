@@ -140,19 +140,19 @@ describe('behind a job', () => {
       ]);
     }));
 
-  test('a deploy passes a drain that waits for a one-off, restarts the database there, and names the one-off', () =>
+  test('a deploy passes a drain that waits for a one-off, and restarts the database there', () =>
     inScene(async (scene) => {
       await withRunningJob(scene, 'compose run --detach audit');
-      scene.points.arm('');
       const drain = scene.shoal(`node drain --wait ${scene.home.name}`);
       await scene.world.sleep(5000);
-      const { code, text } = await scene.deploy();
-      expect([code, text]).toEqual([0, expect.stringMatching(/interrupts one-off shop_audit-run/)]);
+      const deploy = scene.deploy();
+      await scene.world.sleep(10_000);
+      scene.points.release();
+      const { code, text } = await deploy;
+      expect([code, text]).toEqual([0, expect.stringMatching(/waits for one-off shop_audit-run/)]);
       expect((await drain).code).toBe(0);
-      expect([await home(scene), runsOf(scene, 'migration').at(-1).end]).toEqual([
-        scene.other.name,
-        'done',
-      ]);
+      expect(await home(scene)).toBe(scene.other.name);
+      expect(scene.runs.filter(({ end }) => end !== 'done')).toEqual([]);
     }));
 });
 

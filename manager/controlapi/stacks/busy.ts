@@ -4,9 +4,10 @@ import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { StackPlan } from '../../../proto/http/stacks.ts';
 import type { Activity, Wanted } from '../../operations/activity.ts';
+import { isMigration } from '../../operations/migrations.ts';
 import { type Ruling, rulingOn, titlesOf } from '../../operations/ruling.ts';
 import type { OperationKind } from '../../operations/table.ts';
-import { releaseWork } from '../../operations/turns.ts';
+import { oneOffIds, releaseWork } from '../../operations/turns.ts';
 import { everyService, stopsService } from '../../operations/work.ts';
 import { swapText, whyUnstoppable } from '../../releases/data-rollback.ts';
 import { awaitedText } from '../../releases/waiting.ts';
@@ -67,7 +68,12 @@ export function withTurnWarnings(
     const next = action === 'update' || action === 'restart' ? spec : undefined;
     return stopsService(before.current.spec, next) ? before.id : [];
   });
-  const stops = kind === 'data-rollback' ? everyService(view, plan.Stack) : stopped;
+  const migrates = services.some(
+    ({ action, spec }) => !['unchanged', 'orphan', 'remove'].includes(action) && isMigration(spec),
+  );
+  const oneOffs = migrates && kind !== 'rollback' ? oneOffIds(view, plan.Stack) : [];
+  const stops =
+    kind === 'data-rollback' ? everyService(view, plan.Stack) : [...stopped, ...oneOffs];
   const wanted = releaseWork(view, kind, plan.Stack, stops);
   // The release goes first, so its author must know what follows.
   const restores = (kind === 'data-rollback' ? [] : (wanted.volumes ?? [])).flatMap((name) => {

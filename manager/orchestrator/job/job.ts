@@ -9,6 +9,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
 import { latestRun } from '../../specs/job.ts';
+import { isSameVersion } from '../../specs/same-container.ts';
 import {
   noDecision,
   placeholderId,
@@ -21,7 +22,7 @@ import { taskOf, type StoreEvent } from '../../store/events.ts';
 import { isActiveRun, isJobSpec } from '../../store/job.ts';
 import { keyPages } from '../../store/key-pages.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
-import { isTerminal } from '../../store/task-state.ts';
+import { isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { stopMsMax } from '../restart/plan-restart.ts';
 import { inChunks, scanCost, type Step } from '../slot/chunks.ts';
@@ -31,12 +32,13 @@ import {
   putDesired,
   readDesired,
   readNode,
+  readPlacement,
   readServiceSpec,
   readSlotNode,
 } from '../slot/drafts.ts';
 import { GlobalServices } from '../slot/global-services.ts';
 import { parseKey, serviceKey } from '../slot/keys.ts';
-import { isWanted } from '../slot/slot.ts';
+import { isWanted, slotIdOf, slotIn } from '../slot/slot.ts';
 import { planRun, type RunPlan } from './plan-run.ts';
 import { putJob, readJob, withoutOldRuns } from './runs.ts';
 import { mustStop } from '../../lifecycle/overlap.ts';
@@ -114,6 +116,8 @@ function decideJob(scope: JobScope, budget: Budget): Decision {
     if (waitMs > 0) wakeAtMs = earlier(wakeAtMs, scope.now.nowMs + waitMs);
     else add(stepsOfRun(scope, { run, plan, firstId: steps.length }));
   }
+  // Other steps may concern the same tasks.
+  if (steps.length === 0) add(renewals(scope));
   return { sets: inChunks(steps, { reason: 'job', reads }), wakeAtMs, more };
 }
 
@@ -164,6 +168,24 @@ function* retirements({ service, job, tasks }: JobScope): Iterable<Step> {
     const ofKeptRun = isTerminal(task) ? TaskState.shutdown : unfinished;
     const state = run === undefined ? TaskState.remove : ofKeptRun;
     yield { ops: [putDesired(task, { state })], reads: [] };
+  }
+}
+
+/** Replaces the tasks that have waited for a node while their job was updated, so that a run starts with the current version. */
+function* renewals({ view, service, tasks, now: { clusterMs } }: JobScope): Iterable<Step> {
+  const outdated = tasks.filter(
+    (task) =>
+      isWanted(task) && !isPlaced(task) && !isSameVersion(task.revision.spec, service.current.spec),
+  );
+  for (const [index, task] of outdated.entries()) {
+    const { desiredState: state, delaySinceMs, delayMs, jobIteration } = task;
+    const slot = { ...slotIn(view, service.id, slotIdOf(task)), jobIteration };
+    const desired = { state, delaySinceMs, delayMs };
+    const create = createTask({ id: placeholderId(index), service, slot, clusterMs, desired });
+    yield {
+      ops: [putDesired(task, { state: TaskState.remove }), create],
+      reads: [readDesired(task), readPlacement(task), ...readSlotNode(view, slot)],
+    };
   }
 }
 

@@ -1,6 +1,8 @@
 // The stages before a release's first step. They gather evidence, and only the verdict's table fails the release.
 import { unchangedBecause } from '../../../common/pure/unchanged-cause.ts';
 import { CheckpointState } from '../../../proto/gen/objects.ts';
+import { deadlines } from '../../deadlines.ts';
+import type { Activity } from '../../operations/activity.ts';
 import { readsOf } from '../../operations/ruling.ts';
 import { awaitedByRelease, firstStepOf } from '../../operations/turns.ts';
 import { isAtWork, nodesOfStack } from '../../operations/work.ts';
@@ -75,12 +77,22 @@ export function untilTimeout({ view, release, nowMs }: Scope, doing: string): [R
 export function takeTurn(scope: Scope): ReturnType<Stage> {
   const { view, stack, release, nowMs } = scope;
   const awaited = awaitedByRelease(view, stack, release, nowMs);
-  if (awaited) return untilTimeout(scope, `waiting for ${awaited.title}`);
+  if (awaited) return waitingFor(scope, awaited);
   if (isAtWork(view, release) || !hasFeature(view, 'waitingOperations')) return [];
   const nodeIds = nodesOfStack(view, stack.id);
   const ops = [putRelease(stack, { ...release, beganAtMs: nowMs, nodeIds })];
   const reads = [readReleases(stack), ...readsOf(view, firstStepOf(view, stack, release))];
   return { reason: 'release staging', reads, claims: [], ops };
+}
+
+/** A one-off may be a shell that someone has left open, so a deploy's wait for it has a limit. */
+function waitingFor(scope: Scope, { kind, title, ending }: Activity): ReturnType<Stage> {
+  const { release } = scope;
+  const waiting = untilTimeout(scope, `waiting for ${title}`);
+  if (kind !== 'one-off' || release.isScheduled) return waiting;
+  const cause = `${title} still runs: wait for its end, or end it with "${ending}", and then repeat the command`;
+  const limitMs = release.startedAtMs + deadlines.oneOffWaitMs;
+  return unfinished(unchangedBecause(cause), Math.min(limitMs, waiting[0].deadlineMs ?? limitMs));
 }
 
 /** Holds the first step until the checkpoint is taken or given up. */

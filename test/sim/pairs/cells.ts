@@ -45,7 +45,7 @@ export const mainPairs = pairsOf(Object.keys(table), operationKinds).map(
 
 /** The holds against which each variant of a driver is tried. */
 const opponents = {
-  'deploy:application': ['copying', 'finishing', 'finishing:drain', 'resuming'],
+  'deploy:application': ['copying', 'finishing', 'finishing:drain', 'resuming', 'one-off'],
   'remove:down': ['update', 'release', 'job', 'one-off', 'finishing'],
   'remove:volumes': ['release', 'job'],
   'way-out:cancel-move': ['copying', 'finishing', 'waiting'],

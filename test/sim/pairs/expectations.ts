@@ -20,7 +20,7 @@ const outcomes: Exceptions = [
   [/^waiting:drain data-rollback$/, 'proceed'],
   // These do not meet: the first leaves alone the services that the second needs or starts.
   [/^(update-start|update|release|release:application) start$/, 'proceed'],
-  [/^(release:application job|release:application cron|command cron)$/, 'proceed'],
+  [/^command cron$/, 'proceed'],
   // A move to the same node joins the first, and so does a second drain.
   [/^(copying|finishing|finishing:drain|waiting) move$|^draining drain$/, 'wait'],
   // The drain's move was accepted with the drain, so it waits where a requested move is refused.
