@@ -6,6 +6,12 @@ export const previewLabel = 'shoal.preview';
 
 export const previewSecondsMax = 31_536_000;
 
+/** True when a volume's name has the stack's name as a whole word. */
+export function isNamedAfter(stack: string, name: string): boolean {
+  const words = (text: string): string => `-${text.toLowerCase().replaceAll(/[^a-z\d]/g, '-')}-`;
+  return words(name).includes(words(stack));
+}
+
 /** A preview's lifetime in the largest unit that divides it, such as `3d` or `90m`. */
 export function lifetimeText(seconds: number): string {
   const units = Object.entries({ d: 86_400, h: 3600, m: 60 });

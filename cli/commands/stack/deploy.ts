@@ -29,7 +29,7 @@ import { SnapshotOffer, type OfferFlags } from './snapshot-offer.ts';
 import { buildAndPlan } from './build-and-plan.ts';
 import { withLogins } from './registry-auth.ts';
 import { preferredNodes } from './preferred-nodes.ts';
-import { checkNotExpired, expiresSeconds } from './previews.ts';
+import { checkNotExpired, expiresSeconds, withOwnVolumes } from './previews.ts';
 import { nameWaitingVariables, withGenerateHint, withStoredVariables } from '../env/stored.ts';
 import { withProxyNote } from './proxies.ts';
 import { projectNotes, staleCheckoutNotes } from './notes.ts';
@@ -104,9 +104,10 @@ async function deployProject(
   args: DeployArgs & { readonly project: ComposeProject; readonly times: Partial<DeployRequest> },
   signal: AbortSignal,
 ): Promise<StackPlan> {
-  const { flags, disk, archives, docker, project, host, times } = args;
-  const { name } = project.model;
+  const { flags, disk, archives, docker, host, times } = args;
+  const { name } = args.project.model;
   const known = await remembered(context, name, signal);
+  const project = withOwnVolumes(args.project, known, flags);
   const cluster = await getStackPaths(context, project, signal);
   const classes = { ...(await sourceClasses(context, flags, signal)), ...known.PathClasses };
   const whole = prepareProject(

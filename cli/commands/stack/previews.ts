@@ -1,5 +1,8 @@
 import { parseDuration } from '../../../common/pure/duration.ts';
-import { lifetimeText, previewSecondsMax } from '../../../common/pure/previews.ts';
+import { isNamedAfter, lifetimeText, previewSecondsMax } from '../../../common/pure/previews.ts';
+import type { Stack } from '../../../proto/http/stacks.ts';
+import type { ComposeProject } from '../../compose/load/load.ts';
+import { pathVolumeName } from '../../compose/translate/names.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext, usageError } from '../context.ts';
 import { callRoute } from '../shoal-api.ts';
@@ -13,6 +16,28 @@ export function expiresSeconds(text: string | undefined): number | undefined {
   throw usageError(
     `--expires "${printable(text)}" is not a duration from 1s to ${lifetimeText(previewSecondsMax)}; give one such as 12h or 3d`,
   );
+}
+
+/**
+ * Renames the volumes with a fixed `name:` in a preview or a copy, which would else mount those of production.
+ * A stack keeps such a volume for good, also after `stack keep`.
+ */
+export function withOwnVolumes(
+  project: ComposeProject,
+  { Volumes = [], Services = [], Preview }: Partial<Stack> = {},
+  flags: { readonly expires?: string; readonly dataFrom?: string } = {},
+): ComposeProject {
+  const { model } = project;
+  const isApart = (Preview ?? flags.expires ?? flags.dataFrom) !== undefined;
+  const volumes = Object.entries(model.volumes ?? {}).map(([key, volume]) => {
+    const own = pathVolumeName(model.name, volume.name);
+    // A preview of 0.7.0 may run on the fixed name, and its unchanged deploy must restart nothing.
+    const isInUse = Services.length > 0 && Volumes.includes(volume.name);
+    const isFixed = volume.external !== true && !isNamedAfter(model.name, volume.name);
+    const isRenamed = isFixed && (Volumes.includes(own) || (isApart && !isInUse));
+    return [key, isRenamed ? { ...volume, name: own } : volume] as const;
+  });
+  return { ...project, model: { ...model, volumes: Object.fromEntries(volumes) } };
 }
 
 /** A deploy skips the data and images that the stack had at its start. @throws CliError if they have expired since */

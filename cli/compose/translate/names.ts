@@ -19,7 +19,7 @@ export function anonymousVolumeName(stack: string, service: string, target: stri
   return volumeNameAt(`${stack}_${service}`, target);
 }
 
-/** The name of the volume that stands for a path of the project, such as `./data`. */
+/** The name of the volume that stands for a path of the project, such as `./data`, or in a preview for a fixed name. */
 export function pathVolumeName(stack: string, path: string): string {
   const stem = path.replace(/^[./]+/, '').replace(/[^\w.-]/g, '-');
   return `${stack}_${stem.slice(-60) || 'project'}-${nameChecksum(path)}`;

@@ -1,4 +1,5 @@
 // Which volumes may be deleted with a preview, as far as the store knows. Only a node can prove who created a copy.
+import { isNamedAfter } from '../../../common/pure/previews.ts';
 import { Table, type Preview } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
@@ -11,12 +12,6 @@ import { slotsUsing } from './users.ts';
 export function isSuspended(view: StoreView, preview: Preview): boolean {
   const incarnation = view.cluster()?.lifecycle.incarnation ?? 0;
   return preview.removingSinceMs === 0 && preview.incarnation !== incarnation;
-}
-
-/** True when a volume's name has the stack's name as a whole word. */
-function isNamedAfter(stack: string, name: string): boolean {
-  const words = (text: string): string => `-${text.toLowerCase().replaceAll(/[^a-z\d]/g, '-')}-`;
-  return words(name).includes(words(stack));
 }
 
 /** Why a volume of a preview outlasts it; undefined if it does not. */

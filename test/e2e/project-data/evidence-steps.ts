@@ -23,8 +23,9 @@ export function evidenceSteps(cluster: Cluster): void {
       await writeApp(cluster, 'orders', store, { data: { name: 'orders' } });
       await cluster.must('shoal deploy --yes', 'orders');
       await cluster.exec('orders_app', 'redis-cli mset a 1 b 2 c 3');
+      await writeApp(cluster, 'lodger', store, { data: { name: 'orders', external: true } });
       // Redis has not written a file yet.
-      expect(await cluster.refusal('shoal deploy pr-1 --expires 1h --yes', 'orders')).toContain(
+      expect(await cluster.refusal('shoal deploy pr-1 --expires 1h --yes', 'lodger')).toContain(
         'orders_app also writes to the Redis data in volume orders',
       );
       await cluster.must('shoal compose restart', 'orders');

@@ -71,4 +71,29 @@ export function previewSteps(cluster: Cluster): void {
     await engine('rm', 'borrower');
     await cluster.must('shoal stack rm --volumes --yes pr-42');
   }, 240_000);
+
+  fixedNameStep(cluster);
+}
+
+function fixedNameStep(cluster: Cluster): void {
+  test('a preview gets its own volume for a fixed name', async () => {
+    const web = {
+      image: busyboxImage,
+      command: ['sh', '-c', 'echo ${COMPOSE_PROJECT_NAME} >>/data/log; exec sleep 9999'],
+      stop_grace_period: '0s',
+      volumes: ['data:/data'],
+      deploy: { placement: { constraints: ['node.hostname==n1'] } },
+    };
+    await loadBusyboxImage(cluster.bed.host(1).engine.socketPath);
+    await mkdir(cluster.path('gallery'));
+    const project = { services: { web }, volumes: { data: { name: 'uploads' } } };
+    await writeFile(cluster.path('gallery/compose.yaml'), JSON.stringify(project));
+    const must = (line) => cluster.must(line, 'gallery');
+    await must('shoal deploy; shoal deploy pr-7 --expires 1h');
+    expect(await must('shoal compose -p pr-7 run --rm web cat /data/log </dev/null')).toBe('pr-7');
+    expect(await must('shoal stack keep pr-7; shoal deploy pr-7')).toContain('up to date');
+    await must('shoal stack rm --volumes --yes pr-7');
+    expect(await cluster.exec('gallery_web', 'cat /data/log')).toBe('gallery');
+    await must('shoal stack rm --volumes --yes gallery');
+  }, 180_000);
 }

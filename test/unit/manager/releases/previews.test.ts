@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 
-import { expiresSeconds } from '../../../../cli/commands/stack/previews.ts';
+import { expiresSeconds, withOwnVolumes } from '../../../../cli/commands/stack/previews.ts';
 import { renderPlan, renderStackList } from '../../../../cli/commands/stack/render/stacks.ts';
 import { previewLabel } from '../../../../common/pure/previews.ts';
 import { assignmentOf } from '../../../../manager/agents/dispatcher/assignment.ts';
@@ -272,6 +272,38 @@ it('wants no backup of its volumes until it is kept', async () => {
   expect(risks()).not.toContain('shop_data');
   await rig.keep();
   expect(risks()).toContain('shop_data');
+});
+
+const fixed = { data: { name: 'uploads' } };
+const renamed = (stack, flags, all = fixed) =>
+  withOwnVolumes({ model: { name: 'shop', volumes: all } }, stack, flags).model.volumes;
+const own = renamed({}, { expires: '1h' }).data.name;
+
+it.each([
+  ['an ordinary stack', {}, {}, 'uploads'],
+  ['a copy', {}, { dataFrom: 'prod' }, own],
+  ['a preview without --expires', { Preview: {}, Services: [{}] }, {}, own],
+  ['a kept preview', { Volumes: [own], Services: [{}] }, {}, own],
+  [
+    'a preview that runs on it',
+    { Preview: {}, Volumes: ['uploads'], Services: [{}] },
+    {},
+    'uploads',
+  ],
+  ['that preview after its removal', { Preview: {}, Volumes: ['uploads'] }, {}, own],
+])('names a fixed volume for %s', (_, stack, flags, name) => {
+  expect(renamed(stack, flags).data.name).toBe(name);
+});
+
+it("deletes a preview's volume for a fixed name, and renames no other", async () => {
+  const others = { ...volumes, old: { name: 'old', external: true } };
+  expect(renamed({}, { expires: '1h' }, others)).toEqual(others);
+  const rig = new Rig();
+  await rig.deploy({ app }, { name: 'prod', volumes: fixed });
+  await rig.deploy({ app }, { ...preview, volumes: renamed({}, { expires: '1h' }) });
+  expect(rig.data.toSorted()).toEqual([expect.stringMatching(/^shop_uploads-/), 'uploads']);
+  await rig.after(hourMs);
+  expect(rig.data).toEqual(['uploads']);
 });
 
 it('refuses a bad duration', () => {
