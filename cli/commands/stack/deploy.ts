@@ -143,11 +143,8 @@ async function deployProject(
   const planning = { name, project, body, prepared, images, isPlanOnly: flags.plan === true };
   const plan = withoutLeftOut(await buildAndPlan(context, planning, signal), project);
   const offer = new SnapshotOffer(context, { plan, paths, flags, known: known.Volumes });
-  const stale = plan.Unchanged
-    ? []
-    : staleCheckoutNotes(known, body.Origin, (commit) =>
-        disk.lacksCommit(project.directory, commit),
-      );
+  const lacks = (commit: string): boolean => disk.lacksCommit(project.directory, commit);
+  const stale = plan.Unchanged ? [] : staleCheckoutNotes(known, body.Origin, lacks);
   const shown = shownPlan(plan, {
     ...prepared,
     lines,

@@ -301,7 +301,7 @@ it("deletes a preview's volume for a fixed name, and renames no other", async ()
   const rig = new Rig();
   await rig.deploy({ app }, { name: 'prod', volumes: fixed });
   await rig.deploy({ app }, { ...preview, volumes: renamed({}, { expires: '1h' }) });
-  expect(rig.data.toSorted()).toEqual([expect.stringMatching(/^shop_uploads-/), 'uploads']);
+  expect(new Set(rig.data)).toEqual(new Set([own, 'uploads']));
   await rig.after(hourMs);
   expect(rig.data).toEqual(['uploads']);
 });
