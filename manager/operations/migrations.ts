@@ -1,11 +1,11 @@
 // A release's migration stops no task, but other jobs and one-offs must not work on the data at the same time.
-import { type Release, StepState } from '../../proto/gen/objects.ts';
+import { type Release, StepState, Table } from '../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { isScheduled } from '../specs/cron-labels.ts';
 import { hasJobCompleted } from '../specs/job.ts';
-import { isChanged, isMember, partsOf, serviceOfPart, servicesOfStack } from '../specs/stack.ts';
+import { isChanged, isMember, partsOf, serviceOfPart } from '../specs/stack.ts';
 import { isJobSpec } from '../store/job.ts';
-import type { PartRow } from '../store/tables/stacks.ts';
+import { type PartRow, stackKey } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 
 /** True for a job that runs when a deploy writes it. */
@@ -22,7 +22,7 @@ export function migrationsOf(view: StoreView, release: Release): readonly PartRo
 }
 
 /**
- * The ids of the jobs that may not start: all of the stack's until the migrations have completed or are rolled back, and then those
+ * The ids of the jobs and one-offs that may not start: all of the stack's until the migrations have completed or are rolled back, and then those
  * that still have their old version. Shoal cannot tell which data a migration changes, because its database may be outside the cluster.
  */
 export function heldByMigrations(
@@ -41,6 +41,6 @@ export function heldByMigrations(
   const services =
     release.failure === undefined && migrations.every(hasCompleted)
       ? outdated.flatMap((part) => serviceOfPart(view, part) ?? [])
-      : servicesOfStack(view, stack);
+      : view.rowsBy(Table.services, stackKey(stack));
   return services.filter(({ job }) => job).map(({ id }) => id);
 }

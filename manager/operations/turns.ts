@@ -102,7 +102,9 @@ export function awaitedByJob(
       ? !one.stops?.includes(job.id)
       : isOfRelease && (one.release !== undefined || one.kind === 'resuming');
   const wanted = { kind: spec.oneOff ? 'one-off' : kind, stacks: [], owns } as const;
-  return rulingOn(view, { ...wanted, needs: needsOf(view, job) }, nowMs).awaited[0];
+  const { awaited, refuser } = rulingOn(view, { ...wanted, needs: needsOf(view, job) }, nowMs);
+  // A release may have begun since the plan of a one-off, when it is too late to refuse.
+  return awaited[0] ?? refuser;
 }
 
 /** The work for which a drain of the node waits, or would wait, before it stops the service's tasks. */

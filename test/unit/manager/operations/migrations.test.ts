@@ -90,16 +90,20 @@ describe('beside a one-off', () => {
     },
   });
 
-  async function withOneOff() {
-    const rig = new ReleasesRig();
-    await rig.deploy(stack(1, database(0)), { volumes });
-    await rig.deploy(stack(1, database(1)), { volumes });
+  function createOneOff(rig) {
     const body = requestOf(
       { web: { image: 'web:hang' } },
       { options: { OneOff: { Detach: true } } },
     );
     const project = readProject(new JsonFields(body), ({ message }) => message);
-    const oneOff = await rig.api.stacks.createOneOff(rig.caller, 'shop', project, {});
+    return rig.api.stacks.createOneOff(rig.caller, 'shop', project, {});
+  }
+
+  async function withOneOff() {
+    const rig = new ReleasesRig();
+    await rig.deploy(stack(1, database(0)), { volumes });
+    await rig.deploy(stack(1, database(1)), { volumes });
+    const oneOff = await createOneOff(rig);
     rig.run();
     rig.started.length = 0;
     return { rig, ...oneOff };
@@ -126,6 +130,19 @@ describe('beside a one-off', () => {
     rig.run(5000);
     rig.fixture.change(stopJobChange(rig.view.service(ID)));
     expect((await rig.finish(repeated)).State).toBe('succeeded');
+  });
+
+  test('a one-off that was planned before a deploy waits for its migration', async () => {
+    const rig = new ReleasesRig();
+    await rig.deploy(stack(1));
+    await rig.start(stack('hang'));
+    rig.run(1000);
+    await createOneOff(rig);
+    rig.run(5000);
+    expect(rig.started.at(-1)).toBe('migrate migrate:hang');
+    end(rig, rig.named('migrate').id);
+    rig.run(2000);
+    expect(rig.started.at(-1)).toMatch(/^web-run/);
   });
 
   test('a deploy of the application alone does not wait, and neither does a rollback', async () => {
