@@ -1618,7 +1618,7 @@ export interface NodeMachines {
   readonly refused: readonly Machine[];
   /** Machines that have run as the node too. They stop nothing and start nothing until an admin chooses. */
   readonly undecided: readonly Machine[];
-  /** The address of the previous holder, if this manager has replaced it on its own verdict. That machine may still run. */
+  /** Unused. Releases up to 0.7.0 store the address of an only manager's previous machine. */
   readonly replacedAddress: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
