@@ -22,6 +22,8 @@ export function overlapSteps(cluster: Cluster): void {
   });
 
   waitingDeploySteps(billing);
+  oneOffStep(cluster, billing);
+  waitingJobStep(billing);
   waitingMoveSteps(billing);
   restoreStep(billing);
   interruptSteps(cluster, billing);
@@ -71,6 +73,39 @@ function waitingDeploySteps(billing: Billing): void {
 
     await billing.run(`${undo} --yes`);
     expect(await billing.steps()).toEqual([]);
+  });
+}
+
+function oneOffStep(cluster: Cluster, billing: Billing): void {
+  test('a deploy waits for the migration of compose run, or names job stop', async () => {
+    const name = 'billing_by-hand';
+    const first = await billing.startMigration(
+      `MIGRATION=good shoal compose run --rm -T --no-deps --name ${name} migrate`,
+    );
+    const restart = `DB_VERSION=2 ${deploy('first')}`;
+    const refusal = await billing.run(`${restart} --timeout 15s`, 3);
+    expect(refusal).toMatch(new RegExp(`nothing was changed.*"shoal job stop ${name}"`));
+    const second = billing.start(restart);
+    await expectWaiting(billing, second, `waiting for one-off ${name}`);
+
+    await cluster.exec(name, 'touch /tmp/open');
+    await first.exits(0);
+    await second.exits(0);
+    expect(await billing.steps()).toEqual(stepsTo(10));
+  });
+}
+
+function waitingJobStep(billing: Billing): void {
+  test('job run waits for the migration of a release, and then has the new version', async () => {
+    await billing.run(`COMPOSE_PROFILES=report ${deploy('first')}`);
+    const first = await billing.startMigration(`COMPOSE_PROFILES=report ${deploy('good')}`);
+    const second = billing.start('shoal job run billing_report');
+    await expectWaiting(billing, second, 'waiting for release 3 of stack billing');
+
+    await billing.openGate();
+    await first.exits(0);
+    await second.exits(0);
+    expect(await billing.run('shoal service logs --raw billing_report')).toBe('good 10\n');
   });
 }
 
