@@ -48,7 +48,7 @@ async function main(argv: readonly string[]): Promise<number> {
   const run = async (target: Target, body: CommandBody): Promise<void> => {
     using api = new ApiClient(target, complain);
     try {
-      await body(contextOver(api), interrupt.signal);
+      await body(contextOver(api, argv), interrupt.signal);
     } finally {
       advice.context = api.chosenContext();
     }
@@ -66,9 +66,10 @@ async function main(argv: readonly string[]): Promise<number> {
   }
 }
 
-function contextOver(api: ApiClient): CommandContext {
+function contextOver(api: ApiClient, words: readonly string[]): CommandContext {
   return {
     api,
+    words,
     clock: systemClock,
     utcOffsetMs: (wallMs) => -new Date(wallMs).getTimezoneOffset() * 60_000,
     startedAtMs: systemClock.nowMs() - process.uptime() * 1000,

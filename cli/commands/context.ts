@@ -126,6 +126,8 @@ export interface ByteSink {
 export interface CommandContext {
   readonly api: DaemonApi;
   readonly clock: Clock;
+  /** The command line, without `shoal`. */
+  readonly words: readonly string[];
   /** How far the user's time zone is ahead of UTC at an instant. Without it, the user is in UTC. */
   readonly utcOffsetMs?: (wallMs: number) => number;
   /** The clock's `nowMs` at the start of the process. */

@@ -7,9 +7,9 @@ import type { CheckpointSummary } from './checkpoints.ts';
 
 /** The options of everything that starts a release. */
 export interface ReleaseOptions {
-  /** The `ID` of each question of the plan to which the answer is yes. A release needs all but the optional ones. */
+  /** The `ID` of each question of the plan to which the answer is yes. A release needs all of them. */
   readonly Answers?: readonly string[] | undefined;
-  /** For a plan: the client reads `Consent`. Any other client gets the `optional` and `client` questions as warnings. */
+  /** For a deploy's plan: the client shows it before a release. Without this field, a plan with `Pull` stands for `compose pull`. */
   readonly KnowsConsent?: boolean | undefined;
   /** The `Basis` of the plan that was accepted. The release is refused with 409 if the stack has changed since. */
   readonly Basis?: string | undefined;
@@ -145,16 +145,8 @@ export interface PlanQuestion {
   /** Such as `mount/db//data`. The same question has the same id in every plan. */
   readonly ID: string;
   readonly Text: string;
-  /**
-   * `explicit`: data or a running value is known to be at stake, so `--yes` is no answer. `optional`: the question rests on a guess, and
-   * a release needs no answer. `client`: the client must get an answer, but the managers need none, because older clients cannot ask.
-   */
-  readonly Consent?: 'explicit' | 'optional' | 'client' | undefined;
-}
-
-/** True if the managers start no release without an answer. */
-export function isEnforced(consent: PlanQuestion['Consent']): boolean {
-  return consent !== 'optional' && consent !== 'client';
+  /** `explicit` if a yes gives up, hides, forks or converts data, or opens a site. `--yes` is then no answer. */
+  readonly Consent?: 'explicit' | undefined;
 }
 
 export interface EmptyVolume {

@@ -136,7 +136,8 @@ class RealWalkCluster implements WalkCluster {
       words[0] === 'deploy' && file.includes('"deaf"') ? [...words, '--timeout=2m'] : words;
     const limitMs = vanishesAfter === undefined ? releaseMs : 1000 + vanishesAfter * writeMs;
     const first = await this.#run(all, limitMs, shown);
-    if (!first.text.includes('confirm with --') || answer?.(first.errors) !== true) return first;
+    if (!/confirm with --|If you are sure, run/.test(first.text) || answer?.(first.errors) !== true)
+      return first;
     const accepts = [...first.errors.matchAll(/\[--accept (\S+)]/g)].map(
       ([, id]) => `--accept=${id}`,
     );

@@ -8,7 +8,7 @@ import { readText, sourceFiles } from './repository.ts';
 
 /** The weakest flag with which the CLI gets past the question without a terminal. */
 async function neededFlag(question) {
-  const context = { err: () => undefined, terminal: { isInteractive: () => false } };
+  const context = { words: [], err: () => undefined, terminal: { isInteractive: () => false } };
   const choices = { none: {}, '`--yes`': { yes: true }, '`--accept`': { accept: [question.ID] } };
   const results = await Promise.allSettled(
     Object.values(choices).map((flags) => askQuestions(context, [question], flags)),

@@ -81,9 +81,8 @@ export async function shipServices(
     images.withdrawn.has(canonicalTag(textAt(Spec, 'TaskTemplate', 'ContainerSpec', 'Image'))),
   ).map(({ Name }) =>
     planQuestion(
-      `repeat/${Name}`,
+      `rerun/${Name}`,
       `Your files give ${Name} the image that a rollback has replaced, and this runs it again.`,
-      'optional',
     ),
   );
   // A dependency may be the migration for which the stack was rolled back.

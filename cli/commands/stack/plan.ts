@@ -73,8 +73,5 @@ export async function acceptPlan(
     return undefined;
   }
   await askQuestions(context, questions, flags, signal);
-  // A guess that was only printed has no answer, because a node may confirm it before the release starts.
-  const hasAsked = context.terminal.isInteractive() && flags.yes !== true;
-  const answered = plan.Questions.filter(({ Consent }) => hasAsked || Consent !== 'optional');
-  return [...new Set([...answered.map(({ ID }) => ID), ...(flags.accept ?? [])])];
+  return [...new Set([...plan.Questions.map(({ ID }) => ID), ...(flags.accept ?? [])])];
 }

@@ -3,6 +3,7 @@ import type { PlanQuestion } from '../../../proto/http/stacks.ts';
 import { printable } from '../../render/text.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, type CommandContext } from '../context.ts';
+import { commandWith } from '../repeat-command.ts';
 
 export interface ConsentFlags {
   readonly yes?: boolean;
@@ -10,12 +11,8 @@ export interface ConsentFlags {
   readonly accept?: readonly string[] | undefined;
 }
 
-export function questionLine(question: PlanQuestion): string {
-  return `${question.Text} [${acceptFlag(question)}]`;
-}
-
-function acceptFlag({ ID }: PlanQuestion): string {
-  return `--accept ${shellQuote(ID)}`;
+export function questionLine({ ID, Text }: PlanQuestion): string {
+  return `${Text} [--accept ${shellQuote(ID)}]`;
 }
 
 /**
@@ -28,24 +25,23 @@ export async function askQuestions(
   { yes, accept = [] }: ConsentFlags,
   signal: AbortSignal,
 ): Promise<void> {
-  if (questions.length === 0) return;
   context.err(questions.map((one) => `${printable(questionLine(one))}\n`).join(''));
-  const canAsk = context.terminal.isInteractive();
-  const open = questions
-    .filter(({ ID, Consent }) => !accept.includes(ID) && (canAsk || Consent !== 'optional'))
-    .filter(({ Consent }) => yes !== true || Consent === 'explicit');
-  const unmatched = accept.filter((id) => !questions.some(({ ID }) => ID === id));
-  for (const id of open.length > 0 ? unmatched : [])
-    context.err(`--accept ${printable(shellQuote(id))} matches no question of this plan\n`);
-  if (!canAsk && open.some(({ Consent }) => Consent === 'explicit')) {
-    const flags = printable(open.map(acceptFlag).join(' '));
-    const isVersion = open.every(({ ID }) => /^(?:major|version)\//.test(ID));
-    const why = isVersion ? 'if you are sure,' : '--yes does not give up this data;';
-    throw new CliError(`nothing was changed: ${why} confirm with ${flags}`);
-  }
-  await confirm(
-    context,
-    { consequences: [], question: 'Continue?', yes: open.length === 0 },
-    signal,
+  const open = questions.filter(
+    ({ ID, Consent }) => !accept.includes(ID) && (yes !== true || Consent !== undefined),
   );
+  if (open.length === 0) return;
+  for (const id of accept.filter((one) => !questions.some(({ ID }) => ID === one)))
+    context.err(`--accept ${printable(shellQuote(id))} matches no question of this plan\n`);
+  if (!context.terminal.isInteractive())
+    throw new CliError(
+      `nothing was changed. If you are sure, run: ${commandWith(context, answeringFlags(open))}`,
+    );
+  await confirm(context, { consequences: [], question: 'Continue?', yes: false }, signal);
+}
+
+/** The flags with which a script answers the questions. */
+function answeringFlags(questions: readonly PlanQuestion[]): readonly string[] {
+  const ids = new Set(questions.filter(({ Consent }) => Consent).map(({ ID }) => ID));
+  const yes = questions.some(({ Consent }) => !Consent) ? ['--yes'] : [];
+  return [...yes, ...[...ids].flatMap((id) => ['--accept', id])];
 }

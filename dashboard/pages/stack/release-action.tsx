@@ -32,7 +32,7 @@ export function ReleaseAction(props: ReleaseCall & Omit<ActionProps, 'run'>): VN
 
 function Plan({ path, request }: ReleaseCall): VNode {
   const { data: plan, error } = useLoaded(path, async (client) => {
-    const response = await client.post(path, { ...request, PlanOnly: true, KnowsConsent: true });
+    const response = await client.post(path, { ...request, PlanOnly: true });
     return ((await response.json()) as ReleaseStart).Plan;
   });
   if (error !== undefined)

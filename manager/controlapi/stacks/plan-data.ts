@@ -9,7 +9,7 @@ import type { StoreView } from '../../store/view.ts';
 export function planData(draft: PlanDraft, transition: Transition): void {
   for (const finding of checkTransition(transition)) {
     const { effect, service: Service, text } = finding;
-    if (effect === 'ask') draft.ask(finding.id, text, finding.consent);
+    if (effect === 'ask') draft.ask(finding.id, text);
     else (effect === 'refuse' ? draft.errors : draft.warnings).push({ Service, Message: text });
   }
 }

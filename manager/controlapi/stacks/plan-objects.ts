@@ -55,10 +55,6 @@ export function planNetworks(
       if (spec !== undefined) checkNetwork(draft, found.spec, spec);
       continue;
     }
-    if (spec === undefined) {
-      const Text = `The external network ${name} does not exist. Create it?`;
-      draft.ask(`network/${name}`, Text);
-    }
     const wanted = spec
       ? { ...spec, name, labels: ownLabels(draft, spec.labels) }
       : newNetworkSpec({ name, driver: 'overlay', attachable: true });
@@ -163,7 +159,7 @@ export function planExternalVolumes(draft: PlanDraft, { externalVolumes }: Proje
         .nodes()
         .some(({ status }) => status.description?.volumes?.deviceVolumes.includes(name)) ||
       services.some((service) => mayMount(service, name));
-    const Text = `No node reports the external volume ${name}. Create it empty?`;
+    const Text = `No node has the external volume ${name}, so its services would start with an empty one.`;
     if (!exists) draft.ask(`volume/${name}`, Text);
   }
 }

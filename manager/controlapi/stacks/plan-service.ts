@@ -98,8 +98,6 @@ export function planService(given: ServiceContext, wanted: WantedService): Servi
   const [was, is] = [modeOf(before.current.spec), modeOf(spec)];
   if (was === is) return planUpdate(context, { ...wanted, spec }, before);
   const downtime = hasLiveTasks(draft.view, before) ? 'brief' : 'none';
-  const Text = `${wanted.name} changes from ${was} to ${is}, which an update cannot do. Remove the service and create it again? Its volumes stay.`;
-  draft.ask(`replace/${wanted.name}`, Text);
   draft.apply(removeServiceChange(draft.view, before.id));
   const created = planCreation(context, { ...wanted, spec });
   return { ...created, action: 'replace', before, downtime, changes: [`mode ${was} → ${is}`] };

@@ -65,7 +65,7 @@ interface Facts {
 }
 
 /**
- * Adds the questions. A script needs no answer unless the files show that the new version would refuse them.
+ * Adds the questions.
  * @param returning the volumes that a data rollback brings back with their version
  */
 export async function withVersionQuestions(
@@ -133,7 +133,7 @@ function questionOf(
   const { name, pendingImage } = change.service;
   const [ofImages, next] = [stepOf(images, change), versionOf(images, imageOf(change.spec))];
   const unknown = (why: string): PlanQuestion =>
-    planQuestion(`version/${name}`, unknownText(name, change.database, why), 'optional');
+    planQuestion(`version/${name}`, unknownText(name, change.database, why));
   // The plan has the running image in place of one that is yet to be pushed.
   if (pendingImage) return unknown('its new image is not pushed yet');
   if (leavesDirectory(images, change) && change.mount.pgdata !== change.pgdata) return undefined;
@@ -149,12 +149,11 @@ function questionOf(
     return planQuestion(
       `major/${name}`,
       `${stepText(name, step)} To have a way back, add --checkpoint.`,
-      'optional',
     );
   const back =
     step.kind === 'downgrade' ? dataAdvice(view, planned, change, images) : pinAdvice(change);
   if (step !== ofFiles || !isPostgresMajor(step) || mayConvert(view, planned, change))
-    return planQuestion(`major/${name}`, stepText(name, step) + back, 'optional');
+    return planQuestion(`major/${name}`, stepText(name, step) + back);
   const text = `${name} has the data of ${files}, which ${next} cannot read. See ${postgresGuide}.`;
   return planQuestion(`major/${name}`, text + back);
 }

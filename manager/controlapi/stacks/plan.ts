@@ -188,8 +188,9 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   const { members, others } = planServices(context, goal);
   const services = [...members, ...others];
   const kind = context.runsJobs ? 'deploy' : 'rollback';
-  const [{ expires }, copied] = [goal, draft.copy?.unfilled];
-  planData(draft, { kind, view: stored, stack: draft.stack, services, expires, copied });
+  const { expires, declared } = goal;
+  const copied = draft.copy?.unfilled;
+  planData(draft, { kind, view: stored, stack: draft.stack, services, declared, expires, copied });
   checkGuards(draft, services);
   // A login service or a dependency that was refused has its own error.
   if (members.length === goal.services.length) {

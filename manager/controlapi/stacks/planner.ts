@@ -1,4 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import type { Project, ReleaseAuthor, ReleaseCaller } from '../../../proto/ports/stack-api.ts';
 import type { Calendar } from '../../../common/pure/calendar.ts';
@@ -32,7 +33,6 @@ import { planWithPreview } from '../previews/plan-preview.ts';
 import { oversizedVolumes } from '../volumes/standby-fit.ts';
 import { convertedSizes } from './plan-standbys.ts';
 import { withTimeoutWarnings } from './plan-timeout.ts';
-import { isEnforced } from '../../../proto/http/stacks.ts';
 import { planCheckpoint, withRerunWarning } from './plan-checkpoint.ts';
 import { planCopy, withoutExternal } from './plan-copy.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
@@ -274,8 +274,8 @@ export function checkAccepted(
   );
   if (errors.length > 0)
     throw new ShoalError(isDenied ? 'permissionDenied' : 'invalidArgument', errors.join('\n'));
-  const open = plan.Questions.filter(
-    ({ ID, Consent }) => isEnforced(Consent) && !Answers.includes(ID),
-  ).map(({ Text }) => Text);
+  const open = plan.Questions.filter(({ ID }) => !Answers.includes(ID)).map(
+    ({ ID, Text }) => `${Text} [--accept ${shellQuote(ID)}]`,
+  );
   if (open.length > 0) throw invalid(`the release needs an answer: ${open.join(' ')}`);
 }

@@ -176,11 +176,11 @@ export function stopPlan(
   const Warnings = [
     { Message: stopText(row, active) + held },
     ...kept.map(({ text }) => ({ Message: text })),
+    ...hiddenByStop(view, stack, active),
     ...turnWarnings(rulingOn(view, wanted)),
   ];
-  const lists = { Services: [], Creates: [], Errors: [], Warnings };
-  const Questions = stopQuestions(view, stack, active);
-  return { Stack: stack, Basis: active.id, Unchanged: false, ...lists, Questions, Data };
+  const lists = { Services: [], Creates: [], Questions: [], Errors: [], Warnings };
+  return { Stack: stack, Basis: active.id, Unchanged: false, ...lists, Data };
 }
 
 function stopText(stack: StackRow | undefined, active: Release): string {
@@ -190,12 +190,10 @@ function stopText(stack: StackRow | undefined, active: Release): string {
   return `${stopped} and rolled back${current ? ` to release ${current.number}` : ''}`;
 }
 
-/** Asks about the data that the rollback of the release in progress would hide. No question keeps a script from stopping it. */
-function stopQuestions(view: StoreView, stack: string, active: Release): StackPlan['Questions'] {
+/** Names the data that the rollback of the release in progress hides. Like an automatic rollback, it asks nothing. */
+function hiddenByStop(view: StoreView, stack: string, active: Release): StackPlan['Warnings'] {
   if (!active.hasFallback || active.failure) return [];
-  return checkTransition(backwardTransition(view, stack, active)).flatMap((one) =>
-    one.effect === 'ask' && one.hidesData
-      ? { ID: one.id, Text: one.text, Consent: 'optional' }
-      : [],
-  );
+  return checkTransition(backwardTransition(view, stack, active))
+    .filter(({ hidesData }) => hidesData)
+    .map(({ text }) => ({ Message: text }));
 }

@@ -261,7 +261,10 @@ export class StackControl implements StackApi {
     const nodes = this.#planner.nodes(caller.context);
     const options = { stack, runsJobs: false, accepted: request.HostPaths };
     const planned = await this.#planner.plan(staging, caller, options, goalOf);
-    const checked = await withVersionQuestions(nodes, planned, { returning: data?.volumes });
+    const versioned = await withVersionQuestions(nodes, planned, { returning: data?.volumes });
+    const undoing = to || data ? [] : undoingQuestions(row, target);
+    const Questions = [...versioned.plan.Questions, ...undoing];
+    const checked = { ...versioned, plan: { ...versioned.plan, Questions } };
     const kind = data ? 'data-rollback' : 'rollback';
     if (request.PlanOnly === true) {
       const plan = withTarget(
@@ -270,8 +273,7 @@ export class StackControl implements StackApi {
         data,
       );
       const gone = data ? await replacedDataWarnings(nodes, data) : [];
-      const Questions = [...plan.Questions, ...(to || data ? [] : undoingQuestions(row, target))];
-      return { Plan: { ...plan, Questions, Warnings: [...plan.Warnings, ...gone] } };
+      return { Plan: { ...plan, Warnings: [...plan.Warnings, ...gone] } };
     }
     const staged = {
       ...checked,

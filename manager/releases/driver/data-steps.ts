@@ -26,9 +26,7 @@ import { noChange, type Scope } from './steps.ts';
 import { stepText } from '../../../common/pure/database-versions.ts';
 import { databaseData, stepOf } from '../database-changes.ts';
 import { databasesToKeep } from '../kept-databases.ts';
-import { isEnforced } from '../../../proto/http/stacks.ts';
 import { unchangedBecause } from '../../../common/pure/unchanged-cause.ts';
-import { planQuestion } from '../../../proto/http/plan-questions.ts';
 import { imageOf } from '../../specs/image-fetch.ts';
 import type { Stage } from './stages.ts';
 
@@ -71,19 +69,29 @@ export function checkFetched(scope: Scope, fetches: ImageFetches | undefined): R
   const transition = forwardTransition(view, stack.id, release);
   // The plan has settled what does not depend on the images, with facts that only the client had.
   const settled = checkTransition({ ...transition, images: new Map() }).map(({ text }) => text);
-  const open = [...checkTransition(transition), ...unaskedSteps(scope)].find(
+  const open = [...checkTransition(transition), ...unaskedSteps(scope)].filter(
     (one) => blocks(one, stack.releases.answers) && !settled.includes(one.text),
   );
-  if (open === undefined) return [];
-  const cause =
-    open.effect === 'ask'
-      ? `${open.text} To continue${open.id.startsWith('major/') ? '' : ' without it'}, repeat the command with --accept ${shellQuote(open.id)}`
-      : `${open.service} cannot be released: ${open.text}`;
-  const fault = faultWith(open.service, unchangedBecause(cause));
+  if (open[0] === undefined) return [];
+  const fault = faultWith(open[0].service, unchangedBecause(causeOf(open)));
   const refuses = partsOf(view, release).filter(
-    ({ spec }) => release.isScheduled && spec.name === open.service,
+    ({ spec }) => release.isScheduled && open.some(({ service }) => service === spec.name),
   );
   return [{ kind: 'fatal', fault, refuses }];
+}
+
+/** Names the first refusal, or else all questions with the flags that answer them. */
+function causeOf(open: readonly Finding[]): string {
+  const refusal = open.find(({ effect }) => effect === 'refuse');
+  if (refusal) return `${refusal.service} cannot be released: ${refusal.text}`;
+  const flags = open.flatMap((one) =>
+    one.effect === 'ask' ? `--accept ${shellQuote(one.id)}` : [],
+  );
+  const texts = open
+    .map(({ text }) => text)
+    .join(' ')
+    .slice(0, verdictLengthMax);
+  return `${texts} To continue, repeat the command with ${flags.join(' ')}`;
 }
 
 /** The plan of an image update trusts a tag such as `postgres:17` if the pull takes too long. */
@@ -113,9 +121,7 @@ export function nextKeeping({ view, stack, release, nowMs }: Scope): Draft | und
 }
 
 function blocks(finding: Finding, answers: readonly string[]): boolean {
-  if (finding.effect !== 'ask') return finding.effect === 'refuse';
-  const { Consent } = planQuestion(finding.id, finding.text, finding.consent);
-  return isEnforced(Consent) && !answers.includes(finding.id);
+  return finding.effect === 'ask' ? !answers.includes(finding.id) : finding.effect === 'refuse';
 }
 
 /**

@@ -34,7 +34,6 @@ import {
 import { leftPgdata } from './pgdata.ts';
 import { copiesOf } from '../rules/copies.ts';
 import { isAtOrBelow } from '../rules/seen-databases.ts';
-import { leaveConsents } from '../../../proto/http/plan-questions.ts';
 import { postgresGuide } from '../../../common/pure/database-versions.ts';
 
 /** How a service comes to lack `old`. */
@@ -138,17 +137,19 @@ function asked(
   if (cause === 'unmounted' && (action === 'remove' || database === undefined)) {
     if (old.volume === '' || isStillMounted(transition, old)) return undefined;
     if (action !== 'remove' && isObserved(view, old.volume))
-      return gainsData(spec, had) ? question : { ...question, consent: leaveConsents.guessed };
+      // A rollback may take away the mount that the bad release has added.
+      return transition.kind === 'rollback' && !gainsData(spec, had)
+        ? { ...question, effect: 'warn' }
+        : question;
     const text = `no service of the project mounts ${old.place} any more; its data stays`;
     return { effect: 'warn', service, text };
   }
   if (before === undefined || ['undeclared', 'moved', 'pgdata'].includes(cause)) return question;
-  // These are the questions of 0.4.0, which keep their ids and which `--yes` answers.
   const written = mountsOf(before.current.spec).find(
     (one) => containerPathOf(one.target) === old.target,
   );
   const kind = cause === 'mode' ? 'mode-volume' : 'mount';
-  return { ...question, id: `${kind}/${service}/${(written ?? old).target}`, consent: undefined };
+  return { ...question, effect: 'ask', id: `${kind}/${service}/${(written ?? old).target}` };
 }
 
 /** Tells a mount that was renamed on both sides from one that was only deleted. */
@@ -220,9 +221,7 @@ function undone(
   const text = `the rollback hides what ${change.name} wrote to ${old.target}, which stays in ${whereIs(view, old)}${remedy}`;
   const question = askToLeave(view, change, old, text);
   // Most added services that fail have written nothing.
-  return change.action === 'remove' && question.consent === leaveConsents.guessed
-    ? undefined
-    : question;
+  return change.action === 'remove' && question.effect === 'warn' ? undefined : question;
 }
 
 /** Warns of a newly mounted volume that another stack counts as its own. */

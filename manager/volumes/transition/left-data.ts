@@ -10,7 +10,6 @@ import { hasVanished, holdsData } from '../rules/vanished.ts';
 import { databaseIn } from '../rules/writers.ts';
 import { membersOf, type Finding, type ServiceChange, type Transition } from './transition.ts';
 import { isAtOrBelow } from '../rules/seen-databases.ts';
-import { leaveConsents } from '../../../proto/http/plan-questions.ts';
 
 /** The record of the services that the stack no longer has, or that the transition leaves out or creates again. */
 export function formerData(transition: Transition): readonly DataMount[] {
@@ -44,16 +43,16 @@ export function whereIs(view: StoreView, { place, volume }: DataMount): string {
   return row === undefined ? place : `${place} on ${homeName(view, row)}`;
 }
 
-/** `--yes` gives up no data that a node has seen. A node's report lags, so a database is never taken for empty. */
+/** Asks if a node has seen the data, and otherwise only names it. A node's report lags, so a database is never taken for empty. */
 export function askToLeave(
   view: StoreView,
   { name: service, spec }: ServiceChange,
   old: DataMount,
   text: string,
-): Finding & { readonly effect: 'ask' } {
+): Finding {
   const isDatabase = isAtOrBelow(old.pgdata, old.target) || databaseOf(view, spec, old);
-  const unseen = isDatabase ? undefined : leaveConsents.guessed;
-  const consent = isObserved(view, old.volume) ? leaveConsents.seen : unseen;
-  const id = `leave/${service}/${old.place}` as const;
-  return { effect: 'ask', service, id, text, consent, hidesData: true };
+  const finding = { service, text, hidesData: true };
+  return isDatabase || isObserved(view, old.volume)
+    ? { ...finding, effect: 'ask', id: `leave/${service}/${old.place}` }
+    : { ...finding, effect: 'warn' };
 }

@@ -14,7 +14,6 @@ import { newDataMount, Table, type DataMount } from '../../../proto/gen/objects.
 import { shortName } from '../../specs/stack.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { askToLeave, formerData, isMountedBy, isObserved, whereIs } from './left-data.ts';
-import { leaveConsents } from '../../../proto/http/plan-questions.ts';
 import { isStored } from '../../releases/data-record.ts';
 
 /** Asks before a new name or host name makes a service start empty. */
@@ -36,7 +35,7 @@ export function* formerNames(transition: Transition): Iterable<Finding> {
 }
 
 function* askAboutRename(
-  { view, stack, services }: Transition,
+  { view, stack, services, declared = [] }: Transition,
   change: ServiceChange,
   old: DataMount,
 ): Iterable<Finding> {
@@ -44,6 +43,8 @@ function* askAboutRename(
   const { target, volume } = old;
   const live = services.find((one) => one.spec.name === old.service);
   const formerName = shortName(stack, { ...spec, name: old.service });
+  // A partial deploy leaves out services that the project still has.
+  if (live?.action === 'orphan' && declared.includes(formerName)) return;
   const text = `If ${service} is ${formerName} under a new name, it will start EMPTY in ${target}: that data stays in ${old.place}. To keep it, mount that volume there as an external one.`;
   const isNamedAfterIt = old.isOfImage || volume === volumeNameAt(old.service, target);
   if (live && isNamedAfterIt && imageOf(live.spec) === imageOf(spec)) {
@@ -53,10 +54,9 @@ function* askAboutRename(
   const hasImage = imageOf(spec) !== '' && splitImageReference(old.image).name === imageOf(spec);
   const hasPath = commonMounts(spec).some((one) => containerPathOf(one.target) === target);
   if (isJobSpec(spec) || !(hasImage || hasPath)) return;
-  const question = askToLeave(view, change, old, text);
-  // A partial deploy leaves out services that the project still has.
-  const isLikely = hasImage && (hasPath || isNamedAfterIt) && live?.action !== 'orphan';
-  yield isLikely ? question : { ...question, consent: leaveConsents.guessed };
+  // Many images use a path such as /data, so it counts only if the other service leaves at the same time.
+  const isLikely = hasImage ? hasPath || isNamedAfterIt : live !== undefined;
+  yield isLikely ? askToLeave(view, change, old, text) : { effect: 'warn', service, text };
 }
 
 /**
@@ -91,7 +91,6 @@ function* askAboutReturn(
       service,
       id,
       text: `If ${service} is ${name} under a former name, ${text}`,
-      consent: leaveConsents.guessed,
     };
 }
 

@@ -1,6 +1,6 @@
 // The input and the findings of `checkTransition`.
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import type { PlannedService, PlanQuestion } from '../../../proto/http/stacks.ts';
+import type { PlannedService } from '../../../proto/http/stacks.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { ImagePaths } from '../../../proto/gen/objects.ts';
@@ -19,6 +19,8 @@ export interface Transition {
   /** The source of each volume that `--data-from` fills. */
   readonly copied?: ReadonlyMap<string, string> | undefined;
   readonly services: readonly ServiceChange[];
+  /** The services of the whole project, also those that a partial deploy leaves out. */
+  readonly declared?: readonly string[] | undefined;
   /** The volumes that are moved or restored. */
   readonly volumes?: readonly string[];
   /** The paths that each image declares as a `VOLUME`. The default is what the stack's record knows. */
@@ -56,8 +58,8 @@ export type Finding = {
   | { readonly effect: 'warn' }
   /** Only a second writer blocks an automatic rollback. */
   | { readonly effect: 'refuse'; readonly isSecondWriter?: boolean }
-  /** Scripts pass `id` to `--accept`: never change its form. `consent` overrides that of its kind. */
-  | { readonly effect: 'ask'; readonly id: QuestionId; readonly consent?: PlanQuestion['Consent'] }
+  /** Scripts pass `id` to `--accept`: never change its form. */
+  | { readonly effect: 'ask'; readonly id: QuestionId }
 );
 
 export type Rule = (transition: Transition) => Iterable<Finding>;

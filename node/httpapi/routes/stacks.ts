@@ -17,7 +17,6 @@ import type { ApiParts } from '../parts.ts';
 import { booleanParameter, type Query } from '../query.ts';
 import type { RegistryLookups } from '../registry-lookups.ts';
 import { lookUpImage } from '../release-images.ts';
-import { planForClient } from '../shapes/plan-questions.ts';
 import { readProject, readReleaseOptions } from '../shapes/release-reader.ts';
 import { specDifference } from '../shapes/spec-difference.ts';
 import { rawShoalRoute, shoalRoute } from '../shoal-route.ts';
@@ -71,8 +70,7 @@ export function stackRoutes(parts: ApiParts, registries: RegistryLookups): reado
         const body = await call.body();
         // In every release, `compose pull` asks for a plan whose questions it does not read.
         const project = { ...projectOf(call, body), isPull: !body.flag('KnowsConsent') };
-        const plan = await stacks().plan(callerOf(call), call.params.name, project);
-        return planForClient(plan, body);
+        return await stacks().plan(callerOf(call), call.params.name, project);
       },
       slow,
     ),
@@ -102,8 +100,7 @@ function rollbackRoute(stacks: () => StackApi, callerOf: (call: Call) => Release
     async (call) => {
       const body = await call.body();
       const request = readRollback(call, body);
-      const start = await stacks().rollBack(callerOf(call), call.params.name, request);
-      return { ...start, Plan: planForClient(start.Plan, body) };
+      return await stacks().rollBack(callerOf(call), call.params.name, request);
     },
     slow,
   );

@@ -293,7 +293,7 @@ test('local data is uploaded only after a question, and --plan only shows the qu
   const keys = '    volumes: [./data:/data]\n';
   const [asked, planned] = [await deploy(keys), await deploy(keys, '--plan')];
   expect([asked.code, planned.code]).toEqual([1, 0]);
-  expect(asked.err).toContain('confirm with --yes');
+  expect(asked.err).toMatch(/If you are sure, run: shoal .*deploy.* --yes\n/);
   expect(planned.err).toContain('? ./data will be uploaded');
   expect(new Set(daemon.requests.map(({ path }) => path))).toEqual(
     new Set([
@@ -312,9 +312,6 @@ test.for([
   [undefined, '--accept=other', 1],
   ['explicit', '--yes', 1],
   ['explicit', '--accept=leave/web/rows', 0],
-  ['client', '--accept=other', 1],
-  ['client', '--yes', 0],
-  ['optional', '--accept=other', 0],
 ])(
   'a question with the consent %s and the flag %s exits with %i',
   async ([Consent, flag, wanted]) => {
@@ -327,11 +324,18 @@ test.for([
   },
 );
 
-test('a guess that is only printed is not sent as answered', async () => {
-  const Questions = [{ ID: 'leave/web/rows', Text: 'web starts empty.', Consent: 'optional' }];
+test('a refusal has all questions, and the whole command that answers them', async () => {
+  const Questions = [
+    { ID: 'leave/web/rows', Text: 'web starts empty.', Consent: 'explicit' },
+    { ID: 'later-deploy', Text: 'This undoes a deploy.' },
+    { ID: 'mount/web//my data', Text: 'web gets other data.', Consent: 'explicit' },
+  ];
   daemon.answer('POST /shoal/stacks/shop/plan', { json: { ...plan, Questions } });
-  await deploy('', '--yes');
-  expect(daemon.seen(releaseRoute)[0].body.Answers).toEqual([]);
+  const { err } = await deploy('', '--prune');
+  for (const { Text } of Questions) expect(err).toContain(Text);
+  expect(err).toMatch(
+    /run: shoal .*deploy.* --prune.* --yes --accept leave\/web\/rows --accept 'mount\/web\/\/my data'\n/,
+  );
 });
 
 test('a manager without releases is named as the cause', async () => {

@@ -197,6 +197,7 @@ class Terminal {
       openScreen: () => undefined,
       terminal: { isInteractive: () => true },
       variable: () => undefined,
+      words,
       readLine: async () => {
         const reply = answer?.(this.text.slice(questionAt)) === true ? 'y' : 'n';
         out(`${reply}\n`);

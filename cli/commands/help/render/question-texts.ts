@@ -1,67 +1,23 @@
 // When a plan asks each question, for `shoal help` and the table in docs/reference/releases.md. Links are relative to docs/reference.
-import { leaveConsents, planQuestion } from '../../../../proto/http/plan-questions.ts';
+import { planQuestion } from '../../../../proto/http/plan-questions.ts';
 import type { PlanQuestion } from '../../../../proto/http/stacks.ts';
 
-const leave = 'leave/SERVICE/VOLUME';
-
-/** A kind has an entry for each consent with which it is asked. */
 export const questionTexts: readonly PlanQuestion[] = [
   planQuestion(
-    leave,
-    'A service would [no longer mount its data](project-data.md#the-record-of-a-stacks-data), and a node has seen that the data exists.',
-    leaveConsents.seen,
+    'major/SERVICE',
+    'A database would move to a version that [may refuse its data or convert it for good](images.md#database-versions).',
+  ),
+  planQuestion(
+    'version/SERVICE',
+    "A database's image changes, and Shoal cannot tell whether its version changes.",
   ),
   planQuestion(
     'unset/VARIABLE',
     'A variable had a value at the last deploy and is not set now, so a service would lose that value.',
   ),
   planQuestion(
-    'major/SERVICE',
-    "An image update moves a database to a version that [may refuse its data or convert it for good](images.md#database-versions). Any release also asks this if PostgreSQL's files are of another major version than its image.",
-  ),
-  planQuestion(
-    'version/SERVICE',
-    "An image update changes a database's image, and Shoal cannot tell whether its version changes.",
-  ),
-  planQuestion(
-    'left-out/NAME',
-    'You roll the data back, but this writable volume or path is not in the checkpoint. It keeps its current data, which may not match the rest.',
-  ),
-  planQuestion(
-    'newer/SERVICE',
-    'You roll the data back to a release that did not include this service. The service has changed since, so its current version would run on the earlier data.',
-  ),
-  planQuestion(
-    'older-data',
-    'After this rollback, a release would run on data that is older than the release, and may lack its migrations.',
-  ),
-  planQuestion(
-    'older-checkpoint',
-    'You roll the data back without `--before`, and the checkpoint may be older than you expect. A later release has succeeded since, or has failed without taking a checkpoint.',
-  ),
-  planQuestion(
-    'newer-checkpoint',
-    'You roll the data back without `--before`, in a stack that was removed and created again. The checkpoint was taken after a failed release, so you may want an earlier one.',
-  ),
-  planQuestion(
-    'mixed-data',
-    'A rollback of the data has failed halfway, and has left services stopped. This release would start them on the data as it is. Prefer the remedy that `shoal status` shows.',
-  ),
-  planQuestion(
-    'data/RELEASE',
-    'You roll the data back. All services stop, and everything that was written since the checkpoint is set aside until `shoal volume prune`.',
-  ),
-  planQuestion(
-    'later-deploy',
-    'You roll an image update back, and that also undoes a deploy that followed the update.',
-  ),
-  planQuestion(
-    'repeat/SERVICE',
-    'An image update would try an image again that has already failed or was rolled back.',
-  ),
-  planQuestion(
-    leave,
-    'A database would no longer mount one of its volumes. No node has seen data in that volume yet.',
+    'leave/SERVICE/VOLUME',
+    'A service would [no longer mount its data](project-data.md#the-record-of-a-stacks-data). Shoal asks if that is a database, or if a node has seen files there.',
   ),
   planQuestion(
     'mount/SERVICE/PATH',
@@ -92,37 +48,12 @@ export const questionTexts: readonly PlanQuestion[] = [
     'The data of a volume [disappeared from its node](volumes.md#vanished-data) while no service used it. The service would start with an empty volume.',
   ),
   planQuestion(
+    'volume/NAME',
+    'The project names an external volume that no node has. Its services would start with an empty one.',
+  ),
+  planQuestion(
     'paths/NODE-ID',
     'A service mounts an absolute path, and a node does not answer whether it has data there. The service may start on another node, without that data.',
-  ),
-  planQuestion(
-    'upload/PATH',
-    'A directory of the project holds data, which Shoal will upload into a volume once. Stop whatever writes to the directory first.',
-  ),
-  planQuestion(
-    'config/PATH',
-    'Shoal guesses that a mounted path is configuration, and will ship it with every release. If the path holds data, say so in `x-shoal.mounts`.',
-  ),
-  planQuestion(
-    'network/NAME',
-    'The project names an external network that does not exist. Shoal will create it.',
-  ),
-  planQuestion(
-    'volume/NAME',
-    'The project names an external volume that does not exist. Shoal will create it.',
-  ),
-  planQuestion(
-    'replace/SERVICE',
-    'A service changes its mode, such as from replicated to global, which an update cannot do. Shoal will remove the service and create it again. Its volumes stay.',
-  ),
-  planQuestion(
-    'origin',
-    'The project is named after its folder, and a stack of that name was deployed from another git remote or folder. The deploy would take over that stack, or the volumes that it has left. To keep the two apart, name the project with `-p` or `name:`.',
-  ),
-  planQuestion(
-    leave,
-    'A service would no longer mount a volume, and Shoal only guesses that the volume has data. It also asks this if you have deleted a mount that holds no database.',
-    leaveConsents.guessed,
   ),
   planQuestion(
     'server/SERVICE/VOLUME',
@@ -133,26 +64,63 @@ export const questionTexts: readonly PlanQuestion[] = [
     "A service gets several replicas, and one of its mount paths looks like a database's directory. If the service is a database, [a second replica damages or splits its data](../guides/volumes.md#second-writers).",
   ),
   planQuestion(
-    'repeat/SERVICE',
-    '`compose run` would first start this dependency, such as a migration, with the image that a rollback has replaced. `--no-deps` leaves it out.',
-    'optional',
-  ),
-  planQuestion(
-    'second-rollback',
-    'You roll back without a number, but the running release is itself a rollback. The release that it has replaced would return. To go further back, give a number.',
+    'origin',
+    'The project is named after its folder, and a stack of that name was deployed from another git remote or folder. The deploy would take over that stack, or the volumes that it has left. To keep the two apart, name the project with `-p` or `name:`.',
   ),
   planQuestion(
     'open/SERVICE',
     'A route of the service, or a path of it, would lose its password, its login or its allow list.',
   ),
   planQuestion(
-    'major/SERVICE',
-    'A deploy or a rollback moves a database to a version that may refuse its data or convert it for good.',
-    'optional',
+    'rerun/SERVICE',
+    '`compose run` would first start this dependency, such as a migration, with the image that a rollback has replaced. `--no-deps` leaves it out.',
   ),
   planQuestion(
-    'version/SERVICE',
-    "A deploy or a rollback changes a database's image, and Shoal cannot tell whether its version changes.",
-    'optional',
+    'second-rollback',
+    'You roll back without a number, but the running release is itself a rollback. The release that it has replaced would return. To go further back, give a number.',
+  ),
+  planQuestion(
+    'data/RELEASE',
+    'You roll the data back. All services stop, and everything that was written since the checkpoint is set aside until `shoal volume prune`.',
+  ),
+  planQuestion(
+    'left-out/NAME',
+    'You roll the data back, but this writable volume or path is not in the checkpoint. It keeps its current data, which may not match the rest.',
+  ),
+  planQuestion(
+    'newer/SERVICE',
+    'You roll the data back to a release that did not include this service. The service has changed since, so its current version would run on the earlier data.',
+  ),
+  planQuestion(
+    'older-data',
+    'After this rollback, a release would run on data that is older than the release, and may lack its migrations.',
+  ),
+  planQuestion(
+    'older-checkpoint',
+    'You roll the data back without `--before`, and the checkpoint may be older than you expect. A later release has succeeded since, or has failed without taking a checkpoint.',
+  ),
+  planQuestion(
+    'newer-checkpoint',
+    'You roll the data back without `--before`, in a stack that was removed and created again. The checkpoint was taken after a failed release, so you may want an earlier one.',
+  ),
+  planQuestion(
+    'mixed-data',
+    'A rollback of the data has failed halfway, and has left services stopped. This release would start them on the data as it is. Prefer the remedy that `shoal status` shows.',
+  ),
+  planQuestion(
+    'upload/PATH',
+    'A directory of the project holds data, which Shoal will upload into a volume once. Stop whatever writes to the directory first.',
+  ),
+  planQuestion(
+    'config/PATH',
+    'Shoal guesses that a mounted path is configuration, and will ship it with every release. If the path holds data, say so in `x-shoal.mounts`.',
+  ),
+  planQuestion(
+    'repeat/SERVICE',
+    'An image update would try an image again that has already failed or was rolled back.',
+  ),
+  planQuestion(
+    'later-deploy',
+    'You roll an image update back, and that also undoes a deploy that followed the update.',
   ),
 ];

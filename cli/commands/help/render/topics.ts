@@ -73,7 +73,6 @@ function questionTopic([id, cases]: [string, PlanQuestion[]]): Topic {
 }
 
 function consentText(consent: PlanQuestion['Consent']): string {
-  if (consent === 'optional') return 'Without a terminal, the command prints this and goes on.';
   return consent === 'explicit'
     ? 'Without a terminal, the command needs `--accept`, and `--yes` is not enough.'
     : 'Without a terminal, the command needs `--yes` or `--accept`.';

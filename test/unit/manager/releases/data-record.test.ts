@@ -74,7 +74,7 @@ describe('after a removal', () => {
     ['/srv/db', '/srv/db'],
   ])('a plan asks before it leaves %s, for as long as that exists', async (source, name) => {
     using rig = await Rig.running({ db: db(source) });
-    expect(await rig.questions({ db: db('other') })).toEqual(['mount/db//data yes']);
+    expect(await rig.questions({ db: db('other') })).toEqual(['mount/db//data explicit']);
     await rig.down();
     expect(await rig.questions({ db: db(source) })).toEqual([]);
     expect(await rig.questions({ web: {} })).toEqual([]);
@@ -85,13 +85,13 @@ describe('after a removal', () => {
     expect(await rig.questions({ db: db('other') })).toEqual([]);
   });
 
-  it('a mount that is renamed on both sides needs a consent, unlike a deleted one', async () => {
+  it('a mount with data that is renamed on both sides or deleted needs a consent', async () => {
     using rig = await Rig.running({ db: db('data', 'db:bare') });
     await rig.down();
     expect(await rig.questions({ db: db('other', 'db:bare', '/storage') })).toEqual([
       'leave/db/shop_data explicit',
     ]);
-    expect(await rig.questions({ db: db('', 'db:bare') })).toEqual(['leave/db/shop_data optional']);
+    expect(await rig.questions({ db: db('', 'db:bare') })).toEqual(['leave/db/shop_data explicit']);
   });
 
   it('an accepted question does not return', async () => {
@@ -263,7 +263,8 @@ describe('an automatic rollback', () => {
     await expect.poll(() => (rig.run(1000), rig.started)).toHaveLength(1);
     await rig.deploy(server('data', 2), { volumes, name: 'taker' });
     const { Plan } = await rig.api.stacks.rollBack(rig.caller, 'shop', {});
-    expect(Plan.Questions).toMatchObject([{ ID: 'leave/db/shop_other', Consent: 'optional' }]);
+    expect(Plan.Questions).toEqual([]);
+    expect(Plan.Warnings.at(-1).Message).toMatch(/^the rollback hides what db wrote .* shop_other/);
     expect((await rig.verdict(started)).RollbackFailure.Cause).toContain('taker_db');
     expect(rig.running()).toEqual(['taker_db mysql:2']);
   });
@@ -287,6 +288,6 @@ it('after down, only the former name asks about the newer data', async () => {
   await rig.down();
   expect((await rig.plan({ pg: db() })).Questions).toEqual([]);
   expect((await rig.plan({ db: db() })).Questions).toMatchObject([
-    { ID: expect.stringMatching(/^rename\/db\/shop_pg/), Consent: 'optional' },
+    { ID: expect.stringMatching(/^rename\/db\/shop_pg/), Consent: 'explicit' },
   ]);
 });

@@ -61,7 +61,7 @@ test("a plain rollback asks before it undoes a teammate's", async () => {
   expect(await questions()).toMatchObject([
     {
       ID: 'second-rollback',
-      Consent: 'optional',
+      Consent: 'explicit',
       Text: expect.stringMatching(/rolled back to release 1\..* brings back release 2/),
     },
   ]);

@@ -93,7 +93,7 @@ describe('the plan', () => {
     expect(await rig.questions({ db: redis() })).toEqual([]);
     expect(await rig.questions({ db: { ...redis(), ...pull } })).toEqual([
       expect.stringMatching(
-        /^major\/db optional: db changes from Redis 8.6 to Redis 8.8, .* the image redis:8@sha256:/,
+        /^major\/db explicit: db changes from Redis 8.6 to Redis 8.8, .* the image redis:8@sha256:/,
       ),
     ]);
     expect((await rig.release({ db: { ...redis(), ...pull } })).State).toBe('succeeded');
@@ -161,7 +161,7 @@ describe('the plan', () => {
     rig.isSlow = true;
     expect((await rig.questions({ db: redis('redis:9') }))[0]).toContain('Redis 8.6 to Redis 9');
     expect((await rig.questions({ db: { ...redis(), ...pull } }))[0]).toMatch(
-      /^version\/db optional/,
+      /^version\/db explicit/,
     );
   });
 
@@ -170,7 +170,7 @@ describe('the plan', () => {
     await rig.moved(postgres(), 'PostgreSQL 17 on Debian 12', 'PostgreSQL 17 on Debian 13');
     rig.files.databaseVersion = '17';
     expect((await rig.questions({ db: postgres(undefined, pull) }))[0]).toMatch(
-      /^major\/db optional: .*REINDEX DATABASE.*REFRESH COLLATION VERSION/,
+      /^major\/db explicit: .*REINDEX DATABASE.*REFRESH COLLATION VERSION/,
     );
   });
 
@@ -178,13 +178,13 @@ describe('the plan', () => {
   test.each([
     ['the files of 16', '16', { db: postgres('postgres:17') }, ['major/db explicit']],
     ['files that were converted by hand', '17', { db: postgres('postgres:17') }, []],
-    ['no files', '', { db: postgres('postgres:17') }, ['major/db optional']],
-    ['an image that converts', '16', { db: postgres('pgautoupgrade:17') }, ['major/db optional']],
+    ['no files', '', { db: postgres('postgres:17') }, ['major/db explicit']],
+    ['an image that converts', '16', { db: postgres('pgautoupgrade:17') }, ['major/db explicit']],
     [
       'an entrypoint that may convert',
       '16',
       { db: postgres('postgres:17', { entrypoint: ['/convert'] }) },
-      ['major/db optional'],
+      ['major/db explicit'],
     ],
     [
       'a job that may convert',
@@ -195,7 +195,7 @@ describe('the plan', () => {
           depends_on: { converter: { condition: 'service_completed_successfully' } },
         }),
       },
-      ['major/db optional'],
+      ['major/db explicit'],
     ],
     [
       'a fresh directory',

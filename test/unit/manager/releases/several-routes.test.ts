@@ -186,7 +186,7 @@ test('a plan warns and asks when a guarded path falls to the open route', async 
   expect(await rig.plan(site(api))).toMatchObject({
     Warnings: [{ Message: 'this removes the allow list from a.test/admin' }],
     Questions: [
-      { ID: 'open/web', Text: expect.stringContaining('a.test/admin'), Consent: 'optional' },
+      { ID: 'open/web', Text: expect.stringContaining('a.test/admin'), Consent: 'explicit' },
     ],
   });
 });

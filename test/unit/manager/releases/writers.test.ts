@@ -162,9 +162,9 @@ describe('evidence', () => {
     [
       'a client',
       { ...db, command: ['pg_receivewal', '-h', 'postgres', '-U', 'postgres'] },
-      /^server\S+ optional$/,
+      /^server\S+ explicit$/,
     ],
-    ['an unknown program', at(pgdata), /^server\/other\/shop_data optional$/],
+    ['an unknown program', at(pgdata), /^server\/other\/shop_data explicit$/],
     [
       'chown before the server',
       { ...db, command: ['sh', '-c', 'chown 1 .; postgres'] },
@@ -176,7 +176,7 @@ describe('evidence', () => {
 
   it('only asks about replicas if a path alone names a database', async () => {
     expect(await verdict(new ReleasesRig(), { db: { ...at(pgdata), scale: 2 } })).toBe(
-      'replicas/db optional',
+      'replicas/db explicit',
     );
   });
 
