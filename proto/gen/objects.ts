@@ -2920,6 +2920,8 @@ export interface VolumeInventory {
   readonly databasesSetAside: readonly string[];
   /** One copy of each checkpoint. Needs the feature `checkpoints`. */
   readonly checkpoints: readonly CheckpointCopy[];
+  /** The `optionsChecksum` of those `device_volumes` that have the driver `local`. Since 0.8.0. */
+  readonly deviceOptions: ReadonlyMap<string, string>;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2934,6 +2936,7 @@ export function newVolumeInventory(fields: Partial<VolumeInventory> = {}): Volum
     databases: fields.databases ?? noItems,
     databasesSetAside: fields.databasesSetAside ?? noItems,
     checkpoints: fields.checkpoints ?? noItems,
+    deviceOptions: fields.deviceOptions ?? noEntries,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2970,10 +2973,11 @@ export function writeVolumeInventory(writer: Writer, value: VolumeInventory): vo
     writeCheckpointCopy(writer, item);
     writer.finish(mark);
   }
+  writer.stringMap(6410, value.deviceOptions);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeInventoryFields: readonly number[] = [1, 2, 3, 4, 760, 761, 800];
+const volumeInventoryFields: readonly number[] = [1, 2, 3, 4, 760, 761, 800, 801];
 
 export function readVolumeInventory(reader: Reader): VolumeInventory {
   const value: Draft<VolumeInventory> = {
@@ -2984,6 +2988,7 @@ export function readVolumeInventory(reader: Reader): VolumeInventory {
     databases: noItems,
     databasesSetAside: noItems,
     checkpoints: noItems,
+    deviceOptions: noEntries,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -3019,6 +3024,9 @@ export function readVolumeInventory(reader: Reader): VolumeInventory {
         reader.leave(outerEnd);
         break;
       }
+      case 6410:
+        value.deviceOptions = reader.stringEntry('deviceOptions', value.deviceOptions);
+        break;
       default:
         unknown = reader.skip(tag, volumeInventoryFields, unknown);
     }
