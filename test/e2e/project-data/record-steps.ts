@@ -59,7 +59,7 @@ function mountSteps(cluster: Cluster): void {
     await write(stack, after);
     const refusal = await cluster.refusal('shoal compose up -d --yes', stack);
     console.log(refusal);
-    expect(refusal).toContain(`confirm with --accept leave/app/${stack}_`);
+    expect(refusal).toContain(`run: shoal compose up -d --yes --accept leave/app/${stack}_`);
     await write(stack, before);
     await cluster.must('mv storage data; shoal compose up -d', stack);
     await ledger.expectIntact();
@@ -117,7 +117,7 @@ function imageSteps(cluster: Cluster): void {
       await write(stack, 'moved', volumes);
       const id = await refuse(stack);
       expect(await cluster.refusal('shoal deploy --yes', stack)).toContain(
-        `confirm with --accept ${id}`,
+        `run: shoal deploy --yes --accept ${id}`,
       );
       await ledger.expectIntact();
     },

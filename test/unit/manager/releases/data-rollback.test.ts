@@ -314,7 +314,7 @@ test('a migration is missed while its version is back without its data, and a de
   await rig.work();
   expect(missedJobFindings(rig)).toEqual([]);
   for (const found of [[{ kind: 'job-undone' }], [], [{ kind: 'job-undone' }]]) {
-    await rig.back({ Data: false, Answers: ['older-data'] });
+    await rig.back({ Data: false, Answers: ['older-data', 'second-rollback'] });
     await rig.work();
     expect(missedJobFindings(rig)).toMatchObject(found);
   }

@@ -185,7 +185,7 @@ describe('a plan', () => {
     ]);
   });
 
-  it('asks before it replaces a service or creates something external', async () => {
+  it('asks about a missing external volume, but not about a network or a new mode', async () => {
     const rig = new ReleasesRig();
     await rig.deploy({ web: {} });
     const services = {
@@ -196,10 +196,8 @@ describe('a plan', () => {
       volumes: { old: { name: 'old', external: true } },
     };
     const Answers = (await rig.plan(services, more)).Questions.map(({ ID }) => ID);
-    expect(Answers).toEqual(['network/edge', 'volume/old', 'replace/web']);
-    await expect(
-      rig.start(services, { ...more, options: { Answers: Answers.slice(1) } }),
-    ).rejects.toThrow('network edge');
+    expect(Answers).toEqual(['volume/old']);
+    await expect(rig.start(services, more)).rejects.toThrow('[--accept volume/old]');
     expect((await rig.deploy(services, { ...more, options: { Answers } })).State).toBe('succeeded');
     expect(rig.running()).toEqual(['web web:1', 'web web:1']);
     expect(await rig.plan(services, more)).toMatchObject({ Unchanged: true, Questions: [] });
