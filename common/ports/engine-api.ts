@@ -285,6 +285,8 @@ export interface ContainerCreateBody {
   readonly WorkingDir?: string;
   readonly Labels?: StringMap;
   readonly StopSignal?: string;
+  /** The seconds that the container gets when the engine itself stops. */
+  readonly StopTimeout?: number;
   readonly Tty?: boolean;
   readonly OpenStdin?: boolean;
   readonly StdinOnce?: boolean;

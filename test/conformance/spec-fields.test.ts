@@ -136,7 +136,7 @@ describe('a field of a service', () => {
  * agent writes files from them.
  */
 const notForTheContainer =
-  /^TaskTemplate\.(?:Placement|RestartPolicy|ForceUpdate|Runtime|Networks|Resources\.Reservations)\b|StopGracePeriod|Isolation|\.(?:Secrets|Configs)\./;
+  /^TaskTemplate\.(?:Placement|RestartPolicy|ForceUpdate|Runtime|Networks|Resources\.Reservations)\b|Isolation|\.(?:Secrets|Configs)\./;
 
 /** Returns the container configuration that the engine receives for a service spec. */
 function containerOf(spec: JsonValue): JsonValue {

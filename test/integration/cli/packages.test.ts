@@ -49,6 +49,7 @@ test("an installed package builds itself again, without the machine's settings",
   expect(first).not.toMatch(/\.env|\._/);
   expect(first).toContain(longName);
   expect(first).toContain('docker.service.d/10-shoal-memory.conf');
+  expect(first).toContain('docker.service.d/10-shoal-stop.conf');
 
   await writeFile(join(directory, 'installed/etc/default/shoal'), 'SHOAL_LOG_LEVEL=debug\n');
   const home = join(directory, 'installed/usr/lib/shoal');

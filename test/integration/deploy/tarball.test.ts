@@ -61,6 +61,7 @@ test('the tarball holds the built programs, which load without any other package
     'deploy/package/debian/postinst',
     'deploy/package/debian/postrm',
     'deploy/package/debian/prerm',
+    'deploy/systemd/docker-stop.conf',
     'deploy/systemd/memory/containerd.service.conf',
     'deploy/systemd/memory/docker.service.conf',
     'deploy/systemd/memory/system.slice.conf',

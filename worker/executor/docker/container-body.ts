@@ -56,6 +56,9 @@ export function containerBody(
     Env: [...(command.Env ?? []), ...resourceEnv(assignment.genericResources)],
     Labels: labelsOf(assignment, container, node.nodeId),
     ...(container.stopSignal === '' ? {} : { StopSignal: container.stopSignal }),
+    ...(container.stopGracePeriodNs === undefined
+      ? {}
+      : { StopTimeout: Math.ceil(container.stopGracePeriodNs / 1e9) }),
     ...(container.healthcheck === undefined
       ? {}
       : { Healthcheck: healthBody(container.healthcheck) }),

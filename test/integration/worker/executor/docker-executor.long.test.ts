@@ -256,6 +256,17 @@ describe('refusals', () => {
   });
 });
 
+it('a stopping engine gives a container its grace period', { timeout: 90_000 }, async () => {
+  await launch(assignmentOf('slow', { env: ['IGNORE_TERM=1'], stopGracePeriodNs: 18e9 }));
+  await sleep(1000);
+  const stoppedAtMs = Date.now();
+  await dockerd.halt('SIGTERM');
+  await dockerd.start();
+  const { finishedAtMs } = await until('slow', ({ state }) => state === 'exited');
+  expect(finishedAtMs - stoppedAtMs).toBeGreaterThanOrEqual(18_000);
+  await executor.remove('slow', signal);
+});
+
 describe('an engine that is killed', () => {
   it('makes tasks unknown, not failed; then everything is looked at again, and adopted', async () => {
     const ending = new AbortController();
