@@ -17,7 +17,7 @@ import { homeNode, isReporting, nodeName } from '../volumes/rules/copies.ts';
 import { isBound } from '../volumes/rules/mounts.ts';
 import { attemptsMax, awaitsRestore, successorOf } from '../volumes/rules/unrestored.ts';
 import { slotsBoundTo, slotsUsing, volumeRow } from '../volumes/rules/users.ts';
-import { conditionOf } from '../releases/condition.ts';
+import { conditionOf, satisfies } from '../releases/condition.ts';
 import { awaitedDumps } from '../releases/dump-clients.ts';
 import {
   presentNodes,
@@ -227,14 +227,11 @@ function awaitsOthers(scope: RestoreScope, service: ServiceRow): boolean {
     const other = part && serviceOfPart(view, part);
     if (other === undefined) return false;
     if (restore.heldServiceIds.includes(other.id)) return true;
-    const { isUp, isStarted } = conditionOf(view, other, {
+    const state = conditionOf(view, other, {
       sinceRevision: restore.revision,
       nowMs,
     });
-    return (
-      !(condition === 'started' ? isStarted : isUp) &&
-      serviceVerdict(scope, other).State === 'working'
-    );
+    return !satisfies(state, condition) && serviceVerdict(scope, other).State === 'working';
   };
   const own = parts.find((part) => part.spec.service?.name === spec.name);
   return own?.spec.dependsOn.some(isAwaited) === true;

@@ -18,6 +18,7 @@ import type { ServiceRow } from '../store/rows.ts';
 import { isLive, isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { runtimeDependencies } from '../specs/compose-dependencies.ts';
+import { mayBeLoading } from './condition.ts';
 import { serviceCondition } from './current-condition.ts';
 import { networkGuests } from './network-guests.ts';
 import { stackOf, isChanged, partsOf } from '../specs/stack.ts';
@@ -110,8 +111,10 @@ export function awaitedBy(
   if (awaited || isAction(step, 'await-release')) return awaited?.title;
   if (isAction(step, 'await-up')) {
     const condition = serviceCondition(view, service, nowMs);
-    if (condition.State === 'failed' || hasReached(condition, 'up')) return undefined;
+    if (condition.State === 'failed') return undefined;
     const later = steps.filter(({ wave }) => wave > step.wave);
+    if (hasReached(condition, 'up'))
+      return isStillLoading(view, service, later) ? `${spec.name} to be healthy` : undefined;
     return yieldsToSidecar(view, spec, condition, later) ? undefined : `${spec.name} to start`;
   }
   if (isAction(step, 'start')) {
@@ -138,6 +141,19 @@ export function awaitedBy(
   const isStopping =
     isAction(step, 'await-stop') && isStopped(spec) && running.length > stalled.length;
   return isStopping ? `${spec.name} to stop` : undefined;
+}
+
+/** True if a `later` step starts a service that needs the engine's verdict on the health of `service`. */
+function isStillLoading(
+  view: StoreView,
+  service: ServiceRow,
+  later: readonly CommandStep[],
+): boolean {
+  if (!view.tasksOfService(service.id).some((task) => mayBeLoading(view, task))) return false;
+  return later
+    .flatMap((step) => (isAction(step, 'start') && view.service(asId(step.serviceId))) || [])
+    .flatMap(({ current }) => runtimeDependencies(view, current.spec))
+    .some(({ name, condition }) => name === service.current.spec.name && condition === 'healthy');
 }
 
 /**

@@ -42,6 +42,7 @@ import type { ConditionCause, ServiceCondition } from '../../proto/http/conditio
 import { shortList } from '../../proto/http/doctor-report.ts';
 import type { WarmUp } from './exemptions.ts';
 import { frozenContainersOf, nodeIs } from '../store/node-status.ts';
+import { mayMigrate } from '../lifecycle/tie.ts';
 import { isParked } from '../lifecycle/course.ts';
 import { isStillStopping } from '../orchestrator/restart/plan-restart.ts';
 import { monitorMsOf } from '../orchestrator/update/update-config.ts';
@@ -61,6 +62,8 @@ export interface Condition {
   readonly isStarted: boolean;
   /** Every task runs and has passed its health check, or has exited with 0. */
   readonly isUp: boolean;
+  /** See `mayBeLoading`. */
+  readonly isLoading?: boolean;
   /** The tasks that explain the state, newest first. */
   readonly taskIds: readonly string[];
   /** Cluster time at which the service becomes ready if nothing happens. */
@@ -104,6 +107,16 @@ function starting(cause: ConditionCause, message: string, tasks: readonly TaskRo
   const taskIds = [...new Set(newestFirst(tasks).map(({ id }) => id))];
   const flags = { isStarted: false, isUp: false };
   return { ...flags, state: 'starting', cause, message, taskIds: taskIds.slice(0, tasksNamed) };
+}
+
+/** True if a dependent with this `depends_on` condition, `started` or `healthy`, may start. */
+export function satisfies({ isStarted, isUp, isLoading }: Condition, wanted: string): boolean {
+  return wanted === 'started' ? isStarted : isUp && isLoading !== true;
+}
+
+/** True for a task that writes data and has passed only an early health check, as `redis-cli ping` does while Redis loads. */
+export function mayBeLoading(view: StoreView, task: TaskRow): boolean {
+  return Boolean(task.readiness?.earlyCheck) && isWanted(task) && mayMigrate(view, task);
 }
 
 /** Judges a job by its latest run, and any other service by its tasks. */
@@ -156,7 +169,12 @@ export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch):
     watch.isRequired ? isServing(view, task) : isWorking(view, task, watch.nowMs),
   );
   const missing = wanted - completed.length;
-  if (running.length >= missing && stale.length === 0) return steadiness(service, running, watch);
+  if (running.length >= missing && stale.length === 0) {
+    const steady = steadiness(service, running, watch);
+    return running.some((task) => mayBeLoading(view, task))
+      ? { ...steady, isLoading: true }
+      : steady;
+  }
   const others = [...new Set(fresh).difference(new Set(running))];
   const count = `${running.length} of ${counted(missing, 'task')} running`;
   const isStarted =

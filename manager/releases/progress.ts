@@ -15,7 +15,7 @@ import { isJobSpec } from '../store/job.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { PartRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
-import { conditionOf, done, failed, ready, type Condition } from './condition.ts';
+import { conditionOf, satisfies, done, failed, ready, type Condition } from './condition.ts';
 import { isFailedOneShot, warmUpIn, type WarmUp } from './exemptions.ts';
 import { isMember, partsOf, serviceOfPart, isChanged } from '../specs/stack.ts';
 import { standbyCondition } from './standby-progress.ts';
@@ -152,11 +152,11 @@ function judge(view: StoreView, { part, service, runsJobs, ...watch }: Subject):
 
 function holds({ condition: wanted, required }: PartDependency, on?: PartProgress): boolean {
   if (on?.condition === undefined) return false;
-  const { state, isStarted, isUp } = on.condition;
+  const { state } = on.condition;
   if (state === 'failed') return !required;
   if (wanted === 'completed')
     return state === 'done' || (state === 'ready' && on.service?.job !== undefined);
-  return wanted === 'started' ? isStarted : isUp;
+  return satisfies(on.condition, wanted);
 }
 
 /** A release does not wait for a job that nothing depends on, and survives the failure of an optional dependency. */

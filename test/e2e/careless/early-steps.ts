@@ -1,7 +1,8 @@
 // The engine's first check would come after an hour, so its empty health log shows who has checked the container.
 import { expect, test, vi } from 'vitest';
 
-import { loadPostgresImage, postgresData } from '../../integration/lib/postgres-image.ts';
+import { loadRedisImage } from '../../integration/lib/database-images.ts';
+import { loadPostgresImage } from '../../integration/lib/postgres-image.ts';
 import { outputOf } from '../lib/clients.ts';
 import { patience, type Cluster } from '../lib/project-cluster.ts';
 import { deploy, deploySite } from './site.ts';
@@ -28,6 +29,7 @@ async function inspect(cluster: Cluster, service: string) {
 export function earlySteps(cluster: Cluster): void {
   siteSteps(cluster);
   databaseStep(cluster);
+  loadingStep(cluster);
 }
 
 function siteSteps(cluster: Cluster): void {
@@ -78,7 +80,6 @@ function databaseStep(cluster: Cluster): void {
       image,
       restart: 'always',
       stop_signal: 'SIGINT',
-      volumes: [`data:${postgresData}`],
       healthcheck: { test: 'pg_isready', interval: '1h' },
     };
     const migrate = {
@@ -90,7 +91,7 @@ function databaseStep(cluster: Cluster): void {
       image: cluster.bed.image,
       depends_on: { migrate: { condition: 'service_completed_successfully' } },
     };
-    const project = { services: { db, migrate, web }, volumes: { data: {} } };
+    const project = { services: { db, migrate, web } };
     const deployed = deploy(cluster, 'seeding', project);
     await vi.waitFor(() => cluster.exec('seeding_db', 'pg_isready'), patience);
     await cluster.exec('seeding_db', 'for n in 1 2 3 4 5; do sleep 1; pg_isready; done');
@@ -101,5 +102,41 @@ function databaseStep(cluster: Cluster): void {
     expect(await cluster.exec('seeding_db', 'psql -Atc "select id from seeded"')).toBe('1');
     expect((await inspect(cluster, 'seeding_db')).State.Health).toMatchObject(unchecked);
     await cluster.must('shoal stack rm --volumes --yes seeding');
+  });
+}
+
+/** Saves a thousand keys, and starts a server that takes 8 s to load them. */
+const slowRedis = `redis-server --dir /store --bind 127.0.0.1 &
+until redis-cli -e eval 'for n = 1, 1000 do redis.call("set", n, n) end' 0; do :; done
+redis-cli shutdown save; wait
+exec redis-server --dir /store --protected-mode no --key-load-delay 8000 --loading-process-events-interval-bytes 1024`;
+
+function loadingStep(cluster: Cluster): void {
+  test('a migration waits while Redis loads and its ping passes', { tags: ['long'] }, async () => {
+    await cluster.pushImages({ 'redis:loading': loadRedisImage });
+    const image = `${cluster.registry}/redis:loading`;
+    const redis = {
+      image,
+      command: ['sh', '-c', slowRedis],
+      restart: 'always',
+      volumes: ['data:/store'],
+      healthcheck: { test: 'redis-cli ping', interval: '20s' },
+    };
+    const migrate = {
+      image,
+      command: 'redis-cli -e -h redis incr 1000',
+      depends_on: { redis: { condition: 'service_healthy' } },
+    };
+    const web = {
+      image: cluster.bed.image,
+      depends_on: { migrate: { condition: 'service_completed_successfully' } },
+    };
+    const project = { services: { redis, migrate, web }, volumes: { data: {} } };
+    const deployed = deploy(cluster, 'loading', project);
+    const ping = () => cluster.exec('loading_redis', 'redis-cli ping');
+    await vi.waitFor(async () => expect(await ping()).toContain('LOADING'), patience);
+    expect(await deployed).toMatchObject({ code: 0 });
+    expect(await cluster.exec('loading_redis', 'redis-cli get 1000')).toBe('1001');
+    await cluster.must('shoal stack rm --volumes --yes loading');
   });
 }

@@ -311,3 +311,17 @@ test('a service that shares its processes need not wait for the engine either', 
   };
   expect(await (await start(plain, 20, { side }))()).toBe('succeeded');
 });
+
+test("a migration waits for the engine's verdict on a service that writes data", async () => {
+  const volumes = [{ type: 'bind', source: '/srv/redis', target: '/data' }];
+  const after = (condition) => ({ image: 'app:1', depends_on: { web: { condition } } });
+  const others = { migrate: after('service_healthy'), other: after('service_started') };
+  await start({ ...plain, volumes }, 25, others);
+  expect([isReady(), Boolean(rig.named('other')), rig.named('migrate')]).toEqual([
+    true,
+    true,
+    undefined,
+  ]);
+  await engineSays('healthy', 0);
+  expect(rig.named('migrate')).toBeDefined();
+});
