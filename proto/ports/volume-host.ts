@@ -50,6 +50,8 @@ export interface DeviceVolume {
   readonly name: string;
   /** The volume gives a container a path or a device of the host, unlike a network file system. */
   readonly mapsHostPath: boolean;
+  /** Absent for a plugin's volume, whose options the engine may not know. */
+  readonly optionsChecksum?: string | undefined;
 }
 
 /** The volumes of a node's engine and the files behind them. Methods throw `ShoalError`s with a message for users. */

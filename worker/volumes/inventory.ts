@@ -197,6 +197,12 @@ export class Inventory {
         databases: this.#parts.databases?.seen ?? [],
         databasesSetAside: setAside.slice(0, setAsideMax),
         deviceVolumes: namesOf(devices),
+        deviceOptions: new Map(
+          namesOf(devices).flatMap((name) => {
+            const checksum = devices.find((one) => one.name === name)?.optionsChecksum;
+            return checksum === undefined ? [] : [[name, checksum] as const];
+          }),
+        ),
         hostPathVolumes: namesOf(devices.filter(({ mapsHostPath }) => mapsHostPath)),
       });
     } catch (error) {

@@ -1,5 +1,6 @@
 import { awayFromHome, splitHomes } from './homes.ts';
 import { foreignVolumes, hiddenData } from './hidden-data.ts';
+import { changedDrivers } from './driver-options.ts';
 import { imageVolumes } from './image-volumes.ts';
 import { formerNames } from './names.ts';
 import { extraReplicas } from './replicas.ts';
@@ -21,6 +22,7 @@ const rules: readonly Rule[] = [
   secondServers,
   previewServers,
   containerData,
+  changedDrivers,
   imageVolumes,
   formerNames,
 ];

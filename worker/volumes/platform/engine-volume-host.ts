@@ -22,7 +22,7 @@ import type {
 import { backoffMs } from '../../../common/pure/backoff.ts';
 import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
 import { isAnonymousName } from '../../../common/pure/image-volumes.ts';
-import { showsHost } from '../../../common/pure/volume-options.ts';
+import { optionsChecksum, showsHost } from '../../../common/pure/volume-options.ts';
 import type { CopyDigest } from '../../../proto/gen/volumes.ts';
 import { isHostPath } from '../users.ts';
 import { digestTree, lacksFiles } from './digest-tree.ts';
@@ -121,7 +121,12 @@ export class EngineVolumeHost implements VolumeHost {
     });
     return volumes
       .filter((volume) => !isPlain(volume) && !bindsLink(volume))
-      .map((volume) => ({ name: volume.name, mapsHostPath: mapsHostPath(volume) }));
+      .map((volume) => ({
+        name: volume.name,
+        mapsHostPath: mapsHostPath(volume),
+        optionsChecksum:
+          volume.driver === 'local' ? optionsChecksum(Object.entries(volume.options)) : undefined,
+      }));
   }
 
   async mapsHostPath(name: string, signal: AbortSignal): Promise<boolean> {

@@ -1,8 +1,10 @@
 // Changes and rollbacks that do less, or more, than their author may expect.
 import { expect, it } from 'vitest';
 import { runSteps } from '../../../../common/pure/steps.ts';
+import { optionsChecksum } from '../../../../common/pure/volume-options.ts';
 import { changeWarnings } from '../../../../manager/controlapi/services/change-warnings.ts';
 import { ProblemList } from '../../../../manager/reports/problems/problem-list.ts';
+import { newVolumeInventory } from '../../../../proto/gen/objects.ts';
 import {
   newHttpRoute,
   newRouteGuards,
@@ -14,15 +16,31 @@ import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
 const warningsOf = async (plan) => (await plan).Warnings.map(({ Message }) => Message).join('\n');
 
-it('warns that new driver_opts do not change a volume that exists', async () => {
+it('refuses new driver_opts for a volume that exists, also after the removal of its stack', async () => {
   const rig = new ReleasesRig();
   const db = { volumes: [{ type: 'volume', source: 'data', target: '/data' }] };
-  const using = (driver_opts) => ({ volumes: { data: { name: 'shop_data', driver_opts } } });
-  await rig.deploy({ db }, using({ type: 'nfs', device: ':/a' }));
-  const plan = (device) =>
-    rig.plan({ db: { ...db, image: 'db:2' } }, using({ device, type: 'nfs' }));
-  expect(await warningsOf(plan(':/b'))).toContain('options of volume shop_data have changed');
-  expect(await warningsOf(plan(':/a'))).not.toContain('options of volume');
+  const using = (device, name = 'shop_data') => ({
+    volumes: { data: { name, driver_opts: { type: 'nfs', device } } },
+  });
+  const errors = async (more) =>
+    (await rig.plan({ db: { ...db, image: 'db:2' } }, more)).Errors.map(({ Message }) => Message);
+  await rig.deploy({ db }, using(':/a'));
+  const checksum = optionsChecksum(Object.entries({ device: ':/a', type: 'nfs' }));
+  const devices = {
+    deviceVolumes: ['shop_data'],
+    deviceOptions: new Map([['shop_data', checksum]]),
+  };
+  rig.nodeDescription('n1', { volumes: newVolumeInventory(devices) });
+  const refusal = [expect.stringContaining('set "name: shop_data-2"')];
+  expect(await errors(using(':/b'))).toEqual(refusal);
+  expect(await errors({ volumes: { data: { name: 'shop_data' } } })).toEqual(refusal);
+  expect(await errors({ volumes: { data: { name: 'shop_data', external: true } } })).toEqual([]);
+  expect(await errors(using(':/a'))).toEqual([]);
+  expect(await errors(using(':/b', 'shop_data-2'))).toEqual([]);
+  await rig.api.stacks.remove(rig.caller, 'shop', false, { spared: [] });
+  rig.run(60_000);
+  expect(await errors(using(':/a'))).toEqual([]);
+  expect(await errors(using(':/b'))).toEqual(refusal);
 });
 
 it('warns when a loopback port opens on every address', async () => {
