@@ -14,6 +14,14 @@ export const treeStream = 'tree';
 /** Precedes the list of conflicting paths in a task's message. */
 export const conflictNotice = 'not updated, because a container has changed them: ';
 
+/** Precedes the list of a container's files that an update has moved aside. */
+export const keptNotice = "updated, and the container's own versions are kept as ";
+
+/** The id with which `--accept` lets a deploy replace a container's database or open file in a writable copy. */
+export function filesAnswer(volume: string): string {
+  return `files/${volume}`;
+}
+
 /** Starts the message of a task that cannot get its files yet. */
 export const waitingForFiles = "waiting for the task's files: ";
 

@@ -28,6 +28,7 @@ import { sharedHostSteps } from './team/shared-host-steps.ts';
 import { digestSteps } from './careless/digest-steps.ts';
 import { renameSteps } from './careless/rename-steps.ts';
 import { routeSteps } from './careless/route-steps.ts';
+import { editSteps } from './careless/edit-steps.ts';
 import { earlySteps } from './careless/early-steps.ts';
 
 const cluster = new Cluster({ site: loadSiteImage });
@@ -67,6 +68,7 @@ describe("a README's instructions", { tags: ['long'] }, () => {
 
 describe('mounts as under Compose', { tags: ['long'] }, () => {
   mountSteps(cluster);
+  editSteps(cluster);
 });
 
 describe('placement groups', { tags: ['long'] }, () => {

@@ -692,7 +692,7 @@ export class TaskRunner {
   #report(change: RestartChange, container: ContainerView | undefined): void {
     const isRestart = change.restart?.phase === RestartPhase.restartStarting;
     const restart = change.restart ?? this.#status.restart;
-    const hasNotice = this.#notice !== '' && change.state <= TaskState.running;
+    const hasNotice = this.#notice !== '' && change.state <= TaskState.complete;
     const message = hasNotice ? `${change.message}; ${this.#notice}` : change.message;
     const status = newTaskStatus({
       state: change.state,

@@ -17,6 +17,7 @@ import { withIdentity } from './slot-identity.ts';
 import { inPlaceOf } from './in-place.ts';
 import { requestDrainOf } from './request-drain.ts';
 import { isDeployed } from '../../specs/deployed.ts';
+import { fileDeployOf } from '../../releases/file-conflicts.ts';
 import { readinessChecksOf } from './readiness.ts';
 import { withPreviewLabel } from './preview-label.ts';
 import { volumesToSeed, assignedVolumes } from '../../volumes/rules/assigned.ts';
@@ -68,6 +69,7 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
     operatorVolumes: spec.operatorVolumes,
     barredProxies: spec.barredProxies,
     volumesToSeed: volumesToSeed(view, task),
+    ...fileDeployOf(view, spec),
   });
   return withPreviewLabel(view, withSharing(view, task, withIdentity(view, task, assignment)));
 }

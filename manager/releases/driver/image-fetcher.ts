@@ -16,6 +16,7 @@ import {
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
+import { fileDeployOf } from '../file-conflicts.ts';
 import { needsOfRelease, needsOfUpdate } from '../needed-fetches.ts';
 import { activeRelease } from '../../specs/stack.ts';
 import { fetchRequestOf, imageOf } from '../../specs/image-fetch.ts';
@@ -77,7 +78,7 @@ export class ImageFetcher implements ImageFetches {
     const impairment = describeImpairment(node);
     const name = impairment === '' ? nodeName(node) : `${nodeName(node)} (${impairment})`;
     const text = failed
-      ? `${name} cannot fetch the ${need.filesOf ? 'files' : 'image'}: ${errorOf(failed)}`
+      ? `${name} cannot ${need.filesOf ? 'update the files' : 'fetch the image'}: ${errorOf(failed)}`
       : `${need.filesOf ? 'its files' : `image ${canonicalTag(imageOf(need.spec))}`} on ${name}`;
     const isAdvancing = needs.some(
       (one) => errorOf(one) === undefined && this.#fetches.get(one.key)?.isAdvancing === true,
@@ -187,8 +188,10 @@ export class ImageFetcher implements ImageFetches {
         const client = imageFetchesClient(channelTo(nodeId));
         const options = { signal, deadlineMs: deadlines.imageFetchMs };
         const { trees = [] } = spec.task?.container ?? {};
-        if (filesOf)
-          return client.prepareFiles({ serviceId: filesOf, trees }, options).then(() => '');
+        if (filesOf) {
+          const files = { serviceId: filesOf, trees, ...fileDeployOf(view(), spec) };
+          return client.prepareFiles(files, options).then(() => '');
+        }
         const request = fetchRequestOf(view(), spec);
         const fetched = await client.fetchImage(request, options);
         if (!fetched.isInspected) return '';
@@ -211,8 +214,8 @@ export class ImageFetcher implements ImageFetches {
       });
     } catch (error) {
       if (signal.aborted || !isShoalError(error)) throw error;
-      // The task tries again itself, but it would find the same full disk.
-      if (filesOf && error.code !== 'diskFull') return '';
+      // The task tries again itself, but it would find the same full disk or the same database.
+      if (filesOf && error.code !== 'diskFull' && error.code !== 'failedPrecondition') return '';
       return error.code === 'notImplemented' ? '' : error.message;
     }
   }

@@ -1,5 +1,7 @@
+import { cleanTarget, filesAnswer } from '../../../common/pure/tree-mounts.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { hashesOf, holdersOfTree } from '../../volumes/rules/file-trees.ts';
+import { commonMounts } from '../../volumes/rules/writers.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import { fileConflictOf } from '../../releases/file-conflicts.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
@@ -43,13 +45,15 @@ function missingOf(service: ServiceRow, lost: ReadonlySet<string>): readonly Fin
 }
 
 function conflictsOf({ view }: ProblemSources, service: ServiceRow): readonly Finding[] {
-  const { name } = service.current.spec;
   const cause = fileConflictOf(view, service);
   if (cause === undefined) return [];
   // A database that stays a shipped file would conflict again at the next edit.
   const file = containerDatabases(view, service).find(({ path }) => cause.includes(path));
+  const flags = commonMounts(service.current.spec)
+    .filter(({ target }) => cause.includes(` ${cleanTarget(target)}`))
+    .map(({ source }) => ` --accept ${filesAnswer(source)}`);
   const remedy = file?.mount
     ? `${walRemedy(file)}; make your edit in that copy before you deploy`
-    : `stop the service, copy the container's version into the project and deploy it as it is, then make your edit and deploy again; only if its changes may be lost, overwrite it in the container with the project's version and run "shoal service update --force ${name}"`;
+    : `to apply the project's version and keep the container's beside it, run "shoal deploy --force-recreate${flags.join('')}"`;
   return [{ kind: 'files-conflict', subject: serviceSubject(service), cause, remedy }];
 }

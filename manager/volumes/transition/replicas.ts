@@ -6,7 +6,7 @@ import {
   type Mount,
   type ServiceSpec,
 } from '../../../proto/gen/specs.ts';
-import { conflictWarning } from '../../releases/file-conflicts.ts';
+import { unappliedWarning } from '../../releases/file-conflicts.ts';
 import { isExclusive, localMountsOf } from '../rules/mounts.ts';
 import { describeVolume, labelledPolicy } from '../rules/policy.ts';
 import { imageVolumesOf } from '../rules/slots.ts';
@@ -34,7 +34,7 @@ export function* extraReplicas(transition: Transition): Iterable<Finding> {
     const { name: service, action, before } = change;
     const copies = imageCopiesRisk(view, change);
     if (copies !== undefined) yield { effect: 'refuse', service, text: copies };
-    const conflict = action === 'unchanged' ? conflictWarning(view, before) : undefined;
+    const conflict = action === 'unchanged' ? unappliedWarning(view, before) : undefined;
     if (conflict !== undefined) yield { effect: 'warn', service, text: conflict };
     if (kind !== 'update' || isGuarded(view, change)) yield* commonWriters(transition, change);
   }

@@ -59,7 +59,7 @@ export class NodeTreeFiles {
           this.#copies.space.require('project files');
           this.#copies.store(name, [write]);
         }
-        return { conflicts: [], file: undefined };
+        return { conflicts: [], kept: [], file: undefined };
       },
       prepareCopy: (_, { load }) => load().then(delay),
       own: delay,

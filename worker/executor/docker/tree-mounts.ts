@@ -39,7 +39,8 @@ export async function withTrees(
       signal,
       progress,
     );
-    notify?.(notice);
+    // A repeated attempt finds the files updated.
+    if (notice !== '') notify?.(notice);
     return mounts.length === 0
       ? body
       : { ...body, HostConfig: { ...body.HostConfig, Mounts: mounts } };

@@ -2,13 +2,20 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import type { MountBody } from '../../../common/ports/engine-api.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import type { HostVolume, VolumeHost } from '../../../proto/ports/volume-host.ts';
-import { invalid, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
 import { ownersLabel } from '../../../common/pure/labels.ts';
 import { parseMountOwners, rootTarget } from '../../../common/pure/mount-owners.ts';
-import { cleanTarget, conflictNotice, waitingForFiles } from '../../../common/pure/tree-mounts.ts';
+import {
+  cleanTarget,
+  conflictNotice,
+  filesAnswer,
+  keptNotice,
+  waitingForFiles,
+} from '../../../common/pure/tree-mounts.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { pollDelayMs } from '../../../common/run/poll-delay.ts';
 import type { Assignment } from '../../../proto/gen/dispatcher.ts';
+import type { PrepareFilesRequest } from '../../../proto/gen/images.ts';
 import type { TreeMount } from '../../../proto/gen/specs.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { mounts as usesVolume } from '../users.ts';
@@ -22,7 +29,7 @@ import { TaskState } from '../../../proto/gen/objects.ts';
 const idleMs = 600_000;
 const restoreMs = 2000;
 const maxKnownVersions = 4096;
-const conflictsShown = 5;
+const pathsShown = 5;
 /** Shorter work reports no progress, because each message is a write to the store. */
 const quietMs = 1000;
 
@@ -35,6 +42,9 @@ export interface NodeTreesParts {
   readonly clock: Clock;
   readonly log: Log;
 }
+
+type FileDeploy = Pick<Assignment, 'deploysFiles' | 'acceptedCopies'>;
+type CopyRules = Pick<TreeSource, 'mode' | 'checkGuarded'>;
 
 export interface TaskMounts {
   readonly mounts: readonly MountBody[];
@@ -74,7 +84,7 @@ export class NodeTrees {
     try {
       for (const mount of given.filter(({ Type }) => Type === 'volume'))
         await this.#prepareVolume(mount, assignment, work);
-      const { mounts, notice } = await this.#withCopies(given, trees, work);
+      const { mounts, notice } = await this.#withCopies(given, trees, assignment, work);
       await this.#makeMountPoints(mounts, signal);
       return {
         mounts: await this.#withReadOnly(mounts, assignment.serviceId, trees, work),
@@ -92,7 +102,7 @@ export class NodeTrees {
 
   /** Fetches and writes the trees of a service's next task, while its running task still sees the old ones. */
   async prepare(
-    { serviceId, trees }: { readonly serviceId: string; readonly trees: readonly TreeMount[] },
+    { serviceId, trees, ...deploy }: PrepareFilesRequest,
     mountsOf: (assignment: Assignment) => readonly MountBody[],
     work: FileWork,
   ): Promise<void> {
@@ -101,8 +111,9 @@ export class NodeTrees {
     for (const tree of trees.filter(({ writable }) => writable)) {
       const mount = given.find(({ Target }) => cleanTarget(Target) === tree.target);
       if (mount?.Type !== 'volume') continue;
+      const source = { ...this.#sourceOf(tree, work), ...rulesOf(deploy, mount) };
       await this.#onVolume(mount, work.signal, (volume) =>
-        this.#parts.host.prepareCopy(volume, this.#sourceOf(tree, work), work.signal),
+        this.#parts.host.prepareCopy(volume, source, work.signal),
       );
     }
     await this.#withReadOnly(given, serviceId, trees, work);
@@ -144,7 +155,7 @@ export class NodeTrees {
     if (outdated() === undefined) return;
     await this.#onVolume({ Source: name }, signal, async (volume) => {
       const tree = outdated();
-      if (tree !== undefined) await this.#update(volume, tree, { signal });
+      if (tree !== undefined) await this.#update(volume, tree, { mode: 'running' }, { signal });
     });
   }
 
@@ -160,10 +171,20 @@ export class NodeTrees {
     return { version: versionOf(tree), progress: work.progress, load };
   }
 
-  async #update(volume: HostVolume, tree: TreeMount, work: FileWork): Promise<CopyUpdate> {
-    const source = this.#sourceOf(tree, work);
+  async #update(
+    volume: HostVolume,
+    tree: TreeMount,
+    rules: CopyRules,
+    work: FileWork,
+  ): Promise<CopyUpdate> {
+    const source = { ...this.#sourceOf(tree, work), ...rules };
     this.#versions.delete(volume.name);
     const update = await this.#parts.host.updateCopy(volume, source, work.signal);
+    for (const path of update.kept)
+      this.#parts.log.at('info', "kept a container's version of a file", {
+        name: volume.name,
+        path,
+      });
     if (this.#versions.size >= maxKnownVersions) this.#versions.clear();
     this.#versions.set(volume.name, source.version);
     return update;
@@ -229,22 +250,26 @@ export class NodeTrees {
   async #withCopies(
     given: readonly MountBody[],
     trees: readonly TreeMount[],
+    deploy: FileDeploy,
     work: FileWork,
   ): Promise<TaskMounts> {
     const mounts = [...given];
     const conflicts: string[] = [];
+    const kept: string[] = [];
     for (const [index, tree] of trees.entries()) {
       if (!tree.writable) continue;
       const { target } = tree;
       const mount = given.find(({ Target }) => cleanTarget(Target) === target);
       if (mount?.Type !== 'volume') throw invalid(`no volume is mounted at ${target}`);
       const { file, ...update } = await this.#onVolume(mount, work.signal, (volume) =>
-        this.#update(volume, tree, work),
+        this.#update(volume, tree, rulesOf(deploy, mount), work),
       );
       conflicts.push(...update.conflicts.map((path) => (file ? target : `${target}/${path}`)));
+      const root = file ? `/.shoal/${index}` : target;
+      kept.push(...update.kept.map((path) => `${root}/${path}`));
       if (file === undefined) continue;
       // The volume stays mounted, so that the engine and moves see that it is in use.
-      const aside = { ...mount, Target: `/.shoal/${index}`, ReadOnly: true };
+      const aside = { ...mount, Target: root, ReadOnly: true };
       const bind = {
         Type: 'bind',
         Source: file,
@@ -253,7 +278,8 @@ export class NodeTrees {
       } as const;
       mounts.splice(mounts.indexOf(mount), 1, aside, bind);
     }
-    return { mounts, notice: noticeOf(conflicts) };
+    const notices = [noticeOf(conflictNotice, conflicts), noticeOf(keptNotice, kept)];
+    return { mounts, notice: notices.filter(Boolean).join('; ') };
   }
 
   /** Takes the deepest trees first, because a tree needs the kinds of the mount points below it. */
@@ -320,9 +346,25 @@ function isProjectPath({ VolumeOptions: options }: MountBody): boolean {
   );
 }
 
-function noticeOf(conflicts: readonly string[]): string {
-  if (conflicts.length === 0) return '';
-  const more = conflicts.length - conflictsShown;
-  const shown = conflicts.slice(0, conflictsShown).join(', ');
-  return `${conflictNotice}${shown}${more > 0 ? ` and ${more} more` : ''}`;
+/** Only a deploy is refused. Any other task starts, and leaves the guarded files as they are. */
+function rulesOf(deploy: FileDeploy, { Source: volume = '', Target }: MountBody): CopyRules {
+  if (deploy.acceptedCopies.includes(volume)) return { mode: 'accepted' };
+  if (!deploy.deploysFiles) return { mode: 'start' };
+  const checkGuarded = (paths: readonly string[]): void => {
+    if (paths.length === 0) return;
+    const shown = listOf(paths.map((path) => cleanTarget(`${Target}/${path}`)));
+    throw refused(
+      `your edit would replace a container's database, open file or directory: ${shown}. To replace it and keep the container's version beside it, deploy with --accept ${filesAnswer(volume)}`,
+    );
+  };
+  return { mode: 'deploy', checkGuarded };
+}
+
+function noticeOf(opening: string, paths: readonly string[]): string {
+  return paths.length === 0 ? '' : opening + listOf(paths);
+}
+
+function listOf(paths: readonly string[]): string {
+  const more = paths.length - pathsShown;
+  return `${paths.slice(0, pathsShown).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
 }

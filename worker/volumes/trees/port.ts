@@ -8,12 +8,24 @@ export interface FileWork {
   readonly progress?: ((message: string) => void) | undefined;
 }
 
+/**
+ * What an update of a writable copy does with a path that a container has changed too.
+ * - `start`: it moves an ordinary file aside. If it undoes the last such move, the container's version returns.
+ * - `running`: it only undoes such a move, because no task starts.
+ * - `deploy`: it moves an ordinary file aside, and always places the project's version.
+ * - `accepted`: it does the same to a database, an open file or a directory.
+ */
+export type CopyMode = 'start' | 'running' | 'deploy' | 'accepted';
+
 /** One variant of a tree. Its entries are loaded only if the node lacks it. */
 export interface TreeSource extends Pick<FileWork, 'progress'> {
   /** Equal for equal entries. */
   readonly version: string;
   /** Versions that are probably cached and similar, the best first. */
   readonly earlier?: readonly string[];
+  readonly mode?: CopyMode;
+  /** Gets the paths that only the mode `accepted` replaces, before a copy changes. It may throw. */
+  readonly checkGuarded?: (paths: readonly string[]) => void;
   /** Fetches only what differs from `present`. */
   readonly load: (present?: readonly TreeEntry[]) => Promise<readonly TreeEntry[]>;
 }
@@ -21,6 +33,8 @@ export interface TreeSource extends Pick<FileWork, 'progress'> {
 export interface CopyUpdate {
   /** The paths that were left alone because a container has changed them or, as a remark then says, holds them open. */
   readonly conflicts: readonly string[];
+  /** The paths to which a container's versions were moved. */
+  readonly kept: readonly string[];
   /** For a tree that is one file: the host path to mount. */
   readonly file: string | undefined;
 }
@@ -49,7 +63,7 @@ export interface TreeHost {
   seed(volume: HostVolume, entries: readonly TreeEntry[], work: FileWork): Promise<void>;
   /** Does the slow part of `updateCopy` in advance, and changes nothing in the volume. */
   prepareCopy(volume: HostVolume, source: TreeSource, signal: AbortSignal): Promise<void>;
-  /** Brings a writable copy to this version, except for what a container has written. */
+  /** Brings a writable copy to this version, and deletes nothing that a container has written. */
   updateCopy(volume: HostVolume, source: TreeSource, signal: AbortSignal): Promise<CopyUpdate>;
   /** Gives the directory at a relative path an owner and a mode, if it is empty and no container has chosen others. */
   own(volume: HostVolume, path: string, wanted: Ownership, signal: AbortSignal): Promise<void>;

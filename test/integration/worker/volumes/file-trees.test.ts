@@ -7,6 +7,7 @@ import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } fro
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { newAssignment } from '../../../../proto/gen/dispatcher.ts';
+import { newPrepareFilesRequest } from '../../../../proto/gen/images.ts';
 import { TaskState } from '../../../../proto/gen/objects.ts';
 import { newTreeMount } from '../../../../proto/gen/specs.ts';
 import { EngineTreeHost } from '../../../../worker/volumes/platform/trees/engine-tree-host.ts';
@@ -89,11 +90,12 @@ function newNode() {
     manager.archives.set(hash, archive);
     return hash;
   };
-  const start = (wanted, mounts = [], volumesToSeed = []) =>
+  const start = (wanted, mounts = [], volumesToSeed = [], deploy = {}) =>
     trees.provide(
       newAssignment({
         spec: { container: { trees: wanted.map(newTreeMount), labels: new Map() } },
         volumesToSeed,
+        ...deploy,
       }),
       mounts,
       signal,
@@ -103,8 +105,9 @@ function newNode() {
 }
 
 const volume = { Type: 'volume', Source: 'v', Target: '/conf' };
-const ship = (files: Files) =>
-  node.start([{ hash: node.upload(files), target: '/conf', writable: true }], [volume]);
+const ship = (files: Files, deploy = {}) => node.start([treeAt(files, true)], [volume], [], deploy);
+const deploying = { deploysFiles: true };
+const accepting = { deploysFiles: true, acceptedCopies: ['v'] };
 const write = (path: string, text: string) => fs.writeFileSync(join(data, path), text);
 const modeOf = (path: string) => (fs.statSync(path).mode & 0o7777).toString(8);
 
@@ -116,7 +119,7 @@ function filesIn(directory: string): Record<string, string> {
       return Object.entries(filesIn(path)).map(([name, text]) => [`${entry.name}/${name}`, text]);
     if (entry.isSymbolicLink()) return [[entry.name, `-> ${fs.readlinkSync(path)}`]];
     return entry.isFile() && entry.name !== '.shoal-files.json'
-      ? [[entry.name, fs.readFileSync(path, 'utf8')]]
+      ? [[entry.name.replace(/kept-\w+/, 'kept'), fs.readFileSync(path, 'utf8')]]
       : [];
   });
   return Object.fromEntries(found);
@@ -191,12 +194,68 @@ describe('a writable copy', () => {
     expect(await ship(first)).toEqual({ mounts: [volume], notice: '' });
     const own = { same: 'own', edited: 'own', taken: 'own', 'kept/own': 'own' };
     for (const [path, text] of Object.entries(own)) write(path, text);
-    for (const _ of [1, 2])
-      expect((await ship(second)).notice).toMatch(/changed them: \/conf\/edited, \/conf\/taken$/);
-    expect(filesIn(data)).toEqual({ ...second, ...own });
+    const { notice } = await ship(second, deploying);
+    expect(notice).toMatch(/kept as \/conf\/\.edited\.kept-\w{8}, \/conf\/\.taken\.kept-\w{8}$/);
+    const kept = { '.edited.kept': 'own', '.taken.kept': 'own' };
+    expect(filesIn(data)).toEqual({ ...second, same: 'own', 'kept/own': 'own', ...kept });
     expect(fs.existsSync(join(data, 'old'))).toBe(false);
     expect((await ship(first)).notice).toBe('');
     expect(filesIn(data)).toEqual({ ...first, ...own });
+  });
+
+  test("a deploy of the earlier files places those, and loses no container's version", async () => {
+    await ship({ a: '1', gone: '1' });
+    for (const path of ['a', 'gone']) write(path, 'own');
+    await ship({ a: '2' }, deploying);
+    await ship({ a: '1' }, deploying);
+    expect(filesIn(data)).toEqual({ a: '1', '.a.kept': 'own', '.gone.kept': 'own' });
+  });
+
+  test("a new mode leaves the container's content, and an edit brings back its directory", async () => {
+    await ship({ a: '1', 'sub/b': '1' });
+    write('a', 'own');
+    fs.rmSync(join(data, 'sub'), { recursive: true });
+    const tree = treeAt({ a: '1', 'sub/b': '2' }, true, { a: { mode: 0o600 } });
+    expect((await node.start([tree], [volume], [], deploying)).notice).toBe('');
+    expect([filesIn(data), modeOf(join(data, 'a'))]).toEqual([{ a: 'own', 'sub/b': '2' }, '600']);
+  });
+
+  test.for([
+    ['SQLite under any name', { store: 'SQLite format 3\0rows' }],
+    ['SQLite with commits in its log', { 'store-wal': 'rows' }],
+    ["a server's file", { store: '\0rows', PG_VERSION: '17' }],
+  ])('replaces %s only with consent, and a rollback brings it back', async ([, own]) => {
+    await run(treeAt({ a: '1', store: '1' }, true));
+    for (const [path, text] of Object.entries(own)) write(path, text);
+    const before = filesIn(data);
+    const next = { a: '2', store: '2' };
+    const refusal = /: \/conf\/store\. .* --accept files\/v$/;
+    await expect(prepare(treeAt(next, true), deploying)).rejects.toThrow(refusal);
+    await expect(ship(next, deploying)).rejects.toThrow(refusal);
+    expect(filesIn(data)).toEqual(before);
+    await ship(next, accepting);
+    expect(filesIn(data)).toMatchObject({ ...next, '.store.kept': before.store });
+    expect(filesIn(data)['.store.kept-wal']).toBe(own['store-wal']);
+    await ship({ a: '1', store: '1' });
+    expect(filesIn(data)).toEqual(before);
+  });
+
+  test('leaves a database alone in a rollback, and once it has left the project', async () => {
+    await ship({ 'a.db': '2' });
+    write('a.db', 'rows');
+    expect((await ship({ 'a.db': '1' })).notice).toMatch(/changed them: \/conf\/a.db$/);
+    expect((await ship({ other: '1' }, deploying)).notice).toBe('');
+    expect(filesIn(data)).toEqual({ 'a.db': 'rows', other: '1' });
+  });
+
+  test('needs consent for an open file only if it stays open, and keeps its later writes', async () => {
+    await run(treeAt({ log: '1' }, true));
+    await using file = await fs.promises.open(join(data, 'log'), 'a');
+    await prepare(treeAt({ log: '2' }, true), deploying);
+    await expect(ship({ log: '2' }, deploying)).rejects.toThrow('--accept files/v');
+    await ship({ log: '2' }, accepting);
+    await file.write(' line');
+    expect(filesIn(data)).toEqual({ log: '2', '.log.kept': '1 line' });
   });
 
   test("gets the running task's version back once its failed successor is gone", async () => {
@@ -251,7 +310,7 @@ describe('a writable copy', () => {
     const record = fs.readFileSync(join(data, '.shoal-files.json'), 'utf8');
     write('.shoal-files.json', record.replace('"sub/gone"', '"../../../outside/gone"'));
     expect((await ship({ 'sub/a': '2', b: '2', c: '2' })).notice).toMatch(
-      /\/conf\/sub\/a, \/conf\/b, \/conf\/c$/,
+      /them: \/conf\/sub, \/conf\/sub\/a; .*\.b\.kept.*\.c\.kept/,
     );
     expect(filesIn(outside)).toEqual({ a: '1', gone: '1' });
   });
@@ -267,12 +326,15 @@ describe('a writable copy', () => {
     expect([fs.statSync(bind.Source).ino, filesIn(data)]).toEqual([ino, { file: '2' }]);
     for (const own of ['own', '']) {
       fs.writeFileSync(bind.Source, own);
-      for (const _ of [1, 2]) expect((await ship('3')).notice).toMatch(/them: \/conf$/);
-      expect(filesIn(data)).toEqual({ file: own });
+      expect((await ship('3')).notice).toMatch(/kept as \/\.shoal\/0\/\.file\.kept-\w+$/);
+      expect(filesIn(data)).toEqual({ file: '3', '.file.kept': own });
+      expect(fs.readFileSync(bind.Source, 'utf8')).toBe('3');
+      await ship('2');
+      expect([fs.statSync(bind.Source).ino, filesIn(data)]).toEqual([ino, { file: own }]);
     }
     fs.rmSync(join(data, 'file'));
     fs.symlinkSync(root, join(data, 'file'));
-    await expect(ship('3')).rejects.toMatchObject({ code: 'engineRefused' });
+    await expect(ship('2')).rejects.toMatchObject({ code: 'engineRefused' });
   });
 
   test('completes or undoes an update that has failed halfway', async () => {
@@ -306,10 +368,12 @@ async function run(tree): Promise<string> {
   return tree.writable ? data : mounts[0].Source;
 }
 
-const prepare = (tree) =>
-  node.trees.prepare({ serviceId: '', trees: [tree] }, () => (tree.writable ? [volume] : []), {
-    signal,
-  });
+const prepare = (tree, deploy = {}) =>
+  node.trees.prepare(
+    newPrepareFilesRequest({ trees: [tree], ...deploy }),
+    () => (tree.writable ? [volume] : []),
+    { signal },
+  );
 
 describe.each([{ writable: false }, { writable: true }])(
   'many files, writable: $writable',
@@ -453,8 +517,9 @@ describe('a prepared update', () => {
     fs.mkdirSync(join(data, 'new'));
     const own = { a: 'own', gone: 'own', 'new/c': 'own' };
     for (const [path, text] of Object.entries(own)) write(path, text);
-    expect((await ship(next)).notice).toMatch(/: \/conf\/gone, \/conf\/a, \/conf\/new\/c$/);
-    expect(filesIn(data)).toEqual({ ...next, ...own });
+    await ship(next);
+    const kept = { '.a.kept': 'own', '.gone.kept': 'own', 'new/.c.kept': 'own' };
+    expect(filesIn(data)).toEqual({ ...next, ...kept });
   });
 
   test('is dropped after a restore of the volume, and when no task comes', async () => {

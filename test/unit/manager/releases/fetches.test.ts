@@ -2,6 +2,7 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 
+import { fileDeployOf } from '../../../../manager/releases/file-conflicts.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { pushChange } from '../../../../manager/controlapi/images/pushed-image.ts';
 import { Impairment, newImageVersion } from '../../../../proto/gen/objects.ts';
@@ -97,16 +98,37 @@ test('a task runs on until its node has prepared the new files, or has failed to
   expect(await rig.verdict(started)).toMatchObject({ State: 'succeeded' });
 });
 
-test('a disk that is too full for the files fails the release before a task stops', async () => {
+test.for(['diskFull', 'failedPrecondition'])(
+  'files that meet %s fail the release before a task stops',
+  async (code) => {
+    using rig = new FetchRig();
+    const edited = await editedSite(rig);
+    rig.fetch = async (what) => {
+      if (what === 'files') throw new ShoalError(code, 'not now');
+    };
+    rig.lead();
+    const { Failure } = await rig.verdict(await rig.start(edited));
+    expect(Failure.Cause).toContain('cannot update the files: not now');
+    expect([rig.started, rig.running()]).toEqual([[], ['web web:1']]);
+  },
+);
+
+test('a node learns that a deploy changes the files, but not so of a rollback', async () => {
   using rig = new FetchRig();
   const edited = await editedSite(rig);
-  rig.fetch = async (what) => {
-    if (what === 'files') throw new ShoalError('diskFull', 'no space left');
-  };
   rig.lead();
-  const { Failure } = await rig.verdict(await rig.start(edited));
-  expect(Failure.Cause).toContain('cannot fetch the files: no space left');
-  expect([rig.started, rig.running()]).toEqual([[], ['web web:1']]);
+  const isDeploy = () => fileDeployOf(rig.view, rig.named('web').current.spec).deploysFiles;
+  const seen = async (started) => {
+    rig.playsNodes = false;
+    const before = rig.named('web').current;
+    await expect.poll(() => (rig.run(100), rig.named('web').current)).not.toBe(before);
+    const result = isDeploy();
+    rig.playsNodes = true;
+    await rig.verdict(started);
+    return result;
+  };
+  expect([await seen(await rig.start(edited)), isDeploy()]).toEqual([true, false]);
+  expect(await seen(await rig.api.stacks.rollBack(rig.caller, 'shop', {}))).toBe(false);
 });
 
 test('no files are prepared while a manager may be too old to send them', async () => {

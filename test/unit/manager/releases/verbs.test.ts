@@ -1,6 +1,7 @@
 // What the manager does with the labels of `shoal compose stop` and `pull`.
 import { expect, it } from 'vitest';
 
+import { keptNotice } from '../../../../common/pure/tree-mounts.ts';
 import { beginCommand } from '../../../../cli/commands/compose/command.ts';
 import { VerbLabel } from '../../../../common/pure/labels.ts';
 import { admitService } from '../../../../manager/controlapi/services/admission.ts';
@@ -99,6 +100,19 @@ it('the verdict and the next plan name an edit that a container has kept from ar
   const text = expect.stringContaining('files of shop_web were not updated: /a.ini');
   expect((await rig.finish(started)).Services).toMatchObject([{ Warning: text }]);
   expect((await rig.plan({ web: {} })).Warnings).toMatchObject([{ Message: text }]);
+});
+
+it("the verdict says where a container's version is kept, which is no problem", async () => {
+  const rig = new ReleasesRig();
+  const started = await rig.start({ web: {} });
+  rig.run();
+  const [{ id }] = rig.view.tasks();
+  const notice = `${keptNotice}/.a.ini.kept-1`;
+  const value = newTaskStatus({ state: TaskState.running, notice });
+  rig.fixture.change({ ops: [putValue(id, { kind: 'taskStatus', value })] });
+  const Warning = expect.stringContaining(notice);
+  expect((await rig.finish(started)).Services).toMatchObject([{ Warning }]);
+  expect((await rig.plan({ web: {} })).Warnings).toEqual([]);
 });
 
 const pair = { db: {}, web: { depends_on: { db: { condition: 'service_started' } } } };

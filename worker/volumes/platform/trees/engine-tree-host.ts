@@ -179,7 +179,8 @@ export class EngineTreeHost implements TreeHost {
   ): Promise<CopyUpdate> {
     const apply = async (): Promise<CopyUpdate> => {
       await using update = await this.#stage(volume, source, signal);
-      return await update.apply({ ...source, signal });
+      source.checkGuarded?.(await update.guardedPaths(false));
+      return await update.apply(source.mode ?? 'start', { ...source, signal });
     };
     return await explained(`update the files in volume ${volume.name}`, apply());
   }
@@ -187,6 +188,7 @@ export class EngineTreeHost implements TreeHost {
   async prepareCopy(volume: HostVolume, source: TreeSource, signal: AbortSignal): Promise<void> {
     const update = await explained('stage project files', this.#stage(volume, source, signal));
     this.#prepared.set(volume.directory, { update, atMs: this.#parts.clock.wallMs() });
+    source.checkGuarded?.(await explained('read project files', update.guardedPaths(true)));
   }
 
   async #stage(volume: HostVolume, source: TreeSource, signal: AbortSignal): Promise<StagedUpdate> {

@@ -20,6 +20,8 @@ export interface ShippedRecord {
   readonly isEdited?: boolean | undefined;
   /** The signatures that each path was shipped with. A path has several during an update. */
   readonly shipped: ReadonlyMap<string, readonly string[]>;
+  /** The container's version of a path that was last moved aside: its id, and then the signatures of what it had replaced. */
+  readonly kept: ReadonlyMap<string, readonly string[]>;
 }
 
 /** A missing or damaged record is an empty one: every file then counts as a container's. */
@@ -28,13 +30,13 @@ export async function readShipped(root: string): Promise<ShippedRecord> {
   const status = await file?.stat();
   const isReadable = file !== undefined && status?.isFile() && status.size <= maxRecordBytes;
   const json = isReadable ? tryParseJson(await readFile(pathIn(file), 'utf8')) : undefined;
-  const rows = member(json, 'shipped');
   const isEdited = member(json, 'isEdited');
   return {
     isEdited: typeof isEdited === 'boolean' ? isEdited : undefined,
     version: textOf(json, 'version'),
     isFile: member(json, 'isFile') === true,
-    shipped: new Map(Array.isArray(rows) ? rows.filter(isRow) : []),
+    shipped: rowsIn(member(json, 'shipped')),
+    kept: rowsIn(member(json, 'kept')),
   };
 }
 
@@ -44,7 +46,8 @@ export async function writeShipped(
   scratch: string,
   record: ShippedRecord,
 ): Promise<void> {
-  const data = Buffer.from(JSON.stringify({ ...record, shipped: [...record.shipped] }));
+  const json = { ...record, shipped: [...record.shipped], kept: [...record.kept] };
+  const data = Buffer.from(JSON.stringify(json));
   // A container's root may read and `chown -R` it, also under `userns-remap`.
   const { uid, gid } = await stat(root);
   const target = { path: `${root}/${recordName}`, temporary: scratch };
@@ -52,6 +55,10 @@ export async function writeShipped(
     await file.writeFile(data);
     await settle(file, { uid, gid, mode: 0o600 });
   });
+}
+
+function rowsIn(json: unknown): ReadonlyMap<string, readonly string[]> {
+  return new Map(Array.isArray(json) ? json.filter(isRow) : []);
 }
 
 function isRow(row: unknown): row is [string, string[]] {

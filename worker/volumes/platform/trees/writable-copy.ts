@@ -27,9 +27,10 @@ import { dirname, join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { refused } from '../../../../common/pure/errors.ts';
 import { maxTreeBytes, type TreeEntry } from '../../../../common/pure/file-tree.ts';
-import type { CopyUpdate, FileWork, TreeSource } from '../../trees/port.ts';
+import type { CopyMode, CopyUpdate, FileWork, TreeSource } from '../../trees/port.ts';
 import { unless } from '../file-errors.ts';
 import { hold, openBeneath, openDirectory, pathIn } from './beneath.ts';
+import { hasLoggedWrites, isDatabase, keptPath, moveWithLogs } from './kept-versions.ts';
 import { OpenWriters } from './open-writers.ts';
 import { readShipped, recordName, writeShipped } from './shipped-record.ts';
 import { settle } from './settle.ts';
@@ -52,6 +53,16 @@ interface Wanted {
   readonly signature: string;
 }
 
+/**
+ * How what is at a path stands in the way of an update.
+ * - `same`: it needs no replacement.
+ * - `shipped`: no container has changed it.
+ * - `open`: the same, but a process holds it open for writing.
+ * - `changed`: it is a container's version of an ordinary file.
+ * - `guarded`: it is a container's version of a database, an open file or a directory.
+ */
+type Occupant = 'same' | 'shipped' | 'open' | 'changed' | 'guarded';
+
 export async function sha256(bytes: Uint8Array): Promise<string> {
   return Buffer.from(await subtle.digest('SHA-256', bytes as Uint8Array<ArrayBuffer>)).toString(
     'hex',
@@ -64,9 +75,12 @@ export class StagedUpdate implements AsyncDisposable {
   readonly #version: string;
   readonly #files: BulkFiles;
   readonly #conflicts: string[] = [];
-  readonly #writers = new OpenWriters(() => this.#files.run('openFiles'));
+  readonly #keptPaths: string[] = [];
+  #writers = this.#newWriters();
   /** The paths that stay because later writes to a replaced or removed file would be lost. */
   readonly #held = new Set<string>();
+  /** The paths that differ from what was shipped, with their directories. */
+  readonly #needed = new Set(['']);
   readonly #wanted = new Map<string, Wanted>();
   /** The inodes of the paths that had the wanted content during `stage`. */
   readonly #inodes = new Map<string, number>();
@@ -74,6 +88,9 @@ export class StagedUpdate implements AsyncDisposable {
   readonly #moved = new Set<string>();
   readonly #unflushed = new Set<string>();
   #shipped = new Map<string, readonly string[]>();
+  #kept = new Map<string, readonly string[]>();
+  #mode: CopyMode = 'start';
+  #hasRestored = false;
   #isFile = false;
   #appliedAtMs = 0;
   /** No container can reach this directory. Undefined if the copy has the version. */
@@ -91,18 +108,19 @@ export class StagedUpdate implements AsyncDisposable {
     const [root, staging] = [this.#root, `${dirname(this.#root)}/shoal-staged`];
     await rm(staging, { recursive: true, force: true });
     const record = await unless(['ENOENT'], lstat(`${root}/${recordName}`, { bigint: true }));
-    const { isFile, version, shipped } = await readShipped(root);
+    const { isFile, version, shipped, kept } = await readShipped(root);
     const lacksFile = isFile && (await look(`${root}/${singleName}`)) === undefined;
     this.#isFile = isFile;
     if (version === this.#version && !lacksFile) return;
     if (!lacksFile) this.#shipped = new Map(shipped);
+    this.#kept = new Map(kept);
     await mkdir(staging, { mode: 0o700 });
     const staged = await mkdtemp(`${staging}/${runId}`);
     this.#staged = { path: staged, atMs: (await lstat(staged)).ctimeMs, record };
     const present = await this.#files.read(root, this.#shipped.keys(), work);
     const entries = await load([...present.values()]);
     this.#isFile = entries[0]?.kind === 'file';
-    const needed = new Set(['']);
+    const needed = this.#needed;
     for (const batch of batchesOf(entries, 'checking', work)) {
       for (const entry of batch.filter(({ path }) => path.split('/')[0] !== recordName)) {
         const [path, signature] = [
@@ -127,19 +145,55 @@ export class StagedUpdate implements AsyncDisposable {
     return isUnchanged(`${this.#root}/${recordName}`, { status: this.#staged.record });
   }
 
-  async apply(work: FileWork): Promise<CopyUpdate> {
+  /**
+   * The paths that only the mode `accepted` replaces. A tree that is one file has the empty path.
+   * @param isEarly the old task may yet stop and close its files
+   */
+  async guardedPaths(isEarly: boolean): Promise<readonly string[]> {
+    this.#writers = this.#newWriters();
+    const guarded: string[] = [];
+    for (const [path, wanted] of this.#due().filter(([one]) => one !== '')) {
+      await this.#inParent(path, async (place) => {
+        const found = await look(place);
+        // `apply` first removes what was shipped as another kind.
+        if (!found || (this.#isObsolete(path) && this.#isShipped(path, found))) return false;
+        const occupant = await this.#occupantOf(path, place, found, wanted);
+        if (occupant === 'guarded' || (occupant === 'open' && !isEarly))
+          guarded.push(this.#isFile ? '' : path);
+        return false;
+      });
+    }
+    return guarded;
+  }
+
+  async apply(mode: CopyMode, work: FileWork): Promise<CopyUpdate> {
+    this.#mode = mode;
+    this.#writers = this.#newWriters();
+    this.#held.clear();
     if (this.#staged !== undefined) await this.#change(this.#staged.atMs, work);
     const file = this.#isFile ? await exposeFile(this.#root) : undefined;
-    return { conflicts: this.#conflicts, file };
+    return { conflicts: this.#conflicts, kept: this.#keptPaths.toSorted(), file };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.#staged !== undefined) await rm(this.#staged.path, { recursive: true, force: true });
   }
 
+  #newWriters(): OpenWriters {
+    return new OpenWriters(() => this.#files.run('openFiles'));
+  }
+
+  /** A container may have removed or replaced the directory of a changed file. */
+  #due(): readonly (readonly [string, Wanted])[] {
+    return [...this.#wanted].filter(
+      ([path, { signature }]) =>
+        this.#of(path).join() !== signature || (path !== '' && this.#needed.has(path)),
+    );
+  }
+
   async #change(stagedAtMs: number, work: FileWork): Promise<void> {
     const wanted = this.#wanted;
-    const due = [...wanted].filter(([path, { signature }]) => this.#of(path).join() !== signature);
+    const due = this.#due();
     const gone = [...this.#shipped.keys()].filter((path) => this.#isObsolete(path));
     // After a crash, the old content, the new content and none must all count as shipped.
     const both = [...gone, ...due.map(([path]) => path)].map((path): [string, string[]] => [
@@ -162,7 +216,8 @@ export class StagedUpdate implements AsyncDisposable {
       await Promise.all(batch.map((path) => flushDirectory(this.#root, path)));
     const untouched = new Set(wanted.keys()).difference(new Map(due));
     const isWhole = this.#conflicts.length === 0;
-    const isEdited = !isWhole || (await this.#hasEdit(untouched, stagedAtMs, work.signal));
+    const isEdited =
+      !isWhole || this.#hasRestored || (await this.#hasEdit(untouched, stagedAtMs, work.signal));
     await this.#record(isWhole ? this.#version : '', this.#shipped, isEdited);
   }
 
@@ -201,7 +256,7 @@ export class StagedUpdate implements AsyncDisposable {
     return this.#shipped.get(path) ?? [];
   }
 
-  #isShipped(path: string, { content }: Found): boolean {
+  #isShipped(path: string, { content }: Pick<Found, 'content'>): boolean {
     return this.#of(path).some((signature) => signature.startsWith(`${content} `));
   }
 
@@ -229,6 +284,7 @@ export class StagedUpdate implements AsyncDisposable {
       isFile: this.#isFile,
       isEdited,
       shipped,
+      kept: this.#kept,
     });
   }
 
@@ -245,60 +301,120 @@ export class StagedUpdate implements AsyncDisposable {
     return isDone;
   }
 
-  /** A directory stays for as long as it holds something. */
+  async #occupantOf(path: string, place: string, found: Found, wanted?: Wanted): Promise<Occupant> {
+    const isSame = wanted?.signature.startsWith(`${found.content} `) === true;
+    if (found.content === 'directory' || wanted?.entry.kind === 'directory')
+      return isSame ? 'same' : 'guarded';
+    const hasLog = hasLoggedWrites(place) && !this.#shipped.has(`${path}-wal`);
+    if (!hasLog && (this.#isShipped(path, found) || (await this.#isTorn(found, wanted))))
+      return !this.#isFile && (await this.#isHeld(path, found)) ? 'open' : 'shipped';
+    if (isSame || (wanted && this.#keepsContent(path, wanted))) return 'same';
+    const isOpen = await this.#isHeld(path, found);
+    return hasLog || isOpen || (await isDatabase(this.#root, path, place)) ? 'guarded' : 'changed';
+  }
+
+  /** True if the project has changed only the file's mode or owner. */
+  #keepsContent(path: string, { signature }: Wanted): boolean {
+    const [content = ''] = signature.split(' ');
+    return this.#of(path).length === 1 && this.#isShipped(path, { content });
+  }
+
+  /** True if a crash has interrupted `overwrite`. */
+  async #isTorn({ content, status }: Found, wanted: Wanted | undefined): Promise<boolean> {
+    if (!this.#isFile || !wanted || !this.#of(singleName).includes(wanted.signature)) return false;
+    return content === `file:${await sha256(wanted.entry.data.subarray(0, Number(status.size)))}`;
+  }
+
+  /** The container's version that was moved aside when the path had this signature, which is empty for no file. */
+  #keptFor(path: string, place: string, signature: string): string | undefined {
+    if (this.#mode === 'deploy' || this.#mode === 'accepted') return undefined;
+    const [id = '', ...signatures] = this.#kept.get(path) ?? [];
+    const kept = keptPath(place, id);
+    return signatures.includes(signature) && !isUnchanged(kept) ? kept : undefined;
+  }
+
+  #mayMove(occupant: Occupant, kept: string | undefined): boolean {
+    if (occupant === 'changed') return this.#mode !== 'running' || kept !== undefined;
+    return this.#mode === 'accepted';
+  }
+
+  /** A file that has returned gets the same name again, which a task may have reported. */
+  #moveAside(path: string, place: string, { status }: Found): void {
+    const id = hash('sha256', `${status.ino} ${status.birthtimeNs}`).slice(0, 8);
+    moveWithLogs(place, keptPath(place, id));
+    this.#kept.set(path, [id, ...(this.#shipped.get(path) ?? [''])]);
+    this.#keptPaths.push(keptPath(path, id));
+  }
+
+  #restore(kept: string, place: string): void {
+    moveWithLogs(kept, place);
+    this.#hasRestored = true;
+  }
+
+  /** A directory stays for as long as it holds something. A database that has left the project stays as the container's own. */
   async #remove(path: string, place: string, isReplaced: boolean): Promise<boolean> {
     const found = await look(place);
     if (found === undefined) return false;
-    if (!this.#isShipped(path, found) || (await this.#isHeld(path, found))) {
-      if (!isReplaced) this.#conflict(path);
-      return false;
-    }
-    if (found.content === 'directory')
+    const kept = isReplaced ? undefined : this.#keptFor(path, place, '');
+    if (found.content === 'directory') {
+      if (!this.#isShipped(path, found)) return false;
       await unless(['ENOTEMPTY', 'EBUSY', 'ENOTDIR', 'ENOENT'], rmdir(place));
-    else if (isUnchanged(place, found)) unlinkSync(place);
+    } else {
+      const occupant = await this.#occupantOf(path, place, found);
+      if (!isUnchanged(place, found)) return false;
+      if (occupant === 'shipped') unlinkSync(place);
+      else if (occupant === 'changed' && !isReplaced && this.#mayMove(occupant, kept))
+        this.#moveAside(path, place, found);
+    }
+    if (kept !== undefined && isUnchanged(place)) this.#restore(kept, place);
     return true;
   }
 
-  /** Returns false if a container's file is in the way. */
-  async #place(path: string, place: string, { entry, signature }: Wanted): Promise<boolean> {
+  /** Returns false if a container's file stays in the way. */
+  async #place(path: string, place: string, wanted: Wanted): Promise<boolean> {
+    const { entry, signature } = wanted;
     const staged = join(`${this.#staged?.path}/root`, entry.path);
-    if (entry.kind === 'directory') {
-      if (!isUnchanged(place)) return await placeDirectory(place, entry);
-      renameSync(staged, place);
-      this.#moved.add(path);
+    const found = await look(place);
+    const occupant = found && (await this.#occupantOf(path, place, found, wanted));
+    if (occupant === 'same') {
+      if (this.#of(path).join() !== signature) await settleAt(place, entry);
       return true;
     }
-    const found = await look(place);
-    if (found !== undefined && this.#isFile)
-      return await this.#overwrite(place, found, { entry, signature });
-    const isSame = found !== undefined && signature.startsWith(`${found.content} `);
-    if (found !== undefined && (found.content === 'directory' || !this.#isShipped(path, found)))
-      return isSame;
-    if (found !== undefined && (await this.#isHeld(path, found))) return false;
+    const kept = this.#keptFor(path, place, signature);
+    const isInWay = occupant !== undefined && occupant !== 'shipped';
+    if (isInWay && !this.#mayMove(occupant, kept)) return false;
+    this.#kept.delete(path);
+    if (found && this.#isFile && !isInWay && !kept) return await overwrite(place, found, entry);
     // What a container has compiled from the old file since `stage` must look outdated.
     await lutimes(staged, this.#appliedAtMs / 1000, this.#appliedAtMs / 1000);
     // The calls from here on are synchronous, to leave a container as little time as possible.
     if (!isUnchanged(place, found)) return false;
-    if (found === undefined) linkSync(staged, place);
-    else renameSync(staged, place);
+    if (found && isInWay) this.#moveAside(path, place, found);
+    if (kept !== undefined) this.#restore(kept, place);
+    else if (occupant === 'shipped' || entry.kind === 'directory') renameSync(staged, place);
+    else linkSync(staged, place);
+    if (kept === undefined && entry.kind === 'directory') this.#moved.add(path);
     return true;
   }
+}
 
-  /** Running containers have the single file's inode mounted. Their later writes would be lost if it were replaced. */
-  async #overwrite(place: string, found: Found, { entry, signature }: Wanted): Promise<boolean> {
-    const start = entry.data.subarray(0, Number(found.status.size));
-    const wasInterrupted =
-      this.#of(singleName).includes(signature) && found.content === `file:${await sha256(start)}`;
-    if (!this.#isShipped(singleName, found) && !wasInterrupted)
-      return signature.startsWith(`${found.content} `);
-    await using held = await hold(place);
-    if (held === undefined || !(await held.stat()).isFile() || !isUnchanged(place, found))
-      return false;
-    await using file = await open(pathIn(held), 'w');
-    await file.writeFile(entry.data);
-    await settle(file, entry);
-    return true;
-  }
+/** Running containers have the single file's inode mounted. Their later writes would be lost if it were replaced. */
+async function overwrite(place: string, found: Found, entry: TreeEntry): Promise<boolean> {
+  await using held = await hold(place);
+  if (held === undefined || !(await held.stat()).isFile() || !isUnchanged(place, found))
+    return false;
+  await using file = await open(pathIn(held), 'w');
+  await file.writeFile(entry.data);
+  await settle(file, entry);
+  return true;
+}
+
+async function settleAt(place: string, entry: TreeEntry): Promise<void> {
+  await using held = await hold(place);
+  const status = await held?.stat();
+  if (!held || !(status?.isFile() || status?.isDirectory()) || entry.kind === 'link') return;
+  await using file = await open(pathIn(held));
+  await settle(file, entry);
 }
 
 /** Removes what earlier runs of the daemon have staged below the engine's root. */
