@@ -42,10 +42,8 @@ export const deadlines = {
   exitCodeMs: 30_000,
   /** After an outage, the node of a volume reconnects. The removal of a stack then keeps the volume. */
   volumeNodeMs: 20_000,
-  /** The repository lists a volume's snapshots before a deploy. The deploy then goes on without them. */
-  snapshotSearchMs: 8000,
-  /** The same, if the user has asked for a restore. The deploy then fails. */
-  restoreSearchMs: 70_000,
+  /** The repository lists a volume's snapshots before a deploy. The deploy then fails. */
+  snapshotSearchMs: 70_000,
   /** A step of `volume standby` that copies nothing advances. The command then fails, and the change goes on. */
   standbyStallMs: 180_000,
 } as const;

@@ -101,6 +101,17 @@ export class LazyCommands {
   }
 }
 
+export function restoreOption(): Option {
+  return new Option(
+    '--restore',
+    'first restore the volumes that would start empty from their snapshots',
+  );
+}
+
+export function noRestoreOption(): Option {
+  return new Option('--no-restore', 'start such volumes empty, without looking for snapshots');
+}
+
 export function acceptOption(): Option {
   return new Option(
     '--accept <id>',

@@ -24,6 +24,7 @@ interface Shipment extends Pick<DeployArgs, 'disk' | 'archives' | 'docker'> {
   readonly flags: {
     readonly yes?: boolean;
     readonly accept?: readonly string[];
+    readonly restore?: boolean;
     readonly build?: boolean;
     readonly withRegistryAuth?: boolean;
   };
@@ -42,7 +43,8 @@ export async function shipServices(
   const { project, disk, archives, docker } = shipment;
   const { request, paths, classes, recipes: built } = shipment.prepared;
   const part = { ...shipment, name: project.model.name, part: shipment.prepared };
-  const flags = { yes: shipment.flags.yes === true, accept: shipment.flags.accept };
+  const { yes = false, accept, restore } = shipment.flags;
+  const flags = { yes, accept, restore };
   const { Services = request.Services } = more;
   const body: DeployRequest = {
     ...request,

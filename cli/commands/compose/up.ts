@@ -26,6 +26,7 @@ export interface UpFlags {
   readonly timestamps?: boolean;
   readonly yes?: boolean;
   readonly accept?: readonly string[];
+  readonly restore?: boolean;
 }
 
 type UpArgs = ChangeArgs & Pick<DeployArgs, 'archives' | 'docker'> & { readonly flags: UpFlags };
@@ -51,6 +52,7 @@ export async function runComposeUp(
     withRegistryAuth: flags.withRegistryAuth,
     yes: flags.yes === true,
     accept: flags.accept,
+    restore: flags.restore,
     ...(Number(flags.waitTimeout) > 0 && { timeout: `${flags.waitTimeout}s` }),
   };
   const startMs = context.clock.nowMs();

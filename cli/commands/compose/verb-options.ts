@@ -3,6 +3,8 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { ComposeOptions } from '../../compose/load/discover.ts';
 import {
   acceptOption,
+  noRestoreOption,
+  restoreOption,
   choiceOption,
   collect,
   type CommandBody,
@@ -99,6 +101,8 @@ function addUpAndDown(compose: Command, runner: Runner): void {
     .option('--timestamps', 'print the time of each log line')
     .addOption(yesOption())
     .addOption(acceptOption())
+    .addOption(restoreOption())
+    .addOption(noRestoreOption())
     .addOption(always('--quiet-pull', 'pulls print no progress'))
     .addOption(always('--no-color', 'Shoal adds no colours'))
     .action(async (services: string[], flags: UpFlags) => {

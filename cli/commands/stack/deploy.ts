@@ -25,7 +25,7 @@ import { pathQuestions, prepareProject, type PreparedProject } from './project.t
 import { withStackName } from './stack-name.ts';
 import { getStackPaths } from './stack-paths.ts';
 import { uploadTrees, withLostData } from './upload-trees.ts';
-import { SnapshotOffer, type OfferFlags } from './snapshot-offer.ts';
+import { SnapshotOffer, withoutFilled, type OfferFlags } from './snapshot-offer.ts';
 import { buildAndPlan } from './build-and-plan.ts';
 import { withLogins } from './registry-auth.ts';
 import { preferredNodes } from './preferred-nodes.ts';
@@ -266,17 +266,13 @@ export async function acceptAndUpload(
   { plan, paths: all, flags, locate, archives, disk, images, offer }: PlannedDeploy,
   signal: AbortSignal,
 ): Promise<Pick<DeployRequest, 'Answers' | 'HostPaths' | 'Lookups' | 'BuiltImages'> | undefined> {
-  const restored = new Set([...(await offer.choose(signal)), ...(plan.Copy?.Volumes ?? [])]);
-  const paths = all.filter(
-    ({ pathClass, volume = '' }) => pathClass === 'config' || !restored.has(volume),
-  );
-  const Questions = plan.Questions.filter(
-    ({ ID }) => !restored.values().some((name) => ID === `vanished/${name}`),
-  );
+  const restored = await offer.choose(signal);
+  const { Questions, paths } = withoutFilled({ plan, paths: all }, restored);
+  const more = [...paths.flatMap(pathQuestions), ...offer.dumpQuestions()];
   const imports = await planLargeData(context, { plan, paths, archives }, signal);
   const answers = await acceptPlan(
     context,
-    { plan: { ...plan, Questions }, flags, locate, more: paths.flatMap(pathQuestions) },
+    { plan: { ...plan, Questions }, flags, locate, more },
     signal,
   );
   if (answers === undefined) return undefined;

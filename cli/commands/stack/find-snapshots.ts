@@ -18,15 +18,11 @@ export interface FoundSnapshots {
 /** Gives up on the remaining volumes after the first timeout, so that an unreachable location costs it only once. */
 export async function findSnapshots(
   context: CommandContext,
-  { names, isPatient }: { readonly names: readonly string[]; readonly isPatient: boolean },
+  names: readonly string[],
   signal: AbortSignal,
 ): Promise<FoundSnapshots> {
   const byVolume = new Map<string, readonly VolumeSnapshot[]>();
-  const deadline = {
-    clock: context.clock,
-    durationMs: isPatient ? deadlines.restoreSearchMs : deadlines.snapshotSearchMs,
-    signal,
-  };
+  const deadline = { clock: context.clock, durationMs: deadlines.snapshotSearchMs, signal };
   const waiting = [...names];
   let cause = '';
   const lookUp = async (name: string, inner: AbortSignal): Promise<void> => {

@@ -11,6 +11,8 @@ import { addImageOptions } from './image-options.ts';
 import { addLogOptions } from '../service/spec-options.ts';
 import {
   acceptOption,
+  noRestoreOption,
+  restoreOption,
   collect,
   jsonOption,
   listFormatOption,
@@ -41,8 +43,8 @@ export function addStackVerbs(program: Command, { run, lazy }: VerbPorts): void 
       .option('--allow <what>', 'give such a copy outbound, networks or cron (repeatable)', collect)
       .option('--prune', "remove the stack's services that the project no longer has")
       .option('--pull', "look every image's tag up again")
-      .option('--restore', 'first restore the volumes that would start empty from their snapshots')
-      .option('--no-restore', 'start such volumes empty, without looking for snapshots')
+      .addOption(restoreOption())
+      .addOption(noRestoreOption())
       .action(async (stack: string | undefined, flags: DeployFlags) => {
         const { runDeploy } = await import('./deploy.ts');
         const { projectDisk: disk } = await import('./platform/project-disk.ts');

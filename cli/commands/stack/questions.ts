@@ -22,13 +22,12 @@ export function questionLine({ ID, Text }: PlanQuestion): string {
 export async function askQuestions(
   context: CommandContext,
   questions: readonly PlanQuestion[],
-  { yes, accept = [] }: ConsentFlags,
+  flags: ConsentFlags,
   signal: AbortSignal,
 ): Promise<void> {
   context.err(questions.map((one) => `${printable(questionLine(one))}\n`).join(''));
-  const open = questions.filter(
-    ({ ID, Consent }) => !accept.includes(ID) && (yes !== true || Consent !== undefined),
-  );
+  const open = openQuestions(questions, flags);
+  const { accept = [] } = flags;
   if (open.length === 0) return;
   for (const id of accept.filter((one) => !questions.some(({ ID }) => ID === one)))
     context.err(`--accept ${printable(shellQuote(id))} matches no question of this plan\n`);
@@ -39,8 +38,18 @@ export async function askQuestions(
   await confirm(context, { consequences: [], question: 'Continue?', yes: false }, signal);
 }
 
+/** The questions that the flags do not answer. */
+export function openQuestions(
+  questions: readonly PlanQuestion[],
+  { yes, accept = [] }: ConsentFlags,
+): readonly PlanQuestion[] {
+  return questions.filter(
+    ({ ID, Consent }) => !accept.includes(ID) && (yes !== true || Consent !== undefined),
+  );
+}
+
 /** The flags with which a script answers the questions. */
-function answeringFlags(questions: readonly PlanQuestion[]): readonly string[] {
+export function answeringFlags(questions: readonly PlanQuestion[]): readonly string[] {
   const ids = new Set(questions.filter(({ Consent }) => Consent).map(({ ID }) => ID));
   const yes = questions.some(({ Consent }) => !Consent) ? ['--yes'] : [];
   return [...yes, ...[...ids].flatMap((id) => ['--accept', id])];

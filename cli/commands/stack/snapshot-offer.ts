@@ -2,7 +2,8 @@ import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
-import type { EmptyVolume, StackPlan } from '../../../proto/http/stacks.ts';
+import { planQuestion } from '../../../proto/http/plan-questions.ts';
+import type { EmptyVolume, PlanQuestion, StackPlan } from '../../../proto/http/stacks.ts';
 import type { VolumeSnapshot } from '../../../proto/http/volume-backups.ts';
 import { operationName } from '../../../proto/http/volumes.ts';
 import type { ProjectPath } from '../../compose/paths/project-paths.ts';
@@ -15,11 +16,14 @@ import { followRestore } from '../volume/restore.ts';
 import { getVolume } from '../volume/volumes.ts';
 import { findSnapshots } from './find-snapshots.ts';
 import type { ReleaseFlags } from './plan.ts';
+import { pathQuestions } from './project.ts';
+import { answeringFlags, openQuestions, questionLine } from './questions.ts';
+import { commandWith } from '../repeat-command.ts';
 import { questionPrefix } from '../cluster-name.ts';
 
 export interface OfferFlags extends ReleaseFlags {
   /** Undefined if the user has given neither `--restore` nor `--no-restore`. */
-  readonly restore?: boolean;
+  readonly restore?: boolean | undefined;
 }
 
 interface Deploy {
@@ -47,6 +51,8 @@ export class SnapshotOffer {
   readonly #empty: readonly EmptyVolume[];
   #offers: readonly Offer[] = [];
   #chosen: readonly Offer[] = [];
+  /** Why the repository has not answered. */
+  #failure: string | undefined;
 
   constructor(context: CommandContext, deploy: Deploy) {
     this.#context = context;
@@ -58,7 +64,9 @@ export class SnapshotOffer {
   async find(signal: AbortSignal): Promise<readonly string[]> {
     const { flags } = this.#deploy;
     const idle = this.#empty.filter(({ OperationID }) => OperationID === undefined);
-    this.#offers = flags.restore === false ? [] : await this.#lookUp(idle, signal);
+    const { offers, failure } = await this.#lookUp(idle, signal);
+    this.#offers = offers;
+    this.#failure = failure;
     const lines = this.#offers.flatMap((offer) => {
       const fate =
         flags.restore === true && isRestorable(offer)
@@ -69,23 +77,40 @@ export class SnapshotOffer {
         offer.snapshot.Warning ?? [],
       ].flat();
     });
-    return [...lines, ...this.#unrestored()].map((line) => printable(line));
+    return [lines, failure ?? [], this.#unrestored()].flat().map((line) => printable(line));
   }
 
   /**
-   * Takes the user's answer. Without one, as in a script, the volumes start empty with a warning.
+   * Takes the user's answer, which `--yes` does not give.
    * @returns the volumes that will have a snapshot's data
+   * @throws CliError if a volume could start empty without an answer
    */
   async choose(signal: AbortSignal): Promise<ReadonlySet<string>> {
     const { plan, flags } = this.#deploy;
+    const running = this.#empty.filter(({ OperationID }) => OperationID !== undefined);
+    const filled = [...running.map(({ Name }) => Name), ...(await this.#restoredPaths(signal))];
+    if (this.#failure !== undefined && flags.plan !== true)
+      throw new CliError(
+        `nothing was changed. Try again when the backup location answers. To start without snapshots, run: ${this.#command('--no-restore', filled)}`,
+      );
     const possible = this.#offers.filter(isRestorable);
     if (possible.length > 0 && flags.restore === true && plan.MayRestore !== true)
       throw new CliError('--restore needs the admin role\nnothing was changed');
-    if (possible.length > 0 && (flags.restore ?? (await this.#ask(possible, signal))))
+    if (possible.length > 0 && (flags.restore ?? (await this.#ask(possible, filled, signal))))
       this.#chosen = possible;
-    const running = this.#empty.filter(({ OperationID }) => OperationID !== undefined);
-    const names = [...running, ...this.#chosen].map(({ Name }) => Name);
-    return new Set([...names, ...(await this.#restoredPaths(signal))]);
+    return new Set([...filled, ...this.#chosen.map(({ Name }) => Name)]);
+  }
+
+  /** Loading a dump needs the running service, so its volume starts empty even with `--restore`. */
+  dumpQuestions(): readonly PlanQuestion[] {
+    return this.#offers
+      .filter((offer) => !isRestorable(offer))
+      .map((offer) =>
+        planQuestion(
+          `dump/${offer.Name}`,
+          `${offer.Name} will ${this.#start(offer)}, because its backup is a dump. After the deploy, ${remedy(offer)}.`,
+        ),
+      );
   }
 
   /** The volumes of data paths that a restore has filled before the first release, as in an interrupted deploy. */
@@ -112,23 +137,35 @@ export class SnapshotOffer {
         await followRestore(this.#context, { name, operationId }, signal);
     for (const offer of this.#offers)
       if (this.#chosen.includes(offer)) await this.#restore(offer, signal);
-      else this.#warn(offer, `will ${this.#start(offer)}`);
+      else if (isRestorable(offer)) this.#warn(offer, `will ${this.#start(offer)}`);
   }
 
   /** Covers the volumes that only an image declares, which are not known before the release has pulled it. */
   async afterRelease(signal: AbortSignal): Promise<void> {
     const { plan, flags, known = [] } = this.#deploy;
     if (plan.EmptyVolumes === undefined || plan.Unchanged) return;
-    if (flags.restore === false || flags.detach === true) return;
+    if (!this.#isWanted() || flags.detach === true) return;
+    let offers: readonly Offer[] = [];
     try {
-      for (const offer of await this.#lookUp(await this.#newImageVolumes(known, signal), signal)) {
-        this.#warn(offer, 'has started EMPTY');
-        if (flags.restore === true && isRestorable(offer)) await this.#restore(offer, signal);
-      }
+      const found = await this.#lookUp(await this.#newImageVolumes(known, signal), signal);
+      offers = found.offers;
+      if (found.failure !== undefined) throw new CliError(printable(found.failure));
     } catch (error) {
       if (!(error instanceof CliError) || flags.restore === true) throw error;
       this.#say(`WARNING: cannot look for snapshots of the images' volumes: ${error.message}`);
     }
+    const restored = flags.restore === true ? offers.filter(isRestorable) : [];
+    for (const offer of offers)
+      if (restored.includes(offer)) await this.#restore(offer, signal);
+      else this.#warn(offer, 'has started EMPTY');
+    if (restored.length < offers.length)
+      throw new CliError('the new version runs, but without the data of its backups');
+  }
+
+  /** A preview is meant to start without the data of an earlier one. */
+  #isWanted(): boolean {
+    const { plan, flags } = this.#deploy;
+    return flags.restore ?? plan.Preview === undefined;
   }
 
   /** Says what `--restore` leaves alone. */
@@ -172,28 +209,56 @@ export class SnapshotOffer {
     return added;
   }
 
-  async #lookUp(volumes: readonly Candidate[], signal: AbortSignal): Promise<readonly Offer[]> {
-    const isPatient = this.#deploy.flags.restore === true;
-    const names = volumes.map(({ Name }) => Name);
-    const { byVolume, failure } = await findSnapshots(this.#context, { names, isPatient }, signal);
-    if (failure !== undefined && isPatient) throw new CliError(printable(`--restore: ${failure}`));
-    if (failure !== undefined) this.#say(`WARNING: ${failure}: see "shoal volume snapshots NAME"`);
-    return volumes.flatMap((volume) => offerOf(volume, byVolume.get(volume.Name) ?? []) ?? []);
+  async #lookUp(
+    volumes: readonly Candidate[],
+    signal: AbortSignal,
+  ): Promise<{ readonly offers: readonly Offer[]; readonly failure: string | undefined }> {
+    const names = this.#isWanted() ? volumes.map(({ Name }) => Name) : [];
+    const { byVolume, failure } = await findSnapshots(this.#context, names, signal);
+    const offers = volumes.flatMap((one) => offerOf(one, byVolume.get(one.Name) ?? []) ?? []);
+    return { offers, failure };
   }
 
-  async #ask(offers: readonly Offer[], signal: AbortSignal): Promise<boolean> {
+  async #ask(
+    offers: readonly Offer[],
+    filled: readonly string[],
+    signal: AbortSignal,
+  ): Promise<boolean> {
     const { plan, flags } = this.#deploy;
     const { terminal, err, readLine } = this.#context;
     const names = offers.map(({ Name }) => Name).join(', ');
-    if (plan.MayRestore !== true) return false;
-    if (flags.plan === true)
+    if (flags.plan === true) {
       this.#say(`? Restore ${names} first? Answer with --restore or --no-restore.`);
-    if (flags.plan === true || flags.yes === true || !terminal.isInteractive()) return false;
+      return false;
+    }
+    if (plan.MayRestore !== true || !terminal.isInteractive()) {
+      for (const one of this.#questionsWithout(filled)) this.#say(questionLine(one));
+      const who = plan.MayRestore === true ? '' : ' as an admin';
+      const restored = [...filled, ...offers.map(({ Name }) => Name)];
+      throw new CliError(
+        [
+          `nothing was changed. To restore ${printable(names)} first, run${who}: ${this.#command('--restore', restored)}`,
+          `To start without that data, run: ${this.#command('--no-restore', filled)}`,
+        ].join('\n'),
+      );
+    }
     const prefix = await questionPrefix(this.#context, signal);
     err(`${prefix}Restore ${printable(names)} before the services start? [y/n] `);
     const answer = (await readLine(signal)).trim().toLowerCase();
     if (!/^(?:y|yes|n|no)$/.test(answer)) throw new CliError('nothing was changed: answer y or n');
     return answer.startsWith('y');
+  }
+
+  /** The user's command with the choice, and with the answers that it then needs. */
+  #command(choice: '--restore' | '--no-restore', filled: readonly string[]): string {
+    const dumps = choice === '--restore' ? this.dumpQuestions() : [];
+    const open = openQuestions([...this.#questionsWithout(filled), ...dumps], this.#deploy.flags);
+    return commandWith(this.#context, [choice, ...answeringFlags(open)]);
+  }
+
+  #questionsWithout(filled: readonly string[]): readonly PlanQuestion[] {
+    const { Questions, paths } = withoutFilled(this.#deploy, filled);
+    return [...Questions, ...paths.flatMap(pathQuestions)];
   }
 
   async #restore(
@@ -245,10 +310,25 @@ export class SnapshotOffer {
   }
 }
 
+/** The questions and the uploads that remain if snapshots fill these volumes. Those of `--data-from` are filled too. */
+export function withoutFilled(
+  { plan, paths }: Pick<Deploy, 'plan' | 'paths'>,
+  volumes: Iterable<string>,
+): Pick<StackPlan, 'Questions'> & Pick<Deploy, 'paths'> {
+  const filled = [...volumes, ...(plan.Copy?.Volumes ?? [])];
+  return {
+    Questions: plan.Questions.filter(({ ID }) => !filled.some((name) => ID === `vanished/${name}`)),
+    paths: paths.filter(
+      ({ pathClass, volume = '' }) => pathClass === 'config' || !filled.includes(volume),
+    ),
+  };
+}
+
 function offerOf(volume: Candidate, all: readonly VolumeSnapshot[]): Offer | undefined {
   const earlier = all.filter(
     ({ Time }) => (parseRfc3339(Time) ?? 0) < (volume.sinceMs ?? Infinity),
   );
+  if (earlier.every(({ Size }) => Size === 0)) return undefined;
   // A backup that fails after its extra dump leaves that dump as the newest snapshot.
   const snapshot = earlier.findLast(({ Extra, Damaged }) => !Extra && !Damaged) ?? earlier.at(-1);
   return snapshot && { ...volume, snapshot };

@@ -211,7 +211,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   warnOfUnsafeLogins(draft, members);
   warnOfCutRequests(draft, members);
   warnOfOpenDatabases(draft, members);
-  checkVariableChanges(context, members);
+  checkVariableChanges(context, members, expires);
   warnOfFailingVisits(draft, stored, members);
   warnOfUntriedRemovals(draft, services);
   const { outcomes, groups, complete } = planNodes(context, members, others);

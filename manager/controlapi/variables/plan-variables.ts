@@ -14,6 +14,7 @@ import { currentRelease, partsOf } from '../../specs/stack.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { homeOf, putOp } from '../../store/ops.ts';
 import type { StoreView } from '../../store/view.ts';
+import { runsAsPreview } from '../../volumes/rules/previews.ts';
 import type { PlanDraft } from '../stacks/draft.ts';
 import type { ServicePlan } from '../stacks/plan-service.ts';
 import { blankedVariables, changedUses, lostVariables } from './blanks.ts';
@@ -46,13 +47,18 @@ export function admitVariables(
   };
 }
 
-/** Asks before a deploy blanks a value, and warns if a rollback revives one. */
-export function checkVariableChanges(context: Context, members: readonly ServicePlan[]): void {
+/** Asks before a deploy blanks a value or leaves a new variable empty, and warns if a rollback revives a value. */
+export function checkVariableChanges(
+  context: Context,
+  members: readonly ServicePlan[],
+  expires = false,
+): void {
   const { draft, stored: view } = context;
   const records = deployedRecords(view, draft.stack);
   const hasData = dataRecord(view, draft.stack).length > 0;
   const given = (hasData && view.row(Table.stacks, draft.stack)?.memory.data?.variables) || [];
   const losers = new Map<string, string[]>();
+  const empty = new Set<string>();
   for (const service of members) {
     const { name: Service, action, before, spec: after, variableFacts: facts } = service;
     if (action === 'unchanged' || action === 'restart') continue;
@@ -68,11 +74,22 @@ export function checkVariableChanges(context: Context, members: readonly Service
       ? blankedVariables({ before: before.current.spec, after, record }, facts)
       : new Set(lostVariables(given, after, { ...facts, Unset }));
     for (const name of blanked) losers.set(name, [...(losers.get(name) ?? []), Service]);
+    // A service without a record may have run without them all along, and a one-off serves no client.
+    if ((before && !record) || after.oneOff) continue;
+    for (const { Name, Key, Default, Bare } of Unset)
+      if (Key && !Default && !Bare && !record?.digests.has(Name)) empty.add(Name);
   }
   for (const [name, services] of losers)
     draft.ask(
       `unset/${name}`,
       `${name} is not set, so ${services.join(', ')} would lose its value. Set it in .env or with "shoal env set -p ${draft.stack} ${name}".`,
+    );
+  const names = [...empty.difference(losers)].sort();
+  const isHarmless = (expires || runsAsPreview(view, draft.stack)) && draft.copy === undefined;
+  if (names.length > 0)
+    draft.ask(
+      isHarmless ? 'preview-variables' : 'empty-variables',
+      `These variables are not set, and would be empty: ${names.join(', ')}. Set them in .env or with "shoal env set -p ${draft.stack} NAME", or write \${NAME:-} for one that may be empty.`,
     );
 }
 

@@ -14,6 +14,11 @@ export function isSuspended(view: StoreView, preview: Preview): boolean {
   return preview.removingSinceMs === 0 && preview.incarnation !== incarnation;
 }
 
+export function runsAsPreview(view: StoreView, stack: string): boolean {
+  const releases = view.row(Table.stacks, stack)?.releases;
+  return releases?.preview !== undefined && releases.history.length > 0;
+}
+
 /** Why a volume of a preview outlasts it; undefined if it does not. */
 export function whyOutlasts(
   view: StoreView,

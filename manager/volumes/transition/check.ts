@@ -4,6 +4,7 @@ import { changedDrivers } from './driver-options.ts';
 import { imageVolumes } from './image-volumes.ts';
 import { formerNames } from './names.ts';
 import { extraReplicas } from './replicas.ts';
+import { previewVolumes } from './preview-volumes.ts';
 import { previewServers, secondServers } from './second-server.ts';
 import type { Finding, Rule, Transition } from './transition.ts';
 import { unsharedVolumes } from './unshared.ts';
@@ -21,6 +22,7 @@ const rules: readonly Rule[] = [
   extraReplicas,
   secondServers,
   previewServers,
+  previewVolumes,
   containerData,
   changedDrivers,
   imageVolumes,

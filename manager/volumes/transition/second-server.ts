@@ -10,13 +10,13 @@ import {
   type Rivalry,
 } from '../rules/servers.ts';
 import { databaseByFiles, isTranslated } from '../rules/writers.ts';
+import { runsAsPreview } from '../rules/previews.ts';
 import { membersOf, type Finding, type ServiceChange, type Transition } from './transition.ts';
 import { isAllowed } from './replicas.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { dataRecord } from '../../releases/data-record.ts';
 import { servicesOfStack, stackOf } from '../../specs/stack.ts';
-import type { StoreView } from '../../store/view.ts';
 
 /** Refuses a second server in any stack, and asks if only a path suggests one. Two that run already are only warned about. */
 export function* secondServers(transition: Transition): Iterable<Finding> {
@@ -101,15 +101,10 @@ export function* previewServers(transition: Transition): Iterable<Finding> {
       const same = idle.filter((one) => one.directory === directory);
       const taken = same.find(({ target }) => database ?? target === cleanPath(mount.target));
       if (taken === undefined || (!isCertain && files === undefined)) continue;
-      const text = `a preview may not run a server on the ${database ?? files} data of the stack ${taken.owner} in ${describeVolume(taken.volume)}: give the preview its own volume, without a fixed "name" or "external"`;
+      const text = `a preview may not run a server on the ${database ?? files} data of the stack ${taken.owner} in ${describeVolume(taken.volume)}: give the preview its own volume, without "external"`;
       yield { effect: 'refuse', service: name, text };
     }
   }
-}
-
-function runsAsPreview(view: StoreView, stack: string): boolean {
-  const releases = view.row(Table.stacks, stack)?.releases;
-  return releases?.preview !== undefined && releases.history.length > 0;
 }
 
 /** The services of all stacks that may run beside the transition's new tasks. */

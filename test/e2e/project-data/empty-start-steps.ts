@@ -65,6 +65,36 @@ export function vanishedDataSteps(cluster: Cluster): void {
     await untilAsleep(cluster);
     expect(await prune()).toContain('diary_rows');
     expect(await cluster.refusal('shoal deploy', 'diary')).toContain('diary_rows has vanished');
+    expect(await cluster.refusal('shoal deploy --yes', 'diary')).toContain(
+      'run: shoal deploy --yes --restore\n',
+    );
+  });
+}
+
+/** Sets the repository if no earlier step has. */
+export function snapshotSteps(cluster: Cluster): void {
+  test('a deploy onto a snapshot needs --restore or --no-restore', { tags: ['long'] }, async () => {
+    if ((await cluster.run('shoal volume repository show')).code !== 0)
+      await setBackupRepository(cluster.bed.host(1));
+    const deploy = { placement: { constraints: ['node.hostname==n1'] } };
+    await writeApp(cluster, 'album', { volumes: ['data:/data'], deploy }, { data: {} });
+    const must = (line: string) => cluster.must(line, 'album');
+    /** Runs the command that the refusal prints for the flag, and returns the volume's files. */
+    const filesWith = async (flag: string): Promise<string> => {
+      const said = await cluster.refusal('shoal deploy --yes', 'album');
+      expect(await cluster.containers('album_app')).toEqual([]);
+      await must(new RegExp(`shoal deploy --yes ${flag}.*`).exec(said)[0]);
+      return await cluster.exec('album_app', 'ls /data');
+    };
+    await must('shoal deploy --yes');
+    await cluster.exec('album_app', 'echo 1 >/data/photo');
+    await must('shoal volume backup album_data; shoal compose down');
+    await cluster.bed.host(1).dockerOfEngine('volume', 'rm', 'album_data');
+    expect(await filesWith('--restore')).toBe('photo');
+    // The cluster then knows as little of the volume as a new one does.
+    await must('shoal compose down --volumes --yes');
+    expect(await filesWith('--no-restore')).toBe('');
+    await must('shoal compose down --volumes --yes');
   });
 }
 

@@ -91,6 +91,30 @@ export function variableSteps(cluster: Cluster): void {
     await cluster.must('shoal deploy', 'clone');
     expect(await cluster.exec('visits_web', 'echo "$KEY"')).toMatch(/^[\da-f]{32}$/);
   }, 120_000);
+
+  passwordStep(cluster);
+}
+
+function passwordStep(cluster: Cluster): void {
+  test('a missing password is neither left empty nor replaced by its default', async () => {
+    const app = {
+      image: `${cluster.registry}/busybox:1`,
+      entrypoint: ['busybox', 'sleep', '9999'],
+      stop_grace_period: '0s',
+      environment: { PASSWORD: '${PW:-dev}', CACHE: '--requirepass ${CACHE_PW}' },
+    };
+    await mkdir(cluster.path('vault'));
+    await writeFile(cluster.path('vault/compose.yaml'), JSON.stringify({ services: { app } }));
+    const first = await cluster.refusal('PW=hunter2 shoal deploy --yes', 'vault');
+    expect(first).toContain('run: shoal deploy --yes --accept empty-variables');
+    expect(await cluster.containers('vault_app')).toEqual([]);
+    await cluster.must('PW=hunter2 shoal deploy --accept empty-variables', 'vault');
+    expect(await cluster.must('PW=hunter2 shoal deploy', 'vault')).toContain('up to date');
+    expect(await cluster.refusal('shoal deploy --yes', 'vault')).toContain('--accept unset/PW');
+    expect(await cluster.exec('vault_app', 'echo "$PASSWORD"')).toBe('hunter2');
+    await cluster.must('shoal deploy pr-8 --expires 1h --yes', 'vault');
+    await cluster.must('shoal stack rm --yes vault pr-8');
+  }, 180_000);
 }
 
 async function prepare(cluster: Cluster, address: string): Promise<void> {

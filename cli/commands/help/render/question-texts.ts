@@ -13,7 +13,15 @@ export const questionTexts: readonly PlanQuestion[] = [
   ),
   planQuestion(
     'unset/VARIABLE',
-    'A variable had a value at the last deploy and is not set now, so a service would lose that value.',
+    'A variable had a value at the last deploy and is not set now, so a service would lose that value, or get the default of the Compose file.',
+  ),
+  planQuestion(
+    'empty-variables',
+    'A service begins to use variables that are [not set and have no default](../guides/secrets.md#a-missing-variable-stops-the-deploy), so they would be empty.',
+  ),
+  planQuestion(
+    'preview-variables',
+    'A preview without copied data begins to use variables that are not set and have no default.',
   ),
   planQuestion(
     'leave/SERVICE/VOLUME',
@@ -46,6 +54,10 @@ export const questionTexts: readonly PlanQuestion[] = [
   planQuestion(
     'vanished/VOLUME',
     'The data of a volume [disappeared from its node](volumes.md#vanished-data) while no service used it. The service would start with an empty volume.',
+  ),
+  planQuestion(
+    'dump/VOLUME',
+    'A volume would start empty, and its backup is a dump, which [you load after the deploy](restore.md#during-a-deploy).',
   ),
   planQuestion(
     'volume/NAME',

@@ -42,6 +42,7 @@ async function shoal(
   };
   const context = {
     api: { call, stream: async () => [] },
+    words: [],
     out: print,
     err: print,
     clock: { wallMs: () => 0, nowMs: () => rig.cluster.nowMs, sleep: async () => rig.settle(1000) },
@@ -82,7 +83,7 @@ async function shoal(
   }
 }
 
-const deploy = (more?) => shoal(runDeploy, { yes: true, ...more });
+const deploy = (more?) => shoal(runDeploy, { yes: true, restore: false, ...more });
 const set = (line, more?) => shoal(env.runEnvSet, { words: line.split(' '), ...more });
 const generate = (line, more?) => shoal(env.runEnvGenerate, { words: line.split(' '), ...more });
 const states = async (more?) =>
@@ -283,7 +284,7 @@ describe.each([false, true])('an unset variable; deployed by 0.4.0: %s', (isOld)
 
   test('passes if it is empty on purpose, equals its default, or never had a value', async () => {
     web = { environment: { A: '$PW', B: '${B:-1}', C: 'x$C$D' } };
-    await deploy({ ...dotenv('PW=hunter2\nB=1'), isOld });
+    await deploy({ ...dotenv('PW=hunter2\nB=1'), isOld, accept: ['empty-variables'] });
     const said = await deploy(dotenv('PW='));
     expect(said.match(/WARNING.*/g)).toEqual([
       'WARNING: 2 variables are not set, so they are empty: C, D',
@@ -305,11 +306,38 @@ test('a default does not replace a value that has become empty, or has another n
   expect(await running()).toEqual(['KEY=hunter2', 'LOG=debug']);
 });
 
+describe('variables that have never been set', () => {
+  beforeEach(() => {
+    web = { command: 'serve --requirepass ${PW}', environment: ['U=$WHO', 'A=${A:-}', 'BARE'] };
+  });
+
+  test('are one question, which later deploys ask only for new names', async () => {
+    expect(await deploy()).toMatch(/would be empty: PW, WHO\..*--accept empty-variables\nexit 1$/s);
+    expect(await deploy({ accept: ['empty-variables'] })).toContain('succeeded');
+    web.command += ' --verbose';
+    expect(await deploy()).toContain('succeeded');
+    web.environment.push('K=$KEY');
+    expect(await deploy()).toMatch(/would be empty: KEY\..*exit 1$/s);
+  });
+
+  test('need only --yes in a preview, unless it has copied data', async () => {
+    const preview = { projectName: 'pr-1', expires: '1d' };
+    expect(await deploy({ ...preview, yes: false })).toMatch(/preview-variables.*exit 1$/s);
+    expect(await deploy(preview)).toContain('succeeded');
+    web.environment.push('K=$KEY');
+    expect(await deploy({ projectName: 'pr-1' })).toContain('succeeded');
+    web.volumes = ['data:/data'];
+    await deploy({ accept: ['empty-variables'] });
+    const copy = { projectName: 'pr-2', expires: '1d', dataFrom: 'shop', plan: true };
+    expect(await deploy(copy)).toContain('[--accept empty-variables]');
+  });
+});
+
 test('a line that leaves .env is unset, unlike one that leaves another file', async () => {
   web = { env_file: ['app.env', '.env'] };
   await deploy({ files: { 'app.env': 'A=1\nB=1', '.env': 'K=1\nPW=hunter2' } });
   const next = (text) => deploy({ files: { 'app.env': 'A=1', '.env': text } });
-  expect(await next('K=2')).toMatch(/confirm with --accept unset\/PW\nexit 1$/);
+  expect(await next('K=2')).toMatch(/--accept unset\/PW\nexit 1$/);
   expect(await next('K=2\nPW=')).toContain('succeeded');
   expect(await next('K=2')).toContain('succeeded');
 });
@@ -333,10 +361,10 @@ test.each([
   expect(await generate('PW')).toContain('shop was deployed with a value of PW');
   const files = { 'compose.yaml': 'services: { web: { image: "${PW:?}" } }' };
   expect(await deploy({ files })).toMatch(/PW needs a value\nexit 1$/);
-  expect(await deploy(dotenv('K=1'))).toMatch(/confirm with --accept unset\/PW\nexit 1$/);
+  expect(await deploy(dotenv('K=1'))).toMatch(/--accept unset\/PW\nexit 1$/);
   expect(await deploy({ ...dotenv('K=1'), accept: ['unset/PW'] })).toContain('succeeded');
   await down();
-  expect(await deploy(dotenv('K=1'))).toContain('succeeded');
+  expect(await deploy({ ...dotenv('K=1'), accept: ['empty-variables'] })).toContain('succeeded');
 });
 
 describe('env generate', () => {

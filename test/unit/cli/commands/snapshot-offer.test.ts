@@ -43,9 +43,16 @@ async function deploy({
   const terminal = { isInteractive: () => typed !== undefined };
   const err = (text) => (seen.text += text);
   const offer = new SnapshotOffer(
-    { api: { call }, clock, terminal, err, readLine: async () => typed },
+    { api: { call }, words: ['deploy'], clock, terminal, err, readLine: async () => typed },
     {
-      plan: { Stack: 'shop', Errors: [], EmptyVolumes: [volume], MayRestore: true, ...plan },
+      plan: {
+        Stack: 'shop',
+        Errors: [],
+        Questions: [],
+        EmptyVolumes: [volume],
+        MayRestore: true,
+        ...plan,
+      },
       paths,
       flags,
       known,
@@ -55,6 +62,7 @@ async function deploy({
     seen.planned = (await offer.find(signal)).join('\n');
     err(seen.planned);
     seen.filled = [...(await offer.choose(signal))];
+    seen.questions = offer.dumpQuestions();
     await offer.restore(signal);
     await offer.afterRelease(signal);
   };
@@ -65,6 +73,7 @@ async function deploy({
 
 test.each([
   { typed: 'y' },
+  { typed: 'y', flags: { yes: true } },
   { flags: { restore: true } },
   { typed: 'y', found: [snapshot, { ...snapshot, ID: 'dump', Content: 'command', Extra: true }] },
 ])('restores with %j', async (given) => {
@@ -74,14 +83,14 @@ test.each([
 });
 
 test.each([
-  [{}, '"shoal volume restore pg 4f1c09ab"'],
+  [{ typed: 'n' }, '"shoal volume restore pg 4f1c09ab"'],
   [{ flags: { restore: true }, plan: { EmptyVolumes: [] }, known: ['pg'] }, 'not restore pg,'],
   [{ flags: { restore: true }, plan: { EmptyVolumes: undefined } }, 'no backup repository'],
   [{ typed: 'n' }, 'WARNING: pg will start EMPTY'],
-  [{ typed: 'y', flags: { yes: true } }, 'WARNING: pg will start EMPTY'],
-  [{ typed: 'y', plan: { MayRestore: false } }, 'as an admin'],
-  [{ typed: 'y', found: [{ ...snapshot, Content: 'command' }] }, '"shoal volume dump pg 4f1c09ab"'],
-  [{ plan: { EmptyVolumes: [{ Name: '/srv/pg' }] } }, 'move the directory away and run'],
+  [
+    { typed: 'n', plan: { EmptyVolumes: [{ Name: '/srv/pg' }] } },
+    'move the directory away and run',
+  ],
 ])('continues with a warning: case %#', async (given, warning) => {
   expect(await deploy(given)).toMatchObject({
     error: undefined,
@@ -102,32 +111,67 @@ test.each([
 test.each([
   [{ typed: '' }, 'answer y or n'],
   [{ flags: { restore: true }, plan: { MayRestore: false } }, 'needs the admin role'],
-  [{ flags: { restore: true }, hangs: true }, 'cannot tell whether'],
+  [{ flags: { yes: true } }, 'To restore pg first, run: shoal deploy --restore\n'],
+  [{ typed: 'y', plan: { MayRestore: false } }, 'run as an admin: shoal deploy --restore\n'],
+  [{ flags: { restore: true }, hangs: true }, 'Try again when the backup location answers'],
 ])('stops with %j', async (given, message) => {
   expect((await deploy(given)).error).toContain(message);
 });
 
-test.each([{ flags: { restore: false } }, { plan: { EmptyVolumes: [] } }])(
-  'does not ask the repository with %j',
-  async (given) => {
-    expect(await deploy(given)).toMatchObject({ error: undefined, lookups: 0, text: '' });
-  },
-);
+test('each command of a refusal answers the questions that it would meet', async () => {
+  const Questions = [
+    { ID: 'vanished/pg', Text: 'gone', Consent: 'explicit' },
+    { ID: 'config/a', Text: 'shipped' },
+  ];
+  const { error, text } = await deploy({ plan: { Questions } });
+  expect(text).toMatch(/gone.*shipped/s);
+  expect(error.match(/shoal .*/g)).toEqual([
+    'shoal deploy --restore --yes',
+    'shoal deploy --no-restore --yes --accept vanished/pg',
+  ]);
+});
+
+test('--restore is no answer for a dump', async () => {
+  const found = [{ ...snapshot, Content: 'command' }];
+  expect((await deploy({ flags: { restore: true }, found })).questions).toEqual([
+    {
+      ID: 'dump/pg',
+      Consent: 'explicit',
+      Text: expect.stringContaining('"shoal volume dump pg 4f1c09ab"'),
+    },
+  ]);
+});
+
+test('snapshots without content need no answer', async () => {
+  expect(await deploy({ found: [{ ...snapshot, Size: 0 }] })).toMatchObject({
+    error: undefined,
+    text: '',
+  });
+});
+
+test.each([
+  { flags: { restore: false } },
+  { plan: { EmptyVolumes: [] } },
+  { plan: { Preview: {} } },
+])('does not ask the repository with %j', async (given) => {
+  expect(await deploy(given)).toMatchObject({ error: undefined, lookups: 0, text: '' });
+});
 
 test('waits only once for a location that does not respond', async () => {
   const EmptyVolumes = ['a', 'b', 'c'].map((Name) => ({ Name }));
-  const text = expect.stringContaining('a, b, c (no response within 8 s)');
+  const text = expect.stringContaining('a, b, c (no response within 70 s)');
   expect(await deploy({ hangs: true, plan: { EmptyVolumes } })).toMatchObject({
-    error: undefined,
+    error: expect.stringContaining('run: shoal deploy --no-restore'),
     lookups: 2,
     text,
   });
 });
 
-test("names the earlier snapshot of an image's volume that only the release reveals", async () => {
+test("fails with the earlier snapshot of an image's volume that only the release reveals", async () => {
   const found = [snapshot, { ...snapshot, ID: 'new', Time: '2026-01-01T12:00:01Z' }];
-  const { text } = await deploy({ plan: { EmptyVolumes: [] }, after: ['db.1_data'], found });
+  const { text, error } = await deploy({ plan: { EmptyVolumes: [] }, after: ['db.1_data'], found });
   expect(text).toContain('"shoal volume restore db.1_data 4f1c09ab"');
+  expect(error).toContain('without the data of its backups');
 });
 
 test('local files are not uploaded into a volume that an earlier attempt has restored', async () => {

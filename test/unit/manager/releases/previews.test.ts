@@ -306,6 +306,19 @@ it("deletes a preview's volume for a fixed name, and renames no other", async ()
   expect(rig.data).toEqual(['uploads']);
 });
 
+it("gives a preview no new version on another stack's volume", async () => {
+  const rig = new Rig();
+  const more = { ...preview, volumes: fixed };
+  await rig.deploy({ app }, more);
+  await rig.deploy({ app }, { name: 'prod', volumes: fixed });
+  expect(await rig.plan({ app }, more)).toMatchObject({ Unchanged: true, Errors: [] });
+  const next = { app: { ...app, image: 'app:2' } };
+  await expect(rig.start(next, more)).rejects.toThrow('run "shoal stack rm shop"');
+  await rig.rm();
+  const plan = await rig.plan(next, { ...preview, volumes: { data: { name: own } } });
+  expect([plan.Errors, plan.Questions.map(({ ID }) => ID)]).toEqual([[], ['leave/app/uploads']]);
+});
+
 it('refuses a bad duration', () => {
   expect(expiresSeconds('3d')).toBe(259_200);
   for (const text of ['', '3', '0', '-1h', '400d'])
