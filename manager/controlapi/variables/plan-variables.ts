@@ -10,7 +10,7 @@ import {
 import type { Project, ProjectService } from '../../../proto/ports/stack-api.ts';
 import { dataRecord } from '../../releases/data-record.ts';
 import { environmentOf } from '../../releases/given-variables.ts';
-import { currentRelease, partsOf } from '../../specs/stack.ts';
+import { currentRelease, keptReleases, latestRelease, partsOf } from '../../specs/stack.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { homeOf, putOp } from '../../store/ops.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -56,13 +56,19 @@ export function checkVariableChanges(
   const { draft, stored: view } = context;
   const records = deployedRecords(view, draft.stack);
   const hasData = dataRecord(view, draft.stack).length > 0;
-  const given = (hasData && view.row(Table.stacks, draft.stack)?.memory.data?.variables) || [];
+  const stack = view.row(Table.stacks, draft.stack);
+  const given = (hasData && stack?.memory.data?.variables) || [];
+  // A failed first release leaves its services, but not their records.
+  const hasOnlyFailed =
+    stack !== undefined &&
+    latestRelease(stack) !== undefined &&
+    keptReleases(stack.releases).length === 0;
   const losers = new Map<string, string[]>();
   const empty = new Set<string>();
   for (const service of members) {
     const { name: Service, action, before, spec: after, variableFacts: facts } = service;
     if (action === 'unchanged' || action === 'restart') continue;
-    const record = records.get(Service);
+    const record = records.get(Service) ?? (hasOnlyFailed ? newVariableRecord() : undefined);
     const earlier = context.runsJobs ? [] : revived(context, service, record);
     if (earlier.length > 0) {
       const Message = `until the next deploy, it gets earlier values of stored variables: ${earlier.join(', ')}`;
@@ -70,9 +76,10 @@ export function checkVariableChanges(
     }
     if (facts === undefined) continue;
     const Unset = changedUses(record, facts);
-    const blanked = before
-      ? blankedVariables({ before: before.current.spec, after, record }, facts)
-      : new Set(lostVariables(given, after, { ...facts, Unset }));
+    const blanked = new Set([
+      ...(before ? blankedVariables({ before: before.current.spec, after, record }, facts) : []),
+      ...(before && !hasOnlyFailed ? [] : lostVariables(given, after, { ...facts, Unset })),
+    ]);
     for (const name of blanked) losers.set(name, [...(losers.get(name) ?? []), Service]);
     // A service without a record may have run without them all along, and a one-off serves no client.
     if ((before && !record) || after.oneOff) continue;

@@ -2,6 +2,7 @@ import { globSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs
 import { expect, test } from 'vitest';
 
 import { patience, type Cluster } from '../lib/project-cluster.ts';
+import { snapshotSteps } from './empty-start-steps.ts';
 import { writeApp } from './projects.ts';
 
 /** Needs the repository of `setBackupRepository`. */
@@ -71,6 +72,7 @@ export function backupSteps(cluster: Cluster): void {
   );
 
   migrationStep(cluster);
+  snapshotSteps(cluster);
 
   test('the repaired backups are no problem', async () => {
     expect((await cluster.problems()).filter(({ Kind }) => Kind.startsWith('backup'))).toEqual([]);

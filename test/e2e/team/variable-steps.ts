@@ -113,7 +113,7 @@ function passwordStep(cluster: Cluster): void {
     expect(await cluster.refusal('shoal deploy --yes', 'vault')).toContain('--accept unset/PW');
     expect(await cluster.exec('vault_app', 'echo "$PASSWORD"')).toBe('hunter2');
     await cluster.must('shoal deploy pr-8 --expires 1h --yes', 'vault');
-    await cluster.must('shoal stack rm --yes vault pr-8');
+    await cluster.must('shoal stack rm --yes vault; shoal stack rm --yes pr-8');
   }, 180_000);
 }
 

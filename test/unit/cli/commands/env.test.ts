@@ -333,6 +333,18 @@ describe('variables that have never been set', () => {
   });
 });
 
+test('after a failed first deploy, only a value of its data is asked for', async () => {
+  const Descriptor = { digest: `sha256:${'1'.repeat(64)}` };
+  rig.http.engine.json('/distribution/shell:crash/json', { Descriptor, Platforms: [] });
+  const volumes = ['data:/data'];
+  web = { image: 'shell:crash', volumes, environment: ['URL=${PW:-dev}@${HOST:-db}/a'] };
+  expect(await deploy(dotenv('PW=hunter2'))).toContain('release 1 of shop failed');
+  rig.settle(60_000);
+  web = { volumes, environment: ['URL=${PW:-dev}@${HOST:-db}/b'] };
+  expect(await deploy()).toMatch(/run: shoal --accept unset\/PW\nexit 1$/);
+  expect(await deploy(dotenv('PW=hunter2'))).toContain('succeeded');
+});
+
 test('a line that leaves .env is unset, unlike one that leaves another file', async () => {
   web = { env_file: ['app.env', '.env'] };
   await deploy({ files: { 'app.env': 'A=1\nB=1', '.env': 'K=1\nPW=hunter2' } });
