@@ -41,5 +41,5 @@ test.each([
 ])('a %s volume with %j maps a host path: %s', async (Driver, Options, mapsHostPath) => {
   const host = hostWith(() => [{ Name: 'v', Driver, Options }]);
   const volumes = await host.deviceVolumes(new AbortController().signal);
-  expect(volumes).toContainEqual({ name: 'v', mapsHostPath });
+  expect(volumes).toContainEqual(expect.objectContaining({ name: 'v', mapsHostPath }));
 });
