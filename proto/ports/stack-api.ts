@@ -1,3 +1,4 @@
+import type { ImageOrigin } from '../gen/images.ts';
 import type { StackOrigin } from '../gen/objects.ts';
 import type { NetworkSpec, Platform, ServiceSpec } from '../gen/specs.ts';
 import type { ProjectUpdates, ReleaseGroup, ReleaseDependency } from '../http/release-request.ts';
@@ -85,7 +86,13 @@ export type ImageAnswer =
       readonly lookupError?: string;
       /** A node has the image, and is not known to have pulled it. */
       readonly isLocal?: boolean;
+      /** The copies on the nodes that may run the service. */
+      readonly copies?: readonly NodeCopy[];
     };
+
+export interface NodeCopy extends ImageOrigin {
+  readonly node: string;
+}
 
 /** What a release needs of the server that received the request. */
 export interface ReleaseCaller extends ReleaseAuthor {

@@ -1,10 +1,5 @@
 // Decides which image each service of a project runs.
-import type {
-  ImageAnswer,
-  Project,
-  ProjectService,
-  ReleaseCaller,
-} from '../../../proto/ports/stack-api.ts';
+import type { ImageAnswer, Project, ProjectService } from '../../../proto/ports/stack-api.ts';
 import { canonicalTag, digestOf, registryOf } from '../../../common/pure/image-reference.ts';
 import type { ImageVersion } from '../../../proto/gen/objects.ts';
 import { newPlacement, type Platform, type ServiceSpec } from '../../../proto/gen/specs.ts';
@@ -36,7 +31,7 @@ export interface ImageChoice {
 /** Chooses the images, and asks the registries about new tags only. The result is by service name. */
 export async function chooseImages(
   view: StoreView,
-  lookUp: ReleaseCaller['lookUpImage'],
+  lookUp: (spec: ServiceSpec, isPull: boolean) => Promise<ImageAnswer>,
   { stack, scope, project }: ImageUser & { readonly project: Project },
 ): Promise<ReadonlyMap<string, ImageChoice>> {
   const pending = new Map([...project.pendingImages].map(([tag, id]) => [canonicalTag(tag), id]));
@@ -54,14 +49,16 @@ export async function chooseImages(
     const again = left && (await choose({ ...service, spec: withImage(spec, left, []) }));
     // The tag stands in for an image that neither the registry nor a node has any more.
     if (again && again.doubt?.kind !== 'missing') return again;
-    const { image = '', registryAuth = '' } = spec.task?.container ?? {};
-    const answer = await lookUp(image, registryAuth, service.pull);
+    const image = imageOf(spec);
+    const answer = await lookUp(spec, service.pull);
     const kept = keptImage(spec, current);
     if (answer.kind !== 'found') {
       if (isForeign(view, kept ?? spec, { stack, scope })) {
         const message = `only another stack has built ${image}: run "shoal compose build" for this one, or share an image with "shoal push ${image}"`;
         return { spec, doubt: { kind: 'missing', message } };
       }
+      const ofCopies = kept || digestOf(image) !== '' ? undefined : copyChoice(spec, answer);
+      if (ofCopies !== undefined) return ofCopies;
       const isPinned = digestOf(kept ? pinnedImage(view, kept) : image) !== '';
       const doubt = service.pull && digestOf(image) === '' ? failedPull(answer, isPinned) : answer;
       return { spec: kept ?? spec, doubt: isPinned ? doubt : leftUnpinned(doubt) };
@@ -85,6 +82,24 @@ function leftImage(view: StoreView, stack: string, spec: ServiceSpec): string | 
 /** For a tag of which the stack has no build: true if a later admission would pin the spec to another stack's. */
 function isForeign(view: StoreView, spec: ServiceSpec, user: ImageUser): boolean {
   return digestOf(imageOf(spec)) === '' && pushedVersion(view, imageOf(spec), user) !== undefined;
+}
+
+/** After a failed lookup, each node would run its own copy of the tag or pull a newer one. The copies that nodes have pulled decide instead. */
+function copyChoice(spec: ServiceSpec, answer: Doubt): ImageChoice | undefined {
+  const { copies = [], lookupError, isLocal, message } = answer;
+  const pulled = copies.filter(({ digests, mayBeLocal }) => digests.length > 0 && !mayBeLocal);
+  const [first] = pulled;
+  if (first === undefined) return undefined;
+  const image = imageOf(spec);
+  const digest = first.digests.find((one) => pulled.every(({ digests }) => digests.includes(one)));
+  if (digest === undefined) {
+    const cause = `${lookupError}, and the nodes have different images with that tag`;
+    const advice = `repeat the command later, or choose a node's image, as with "shoal push --from ${first.node} ${image}"`;
+    return { spec, doubt: { kind: 'missing', message: `${cause}: ${advice}` } };
+  }
+  if (isLocal === true) return undefined;
+  const doubt = { ...answer, message: message || `${lookupError}, so the nodes' copies are used` };
+  return { spec: withImage(spec, `${canonicalTag(image)}@${digest}`, []), doubt };
 }
 
 /** A lookup that the user asked for must succeed. It is only a warning for an image that nodes have and no registry has ever pinned. */

@@ -32,7 +32,7 @@ export class PlanLookups {
 
   /** Returns the plan's answer, also if that was a failure, and asks the registry only without one. */
   async ask(
-    caller: ReleaseCaller,
+    caller: Pick<ReleaseCaller, 'lookUpImage'>,
     image: string,
     auth: string,
     isPull = false,

@@ -18,7 +18,7 @@ import { planSettings } from '../updates/plan-settings.ts';
 import { askNodes } from '../volumes/survey.ts';
 import { PlanDraft } from './draft.ts';
 import { unreportedLosses } from '../volumes/empty-start.ts';
-import { withLocalCopies, type Nodes } from './local-images.ts';
+import { clusterLookup, type Nodes } from './local-images.ts';
 import { goalOfOneOff } from './plan-one-off.ts';
 import { chooseImages } from './plan-images.ts';
 import { checkAcceptedPaths, newPathsOf } from './plan-paths.ts';
@@ -118,9 +118,7 @@ export class Planner {
     const own = scope ? withOwnPreferences({ view, scope, stack }, given) : given;
     const project = withoutExternal(view, stack, own);
     const lookups = new PlanLookups(staging, stack, project.lookups);
-    const lookUp: ReleaseCaller['lookUpImage'] = async (image, auth, isPull) =>
-      await withLocalCopies(nodes, image, await lookups.ask(caller, image, auth, isPull));
-    const images = await chooseImages(view, lookUp, {
+    const images = await chooseImages(view, clusterLookup(nodes, lookups, caller), {
       stack,
       scope,
       project: withPulls(view, project),

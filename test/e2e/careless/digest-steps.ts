@@ -39,18 +39,22 @@ export function digestSteps(cluster: Cluster): void {
     using _fronts = await startFronts(cluster, 5431, { file });
     const pullAll = () =>
       Promise.all(cluster.bed.hosts.map((host) => host.mustDocker('pull', image)));
-    const release = (A: string) =>
-      deploy(cluster, 'late', { services: { db: { image, environment: { A } } } });
+    const release = (A: string, scale = 1) =>
+      deploy(cluster, 'late', { services: { db: { image, scale, environment: { A } } } });
     const shows = (line: string, text: string) =>
       vi.waitFor(async () => expect((await cluster.run(line)).stdout).toContain(text), patience);
     await publish(cluster.bed.image, 'late:1');
-    await pullAll();
-    const digest = /sha256:\w+/.exec(await cluster.must(`docker pull ${image}`))?.[0];
     await writeFile(file, '');
-    expect(await release('1')).toMatchObject({
+    // No node has a copy yet that could stand in for the lookup.
+    expect(await release('1', 0)).toMatchObject({
       code: 0,
       stdout: expect.stringMatching(/late:1 cannot be looked up.*newer image/),
     });
+    await rm(file);
+    await pullAll();
+    const digest = /sha256:\w+/.exec(await cluster.must(`docker pull ${image}`))?.[0];
+    await writeFile(file, '');
+    expect(await release('1')).toMatchObject({ code: 0 });
     const { id } = await cluster.container('late_db');
     await shows('shoal status', 'late:1 is not pinned');
 
@@ -67,4 +71,31 @@ export function digestSteps(cluster: Cluster): void {
     );
     await cluster.must('shoal stack rm late');
   }, 180_000);
+
+  const long = { tags: ['long'], timeout: 180_000 };
+  test.concurrent('after a failed lookup, all replicas run one image', long, async () => {
+    const [file, image] = [cluster.path('no-split'), '127.0.0.1:5434/split:1'];
+    using _fronts = await startFronts(cluster, 5434, { file });
+    const release = () => deploy(cluster, 'split', { services: { web: { image, scale: 3 } } });
+    await publish(`${cluster.registry}/site`, 'split:1');
+    await cluster.bed.host(2).mustDocker('pull', image);
+    await publish(cluster.bed.image, 'split:1');
+    const digest = /sha256:\w+/.exec(await cluster.must(`docker pull ${image}`))?.[0];
+    await cluster.bed.host(3).mustDocker('pull', image);
+    await writeFile(file, '');
+    expect(await release()).toMatchObject({
+      code: 1,
+      stdout: expect.stringMatching(/different images with that tag.*shoal push --from/),
+    });
+
+    await rm(file);
+    await cluster.bed.host(2).mustDocker('pull', image);
+    await writeFile(file, '');
+    expect(await release()).toMatchObject({ code: 0 });
+    const images = await cluster.must(
+      "docker service ps --no-trunc --format '{{.Image}}' split_web",
+    );
+    expect(images.split('\n')).toEqual(Array.from({ length: 3 }, () => `${image}@${digest}`));
+    await cluster.must('shoal stack rm split');
+  });
 }

@@ -53,6 +53,9 @@ export class Registry {
   imagesOf(engine: FakeEngine, images: EngineImages): EngineImages {
     return override(images, {
       lookUp: async (reference) => {
+        // A plan's lookup through a worker fails like the manager's own, until the image runs.
+        if (this.#isSilent(reference) && !this.#runs(reference))
+          throw new ShoalError('unavailable', 'i/o timeout');
         this.askedInBackground(reference);
         const [refusal, build] = [engine.refusal('lookup', reference), this.find(reference)];
         if (refusal || !build) return { refusal: refusal?.message ?? 'manifest unknown' };
@@ -84,13 +87,20 @@ export class Registry {
     });
   }
 
+  /** The leader has to pin this image after its deploy. Later, the error would refuse every update. */
+  #isSilent(tag: string): boolean {
+    return tag === 'worker:1' && this.#builds.length === composeImages.length;
+  }
+
+  #runs(tag: string): boolean {
+    return this.#engines.some((one) => one.containers().some(({ body }) => body.Image === tag));
+  }
+
   #respond(engine: FakeEngine, tag: string): [body: object, status: number] {
     const [refusal, builds] = [engine.refusal('lookup', tag), this.#builds];
     if (refusal || !this.find(tag))
       return [{ message: refusal?.message ?? 'manifest unknown' }, 404];
-    // The leader has to pin this image after its deploy. Later, the error would refuse every update.
-    if (tag === 'worker:1' && builds.length === composeImages.length)
-      return [{ message: 'i/o timeout' }, 500];
+    if (this.#isSilent(tag)) return [{ message: 'i/o timeout' }, 500];
     if (this.find(tag).defect && !this.servesBadImages)
       builds.push(builds.findLast((one) => one.tag === tag && !one.defect));
     return [{ Descriptor: { digest: this.find(tag).digest }, Platforms: [] }, 200];

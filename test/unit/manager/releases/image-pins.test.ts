@@ -94,6 +94,43 @@ describe("a plan's answers", () => {
   });
 });
 
+describe('after a failed lookup', () => {
+  const pair = { db: { deploy: { replicas: 2 } } };
+
+  /** Gives each node a pulled copy of every tag, and what its own lookup finds. */
+  function playNodes(copies, found = {}) {
+    rig.answerCall = ({ name }, _, id) => {
+      if (name.endsWith('lookUpImage') && found[id]) return { digest: found[id] };
+      if (name.endsWith('describeImage') && copies[id]) return {};
+      if (name.endsWith('readOrigin') && copies[id]) return { digests: [copies[id]] };
+      throw new ShoalError('notFound', 'not here');
+    };
+  }
+
+  test('the replicas run the digest that the nodes have pulled', async () => {
+    playNodes({ n1: old });
+    await rig.deploy(pair);
+    expect(images()).toEqual([`db:1@${old}`, `db:1@${old}`]);
+  });
+
+  test('different copies are refused, unless the service may run on only one of them', async () => {
+    playNodes({ n1: old, n2: moved });
+    expect((await rig.plan(pair)).Errors).toMatchObject([
+      { Message: expect.stringMatching(/different images.*"shoal push --from n1 db:1"/) },
+    ]);
+    await rig.deploy({ db: { deploy: { placement: { constraints: ['node.id==n2'] } } } });
+    expect(images()).toEqual([`db:1@${moved}`]);
+  });
+
+  test('a worker asks the registry, and its answer holds for the release', async () => {
+    playNodes({ n1: old, n2: old }, { n1: moved });
+    const { Lookups } = await rig.plan(pair);
+    playNodes({ n1: old, n2: old });
+    await rig.deploy(pair, { options: { Lookups } });
+    expect(images()).toEqual([`db:1@${moved}`, `db:1@${moved}`]);
+  });
+});
+
 test('an unpinned image is named until the registry answers, and nothing restarts', async () => {
   const project = { db: {}, job: { deploy: { mode: 'replicated-job' } } };
   expect((await rig.deploy(project)).Plan.Warnings[0].Message).toMatch(/^no answer.*newer image/);
