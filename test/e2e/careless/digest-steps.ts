@@ -5,17 +5,17 @@ import { patience, type Cluster } from '../lib/project-cluster.ts';
 import { startFronts } from './registry-fronts.ts';
 import { deploy } from './site.ts';
 
-export function digestSteps(cluster: Cluster): void {
-  async function publish(source: string, name: string): Promise<void> {
-    await cluster.bed.host(1).mustDocker('pull', source);
-    await cluster.bed.host(1).mustDocker('tag', source, `${cluster.registry}/${name}`);
-    await cluster.bed.host(1).mustDocker('push', `${cluster.registry}/${name}`);
-  }
+async function publish(cluster: Cluster, source: string, name: string): Promise<void> {
+  await cluster.bed.host(1).mustDocker('pull', source);
+  await cluster.bed.host(1).mustDocker('tag', source, `${cluster.registry}/${name}`);
+  await cluster.bed.host(1).mustDocker('push', `${cluster.registry}/${name}`);
+}
 
+export function digestSteps(cluster: Cluster): void {
   test.concurrent('a registry that needs 1.5 s pins five images', async () => {
     using _fronts = await startFronts(cluster, 5430, { delayMs: 1500 });
     const names = ['a', 'b', 'c', 'd', 'e'];
-    for (const name of names) await publish(cluster.bed.image, `slow:${name}`);
+    for (const name of names) await publish(cluster, cluster.bed.image, `slow:${name}`);
     const services = Object.fromEntries(
       names.map((name) => [name, { image: `127.0.0.1:5430/slow:${name}`, scale: 0 }]),
     );
@@ -27,7 +27,7 @@ export function digestSteps(cluster: Cluster): void {
 
   test.concurrent('a pull waits for a registry that needs 6 s', async () => {
     using _fronts = await startFronts(cluster, 5433, { delayMs: 6000 });
-    await publish(cluster.bed.image, 'slower:1');
+    await publish(cluster, cluster.bed.image, 'slower:1');
     const services = { web: { image: '127.0.0.1:5433/slower:1', scale: 0 } };
     expect(await deploy(cluster, 'slower', { services }, '--pull')).toMatchObject({ code: 0 });
     expect(await cluster.must('docker service inspect slower_web')).toContain('slower:1@sha256:');
@@ -43,7 +43,7 @@ export function digestSteps(cluster: Cluster): void {
       deploy(cluster, 'late', { services: { db: { image, scale, environment: { A } } } });
     const shows = (line: string, text: string) =>
       vi.waitFor(async () => expect((await cluster.run(line)).stdout).toContain(text), patience);
-    await publish(cluster.bed.image, 'late:1');
+    await publish(cluster, cluster.bed.image, 'late:1');
     await writeFile(file, '');
     // No node has a copy yet that could stand in for the lookup.
     expect(await release('1', 0)).toMatchObject({
@@ -58,7 +58,7 @@ export function digestSteps(cluster: Cluster): void {
     const { id } = await cluster.container('late_db');
     await shows('shoal status', 'late:1 is not pinned');
 
-    await publish(`${cluster.registry}/site`, 'late:1');
+    await publish(cluster, `${cluster.registry}/site`, 'late:1');
     await rm(file);
     await pullAll();
     await shows('shoal timeline', `pinned service late_db to ${image}@${digest}`);
@@ -72,14 +72,18 @@ export function digestSteps(cluster: Cluster): void {
     await cluster.must('shoal stack rm late');
   }, 180_000);
 
+  splitStep(cluster);
+}
+
+function splitStep(cluster: Cluster): void {
   const long = { tags: ['long'], timeout: 180_000 };
   test.concurrent('after a failed lookup, all replicas run one image', long, async () => {
     const [file, image] = [cluster.path('no-split'), '127.0.0.1:5434/split:1'];
     using _fronts = await startFronts(cluster, 5434, { file });
     const release = () => deploy(cluster, 'split', { services: { web: { image, scale: 3 } } });
-    await publish(`${cluster.registry}/site`, 'split:1');
+    await publish(cluster, `${cluster.registry}/site`, 'split:1');
     await cluster.bed.host(2).mustDocker('pull', image);
-    await publish(cluster.bed.image, 'split:1');
+    await publish(cluster, cluster.bed.image, 'split:1');
     const digest = /sha256:\w+/.exec(await cluster.must(`docker pull ${image}`))?.[0];
     await cluster.bed.host(3).mustDocker('pull', image);
     await writeFile(file, '');

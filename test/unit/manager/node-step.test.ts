@@ -19,7 +19,7 @@ async function outcome({
   fields,
   fails = 0,
   seconds = 0,
-  blocksAt = undefined,
+  blocksAt = 0,
   ...policy
 }) {
   const clock = new VirtualClock();
@@ -30,7 +30,7 @@ async function outcome({
   };
   const { signal } = new AbortController();
   const step = { nodes: [{ nodeId: 'w' }], repeat: 'bounded', signal, ...policy };
-  if (blocksAt) step.isBlocking = () => clock.nowMs() >= blocksAt * 1000;
+  if (blocksAt > 0) step.isBlocking = () => clock.nowMs() >= blocksAt * 1000;
   let attempts = 0;
   const ended = runStep({ clock, proposer: { view: { node } } }, step, async (inner) => {
     if (seconds > 0) await clock.sleep(seconds * 1000, inner);

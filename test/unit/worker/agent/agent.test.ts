@@ -10,7 +10,7 @@ import { Dispatcher } from '../../../../manager/agents/dispatcher/dispatcher.ts'
 import { EndpointAcks } from '../../../../manager/agents/observed/endpoint-acks.ts';
 import { LivenessTable } from '../../../../manager/agents/observed/liveness.ts';
 import { createOp, deleteOp } from '../../../../manager/store/ops.ts';
-import { newHeartbeatResponse, type EndpointSet } from '../../../../proto/gen/dispatcher.ts';
+import { newHeartbeatResponse } from '../../../../proto/gen/dispatcher.ts';
 import {
   newNetwork,
   newNetworkAllocation,
@@ -36,7 +36,6 @@ import {
 } from '../../../../proto/gen/specs.ts';
 import { dispatcherHandlers } from '../../../../proto/rpc/dispatcher.ts';
 import { Agent, type AgentParts } from '../../../../worker/agent/agent.ts';
-import type { EndpointServer } from '../../../../worker/agent/port-sink.ts';
 import { Journal } from '../../../../worker/journal/journal.ts';
 import { DeadBackends } from '../../../../worker/probes/dead-backends.ts';
 import { nodeVolumes, type NodeVolumes } from '../../../../worker/volumes/node-volumes.ts';
@@ -45,7 +44,7 @@ import { MemoryVolumeHost } from '../../../lib/fakes/memory-volume-host.ts';
 import { FakeExecutor } from '../../../lib/fakes/fake-executor.ts';
 import { KeptLog } from '../../../lib/fakes/kept-log.ts';
 import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
-import { OpenConnections } from '../../../lib/fakes/open-connections.ts';
+import { FakeEndpointServer } from '../../../lib/fakes/fake-endpoint-server.ts';
 import { putValue } from '../../../lib/manager/store-fixture.ts';
 import { nodeId, StoreProposer } from '../../../lib/manager/store-proposer.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
@@ -54,36 +53,6 @@ import { TaskSecrets } from '../../../../worker/agent/task-secrets.ts';
 import { taskView } from '../../../../manager/controlapi/tasks/task-view.ts';
 
 const one = nodeId('one');
-
-class FakeEndpointServer implements EndpointServer {
-  applied: { readonly version: number; readonly sets: readonly EndpointSet[] } | undefined;
-  failOnce = false;
-  readonly connections = new OpenConnections();
-  #held: PromiseWithResolvers<void> | undefined;
-
-  /** Blocks the next apply until the returned function is called. */
-  holdOnce(): () => void {
-    this.#held = Promise.withResolvers<void>();
-    return () => {
-      this.#held?.resolve();
-      this.#held = undefined;
-    };
-  }
-
-  async apply(version: number, sets: readonly EndpointSet[]): ReturnType<EndpointServer['apply']> {
-    if (this.failOnce) {
-      this.failOnce = false;
-      throw new ShoalError('unavailable', 'proxy is not there');
-    }
-    await this.#held?.promise;
-    this.applied = { version, sets };
-    return { version, failures: [{ port: 81, protocol: 'tcp', error: 'address in use' }] };
-  }
-
-  drained(taskId: string, signal: AbortSignal): Promise<void> {
-    return this.connections.drained(taskId, signal);
-  }
-}
 
 /**
  * A virtual clock that rounds its time, because random delays are fractional and timestamps must be
