@@ -81,10 +81,7 @@ export function checkVariableChanges(
       ...(before && !hasOnlyFailed ? [] : lostVariables(given, after, { ...facts, Unset })),
     ]);
     for (const name of blanked) losers.set(name, [...(losers.get(name) ?? []), Service]);
-    // A service without a record may have run without them all along, and a one-off serves no client.
-    if ((before && !record) || after.oneOff) continue;
-    for (const { Name, Key, Default, Bare } of Unset)
-      if (Key && !Default && !Bare && !record?.digests.has(Name)) empty.add(Name);
+    for (const name of newlyEmpty(service, record, blanked)) empty.add(name);
   }
   for (const [name, services] of losers)
     draft.ask(
@@ -98,6 +95,22 @@ export function checkVariableChanges(
       isHarmless ? 'preview-variables' : 'empty-variables',
       `These variables are not set, and would be empty: ${names.join(', ')}. Set them in .env or with "shoal env set -p ${draft.stack} NAME", or write \${NAME:-} for one that may be empty.`,
     );
+}
+
+/** The unset variables without a default that the service begins to use. */
+function newlyEmpty(
+  { before, spec, variableFacts: facts }: ServicePlan,
+  record: VariableRecord | undefined,
+  lost: ReadonlySet<string>,
+): readonly string[] {
+  // A service without a record may have run without them all along, and a one-off serves no client.
+  if (facts === undefined || (before && !record) || spec.oneOff) return [];
+  return facts.Unset.flatMap(({ Name, Key, Default, Bare }) => {
+    if (Default || Bare || lost.has(Name) || record?.digests.has(Name)) return [];
+    if (Key !== '') return Name;
+    // The name may be a part of a password, so no record has it.
+    return before ? [] : 'the name after a $ in an env file';
+  });
 }
 
 /** The variables, stored now or then, of which a rollback gives the service neither the stored nor the running value. */

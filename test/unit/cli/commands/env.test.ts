@@ -248,7 +248,9 @@ test.each(['URL=db://$PW@db', 'PW='])(
   async (line) => {
     web = { env_file: ['app.env', ...(line === 'PW=' ? [{ path: '.env', required: false }] : [])] };
     const files = { 'app.env': `${line}\nKEY=a$hunter3` };
-    await deploy({ files: { ...files, '.env': 'PW=hunter2' } });
+    const first = { files: { ...files, '.env': 'PW=hunter2' } };
+    expect(await deploy(first)).toMatch(/would be empty: the name after a \$ in an env file\./);
+    await deploy({ ...first, accept: ['empty-variables'] });
     const said = await deploy({ files });
     expect(said).toMatch(/unset\/PW.*exit 1$/s);
     expect(said).not.toContain('hunter');
