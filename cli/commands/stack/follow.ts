@@ -78,28 +78,26 @@ export async function followRelease(
   const status = await awaitEnd(context, Stack, number, signal);
   for (const { Warning } of status.Services)
     if (Warning !== undefined) context.err(`Warning: ${printable(Warning)}\n`);
-  if (status.SiteFailure) {
-    ({ SiteFailure } = status);
-    const text = `after the rollback, ${SiteFailure}. If that lasts, see "shoal stack logs ${Stack}"`;
-    context.err(`Warning: ${printable(text)}\n`);
-  }
+  ({ SiteFailure } = status);
   if (Checkpoint?.State !== 'skipped') ({ Checkpoint } = status);
   if (Checkpoint) context.err(`${printable(checkpointText(Checkpoint))}\n`);
-  // Shoal 0.5.0 sends no advice.
-  const {
-    DataAdvice = `if the release has damaged the data, run "shoal stack rollback ${Stack} --data"`,
-  } = status;
   // The advice says how to bring back a volume that has moved since.
-  const isUndoable =
-    Checkpoint?.State === 'kept' || (Checkpoint?.State === 'incomplete' && status.DataAdvice);
-  if (status.Failure && isUndoable && DataAdvice) context.err(`${printable(DataAdvice)}\n`);
+  const isUndoable = Checkpoint?.State === 'kept' || Checkpoint?.State === 'incomplete';
+  if (status.Failure && isUndoable && status.DataAdvice)
+    context.err(`${printable(status.DataAdvice)}\n`);
   if (status.DataUndoable)
     context.err(
       `to bring back the replaced data, run "shoal stack rollback ${printable(Stack)} --data --undo"\n`,
     );
-  const isSuccess = status.State === (isRollbackWanted ? 'rolled-back' : 'succeeded');
-  const exitCode = isSuccess ? exitCodes.ok : (failureCodes[status.State] ?? exitCodes.failed);
-  conclude(status.State, `${release} ${verdictText(status)}`, exitCode);
+  const isAsWanted = status.State === (isRollbackWanted ? 'rolled-back' : 'succeeded');
+  const siteText = `after the rollback, ${SiteFailure}: see "shoal stack logs ${Stack}"`;
+  if (isAsWanted && SiteFailure) {
+    conclude('site-failing', `${release} has ended, but ${siteText}`, exitCodes.failed);
+  } else {
+    if (SiteFailure) context.err(`${printable(siteText)}\n`);
+    const exitCode = isAsWanted ? exitCodes.ok : (failureCodes[status.State] ?? exitCodes.failed);
+    conclude(status.State, `${release} ${verdictText(status)}`, exitCode);
+  }
   return status.Services;
 }
 

@@ -16,10 +16,10 @@ import { RouteTrial } from '../../traffic/route-trial.ts';
 import { gatewayTimeout, type FailedProbe } from '../route-probes.ts';
 import { partsOf, serviceOfPart } from '../../specs/stack.ts';
 
-/** A node that does not respond delays the verdict by at most this time. */
+/** A route that fails, or a node that does not respond, delays the verdict by at most this time. */
 const waitMsMax = 10_000;
 
-/** Probes each route at the end of a rollback, and a failing one until it passes. A failure is only reported: undoing the rollback would bring back a version known to be bad. */
+/** Probes each route at the end of a rollback, and a failing one until it passes. A failure fails the command, but undoes nothing: that would bring back a version known to be bad. */
 export class RollbackProbes {
   readonly #release: Release;
   readonly #start: StartProbe | undefined;
@@ -51,7 +51,7 @@ export class RollbackProbes {
       const { spec } = service.current;
       for (const probe of routesOf(spec).flatMap((route) => probeOf(route, spec) ?? [])) {
         const trial = this.#trial(service, probe);
-        if (trial.poll(view, service, nowMs, false)) isOpen = true;
+        if (trial.poll(view, service, nowMs, true)) isOpen = true;
         if (trial.status === undefined) continue;
         const after = trial.status || gatewayTimeout;
         probed.push(newProbedRoute({ service: part.spec.name, route: probe.route, after }));

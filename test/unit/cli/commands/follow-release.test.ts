@@ -143,20 +143,24 @@ test('without a terminal, amounts are printed every 5 s', async () => {
   ]);
 });
 
-test('a site that fails after a rollback is named, also in JSON', async () => {
+test.each([
+  ['a rollback', 'succeeded', false, 1, 'site-failing'],
+  ['the stop of a release', 'rolled-back', true, 1, 'site-failing'],
+  ['a failed deploy', 'rolled-back', false, 3, 'rolled-back'],
+])('a site that fails after %s fails the command', async (_, State, wanted, exitCode, Outcome) => {
   const SiteFailure = 'web does not answer GET /';
   const lines = [];
   const context = {
-    api: { call: async () => ({ State: 'succeeded', StartedAt: '', Services: [], SiteFailure }) },
+    api: { call: async () => ({ State, StartedAt: '', Services: [], SiteFailure }) },
     clock: { nowMs: () => 0 },
     openScreen: () => undefined,
-    out: (text) => lines.push(JSON.parse(text)),
+    out: (text) => lines.push(text),
     err: (text) => lines.push(text),
   };
-  const started = { plan: { Stack: 'shop' }, number: 3 };
-  await followRelease(context, started, { json: true }, new AbortController().signal);
-  expect(lines).toMatchObject([
-    `Warning: after the rollback, ${SiteFailure}. If that lasts, see "shoal stack logs shop"\n`,
-    { Outcome: 'succeeded', SiteFailure },
-  ]);
+  const started = { plan: { Stack: 'shop' }, number: 3, isRollbackWanted: wanted };
+  await expect(
+    followRelease(context, started, { json: true }, new AbortController().signal),
+  ).rejects.toMatchObject({ exitCode });
+  expect(JSON.parse(lines.at(-1))).toMatchObject({ Outcome, SiteFailure });
+  expect(lines.join('')).toContain(`after the rollback, ${SiteFailure}: see`);
 });
