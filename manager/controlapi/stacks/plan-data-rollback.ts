@@ -14,7 +14,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { RollbackRequest, StackPlan } from '../../../proto/http/stacks.ts';
-import { defaultCheckpoint } from '../../releases/checkpoints/retention.ts';
+import { defaultCheckpoint, failuresBefore } from '../../releases/checkpoints/retention.ts';
 import {
   dataObstacles,
   firstAttempt,
@@ -287,12 +287,7 @@ function laterRelease({ releases }: StackRow, { before }: DataRollback): string 
 }
 
 function earlierFailure({ releases }: StackRow, before: number): string | undefined {
-  const isUndoneBy = (number: number, { data, number: own }: Release): boolean =>
-    Boolean(data?.stoppedAtMs) &&
-    (data?.before === number || (own < before && number < own && number > (data?.before ?? 0)));
-  const failed = keptCheckpoints(releases)
-    .filter(({ number }) => !allReleases(releases).some((one) => isUndoneBy(number, one)))
-    .find((one) => one.failure && one.number < before && !one.checkpoint.changedNothing);
+  const [failed] = failuresBefore(releases, before);
   return (
     failed &&
     `This data may have what the failed release ${failed.number} did to it. To return to before that, add --before ${failed.number}.`

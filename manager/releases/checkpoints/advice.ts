@@ -12,7 +12,7 @@ import { nodeNameOf } from '../../reports/timeline/names.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { allReleases, keptCheckpoints, partsOf } from '../../specs/stack.ts';
-import { defaultCheckpoint, endsFailures, unrepairedFailure } from './retention.ts';
+import { defaultCheckpoint, endsFailures, failuresBefore, unrepairedFailure } from './retention.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
@@ -20,6 +20,8 @@ import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { activeOperation } from '../../volumes/rules/changes.ts';
 import { nodeRef } from '../../volumes/rules/copies.ts';
 import { volumeRow, volumeGroup } from '../../volumes/rules/users.ts';
+
+const hourMs = 3_600_000;
 
 /** Says how a stack returns to the checkpoint that a release has taken. */
 export function dataRollbackAdvice(
@@ -31,7 +33,9 @@ export function dataRollbackAdvice(
   const first = checkpoint?.release
     ? ''
     : 'deploy the version of that time or only its database, then ';
-  return `${back && `${back}, then `}${first}run "shoal stack rollback ${stack} --data --before ${number}"`;
+  const hours = Math.floor((view.clusterMs - (checkpoint?.createdAtMs ?? 0)) / hourMs);
+  const cost = hours > 1 ? `, which sets aside what was written in the last ${hours} hours` : '';
+  return `${back && `${back}, then `}${first}run "shoal stack rollback ${stack} --data --before ${number}"${cost}`;
 }
 
 type Place = Pick<CheckpointVolume, 'name' | 'nodeId'>;
@@ -72,7 +76,7 @@ export function leftCheckpointNotes(view: StoreView, row: VolumeRow): readonly s
   });
 }
 
-/** Empty unless the release has its checkpoint, and a one-off or its own failure may have changed the data. */
+/** Empty unless the release has its checkpoint, and a one-off or its own failure may have changed the data. A later good release ends the advice about a failure. */
 export function failureAdvice(
   view: StoreView,
   { id, releases }: StackRow,
@@ -83,12 +87,11 @@ export function failureAdvice(
   const own = keptCheckpoints(releases).find((one) => one === release && one.failure);
   const first = own && defaultCheckpoint(releases, own);
   if (!first || first.checkpoint.changedNothing) return '';
-  const end = allReleases(releases).findLast(
-    (one) => one.number < first.number && endsFailures(one) && !one.isForOneOff,
+  const isOutdated = allReleases(releases).some(
+    (one) => one.number > release.number && endsFailures(one) && !one.isForOneOff,
   );
-  const earlier = keptCheckpoints(releases)
-    .filter(({ number }) => number > (end?.number ?? 0) && number < first.number)
-    .find(({ failure, checkpoint }) => failure && !checkpoint.changedNothing);
+  if (isOutdated) return '';
+  const [earlier] = failuresBefore(releases, first.number);
   const further = earlier ? `; --before ${earlier.number} also undoes that earlier failure` : '';
   const advice = dataRollbackAdvice(view, id, first) + further;
   if (first !== own)

@@ -45,6 +45,16 @@ export function endsFailures(release: Release): boolean {
   return isGoodVersion(release) || release.isWithdrawn || (release.data?.stoppedAtMs ?? 0) > 0;
 }
 
+/** The checkpoints of the failures just before release `before`. To undo an older failure would set aside what later good releases have stored. */
+export function failuresBefore(releases: StackReleases, before: number): readonly Checkpointed[] {
+  const end = allReleases(releases).findLast(
+    (one) => one.number < before && endsFailures(one) && !one.isForOneOff,
+  );
+  return keptCheckpoints(releases)
+    .filter(({ number }) => number > (end?.number ?? 0) && number < before)
+    .filter(({ failure, checkpoint }) => failure && !checkpoint.changedNothing);
+}
+
 /**
  * The checkpoint that undoes `last`. In a series of failures, the later ones have copied the damage, so it is that of the first release
  * that ran a job, or else of the first that changed a service.

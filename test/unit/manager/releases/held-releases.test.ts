@@ -142,6 +142,26 @@ test('the advice names an earlier failure without a job, which may have migrated
   );
 });
 
+test('no advice names a failure after which a release has succeeded', async () => {
+  const rig = await deployed();
+  const { Number: old } = await rig.deploy(app(2, 'crash'), files('old'));
+  for (const tag of [2, 3]) await rig.deploy(app(tag), files('old'));
+  const { Warnings, Questions } = await rig.planned();
+  expect((await rig.status(old)).Checkpoint.State).toBe('kept');
+  expect(JSON.stringify([Warnings, Questions, await rig.status(old)])).not.toContain(
+    `--before ${old}`,
+  );
+});
+
+test('advice that has aged says how much it sets aside', async () => {
+  const rig = await deployed();
+  await rig.deploy(app(2, 'crash'), files('old'));
+  rig.advance(3 * 86_400_000);
+  expect((await rig.deploy(app(3, 'crash'), files('old'))).DataAdvice).toContain(
+    '--before 3", which sets aside what was written in the last 72 hours',
+  );
+});
+
 test('a rollback and its undo each start a removed stack', async () => {
   const rig = await deployed();
   await rig.deploy(app(2), files('new'));
@@ -204,10 +224,10 @@ test('an undo follows a takeover', async () => {
 });
 
 test.for([
-  ['a revert', [app('crash', 2), app(1)], 4],
-  ['a failure without a job', [app('crash', 1)], 4],
-  ['a failure after a job', [app('crash', 2)], 3],
-])('a migration that fails after %s', async ([, earlier, before]) => {
+  ['a revert', [app('crash', 2), app(1)], 4, undefined],
+  ['a failure without a job', [app('crash', 1)], 4, '3'],
+  ['a failure after a job', [app('crash', 2)], 3, '4'],
+])('a migration that fails after %s', async ([, earlier, before, other]) => {
   const rig = await deployed();
   for (const services of earlier) await rig.deploy(services, files('old'));
   const { Plan, DataAdvice } = await rig.deploy(app(2, 'crash'), files('old'));
@@ -216,7 +236,7 @@ test.for([
   await down(rig);
   const { Data, Warnings } = await rig.planned();
   expect(Data.Before).toBe(before);
-  expect(JSON.stringify(Warnings)).toContain(`--before ${before === 3 ? 4 : 3}`);
+  expect(/--before (\d)/.exec(JSON.stringify(Warnings))?.[1]).toBe(other);
 });
 
 test('the advice fits what the release has done', async () => {
