@@ -1,9 +1,9 @@
-/** The time limits of an automatic checkpoint. When one is up, the release goes on without it. */
+/** The time limits of an automatic checkpoint. When one is up, the checkpoint fails. */
 export type CheckpointLimits = Readonly<Record<'copyLimitMs' | 'pauseLimitMs', number>>;
 
 export const checkpointSecondsMax = 3600;
 
-/** Replaces a limit of 0 by its default. A release is risky if it runs a job, or stops a service first. */
+/** Replaces a limit of 0 by its default. A release is risky if it runs a job, takes a one-way step, or stops a service first. */
 export function checkpointLimits(
   given: CheckpointLimits | undefined,
   isRisky = false,

@@ -47,6 +47,7 @@ import { checkpointView } from './checkpoints/views.ts';
 import { dataProgress, isUndoable } from './data-rollback.ts';
 import { unsavedDataWarning } from '../volumes/rules/unsaved-data.ts';
 import { failureAdvice } from './checkpoints/advice.ts';
+import { awaitedNodeText } from './checkpoints/scope.ts';
 import { unexitedJobs } from './waiting.ts';
 
 const stateNames: Readonly<Record<ReleaseState, http.ReleaseStateName>> = {
@@ -179,7 +180,9 @@ export function releaseStatus(
     return { ...summary, Services: restorationOf(view, release, nowMs).map(restoring), Awaits };
   }
   if (release.state === ReleaseState.releaseRunning) {
-    const Awaits = awaitedByRelease(view, stack, release, nowMs)?.title;
+    const Awaits =
+      awaitedByRelease(view, stack, release, nowMs)?.title ??
+      awaitedNodeText(view, stack.id, release);
     const fetching = Awaits
       ? []
       : needsOfRelease(view, release).filter(({ needs }) => needs.length > 0);

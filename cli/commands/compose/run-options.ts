@@ -34,6 +34,7 @@ export function addRunVerb(compose: Command, run: RunBody): void {
     .option('--cap-drop <capability>', 'drop a Linux capability; repeatable', collect)
     .option('--no-deps', 'do not start the services that it depends on')
     .option('--checkpoint', "first copy the stack's volumes, and run nothing if that fails")
+    .option('--no-checkpoint', 'take no checkpoint before a job that the service depends on')
     .option('--build', 'build the images even if the cluster has them')
     .addOption(
       choiceOption('--pull <policy>', 'look its tag up again', ['always', 'missing', 'policy']),

@@ -230,6 +230,7 @@ async function startDependencies(
   const more = {
     ForOneOff: true,
     ...(loaded.flags.checkpoint === true && { Checkpoint: 'required' as const }),
+    ...(loaded.flags.checkpoint === false && { Checkpoint: 'off' as const }),
   };
   const body = await shipServices(context, { ...loaded, prepared }, more, signal);
   const { Plan, Release } = await callRoute(

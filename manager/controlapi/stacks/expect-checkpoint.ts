@@ -1,4 +1,4 @@
-// Says in a plan whether its checkpoint is expected. The release asks the nodes again.
+// Says in a plan whether its checkpoint is expected, and refuses the release that needs one in vain. The release asks the nodes again.
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { unsavedAdvice } from '../../../common/pure/data-advice.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
@@ -7,7 +7,7 @@ import { deadlines } from '../../deadlines.ts';
 import { nodeNameOf } from '../../reports/timeline/names.ts';
 import { jobsByNode } from '../../volumes/backup/take-checkpoint.ts';
 import type { Nodes } from './local-images.ts';
-import { withJobWarnings } from './plan-checkpoint.ts';
+import { withRefusal } from './plan-checkpoint.ts';
 import type { Planned } from './plan.ts';
 
 export async function expectCheckpoint(
@@ -38,6 +38,7 @@ export async function expectCheckpoint(
   const Expected = Reason === undefined && (answers.includes(undefined) ? undefined : true);
   const Checkpoint = { ...plan.Checkpoint, Expected, Reason };
   const Warnings = [...plan.Warnings, ...notSaved.map((Message) => ({ Message }))];
-  const told = { ...planned, notSaved, plan: { ...plan, Checkpoint, Warnings } };
-  return Expected || checkpoint.isDemanded ? told : withJobWarnings(view, told, 'may run');
+  const told = { ...plan, Checkpoint, Warnings };
+  const isRefused = Reason !== undefined && checkpoint.isNeeded;
+  return { ...planned, notSaved, plan: isRefused ? withRefusal(told, Reason, true) : told };
 }

@@ -1,14 +1,22 @@
 // Decides whether a deploy begins with a checkpoint.
-import { CheckpointState, newCheckpoint, Table } from '../../../proto/gen/objects.ts';
+import {
+  CheckpointState,
+  newCheckpoint,
+  Table,
+  type Checkpoint,
+} from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import type { StackPlan } from '../../../proto/http/stacks.ts';
 import type { Project } from '../../../proto/ports/stack-api.ts';
 import { checkpointLimits } from '../../../common/pure/checkpoint-limits.ts';
 import { unrepairedFailure } from '../../releases/checkpoints/retention.ts';
-import { checkpointScope } from '../../releases/checkpoints/scope.ts';
+import { absentNodeOf, checkpointScope } from '../../releases/checkpoints/scope.ts';
+import { withoutCheckpointAdvice } from '../../releases/checkpoints/steps.ts';
 import { checkpointView } from '../../releases/checkpoints/views.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { hasFeature } from '../../store/levels.ts';
+import { isStopped } from '../../store/replicas.ts';
 import type { StoreView } from '../../store/view.ts';
 import { withErrors } from './checked-plan.ts';
 import type { ServicePlan } from './plan-service.ts';
@@ -16,14 +24,16 @@ import { convertedSizes } from './plan-standbys.ts';
 import type { Planned } from './plan.ts';
 import { conditionOf } from '../../releases/condition.ts';
 import { hasHealthCheck } from '../../specs/serving.ts';
-import { localMountsOf } from '../../volumes/rules/mounts.ts';
+import { slotUsesOf } from '../../volumes/rules/users.ts';
 import { proxiesAskedFor } from '../../../common/pure/proxy-marks.ts';
 import { dataRollbackAdvice } from '../../releases/checkpoints/advice.ts';
 import { imageOf } from '../../specs/image-fetch.ts';
 
 const needsUpgrade = 'checkpoints need a newer version of Shoal on every manager';
-const olderStack = 'the stack is from before Shoal 0.5.0: set x-shoal.checkpoint to auto';
+/** A release waits for a node that has been away for less than this, as during a reboot. */
+const briefAbsenceMs = 300_000;
 
+/** A release that runs a job or takes a one-way step is refused without its checkpoint, so the plan must have its version questions. */
 export function planCheckpoint(view: StoreView, planned: Planned, project: Project): Planned {
   const [{ plan, services }, mode] = [planned, project.checkpoint];
   if (plan.Copy?.Volumes.length)
@@ -32,44 +42,46 @@ export function planCheckpoint(view: StoreView, planned: Planned, project: Proje
       checkpoint: newCheckpoint({ isDemanded: true, sourceStack: plan.Copy.From }),
     };
   const isDemanded = mode === 'required';
-  if (!isDemanded && !services.some((one) => mayMigrate(view, one))) return planned;
+  const isNeeded = !project.oneOff && (jobsOf(view, planned).length > 0 || isOneWay(plan));
+  if (!isDemanded && !isNeeded && !services.some((one) => mayMigrate(view, one))) return planned;
   const next = services.map(({ spec }) => spec);
   const { obstacle, ...scope } = checkpointScope(view, plan.Stack, next);
-  const without = (reason: string, isError = isDemanded): Planned => {
+  const without = (reason: string, isError = isDemanded || isNeeded): Planned => {
     const state = CheckpointState.checkpointSkipped;
     const omitted = scope.volumes.length === 0 ? scope.omitted : [];
     const skipped = newCheckpoint({ state, isDemanded, reason, omitted });
-    const errors = isError ? [{ Message: `cannot take a checkpoint: ${reason}` }] : [];
-    const Checkpoint = checkpointView(view, skipped);
-    const told = { ...planned, plan: withErrors({ ...plan, Checkpoint }, errors) };
-    return isDemanded || scope.volumes.length === 0 ? told : withJobWarnings(view, told, 'runs');
+    const told = { ...plan, Checkpoint: checkpointView(view, skipped) };
+    return { ...planned, plan: isError ? withRefusal(told, reason, isNeeded) : told };
   };
   if (plan.Unchanged) return without('nothing changes', false);
   const hasOthers = scope.omitted.length > 0 && services.some(({ before }) => before);
   if (scope.volumes.length === 0 && !hasOthers)
     return isDemanded ? without('the stack has no data yet', false) : planned;
-  if (mode === 'off') return without('it is turned off');
+  if (mode === 'off') return without('it is turned off', false);
   if (scope.volumes.length === 0) return without('the stack has no volume of its own');
   if (!hasFeature(view, 'checkpoints')) return mode ? without(needsUpgrade) : planned;
-  const isNew = view.row(Table.stacks, plan.Stack)?.releases.takesCheckpoints;
-  if (!mode && !(isNew ?? services.every(({ before }) => !before))) return without(olderStack);
-  if (obstacle !== undefined) return without(obstacle);
+  const absent = absentNodeOf(view, scope.volumes);
+  const mayReturn = absent !== undefined && view.clusterMs - absent.updatedAtMs < briefAbsenceMs;
+  if (obstacle !== undefined && !(isNeeded && mayReturn)) return without(obstacle);
   const converted = scope.volumes.find(({ name }) => convertedSizes(plan).has(name));
   if (converted)
     return without(
       `volume ${converted.name} loses its checkpoints when it gets its standby: first deploy only that label, with --no-checkpoint`,
     );
-  const watched = isDemanded ? undefined : services.find(isWatched);
+  const watched = isDemanded ? undefined : services.find((one) => isWatched(view, one, scope));
   if (watched)
     return without(
-      `Traefik or autoheal would take ${watched.name} for unhealthy after a pause; --checkpoint accepts that`,
+      `Traefik or autoheal would take ${watched.name} for unhealthy from the pause until its next health check. To accept that, pass --checkpoint or set x-shoal.checkpoint to required`,
     );
   const isRisky =
-    jobsOf(view, planned).length > 0 ||
+    isNeeded ||
     services.some(({ action, downtime }) => action !== 'remove' && downtime === 'brief');
   const limits =
     hasFeature(view, 'checkpointLimits') && checkpointLimits(project.checkpointLimits, isRisky);
-  const checkpoint = newCheckpoint({ ...scope, ...limits, isDemanded });
+  const duty = hasFeature(view, 'neededCheckpoints')
+    ? { isDemanded, isNeeded }
+    : { isDemanded: isDemanded || isNeeded };
+  const checkpoint = newCheckpoint({ ...scope, ...limits, ...duty });
   return {
     ...planned,
     checkpoint,
@@ -77,14 +89,13 @@ export function planCheckpoint(view: StoreView, planned: Planned, project: Proje
   };
 }
 
-export function withJobWarnings(
-  view: StoreView,
-  planned: Planned,
-  verb: 'runs' | 'may run',
-): Planned {
-  const Message = `it ${verb} without a checkpoint, so no rollback could undo its changes to the data: --checkpoint requires one`;
-  const notes = jobsOf(view, planned).map(({ name }) => ({ Service: name, Message }));
-  return { ...planned, plan: { ...planned.plan, Warnings: [...planned.plan.Warnings, ...notes] } };
+export function withRefusal(plan: StackPlan, reason: string, isNeeded: boolean): StackPlan {
+  const advice = isNeeded ? `. ${withoutCheckpointAdvice}` : '';
+  return withErrors(plan, [{ Message: `cannot take a checkpoint: ${reason}${advice}` }]);
+}
+
+function isOneWay({ Questions }: StackPlan): boolean {
+  return Questions.some(({ ID }) => ID.startsWith('major/'));
 }
 
 /** Warns before a job runs on what a failed release has left, while a checkpoint can undo that. */
@@ -101,9 +112,15 @@ export function withRerunWarning(view: StoreView, planned: Planned): Planned {
 }
 
 /** The engine shows a container as unhealthy from a pause until its next health check. */
-function isWatched({ before }: ServicePlan): boolean {
+function isWatched(
+  view: StoreView,
+  { before }: ServicePlan,
+  { volumes }: Pick<Checkpoint, 'volumes'>,
+): boolean {
   const spec = before?.current.spec;
-  if (!spec || !hasHealthCheck(spec) || localMountsOf(spec).length === 0) return false;
+  if (!spec || !hasHealthCheck(spec) || isStopped(spec)) return false;
+  const mounted = slotUsesOf(view, before).flatMap(({ uses }) => uses.map(({ name }) => name));
+  if (!volumes.some(({ name }) => mounted.includes(name))) return false;
   const { labels } = spec.task?.container ?? spec;
   return labels.has('autoheal') || proxiesAskedFor(labels, []).includes('traefik');
 }

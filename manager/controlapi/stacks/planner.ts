@@ -142,7 +142,8 @@ export class Planner {
     );
     if (planned.plan.Denied === true) return planned;
     const asked = await withVersionQuestions(nodes, planned, project);
-    const sealed = { ...asked, plan: { ...asked.plan, Lookups: lookups.sealed } };
+    const whole = project.oneOff ? asked : planCheckpoint(view, asked, project);
+    const sealed = { ...whole, plan: { ...whole.plan, Lookups: lookups.sealed } };
     return planSettings({ ...this.#parts, view, actor: caller.context.actor }, sealed, project);
   }
 
@@ -206,8 +207,7 @@ export class Planner {
     if (project?.oneOff === undefined) {
       const deploy = { ...planned, lifetimeMs: project?.lifetimeMs };
       planned = { ...deploy, plan: planWithPreview(proposer.view, deploy, this.nowMs()) };
-      if (project)
-        planned = planCheckpoint(proposer.view, withRerunWarning(proposer.view, planned), project);
+      if (project) planned = withRerunWarning(proposer.view, planned);
     }
     const nodes = this.nodes(caller.context);
     const oversized = await oversizedVolumes(nodes, convertedSizes(planned.plan));

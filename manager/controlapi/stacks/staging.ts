@@ -198,9 +198,7 @@ export class StackLock {
       return { ...change, reads: [readReleases(stack)], needsFreshView: true };
     }
     const memory = newStackMemory({ nameKey: this.#parts.key });
-    const takesCheckpoints =
-      hasFeature(view, 'checkpoints') && servicesOfStack(view, this.#stack).length === 0;
-    const releases = newStackReleases({ lock, takesCheckpoints });
+    const releases = newStackReleases({ lock });
     const value = newStack({ id: this.#stack, memory, releases });
     const reads = [readOf({ ...homeOf.stackReleases, key: this.#stack }, 0)];
     return { ...stagingChange([createOp({ kind: 'stack', value })]), reads, needsFreshView: true };

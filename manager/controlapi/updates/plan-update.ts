@@ -127,7 +127,7 @@ export function whyUnattended(view: StoreView, planned: Planned): string | undef
     : `no checkpoint can be taken: ${plan.Checkpoint?.Reason}`;
 }
 
-/** A schedule's checkpoint has the limits of an automatic one. Its release fails without it. */
+/** A schedule's checkpoint has the limits of an automatic one, so the copy before a job has none. Its release fails without it. */
 export function withScheduledLimits(planned: Planned, { memory: { updates } }: StackRow): Planned {
   const checkpoint = planned.checkpoint && {
     ...planned.checkpoint,

@@ -33,9 +33,11 @@ import { hasFeature } from '../../store/levels.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { foreignNameMask } from '../limits/masks.ts';
+import type { LookedUpProject } from '../limits/project.ts';
 import { requireStack } from '../limits/refusal.ts';
 import { withErrors } from '../stacks/checked-plan.ts';
 import { expectCheckpoint } from '../stacks/expect-checkpoint.ts';
+import { planCheckpoint } from '../stacks/plan-checkpoint.ts';
 import { PlanLookups } from '../stacks/plan-lookups.ts';
 import type { Planned } from '../stacks/plan.ts';
 import { Planner, type StackParts } from '../stacks/planner.ts';
@@ -106,7 +108,8 @@ export class UpdateControl implements UpdateApi {
     const errors = found
       .filter(({ error }) => error)
       .map(({ group, error }) => ({ Service: group.members[0]?.name, Message: error }));
-    const bare = await this.#plan(caller, stack, moves, request.Checkpoint);
+    const project = projectOfUpdate(stack, request.Checkpoint);
+    const bare = await this.#plan(caller, stack, moves, project);
     const nodes = this.#planner.nodes(context);
     const plan = withErrors(
       {
@@ -129,11 +132,10 @@ export class UpdateControl implements UpdateApi {
         ),
       );
     const Questions = [...plan.Questions, ...(await Promise.all(asked)).flat(), ...repeats];
-    const nothing = { Services: [], Questions: [], Warnings: [], Checkpoint: undefined };
-    const planned = {
-      ...bare,
-      plan: { ...plan, Questions, ...(plan.Unchanged && nothing) },
-    };
+    const nothing = { Services: [], Questions: [], Warnings: [] };
+    const planned = plan.Unchanged
+      ? { ...bare, plan: { ...plan, ...nothing } }
+      : planCheckpoint(view, { ...bare, plan: { ...plan, Questions } }, project);
     if (request.PlanOnly) {
       const expected = await expectCheckpoint(nodes, this.#parts.streams, planned);
       return { Plan: this.#planner.shown(expected, request.TimeoutSeconds) };
@@ -154,16 +156,12 @@ export class UpdateControl implements UpdateApi {
     confirm: (view: StoreView) => void,
   ): Promise<string | undefined> {
     const [{ context }, { proposer, streams }] = [caller, this.#parts];
-    const bare = await this.#plan(
-      caller,
-      stack,
-      moves,
-      stack.memory.updates?.checkpoint ? undefined : 'auto',
-    );
+    const project = projectOfUpdate(stack, stack.memory.updates?.checkpoint ? undefined : 'auto');
+    const bare = await this.#plan(caller, stack, moves, project);
     const planned = await expectCheckpoint(
       this.#planner.nodes(context),
       streams,
-      withScheduledLimits(bare, stack),
+      withScheduledLimits(planCheckpoint(proposer.view, bare, project), stack),
     );
     confirm(proposer.view);
     const obstacle = whyUnattended(proposer.view, planned);
@@ -177,10 +175,10 @@ export class UpdateControl implements UpdateApi {
     caller: ReleaseAuthor,
     stack: StackRow,
     moves: readonly Move[],
-    mode: UpdateRequest['Checkpoint'],
+    project: LookedUpProject,
   ): Promise<Planned> {
     const staging = await this.#planner.staging(caller.context, stack.id);
-    const options = { stack: stack.id, runsJobs: true, project: projectOfUpdate(stack, mode) };
+    const options = { stack: stack.id, runsJobs: true, project };
     const planned = await this.#planner.plan(staging, caller, options, (context) =>
       goalOfUpdate(context, moves),
     );

@@ -1,5 +1,6 @@
 // Which of a stack's data a checkpoint holds.
 import { Capability } from '../../../common/pure/capabilities.ts';
+import { asId } from '../../../common/pure/ids.ts';
 import {
   newCheckpointVolume,
   newOmittedData,
@@ -12,10 +13,11 @@ import { MountType, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { OmissionKind } from '../../../proto/http/checkpoints.ts';
 import { describeImpairment, isStalled } from '../../lifecycle/node-health.ts';
 import { nodeIs } from '../../store/node-status.ts';
+import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { activeOperation } from '../../volumes/rules/changes.ts';
-import { copiesOf, copyOn, homeName, homeNode } from '../../volumes/rules/copies.ts';
+import { copiesOf, copyOn, homeName, homeNode, nodeName } from '../../volumes/rules/copies.ts';
 import { isBound, mainSlotOf, usesOfNextTask } from '../../volumes/rules/mounts.ts';
 import { slotsUsing, slotUsesOf, tasksMounting, volumeRow } from '../../volumes/rules/users.ts';
 import { hasVanished, holdsData, vanishedText } from '../../volumes/rules/vanished.ts';
@@ -83,8 +85,9 @@ function omissionOf(
   return !row && copiesOf(view, name).some(({ copy }) => holdsData(copy)) ? 'per-node' : undefined;
 }
 
-/** A home is chosen before its first task creates the volume. */
+/** A home is chosen before its first task creates the volume. Data that has vanished while unused is created again. */
 function isCreated(view: StoreView, row: VolumeRow): boolean {
+  if (row.home.vanishedUnused) return false;
   if (row.home.hadData || copyOn(homeNode(view, row), row.id)) return true;
   return tasksMounting(view, row.id, row.home.nodeId).length > 0;
 }
@@ -98,6 +101,24 @@ function obstacleOf(view: StoreView, row: VolumeRow): string | undefined {
     return `${place}, which needs a newer version of Shoal`;
 
   return hasVanished(view, row) ? vanishedText(view, row) : undefined;
+}
+
+/** The first node of the volumes that is down, or whose engine or disk does not answer. */
+export function absentNodeOf(view: StoreView, volumes: Checkpoint['volumes']): NodeRow | undefined {
+  return volumes
+    .map(({ nodeId }) => view.node(asId<'node'>(nodeId)))
+    .find((node) => node && (nodeIs(node, 'suspect', 'down') || isStalled(node)));
+}
+
+/** Names the node for which the checkpoint of a release waits. */
+export function awaitedNodeText(
+  view: StoreView,
+  stack: string,
+  release: Release,
+): string | undefined {
+  if (release.checkpoint?.state !== CheckpointState.checkpointTaking) return undefined;
+  const node = absentNodeOf(view, scopeOfRelease(view, stack, release).volumes);
+  return node && `node ${nodeName(node)}, which has data for the checkpoint`;
 }
 
 export function scopeOfRelease(view: StoreView, stack: string, release: Release): CheckpointScope {

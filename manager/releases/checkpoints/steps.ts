@@ -12,6 +12,15 @@ import type { StoreView } from '../../store/view.ts';
 import { faultWith, type ReleaseEvidence } from '../progress.ts';
 import { activeRelease, putRelease, readReleases, stackOf } from '../../specs/stack.ts';
 
+/** Ends the refusal, or the failure, of a release that needs its checkpoint. */
+export const withoutCheckpointAdvice =
+  'Only a checkpoint can undo a job or a one-way step. To go on without one, pass --no-checkpoint or set x-shoal.checkpoint to off';
+
+/** True if the release changes nothing without this checkpoint. Its copy then has no time limit of its own. */
+export function isRequired(checkpoint: Checkpoint | undefined): boolean {
+  return checkpoint !== undefined && (checkpoint.isDemanded || checkpoint.isNeeded);
+}
+
 export function checkpointDraft(
   stack: StackRow,
   release: Release,

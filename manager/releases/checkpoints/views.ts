@@ -4,6 +4,7 @@ import type { CheckpointSummary, OmissionKind } from '../../../proto/http/checkp
 import type { StoreView } from '../../store/view.ts';
 import { nodeRefOf } from '../../volumes/rules/copies.ts';
 import { checkpointKeptMs, whyIncomplete } from './retention.ts';
+import { isRequired } from './steps.ts';
 
 const stateNames: Readonly<Record<CheckpointState, CheckpointSummary['State']>> = {
   [CheckpointState.checkpointWanted]: 'planned',
@@ -26,7 +27,7 @@ export function checkpointView(
   const gap = isKept ? whyIncomplete(view, checkpoint) : undefined;
   return {
     State: gap ? 'incomplete' : stateNames[state],
-    Required: checkpoint.isDemanded,
+    Required: isRequired(checkpoint),
     Reason: gap ?? (checkpoint.reason || undefined),
     Volumes: volumes.map(({ name, nodeId }) => ({ Name: name, Node: nodeRefOf(view, nodeId) })),
     Omitted: omitted.map(({ name, kind }) => ({ Name: name, Kind: kind as OmissionKind })),

@@ -20,12 +20,11 @@ import { jobNodeOf, NodeJobs, type NodeJobParts } from '../../volumes/backup/nod
 import { jobsByNode, takeCheckpoint } from '../../volumes/backup/take-checkpoint.ts';
 import { isReporting } from '../../volumes/rules/copies.ts';
 import { copiesOn } from '../checkpoints/retention.ts';
-import { scopeOfRelease, type CheckpointScope } from '../checkpoints/scope.ts';
-import { checkpointDraft, takingRelease } from '../checkpoints/steps.ts';
+import { absentNodeOf, scopeOfRelease, type CheckpointScope } from '../checkpoints/scope.ts';
+import { checkpointDraft, isRequired, takingRelease } from '../checkpoints/steps.ts';
 import { withCopies, lastGood } from '../../specs/stack.ts';
 import { repeatable, runStep } from '../../leader/node-step.ts';
 import { isStalled } from '../../lifecycle/node-health.ts';
-import { asId } from '../../../common/pure/ids.ts';
 import { ProgressMarks } from '../../../common/pure/progress-text.ts';
 import { errorOf } from '../../../common/run/failures.ts';
 import { releaseActivities, type NodeChannels } from '../../controlapi/stacks/activities.ts';
@@ -127,11 +126,11 @@ export class CheckpointKeeper {
     try {
       await using group = new TaskGroup(signal);
       const take = this.#take.bind(this, name, release, retrying);
-      // The release's deadline ends a checkpoint that it demands. The default one moves while the copy advances.
-      const { isDemanded = false } = release.checkpoint ?? {};
-      if (isDemanded && release.isExtensible)
+      // The release's deadline ends a checkpoint that it requires. The default one moves while the copy advances.
+      const isUnlimited = isRequired(release.checkpoint);
+      if (isUnlimited && release.isExtensible)
         group.spawn('progress', (inner) => this.#storeProgress(name, inner));
-      outcome = await (isDemanded ? take(group.signal) : withDeadline(limit, take));
+      outcome = await (isUnlimited ? take(group.signal) : withDeadline(limit, take));
     } catch (error) {
       if (signal.aborted || !isShoalError(error)) throw error;
       const reason = error.message.slice(0, limits.taskTextLength).toWellFormed();
@@ -171,7 +170,7 @@ export class CheckpointKeeper {
     signal: AbortSignal,
   ): Promise<Partial<Checkpoint>> {
     const { proposer, clock } = this.#parts;
-    const { isDemanded = false } = release.checkpoint ?? {};
+    const { isDemanded = false, isNeeded = false } = release.checkpoint ?? {};
     const scope = (): CheckpointScope => scopeOfRelease(proposer.view, stack, release);
     // Below level 7, an operation cannot wait for the release.
     while (
@@ -179,22 +178,30 @@ export class CheckpointKeeper {
       hasOperation(proposer.view, scope().volumes)
     )
       await clock.sleep(operationPollMs, signal);
-    const nodes = scope().volumes;
-    const step = { ...repeatable, nodes, conflictRetries: isDemanded ? 10 : 1, retrying, signal };
+    const step = { ...repeatable, conflictRetries: isDemanded ? 10 : 1, retrying, signal };
     let attempts = 0;
-    return await runStep(this.#parts, step, async () => {
+    const attempt = async (): Promise<Partial<Checkpoint>> => {
       const { volumes, omitted, obstacle } = scope();
-      const mayPass = volumes.some(({ nodeId }) => isStalled(proposer.view.node(asId(nodeId))));
+      const mayPass = isStalled(absentNodeOf(proposer.view, volumes));
       if (obstacle !== undefined || volumes.length === 0)
         throw new ShoalError(
           mayPass ? 'unavailable' : 'failedPrecondition',
           obstacle ?? 'the stack has no volume of its own',
         );
       const id = `${release.id}_${this.#term}_${(attempts += 1)}`;
-      const job = { id, volumes, isDemanded, ...checkpointLimits(release.checkpoint) };
+      const job = { id, volumes, isDemanded, isNeeded, ...checkpointLimits(release.checkpoint) };
       const taken = await takeCheckpoint(this.#parts, job, signal);
       return { ...taken, id, omitted, state: CheckpointState.checkpointKept };
-    });
+    };
+    for (; ; await clock.sleep(operationPollMs, signal)) {
+      try {
+        return await runStep(this.#parts, { ...step, nodes: scope().volumes }, attempt);
+      } catch (error) {
+        // A node that is given up may only be rebooting, so the release's deadline ends this wait.
+        const mayWait = isNeeded && absentNodeOf(proposer.view, scope().volumes);
+        if (!mayWait || !isShoalError(error)) throw error;
+      }
+    }
   }
 
   /** The node's next report ends the wait. */

@@ -11,7 +11,13 @@ import { verdictOf } from '../../orchestrator/verdict/verdict.ts';
 import { putRelease, readReleases } from '../../specs/stack.ts';
 import type { Draft } from '../../store/decider.ts';
 import { hasFeature } from '../../store/levels.ts';
-import { checkpointDraft, leftOutText } from '../checkpoints/steps.ts';
+import { awaitedNodeText } from '../checkpoints/scope.ts';
+import {
+  checkpointDraft,
+  isRequired,
+  leftOutText,
+  withoutCheckpointAdvice,
+} from '../checkpoints/steps.ts';
 import { deadlineOf } from '../deadline.ts';
 import { type PartProgress, type ReleaseEvidence, afterFailure, faultWith } from '../progress.ts';
 import { withFinalTally } from '../release-traffic.ts';
@@ -98,18 +104,23 @@ function waitingFor(scope: Scope, { kind, title, ending }: Activity): ReturnType
 /** Holds the first step until the checkpoint is taken or given up. */
 export function awaitCheckpoint(scope: Scope): ReturnType<Stage> {
   const { view, stack, release, nowMs } = scope;
-  const { state, isDemanded, reason } = release.checkpoint ?? {};
+  const { state, isNeeded, reason } = release.checkpoint ?? {};
   if (state === CheckpointState.checkpointWanted)
     return checkpointDraft(stack, release, { state: CheckpointState.checkpointTaking });
   // Any other checkpoint is given up at its own limit, and the release goes on.
   if (state === CheckpointState.checkpointTaking) {
-    if (!isDemanded) return unfinished('it was taking its checkpoint');
+    if (!isRequired(release.checkpoint)) return unfinished('it was taking its checkpoint');
     if (!release.isExtensible) return untilTimeout(scope, 'taking its checkpoint');
-    const why = `the checkpoint has not advanced for ${release.timeoutMs / 1000} s: repeat the command, which continues the copy`;
+    const awaited = awaitedNodeText(view, stack.id, release);
+    const why = awaited
+      ? `it has waited ${release.timeoutMs / 1000} s for ${awaited}`
+      : `the checkpoint has not advanced for ${release.timeoutMs / 1000} s: repeat the command, which continues the copy`;
     return unfinished(unchangedBecause(why), deadlineOf(view, release, [], nowMs).atMs());
   }
   const isSkipped = state === CheckpointState.checkpointSkipped;
   const lacking = release.isScheduled ? leftOutText(release.checkpoint) : undefined;
-  if (!lacking && !(isSkipped && (isDemanded || release.isScheduled))) return [];
-  return fatal(unchangedBecause(lacking ?? `the checkpoint failed: ${reason}`));
+  if (lacking) return fatal(unchangedBecause(lacking));
+  if (!isSkipped || !(isRequired(release.checkpoint) || release.isScheduled)) return [];
+  const advice = isNeeded && !release.isScheduled ? `. ${withoutCheckpointAdvice}` : '';
+  return fatal(unchangedBecause(`the checkpoint failed: ${reason}${advice}`));
 }

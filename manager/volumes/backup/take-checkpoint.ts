@@ -9,11 +9,15 @@ import { naming } from '../../leader/node-step.ts';
 import { nodeNameOf } from '../../reports/timeline/names.ts';
 import { storedUnsaved } from '../rules/unsaved-data.ts';
 
+type Wanted = CheckpointJob & Partial<Pick<Checkpoint, 'isNeeded'>>;
+
 /** Splits a checkpoint into the parts of its nodes, in the order of their ids. */
 export function jobsByNode(
   streams: StreamOpener,
-  { id, volumes, isDemanded, copyLimitMs, pauseLimitMs }: CheckpointJob,
+  checkpoint: Wanted,
 ): readonly { nodeId: string; client: NodeBackupClient; job: CheckpointJob }[] {
+  const { id, volumes, isDemanded, isNeeded, pauseLimitMs } = checkpoint;
+  const copyLimitMs = isNeeded ? Number.MAX_SAFE_INTEGER : checkpoint.copyLimitMs;
   const shared = { id, isDemanded, copyLimitMs, pauseLimitMs };
   return [...new Set(volumes.map(({ nodeId }) => nodeId))].toSorted().map((nodeId) => ({
     nodeId,
@@ -25,7 +29,7 @@ export function jobsByNode(
 /** Has the volumes' nodes copy them at one instant. @throws ShoalError, which names the node, unless all confirm their copies */
 export async function takeCheckpoint(
   parts: NodeJobParts,
-  job: CheckpointJob,
+  job: Wanted,
   outer: AbortSignal,
 ): Promise<Pick<Checkpoint, 'volumes' | 'pausedMs'>> {
   // Its end closes all streams, so one node's failure ends the pauses of the others.

@@ -14,6 +14,7 @@ import {
   newBackupResult,
 } from '../../../../proto/gen/backups.ts';
 import {
+  CheckpointState,
   newCheckpointCopy,
   newVolumeCopy,
   newVolumeInventory,
@@ -256,13 +257,14 @@ test.each([
     {},
     [30_000, 2000],
   ],
-  ['a job', job('a'), {}, [180_000, 10_000]],
+  ['a job', job('a'), {}, [Number.MAX_SAFE_INTEGER, 10_000]],
   ['a stop', { ...app(1), db: { ...app(1).db, image: 'db:2' } }, {}, [180_000, 10_000]],
+  ['the keys', app(2), { 'checkpoint-timeout': '10m', 'checkpoint-pause': '1s' }, [600_000, 1000]],
   [
-    'the keys',
+    'a job with the keys',
     job('a'),
     { 'checkpoint-timeout': '10m', 'checkpoint-pause': '1s' },
-    [600_000, 1000],
+    [Number.MAX_SAFE_INTEGER, 1000],
   ],
 ])('the limits for %s', async (_, services, keys, limits) => {
   const rig = await deployed();
@@ -279,21 +281,84 @@ test.each([5, '0s', '500ms', '2h', 'long', null])('the limit %j is refused', (va
   ]);
 });
 
+const refusal = (reason) => ({
+  Message: expect.stringMatching(`${reason}.* --no-checkpoint or set x-shoal.checkpoint to off$`),
+});
+
 test.each([
-  ['', 'auto', 'checkpoint of shop_data first\n', undefined],
-  ['no room', 'auto', 'no checkpoint is expected: node n1: no room\n', 'may run'],
-  [undefined, 'auto', 'first, but a node gave no estimate', 'may run'],
-  ['no room', 'required', 'no checkpoint is expected', undefined],
-  ['', 'off', 'no checkpoint: it is turned off', 'runs'],
-])('the plan of a job with the estimate %j and %s', async (obstacle, word, line, verb) => {
+  ['', 'auto', 'checkpoint of shop_data first\n', []],
+  [undefined, 'auto', 'checkpoint of shop_data first\n', []],
+  ['no room', 'auto', 'no checkpoint is expected: node n1: no room\n', [refusal('no room')]],
+  ['no room', 'required', 'no checkpoint is expected', [refusal('no room')]],
+  ['no room', 'off', 'no checkpoint: it is turned off', []],
+])('the plan of a job with the estimate %j and %s', async (obstacle, word, line, errors) => {
   const rig = await deployed();
   rig.checkpointObstacle = obstacle;
   const plan = await rig.plan(job('a'), mode(word));
   expect(renderPlan(plan)).toContain(line);
-  const warning = { Service: 'migrate', Message: expect.stringContaining(`it ${verb} without`) };
-  expect(plan.Warnings.filter(({ Message }) => Message.includes('--checkpoint'))).toEqual(
-    verb ? [warning] : [],
-  );
+  expect([plan.Errors, plan.Warnings]).toEqual([errors, []]);
+});
+
+test('a job is refused if all data is out of reach, but not if there is none', async () => {
+  const { migrate } = job('a');
+  const db = { volumes: [mount('/srv/db', 'bind')] };
+  const errorsOf = async (services) =>
+    (await (await deployed(services)).plan({ ...services, migrate }, mode())).Errors;
+  expect(await errorsOf({ db })).toEqual([refusal('no volume of its own')]);
+  expect(await errorsOf({ web: {} })).toEqual([]);
+  expect((await new Rig().plan({ ...job('a'), db }, mode())).Errors).toEqual([]);
+});
+
+test('a job does not run after a failed checkpoint, and a rollback needs none', async () => {
+  const rig = await deployed();
+  await rig.deploy(job('a'), mode());
+  await rig.deploy({ ...job('a'), ...app(2) }, mode());
+  rig.started.length = 0;
+  rig.answer = () => Promise.reject(new ShoalError('diskFull', 'no space'));
+  rig.lead();
+  const { Failure } = await rig.verdict(await rig.start(job('b'), mode()));
+  expect(Failure.Cause).toMatch(/^nothing was changed.*no space.*--no-checkpoint/);
+  expect(rig.started).toEqual([]);
+  expect(await rig.rollBack({ To: 2 })).toMatchObject({
+    State: 'succeeded',
+    Checkpoint: undefined,
+  });
+});
+
+test('below level 8, a job demands its checkpoint', async () => {
+  const rig = new Rig({ level: 7 });
+  await rig.deploy(app(1), mode());
+  rig.checkpointOutcome = { state: CheckpointState.checkpointSkipped, reason: 'no space' };
+  expect((await rig.deploy(job('a'), mode())).Failure.Cause).toContain('the checkpoint failed');
+});
+
+test.each(['before', 'after'])(
+  'a job waits for a node that goes down %s the plan',
+  async (when) => {
+    const rig = await deployed();
+    rig.lead();
+    if (when === 'before') rig.nodeState('n1', NodeState.nodeDown);
+    const started = await rig.start(job('a'), mode());
+    rig.nodeState('n1', NodeState.nodeDown);
+    rig.run(120_000);
+    await sleep(20);
+    expect((await rig.status(started.Release)).Awaits).toContain('node n1');
+    expect(rig.started.join()).not.toContain('migrate');
+    rig.nodeState('n1', NodeState.nodeReady);
+    expect(await rig.verdict(started)).toMatchObject({
+      State: 'succeeded',
+      Checkpoint: { State: 'kept' },
+    });
+  },
+);
+
+test('a node that stays down fails the release of a job, and then its plan', async () => {
+  const rig = await deployed();
+  rig.lead();
+  rig.nodeState('n1', NodeState.nodeDown);
+  const { Failure } = await rig.finish(await rig.start(job('a'), mode()));
+  expect(Failure.Cause).toMatch(/^nothing was changed.*node n1/);
+  expect((await rig.plan(job('a'), mode())).Errors).toEqual([refusal('which is down')]);
 });
 
 test('the nodes copy once while the release waits for something else', async () => {
@@ -307,19 +372,25 @@ test('the nodes copy once while the release waits for something else', async () 
   expect(rig.jobs.map(({ kind }) => kind)).toEqual(['prepareCheckpoint', 'checkpoint']);
 });
 
-test('a demanded checkpoint goes on while it advances, and a retry of the same bytes does not', async () => {
-  const rig = await deployed();
-  let minutes = 0;
-  rig.activity = () => {
-    rig.advance(60_000);
-    rig.run();
-    return { text: 'copying', doneBytes: ((minutes++ % 20) + 1) * 2 ** 30, totalBytes: 2 ** 40 };
-  };
-  Object.assign(rig, { skippedMs: 30_000, answer: hang }).lead();
-  const { Failure } = await rig.verdict(await rig.start(app(2), mode('required')));
-  expect(Failure.Cause).toContain('the checkpoint has not advanced for 600 s');
-  expect(minutes).toBe(30);
-});
+test.each([
+  ['a demanded checkpoint', app(2), 'required'],
+  ["a job's checkpoint", job('a'), 'auto'],
+])(
+  '%s goes on while it advances, and a retry of the same bytes does not',
+  async (_, services, word) => {
+    const rig = await deployed();
+    let minutes = 0;
+    rig.activity = () => {
+      rig.advance(60_000);
+      rig.run();
+      return { text: 'copying', doneBytes: ((minutes++ % 20) + 1) * 2 ** 30, totalBytes: 2 ** 40 };
+    };
+    Object.assign(rig, { skippedMs: 30_000, answer: hang }).lead();
+    const { Failure } = await rig.verdict(await rig.start(services, mode(word)));
+    expect(Failure.Cause).toContain('the checkpoint has not advanced for 600 s');
+    expect(minutes).toBe(30);
+  },
+);
 
 test('a suspect node delays the checkpoint', async () => {
   const rig = await deployed();
@@ -359,13 +430,12 @@ test.each(['Backup', 'Move'])('%s after the plan delays the checkpoint', async (
   });
 });
 
-test('an older stack opts in', async () => {
+test('a stack from before 0.5.0 gets checkpoints', async () => {
   const rig = await deployed();
   rig.fixture.change({
     ops: [putReleases(rig.view.row(Table.stacks, 'shop'), { takesCheckpoints: false })],
   });
-  expect((await rig.plan(app(2), mode())).Checkpoint.Reason).toContain('x-shoal.checkpoint');
-  expect((await rig.plan(app(2), mode('auto'))).Checkpoint.State).toBe('planned');
+  expect((await rig.plan(job('a'), mode())).Checkpoint.State).toBe('planned');
 });
 
 test('only a demand pauses a container whose health Traefik follows', async () => {
@@ -378,7 +448,21 @@ test('only a demand pauses a container whose health Traefik follows', async () =
   expect((await rig.plan(app(2, web), mode())).Checkpoint.Reason).toContain(
     'take web for unhealthy',
   );
-  expect((await rig.plan(app(2, web), mode('required'))).Checkpoint.State).toBe('planned');
+  const migrating = { ...job('a'), web };
+  await expect(rig.start(migrating, mode())).rejects.toThrow(
+    /unhealthy.* --checkpoint .* required.* --no-checkpoint .* off/,
+  );
+  expect((await rig.deploy(migrating, mode('required'))).Checkpoint.State).toBe('kept');
+});
+
+test('a container that Traefik follows is no obstacle if no pause freezes it', async () => {
+  const web = {
+    volumes: [mount('/srv/logs', 'bind')],
+    healthcheck: { test: ['CMD', 'true'] },
+    labels: { 'traefik.enable': 'true' },
+  };
+  const plan = await (await deployed(app(1, web))).plan({ ...job('a'), web }, mode());
+  expect([plan.Errors, plan.Checkpoint.State]).toEqual([[], 'planned']);
 });
 
 test('an unknown mode is refused', () => {
