@@ -1,4 +1,4 @@
-/** `required`: the release changes nothing without a checkpoint. `auto`: if time and room allow, it takes one when code changes or a job will run. */
+/** `required`: the release changes nothing without a checkpoint. `auto`: the same if it runs a job or takes a one-way step; if only code changes, it takes one if time and room allow. */
 export type CheckpointMode = 'required' | 'auto' | 'off';
 
 /** `external` includes volumes of other drivers. A `shared` volume has a user outside the stack. */
@@ -7,6 +7,7 @@ export type OmissionKind = 'external' | 'shared' | 'host-path' | 'per-node';
 /** A copy of a stack's data from just before a release. */
 export interface CheckpointSummary {
   readonly State: 'planned' | 'taking' | 'kept' | 'incomplete' | 'skipped' | 'deleted';
+  /** The release changes nothing without it. */
   readonly Required: boolean;
   /** In a plan: whether the nodes expect to have the time and room. Absent if one of them cannot tell. */
   readonly Expected?: boolean | undefined;

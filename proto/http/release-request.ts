@@ -13,7 +13,7 @@ export interface ReleaseRequest {
   readonly Configs: readonly ReleaseFile[];
   /** Volumes that the project expects to exist. */
   readonly ExternalVolumes: readonly string[];
-  /** The default is `auto`, or `off` for a stack from before 0.5.0. */
+  /** The default is `auto`. */
   readonly Checkpoint?: CheckpointMode | undefined;
   /** How long an automatic checkpoint may take, and how long it may pause containers. Each is from 1 to 3600. */
   readonly CheckpointTimeoutSeconds?: number | undefined;

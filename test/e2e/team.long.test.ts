@@ -5,6 +5,7 @@ import { Cluster } from './lib/project-cluster.ts';
 import { admitSteps } from './team/admit-steps.ts';
 import { buildSteps } from './team/build-steps.ts';
 import { heldSteps } from './team/held-steps.ts';
+import { neededSteps } from './team/needed-steps.ts';
 import { overlapSteps } from './team/overlap-steps.ts';
 import { pauseSteps } from './team/pause-steps.ts';
 import { postgresUpgradeSteps } from './team/postgres-upgrade-steps.ts';
@@ -50,6 +51,10 @@ describe('builds', () => {
 
 describe('a checkpoint after compose down', () => {
   heldSteps(cluster);
+});
+
+describe('no migration without its checkpoint', () => {
+  neededSteps(cluster);
 });
 
 describe('a bad migration', () => {

@@ -32,22 +32,21 @@ export const projectTexts: KeyTexts = {
   },
   checkpoint: {
     about:
-      "Says whether a deploy first takes a [checkpoint](releases.md#checkpoints), a copy of the stack's volumes to which you can roll the data back. With `auto`, a deploy takes one if it changes an image or the mounted project files, adds a service or runs a job. If time or disk space is short, it goes on without one. With `required`, a deploy changes nothing unless its checkpoint succeeds.",
+      "Says whether a deploy first takes a [checkpoint](releases.md#checkpoints), a copy of the stack's volumes to which you can roll the data back. With `auto`, a deploy takes one if it changes an image or the mounted project files, adds a service or runs a job. A deploy that runs a job or takes a one-way step of a database changes nothing unless its checkpoint succeeds. Any other goes on without one if time or disk space is short. With `required`, no deploy goes on without one.",
     type: '`auto`, `required` or `off`',
-    default: '`auto`, or `off` for a stack that was created before 0.5.0',
+    default: '`auto`',
     example: 'checkpoint: required',
   },
   'checkpoint-timeout': {
     about:
-      'Limits how long a deploy waits for an [automatic checkpoint](releases.md#checkpoints). The time starts once the nodes have the images. After it, the deploy goes on without a checkpoint.',
+      'Limits how long a deploy waits for an [automatic checkpoint](releases.md#checkpoints). The time starts once the nodes have the images. After it, the deploy goes on without a checkpoint. The copy before a job or a one-way step of a database has no such limit.',
     type: 'a duration',
-    default:
-      "`3m` if the release runs a job, stops a service first or changes a database's version, and otherwise `30s`",
+    default: '`3m` if the release stops a service first, and otherwise `30s`',
     example: 'checkpoint-timeout: 10m',
   },
   'checkpoint-pause': {
     about:
-      'Limits how long an [automatic checkpoint](releases.md#checkpoints) may pause the containers that use the volumes. If it needs longer, the deploy goes on without one.',
+      'Limits how long an [automatic checkpoint](releases.md#checkpoints) may pause the containers that use the volumes. If it needs longer, the checkpoint fails.',
     type: 'a duration',
     default:
       "`10s` if the release runs a job, stops a service first or changes a database's version, and otherwise `2s`",

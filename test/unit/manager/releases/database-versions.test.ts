@@ -269,7 +269,10 @@ describe('after down', () => {
     const { Plan, Number } = await rig.release(services);
     expect([Plan.Questions[0].ID, rig.version()]).toEqual(['major/db', 'Redis 8.8']);
     const { history } = rig.view.row(Table.stacks, 'shop').releases;
-    expect(history.find(({ number }) => number === Number).checkpoint.copyLimitMs).toBe(180_000);
+    expect(history.find(({ number }) => number === Number).checkpoint).toMatchObject({
+      isNeeded: true,
+      pauseLimitMs: 10_000,
+    });
   });
 
   test('a downgrade that has failed does not count as the version of the data', async () => {

@@ -1,0 +1,75 @@
+// A migration runs only after its checkpoint, and a rollback says what it has achieved.
+import { mkdir, writeFile } from 'node:fs/promises';
+import { beforeAll, expect, test } from 'vitest';
+
+import { busyboxImage, loadBusyboxImage } from '../../integration/lib/busybox-image.ts';
+import { patience, type Cluster } from '../lib/project-cluster.ts';
+
+const compose = `x-common: &common
+  image: \${REGISTRY}/till
+  volumes: [data:/data]
+  stop_grace_period: 0s
+services:
+  migrate:
+    <<: *common
+    command: [sh, -c, "\${MIGRATE:-echo first >/data/orders; echo 200 >/data/status}"]
+  web:
+    <<: *common
+    restart: always
+    command: [busybox, nc, -ll, -p, "80", -e, sh, -c, 'read _; printf "HTTP/1.0 $$(cat /data/status) X\\r\\nContent-Length: 0\\r\\n\\r\\n"; sleep 0.2']
+    healthcheck: { test: [CMD, "true"], interval: 1s }
+    labels: { traefik.enable: "\${TRAEFIK:-false}", shoal.http.host: till.test, shoal.http.port: "80" }
+    depends_on: { migrate: { condition: service_completed_successfully } }
+    deploy: { update_config: { monitor: 1s } }
+volumes: { data: }
+`;
+
+export function neededSteps(cluster: Cluster): void {
+  const must = (line: string) => cluster.must(`exec 2>&1; ${line}`, 'till');
+  const orders = async () => (await cluster.exec('till_web', 'cat /data/orders')).trim();
+
+  beforeAll(async () => {
+    const till = async (socketPath: string, reference: string) => {
+      await loadBusyboxImage(socketPath);
+      await cluster.bed.host(1).dockerOfEngine('tag', busyboxImage, reference);
+    };
+    await cluster.pushImages({ till });
+    await mkdir(cluster.path('till'));
+    await writeFile(cluster.path('till/compose.yaml'), compose);
+    await must('TRAEFIK=true shoal deploy --yes');
+    return () => must('shoal stack rm till --volumes --yes');
+  }, 300_000);
+
+  test('Traefik beside a health check refuses a migration, until a flag chooses', async () => {
+    const line = 'MIGRATE="echo second >/data/orders" shoal deploy --yes';
+    expect(await cluster.refusal(line, 'till')).toMatch(/unhealthy.*--checkpoint.*--no-checkpoint/);
+    expect(await orders()).toBe('first');
+    expect(await must(`${line} --checkpoint`)).toMatch(/checkpoint of \S+ taken/);
+    expect(await orders()).toBe('second');
+  });
+
+  test('a migration waits for a node that is down, and can be undone', async () => {
+    await must('MIGRATE="echo kept >/data/orders" shoal deploy --yes --no-checkpoint');
+    if ((await cluster.container('till_web')).host === cluster.bed.host(1))
+      await must(`shoal volume move till_data ${cluster.bed.host(3).name}`);
+    const { host } = await cluster.container('till_web');
+    await host.kill();
+    await cluster.expectProblem('node-down', host.name);
+    const line = 'MIGRATE="echo damaged >/data/orders; exit 1" shoal deploy --yes 2>&1';
+    await using deploy = cluster.start(line, 'till');
+    await deploy.untilSaid(`waiting for node ${host.name}`).finally(() => host.startDaemon());
+    expect(await deploy.exit(), deploy.stdout).toBe(3);
+    await expect.poll(orders, patience).toBe('damaged');
+    await must(`${/damaged the data, run "(.*?)"/.exec(deploy.stdout)[1]} --yes`);
+    expect(await orders()).toBe('kept');
+  });
+
+  test('a rollback to a site that fails exits with 1', async () => {
+    await must('MIGRATE=: shoal deploy --yes --no-checkpoint');
+    await cluster.exec('till_web', 'echo 500 >/data/status');
+    await must('MIGRATE=: TRAEFIK=False shoal deploy --yes --no-checkpoint');
+    expect(await cluster.refusal('shoal stack rollback till --yes')).toContain(
+      'after the rollback, web answers GET / with status 500',
+    );
+  });
+}
