@@ -54,7 +54,10 @@ export function neededSteps(cluster: Cluster): void {
       await must(`shoal volume move till_data ${cluster.bed.host(3).name}`);
     const { host } = await cluster.container('till_web');
     await host.kill();
-    await cluster.expectProblem('node-down', host.name);
+    // This remedy shows that the node is given up, and no longer only suspect.
+    await expect
+      .poll(async () => JSON.stringify(await cluster.problems()), patience)
+      .toContain('gone for good');
     const line = 'MIGRATE="echo damaged >/data/orders; exit 1" shoal deploy --yes 2>&1';
     await using deploy = cluster.start(line, 'till');
     await deploy.untilSaid(`waiting for node ${host.name}`).finally(() => host.startDaemon());

@@ -175,6 +175,16 @@ describe('stack update', () => {
       expect(rig.letters('db')).toBe('b');
     },
   );
+
+  test('refuses a one-way step without its checkpoint', async () => {
+    rig.builds = { 'redis:8@a': { database: 'Redis 8.6' }, 'redis:8@b': { database: 'Redis 8.8' } };
+    await rig.schedule({ db: { ...app.db, image: 'redis:8' } }, keyed(atOnce), { 'redis:8': 'b' });
+    rig.checkpointObstacle = 'no room';
+    const errors = async (more?) =>
+      (await rig.updateImages({ PlanOnly: true, ...more })).Plan.Errors;
+    expect((await errors())[0].Message).toMatch(/no room.*--no-checkpoint/);
+    expect(await errors({ Checkpoint: 'off' })).toEqual([]);
+  });
 });
 
 describe('a schedule', () => {
