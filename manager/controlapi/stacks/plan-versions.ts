@@ -1,5 +1,4 @@
 // Asks before a deploy or a rollback gives a database's data an image that is a one-way step away.
-import { checkpointLimits } from '../../../common/pure/checkpoint-limits.ts';
 import {
   isPostgresMajor,
   postgresGuide,
@@ -17,7 +16,6 @@ import {
 } from '../../../proto/gen/objects.ts';
 import { planQuestion } from '../../../proto/http/plan-questions.ts';
 import type { PlanQuestion } from '../../../proto/http/stacks.ts';
-import type { Project } from '../../../proto/ports/stack-api.ts';
 import { imageFetchesClient } from '../../../proto/rpc/images.ts';
 import { deadlines } from '../../deadlines.ts';
 import {
@@ -71,14 +69,10 @@ interface Facts {
 export async function withVersionQuestions(
   nodes: Nodes,
   planned: Planned,
-  {
-    checkpointLimits: given,
-    returning = [],
-  }: Pick<Project, 'checkpointLimits'> & {
-    readonly returning?: DataRollback['volumes'] | undefined;
-  },
+  { returning = [] }: { readonly returning?: DataRollback['volumes'] | undefined } = {},
 ): Promise<Planned> {
-  const [{ view }, { plan, checkpoint }] = [nodes, planned];
+  const { view } = nodes;
+  const { plan } = planned;
   if (plan.Errors.length > 0) return planned;
   // The volume may come from another stack.
   const others = view.rows(Table.stacks).filter(({ id }) => id !== plan.Stack);
@@ -109,9 +103,6 @@ export async function withVersionQuestions(
   ];
   return {
     ...planned,
-    checkpoint: checkpoint?.copyLimitMs
-      ? { ...checkpoint, ...checkpointLimits(given, true) }
-      : checkpoint,
     plan: { ...plan, Warnings, Questions: [...plan.Questions, ...asked] },
   };
 }
