@@ -56,8 +56,12 @@ export async function followRelease(
 ): Promise<ReleaseStatus['Services']> {
   const [Stack, plan] = 'plan' in known ? [known.plan.Stack, known.plan] : [known.stack];
   let Checkpoint = plan?.Checkpoint;
-  let SiteFailure: string | undefined;
-  const conclude = (Outcome: string, Message: string, exitCode: number = exitCodes.ok): void => {
+  const conclude = (
+    Outcome: string,
+    Message: string,
+    exitCode: number = exitCodes.ok,
+    SiteFailure?: string,
+  ): void => {
     // A deploy that has neither built nor changed anything has no time to account for.
     if (number !== undefined || context.timer?.has('build')) context.timer?.enter('other');
     const verdict = { Stack, Release: number, Outcome, Message, Checkpoint, Plan: plan };
@@ -78,7 +82,7 @@ export async function followRelease(
   const status = await awaitEnd(context, Stack, number, signal);
   for (const { Warning } of status.Services)
     if (Warning !== undefined) context.err(`Warning: ${printable(Warning)}\n`);
-  ({ SiteFailure } = status);
+  const { SiteFailure } = status;
   if (Checkpoint?.State !== 'skipped') ({ Checkpoint } = status);
   if (Checkpoint) context.err(`${printable(checkpointText(Checkpoint))}\n`);
   // The advice says how to bring back a volume that has moved since.
@@ -92,11 +96,16 @@ export async function followRelease(
   const isAsWanted = status.State === (isRollbackWanted ? 'rolled-back' : 'succeeded');
   const siteText = `after the rollback, ${SiteFailure}: see "shoal stack logs ${Stack}"`;
   if (isAsWanted && SiteFailure) {
-    conclude('site-failing', `${release} has ended, but ${siteText}`, exitCodes.failed);
+    conclude(
+      'site-failing',
+      `${release} has ended, but ${siteText}`,
+      exitCodes.failed,
+      SiteFailure,
+    );
   } else {
     if (SiteFailure) context.err(`${printable(siteText)}\n`);
     const exitCode = isAsWanted ? exitCodes.ok : (failureCodes[status.State] ?? exitCodes.failed);
-    conclude(status.State, `${release} ${verdictText(status)}`, exitCode);
+    conclude(status.State, `${release} ${verdictText(status)}`, exitCode, SiteFailure);
   }
   return status.Services;
 }

@@ -61,7 +61,10 @@ export function neededSteps(cluster: Cluster): void {
     const line = 'MIGRATE="echo damaged >/data/orders; exit 1" shoal deploy --yes 2>&1';
     await using deploy = cluster.start(line, 'till');
     await deploy.untilSaid(`waiting for node ${host.name}`).finally(() => host.startDaemon());
-    expect(await deploy.exit(), deploy.stdout).toBe(3);
+    expect([await deploy.exit(), deploy.stdout]).toEqual([
+      3,
+      expect.stringMatching(/checkpoint of \S+ taken/),
+    ]);
     await expect.poll(orders, patience).toBe('damaged');
     await must(`${/damaged the data, run "(.*?)"/.exec(deploy.stdout)[1]} --yes`);
     expect(await orders()).toBe('kept');
