@@ -1,6 +1,6 @@
 // The stages before a release's first step. They gather evidence, and only the verdict's table fails the release.
 import { unchangedBecause } from '../../../common/pure/unchanged-cause.ts';
-import { CheckpointState } from '../../../proto/gen/objects.ts';
+import { CheckpointState, type Release } from '../../../proto/gen/objects.ts';
 import { deadlines } from '../../deadlines.ts';
 import type { Activity } from '../../operations/activity.ts';
 import { readsOf } from '../../operations/ruling.ts';
@@ -11,7 +11,7 @@ import { verdictOf } from '../../orchestrator/verdict/verdict.ts';
 import { putRelease, readReleases } from '../../specs/stack.ts';
 import type { Draft } from '../../store/decider.ts';
 import { hasFeature } from '../../store/levels.ts';
-import { awaitedNodeText } from '../checkpoints/scope.ts';
+import { scopeOfRelease } from '../checkpoints/scope.ts';
 import {
   checkpointDraft,
   isRequired,
@@ -104,16 +104,16 @@ function waitingFor(scope: Scope, { kind, title, ending }: Activity): ReturnType
 /** Holds the first step until the checkpoint is taken or given up. */
 export function awaitCheckpoint(scope: Scope): ReturnType<Stage> {
   const { view, stack, release, nowMs } = scope;
-  const { state, isNeeded, reason } = release.checkpoint ?? {};
+  const { state, reason } = release.checkpoint ?? {};
   if (state === CheckpointState.checkpointWanted)
     return checkpointDraft(stack, release, { state: CheckpointState.checkpointTaking });
   // Any other checkpoint is given up at its own limit, and the release goes on.
   if (state === CheckpointState.checkpointTaking) {
     if (!isRequired(release.checkpoint)) return unfinished('it was taking its checkpoint');
     if (!release.isExtensible) return untilTimeout(scope, 'taking its checkpoint');
-    const awaited = awaitedNodeText(view, stack.id, release);
-    const why = awaited
-      ? `it has waited ${release.timeoutMs / 1000} s for ${awaited}`
+    const { obstacle } = scopeOfRelease(view, stack.id, release);
+    const why = obstacle
+      ? checkpointFailure(release, obstacle)
       : `the checkpoint has not advanced for ${release.timeoutMs / 1000} s: repeat the command, which continues the copy`;
     return unfinished(unchangedBecause(why), deadlineOf(view, release, [], nowMs).atMs());
   }
@@ -121,6 +121,10 @@ export function awaitCheckpoint(scope: Scope): ReturnType<Stage> {
   const lacking = release.isScheduled ? leftOutText(release.checkpoint) : undefined;
   if (lacking) return fatal(unchangedBecause(lacking));
   if (!isSkipped || !(isRequired(release.checkpoint) || release.isScheduled)) return [];
-  const advice = isNeeded && !release.isScheduled ? `. ${withoutCheckpointAdvice}` : '';
-  return fatal(unchangedBecause(`the checkpoint failed: ${reason}${advice}`));
+  return fatal(unchangedBecause(checkpointFailure(release, reason)));
+}
+
+function checkpointFailure({ checkpoint, isScheduled }: Release, reason = ''): string {
+  const advice = checkpoint?.isNeeded && !isScheduled ? `. ${withoutCheckpointAdvice}` : '';
+  return `the checkpoint failed: ${reason}${advice}`;
 }

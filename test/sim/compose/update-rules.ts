@@ -75,14 +75,16 @@ export class UpdateRules {
     const release = this.#active.get(stack);
     if (release === undefined || release.failure || release.rollbackTo > 0) return;
     const detail = `release ${release.number} writes ${entry}`;
+    // A person's release plans no checkpoint if the stack has no data.
+    if (
+      spec.name.endsWith('_migrate') &&
+      (release.isScheduled || release.checkpoint?.sourceStack === '') &&
+      release.checkpoint?.state !== CheckpointState.checkpointKept
+    )
+      this.#fail('a job without a checkpoint', detail);
     if (release.isScheduled) {
       if (isRepeated) this.#fail('a repeated image', detail);
       if (before && tag !== oldTag) this.#fail('another tag', detail);
-      if (
-        spec.name.endsWith('_migrate') &&
-        release.checkpoint?.state !== CheckpointState.checkpointKept
-      )
-        this.#fail('a job without a checkpoint', detail);
     } else if (
       !release.isUpdate &&
       tag === oldTag &&

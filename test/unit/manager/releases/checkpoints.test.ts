@@ -357,7 +357,7 @@ test('a node that stays down fails the release of a job, and then its plan', asy
   rig.lead();
   rig.nodeState('n1', NodeState.nodeDown);
   const { Failure } = await rig.finish(await rig.start(job('a'), mode()));
-  expect(Failure.Cause).toMatch(/^nothing was changed.*node n1/);
+  expect(Failure.Cause).toMatch(/^nothing was changed.* which is down.*--no-checkpoint/);
   expect((await rig.plan(job('a'), mode())).Errors).toEqual([refusal('which is down')]);
 });
 
