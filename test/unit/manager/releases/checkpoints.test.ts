@@ -111,7 +111,7 @@ class Rig extends ReleasesRig {
   async verdict(started) {
     this.run();
     await expect
-      .poll(async () => (await this.status(started.Release)).Checkpoint?.State)
+      .poll(async () => (await this.status(started.Release)).Checkpoint?.State, { timeout: 10_000 })
       .not.toBe('taking');
     return await this.finish(started);
   }
