@@ -2,7 +2,15 @@ import { type Command, Option } from 'commander';
 
 import { addLoginOption } from '../stack/image-options.ts';
 import type { RunFlags } from './run.ts';
-import { acceptOption, choiceOption, collect, type RunBody, yesOption } from '../../verbs.ts';
+import {
+  acceptOption,
+  choiceOption,
+  collect,
+  noRestoreOption,
+  restoreOption,
+  type RunBody,
+  yesOption,
+} from '../../verbs.ts';
 import { runOnProject } from './runner-options.ts';
 
 /** Adds `compose run`. */
@@ -42,6 +50,8 @@ export function addRunVerb(compose: Command, run: RunBody): void {
     .option('--quiet-pull', 'do not say what it waits for')
     .addOption(yesOption())
     .addOption(acceptOption())
+    .addOption(restoreOption())
+    .addOption(noRestoreOption())
     .passThroughOptions()
     .action(async (service: string, words: string[], flags: RunFlags) => {
       const { runOneOff } = await import('./run.ts');

@@ -16,6 +16,7 @@ import type { DeployArgs } from '../stack/deploy.ts';
 import { adviseOnLostStart, followRelease } from '../stack/follow.ts';
 import { onlyServices } from '../stack/partial.ts';
 import { prepareProject, type PreparedProject } from '../stack/project.ts';
+import { withOwnVolumes } from '../stack/previews.ts';
 import { getStackPaths } from '../stack/stack-paths.ts';
 import { withLostData } from '../stack/upload-trees.ts';
 import { getStack, type ProjectArgs } from './find-stack.ts';
@@ -50,6 +51,7 @@ export interface RunFlags {
   readonly quietPull?: boolean;
   readonly yes?: boolean;
   readonly accept?: readonly string[];
+  readonly restore?: boolean;
 }
 
 interface RunArgs extends ProjectArgs, Pick<DeployArgs, 'disk' | 'archives' | 'docker'> {
@@ -119,13 +121,14 @@ async function createOneOff(
     const stack = await getStack(context, name, signal);
     const classes = await withLostData(context, name, stack?.PathClasses ?? {}, signal);
     const known = await getStackPaths(context, project, signal);
-    const whole = (): PreparedProject => prepareProject(given, args.disk, classes, known);
+    const whole = (): PreparedProject =>
+      prepareProject(withOwnVolumes(given, stack), args.disk, classes, known);
     return {
       ...args,
       project,
       stack,
       whole,
-      prepared: prepareProject(project, args.disk, classes, known),
+      prepared: prepareProject(withOwnVolumes(project, stack), args.disk, classes, known),
     };
   };
   let loaded = await read();

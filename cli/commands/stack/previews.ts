@@ -22,11 +22,11 @@ export function expiresSeconds(text: string | undefined): number | undefined {
  * Renames the volumes with a fixed `name:` in a preview or a copy, which would else mount those of production.
  * A stack keeps such a volume for good, also after `stack keep`.
  */
-export function withOwnVolumes(
-  project: ComposeProject,
+export function withOwnVolumes<Project extends ComposeProject>(
+  project: Project,
   { Volumes = [], Services = [], Preview }: Partial<Stack> = {},
   flags: { readonly expires?: string; readonly dataFrom?: string } = {},
-): ComposeProject {
+): Project {
   const { model } = project;
   const isApart = (Preview ?? flags.expires ?? flags.dataFrom) !== undefined;
   const volumes = Object.entries(model.volumes ?? {}).map(([key, volume]) => {
