@@ -127,7 +127,7 @@ export async function runShoal(
   if (verb === undefined) throw new Error(`the simulator lacks "shoal ${words.join(' ')}"`);
   world.trace.add('user', `$ shoal ${words.join(' ')}`);
   world.count(`shoal ${verb}`);
-  const terminal = new Terminal(world, api, session);
+  const terminal = new Terminal(world, api, session, words);
   const args = {
     ...projectPorts(session, world.shipping?.laptop),
     options: {},
@@ -161,7 +161,12 @@ class Terminal {
   readonly #shown: Session['shown'];
   #isClosed = false;
 
-  constructor(world: World, api: DaemonApi, { answer, shown, vanishesAfter = Infinity }: Session) {
+  constructor(
+    world: World,
+    api: DaemonApi,
+    { answer, shown, vanishesAfter = Infinity }: Session,
+    words: readonly string[],
+  ) {
     this.#world = world;
     this.#shown = shown;
     const { clock } = world;
