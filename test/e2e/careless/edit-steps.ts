@@ -34,7 +34,7 @@ export function editSteps(cluster: Cluster): void {
     expect(refused.code).not.toBe(0);
     expect((await cluster.container('edits_app')).id).toBe(before.id);
     expect(await show('/conf/app.ini /conf/app.db')).toBe('mine\nrows');
-    await run(`shoal deploy ${/--accept files\/[\w.-]*\w/.exec(refused.stdout)?.[0]}`);
+    await run(`shoal deploy --yes ${/--accept files\/[\w.-]*\w/.exec(refused.stdout)?.[0]}`);
     expect(await show('/conf/app.db /conf/.app.db.kept-*')).toBe('2\nrows');
     await run('shoal stack rm --volumes --yes edits');
   });
