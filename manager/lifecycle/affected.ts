@@ -39,9 +39,10 @@ export function tasksRegroupedBy(view: StoreView, event: StoreEvent): readonly T
     .filter(({ nodeId }) => !isOpen(view.node(nodeId)));
 }
 
-/** The tasks on drained nodes, if the event may end a release or a job for which their drain waits. */
+/** The tasks on drained nodes, if the event may end a release or a job for which their drain waits, or gives up a database in a container. */
 export function tasksFreedBy(view: StoreView, event: StoreEvent): readonly TaskRow[] {
-  const nodes = mayEndWork(event) ? view.nodes().filter(isPatientDrain) : [];
+  const mayFree = mayEndWork(event) || event.table === Table.acceptedRisks;
+  const nodes = mayFree ? view.nodes().filter(isPatientDrain) : [];
   return nodes.flatMap(({ id }) => view.tasksOfNode(id).filter(isLive));
 }
 

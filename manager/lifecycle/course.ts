@@ -9,7 +9,8 @@ import { isLive, isPlaced, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { awaitsGroup } from '../volumes/rules/group-node.ts';
 import { isExcludedBy, isUnfit } from './fitness.ts';
-import { hasOtherNode, restartsInPlace } from './in-place.ts';
+import { hasOtherNode, keepsContainer, restartsInPlace } from './in-place.ts';
+import { keptDatabase } from './kept-database.ts';
 import { mayMigrate, tieOf, type Tie } from './tie.ts';
 import { healthOf, isStalled } from './node-health.ts';
 import { isSticky } from './sticky-node.ts';
@@ -27,14 +28,14 @@ import { haveDied } from '../specs/dead-tasks.ts';
 export type NodeLoss = 'gone' | 'down' | 'drained' | 'unfit' | 'volume' | 'reboot';
 
 /**
- * - `stay`: nothing is in the task's way, or with `work` a drain waits for a release or a job.
+ * - `stay`: nothing is in the task's way, or with `work` a drain waits for a release or a job. With `database`, its container holds one.
  * - `restartHere`: the container does not run now, and its node will start it again.
  * - `wait`: the node is of no use to the task, which keeps its place all the same. Meanwhile the move decider
  *   starts a stand-in for a `suspect` or `dead` one, and looks for a healthy node for an `impaired` one.
  * - `replace`: the task ends, and the restart policy decides on a successor.
  */
 export type Course =
-  | { readonly action: 'stay'; readonly cause: 'none' | 'home' | 'stopsLast' | 'work' }
+  | { readonly action: 'stay'; readonly cause: 'none' | 'home' | 'stopsLast' | 'work' | 'database' }
   | { readonly action: 'restartHere'; readonly cause: 'reboot' | 'onlyNode' }
   | {
       readonly action: 'wait';
@@ -55,6 +56,7 @@ type Row = readonly [Course, applies: (one: Case) => boolean];
 const table: readonly Row[] = [
   [{ action: 'stay', cause: 'stopsLast' }, (one) => !isDown(one.node) && stopsLast(one)],
   [{ action: 'restartHere', cause: 'reboot' }, (one) => hasStarted(one) && sleepsForReboot(one)],
+  [{ action: 'stay', cause: 'database' }, staysForDatabase],
   [
     { action: 'replace', cause: 'reboot' },
     ({ view, node, task, tie }) => tie.writes && isPlaced(task) && isRebooting(view, node),
@@ -112,7 +114,7 @@ export function needsStandIn(view: StoreView, task: TaskRow): boolean {
 export function isParked(view: StoreView, task: TaskRow): boolean {
   if (task.slot !== 0) return false;
   const { action, cause } = courseOf(view, task);
-  if (cause === 'suspect' || cause === 'stopsLast' || cause === 'work') return true;
+  if (['suspect', 'stopsLast', 'work', 'database'].includes(cause)) return true;
   return action === 'restartHere' && task.reportedState === TaskState.running;
 }
 
@@ -137,7 +139,17 @@ function isKeptForWork({ view, task, node }: Case): boolean {
 
 function sleepsForReboot(one: Case): boolean {
   const { view, task, node } = one;
-  return isRebooting(view, node) && restartsInPlace(view, task) && waitsForReboot(one);
+  if (!isRebooting(view, node)) return false;
+  if (keptDatabase(view, task)) return keepsContainer(view, task);
+  return restartsInPlace(view, task) && waitsForReboot(one);
+}
+
+/** Only a node that keeps the container can bring its database back after an outage. */
+function staysForDatabase(one: Case): boolean {
+  const { view, task, node, tie } = one;
+  if (tie.home === 'displaced' || keptDatabase(view, task) === undefined) return false;
+  if (isDown(node) && !keepsContainer(view, task)) return false;
+  return isDrained(one) || breaksConstraints(one);
 }
 
 function waitsForReboot({ view, task, tie }: Case): boolean {

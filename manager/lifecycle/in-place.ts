@@ -6,6 +6,7 @@ import { hasFeature, nodeHasFeature } from '../store/levels.ts';
 import type { TaskRow } from '../store/rows.ts';
 import { isLive, isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
+import { keptDatabase } from './kept-database.ts';
 import { tieOf } from './tie.ts';
 import { ComposeLabel } from '../../common/pure/labels.ts';
 import { hasBehaviour } from '../specs/behaviours.ts';
@@ -41,9 +42,9 @@ export function keepsContainer(view: StoreView, task: TaskRow): boolean {
   );
 }
 
-/** False when a replacement could only run on the task's own node, and would lose the container's files for nothing. */
+/** False when a replacement could only run on the task's own node, and would lose the container's files for nothing, or would lose a database. */
 export function hasOtherNode(view: StoreView, task: TaskRow): boolean {
-  if (task.slot === 0 || isKeptByGroup(view, task)) return false;
+  if (task.slot === 0 || isKeptByGroup(view, task) || keptDatabase(view, task)) return false;
   const { spec } = view.service(task.serviceId)?.current ?? task.revision;
   const matches = nodeMatcher(spec.task?.placement?.constraints ?? []);
   const own = view.node(task.nodeId);

@@ -20,6 +20,7 @@ import { isExclusive } from '../volumes/rules/mounts.ts';
 import { hasImageVolumes } from '../volumes/rules/slots.ts';
 import { isLeftBehind } from '../volumes/rules/standby/fenced.ts';
 import { nodeLoss } from './course.ts';
+import { keptDatabase } from './kept-database.ts';
 import { tieOf } from './tie.ts';
 import { mustStayUp } from '../specs/serving.ts';
 import { isDeployed } from '../specs/deployed.ts';
@@ -59,6 +60,8 @@ export function whyNoOverlap(view: StoreView, task: TaskRow): string | undefined
  */
 export function whyNeverMoved(view: StoreView, service: ServiceRow): string | undefined {
   if (isGrouped(view, service)) return 'placement group';
+  if (view.tasksOfService(service.id).some((task) => keptDatabase(view, task)))
+    return 'a database in its container';
   return whyNoExtraTask(view, service) ?? firstMountOf(service.current.spec);
 }
 

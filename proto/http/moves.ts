@@ -34,6 +34,8 @@ export interface DrainedTask {
   readonly State: 'active' | 'stopping' | 'stopped' | 'unknown';
   /** Present while the drain keeps this last serving replica because its replacement cannot start. Says why. */
   readonly Obstacle?: string | undefined;
+  /** Present if the container holds a database, and therefore stays on the node. Says so, with the command that ends that. */
+  readonly Stays?: string | undefined;
   /** The release or job for which a drain keeps the task, or would keep it. */
   readonly Awaits?: string | undefined;
   /** The newest task that was created in the same slot after this one. */

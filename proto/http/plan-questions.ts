@@ -21,7 +21,6 @@ export const questionKinds = {
   volume: 'explicit',
   paths: 'explicit',
   server: 'explicit',
-  replicas: 'explicit',
   origin: 'explicit',
   open: 'explicit',
   rerun: 'explicit',

@@ -104,14 +104,16 @@ export class NodeReboot {
   /** The tasks that wait for the node stop last, so that they are down for little more than the reboot. */
   async #drain(state: RebootState): Promise<void> {
     const [roll, node] = [this.#roll, this.#node];
+    let tasks: readonly DrainedTask[] = [];
     await roll.until(async () => {
-      const tasks = await callRoute(roll.context, 'GET /shoal/nodes/:id/drain', node, roll.signal);
+      tasks = await callRoute(roll.context, 'GET /shoal/nodes/:id/drain', node, roll.signal);
       return tasks.flatMap(({ Awaits }) => (Awaits ? `${Awaits} has not ended` : []))[0];
     });
     await this.#untilIdle();
     const wasDrained = state.availability === 'drain';
     if (this.#phase === 'untouched' && !wasDrained) this.#phase = 'draining';
     roll.say(node, 'draining');
+    for (const task of tasks.filter(({ Stays }) => Stays)) roll.say(node, drainProgress(task));
     const stage = isDrainedForReboot(node) ? stateOf(node)?.stage : 'preparing';
     await this.#write({ ...state, stage }, wasDrained ? undefined : 'drain');
     await this.#untilDrained(wasDrained ? 0 : this.#drainDelayMs);

@@ -41,12 +41,13 @@ export async function runNodeDrain(
   const nodeId = (await getNode(context, node, signal))?.ID ?? '';
   const keep = flags.keepVolumes === true;
   const volumes = await DrainVolumes.before(context, { nodeId, keep }, signal);
-  const drain =
-    flags.wait === true ? await Drain.before(context, { nodeId, volumes }, signal) : undefined;
+  const drain = await Drain.before(context, { nodeId, volumes }, signal);
   await changeNode(context, { node: nodeId, edit: (spec) => drainedSpec(spec, keep) }, signal);
-  if (drain !== undefined) context.err(renderDrainPlan(node, drain.tasks));
+  if (flags.wait === true) context.err(renderDrainPlan(node, drain.tasks));
   context.err(renderDrainedVolumes(node, volumes.volumes));
-  if (drain === undefined) {
+  for (const task of drain.tasks.filter(({ Stays }) => Stays))
+    context.err(`${printable(drainProgress(task))}\n`);
+  if (flags.wait !== true) {
     if (!keep && volumes.volumes.length > 0)
       context.err(
         `Keep the node on until "shoal node drain --wait ${printable(node)}" has ended.\n`,
@@ -159,7 +160,7 @@ class Drain {
 
   #checkBlocked(nowMs: number): void {
     const blocked = [
-      ...this.tasks.filter(({ Obstacle }) => Obstacle).map(drainProgress),
+      ...this.tasks.filter((one) => one.Obstacle ?? (isThere(one) && one.Stays)).map(drainProgress),
       ...this.#volumes.volumes.filter(({ Obstacle }) => Obstacle).map(drainedVolumeLine),
     ];
     this.#blockedSinceMs = blocked.length > 0 ? (this.#blockedSinceMs ?? nowMs) : undefined;

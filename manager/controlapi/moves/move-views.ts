@@ -18,6 +18,7 @@ import { isStoppedForReboot } from '../../specs/exits.ts';
 import { isDown } from '../../store/node-status.ts';
 import { drainObstacle } from '../../reports/explain/drain-wait.ts';
 import { courseOf } from '../../lifecycle/course.ts';
+import { whyKept } from '../../lifecycle/kept-database.ts';
 import { awaitedByDrain } from '../../operations/turns.ts';
 
 const stateNames: Readonly<Record<MoveState, RebalanceMove['State']>> = {
@@ -81,6 +82,7 @@ export function drainedTasks(view: StoreView, node: NodeRow): readonly DrainedTa
         ...(courseOf(view, task).cause === 'stopsLast' && { StopsLast: true }),
         State: stateOf(task, node),
         Obstacle: drainObstacle(view, task, view.clusterMs),
+        Stays: whyKept(view, task),
         Awaits:
           isLive(task) && !task.move && !isDown(node)
             ? awaitedByDrain(view, node.id, view.service(task.serviceId))?.title

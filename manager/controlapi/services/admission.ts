@@ -15,7 +15,9 @@ import { secretReads } from '../secrets/secret.ts';
 import { withBackups } from './backups.ts';
 import { withBehaviours } from './behaviours.ts';
 import { changeWarnings } from './change-warnings.ts';
+import { checkContainersKept } from './container-data.ts';
 import { resolveFixedVips } from './fixed-vips.ts';
+import { checkNoFork } from './forks.ts';
 import { checkImageTrusted, isPushed, withPushedImage } from './image.ts';
 import { dormantLabelsOf } from '../../specs/label-sets.ts';
 import { dormantLabelWarning, withoutDormantLabels } from '../validate/dormant-labels.ts';
@@ -103,6 +105,8 @@ export function admitService(
   if (!isBack && parts.role === 'admin' && parts.isImagePending !== true)
     checkImageTrusted(view, request.spec, spec);
   if (!isBack && hasFeature(view, 'stackTokens')) checkVolumesApart(view, spec, before);
+  if (isAlone && !isBack) checkNoFork(view, spec);
+  if (isAlone && row) checkContainersKept(view, row, spec, isBack);
   const write = row
     ? updateWrite(row, spec, isBack ? request.kind : undefined)
     : createWrite(view, id, spec);

@@ -93,7 +93,10 @@ export function planRestore(view: StoreView, target: RestoreTarget): RestorePlan
     consequences.push(
       `The restore waits for ${titlesOf(awaited)}, and then also replaces what was written meanwhile.`,
     );
-  consequences.push(...checkVolumes(view, 'restore', [name]).map(({ text }) => text));
+  for (const { effect, text } of checkVolumes(view, 'restore', [name])) {
+    if (effect === 'refuse' && isInPlace) throw refused(text);
+    consequences.push(text);
+  }
   return { name, node, isInPlace, consequences };
 }
 

@@ -1,6 +1,7 @@
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import { Facet, newServiceScale, Table, type ServiceScale } from '../../../proto/gen/objects.ts';
 import type { ScaleSettings } from '../../../proto/gen/specs.ts';
+import { keptDatabase } from '../../lifecycle/kept-database.ts';
 import {
   noDecision,
   type Budget,
@@ -81,14 +82,17 @@ export class ScaleDecider implements Decider {
     if (isStopped(service.current.spec)) return noDecision;
     budget.spend(1);
     const sleep = { ...time, ...this.#sources, view, service, idleMs: settings.idleMs };
-    const awake = settings.min === 0 && replicas > 0 ? timeAwake(sleep) : undefined;
+    // Neither sleep nor a lower count may delete a database that lies in a container.
+    const isKept = view.tasksOfService(service.id).some((task) => keptDatabase(view, task));
+    const min = isKept ? Math.min(Math.max(settings.min, replicas), settings.max) : settings.min;
+    const awake = min === 0 && replicas > 0 ? timeAwake(sleep) : undefined;
     if (replicas === 0 || (awake !== undefined && awake.restMs <= 0)) {
       this.#memories.delete(key);
       this.#catchUps.delete(key);
       const write = awake ? sleepWrite(sleep, replicas, awake.nodeId) : wakeWrite(sleep);
       return write ? { ...noDecision, sets: [draftOf(service, write)] } : noDecision;
     }
-    const bounds = { ...settings, min: Math.max(1, settings.min) };
+    const bounds = { ...settings, min: Math.max(1, min) };
     const decision = this.#followLoad(view, service, { settings: bounds, replicas }, time);
     return { ...decision, wakeAtMs: decision.wakeAtMs ?? (awake && time.nowMs + awake.restMs) };
   }

@@ -28,7 +28,8 @@ import { isServing, hasCrashed, isKnownToWork, lacksEngine } from '../../specs/s
 import { isInCrashLoop } from '../../orchestrator/restart/backoff.ts';
 import { isFinishedOneShot } from '../../releases/current-condition.ts';
 import { isDown } from '../../store/node-status.ts';
-import { isParked } from '../../lifecycle/course.ts';
+import { courseOf, isParked } from '../../lifecycle/course.ts';
+import { whyKept } from '../../lifecycle/kept-database.ts';
 import { deadlines } from '../../deadlines.ts';
 import { drainObstacle } from '../explain/drain-wait.ts';
 import { nodeNameOf } from '../timeline/names.ts';
@@ -200,6 +201,13 @@ function atMaximum({ service: { current, scale } }: StuckScope): ServiceFinding 
 function blockedDrain({ view, service, clusterMs }: StuckScope): ServiceFinding | undefined {
   const { name } = service.current.spec;
   for (const task of view.tasksOfService(service.id)) {
+    const kept = whyKept(view, task);
+    if (kept && courseOf(view, task).cause === 'database')
+      return {
+        kind: 'drain-blocked',
+        cause: `a task cannot leave ${nodeNameOf(view, task.nodeId)}, because ${kept}`,
+        remedy: 'to keep the data, move it into a volume: see "shoal risk ls"',
+      };
     const sinceMs = task.move?.sinceMs ?? clusterMs;
     const obstacle =
       clusterMs - sinceMs > deadlines.drainReplacementMs && drainObstacle(view, task, clusterMs);

@@ -77,7 +77,7 @@ function seenRisks(view: StoreView, service: ServiceRow): readonly RiskFinding[]
     cause: `service ${spec.name} ${containerCause(found)}`,
     remedy: found.mount
       ? `${walRemedy(found)}; until then, backups need the label shoal.backup.mode=stop`
-      : `dump the data first, because this starts the database empty: ${mountRemedy(view, spec, found.directory)}`,
+      : `dump the data first, because this starts the database empty: ${mountRemedy(view, spec, found.directory)}; until then, or until you accept this risk, the container neither sleeps nor leaves its node`,
   }));
 }
 

@@ -30,6 +30,7 @@ import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { placeOfGroup, type GroupPlace } from '../rules/group-node.ts';
 import { groupsAmong, membersWith, placedTasks } from '../rules/groups.ts';
+import { keptDatabase } from '../../lifecycle/kept-database.ts';
 import { tieOf } from '../../lifecycle/tie.ts';
 import { isLeftBehind } from '../rules/standby/fenced.ts';
 import { mayRegroup } from '../../lifecycle/affected.ts';
@@ -94,7 +95,8 @@ export function followersOf(view: StoreView, { members, nodes }: GroupPlace): re
     // A replacement would run. The kept container follows after its start.
     if (isStopped(service.current.spec)) return [];
     const tasks = placedTasks(view, service).filter(
-      (task) => task.nodeId !== node.id && tieOf(view, task).home === 'free',
+      (task) =>
+        task.nodeId !== node.id && tieOf(view, task).home === 'free' && !keptDatabase(view, task),
     );
     return tasks.length > 0 ? { service, node, tasks } : [];
   });

@@ -1,10 +1,11 @@
 // What the nodes have found in the containers of a service.
-import { asId } from '../../../common/pure/ids.ts';
+import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import { containerPathOf } from '../../../common/pure/image-volumes.ts';
 import type { SeenDatabase } from '../../../proto/gen/objects.ts';
 import type { Mount, ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { ServiceRow } from '../../store/rows.ts';
+import { isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { disposablePaths } from './slots.ts';
 
@@ -18,10 +19,27 @@ export interface ContainerDatabase {
 }
 
 export function seenDatabases(view: StoreView, serviceId: string): readonly SeenDatabase[] {
-  return view.tasksOfService(asId<'service'>(serviceId)).flatMap(({ id, nodeId }) => {
-    const all = view.node(nodeId)?.status.description?.volumes?.databases ?? [];
-    return all.filter(({ taskId }) => taskId === id);
+  return view.tasksOfService(asId<'service'>(serviceId)).flatMap((task) => {
+    const all = view.node(task.nodeId)?.status.description?.volumes?.databases ?? [];
+    return all.filter(
+      ({ taskId, isServer }) => taskId === task.id && (isServer || !isTerminal(task)),
+    );
   });
+}
+
+/** Adds the files that the node has reported earlier in containers that still exist. A daemon that has just started has searched none yet. */
+export function withEarlierFiles(
+  view: StoreView,
+  nodeId: NodeId,
+  reported: readonly SeenDatabase[],
+): readonly SeenDatabase[] {
+  const known = new Set(reported.filter(({ isServer }) => !isServer).map(({ taskId }) => taskId));
+  const earlier = view.node(nodeId)?.status.description?.volumes?.databases ?? [];
+  const kept = earlier.filter(({ taskId, isServer }) => {
+    const task = view.task(asId<'task'>(taskId));
+    return !isServer && !known.has(taskId) && task !== undefined && !isTerminal(task);
+  });
+  return [...reported, ...kept];
 }
 
 /** Leaves out what `spec` declares disposable. */
@@ -29,8 +47,9 @@ export function containerDatabases(
   view: StoreView,
   { id, current }: ServiceRow,
   spec: ServiceSpec = current.spec,
+  seen: readonly SeenDatabase[] = seenDatabases(view, id),
 ): readonly ContainerDatabase[] {
-  const files = isJobSpec(spec) ? [] : seenDatabases(view, id).filter(({ isServer }) => !isServer);
+  const files = isJobSpec(spec) ? [] : seen.filter(({ isServer }) => !isServer);
   const mounts = current.spec.task?.container?.mounts ?? [];
   return [...new Map(files.map(({ path, database }) => [path, database]))]
     .filter(([path]) => !disposablePaths(spec).some((one) => isAtOrBelow(path, one)))

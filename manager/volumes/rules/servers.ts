@@ -44,8 +44,7 @@ export function candidatesOf(
   serviceId: string = '',
 ): readonly Candidate[] {
   const { image = '', env = [], mounts = [] } = spec.task?.container ?? {};
-  if (isJobSpec(spec) || replicasAtMost(spec) === 0 || runsOnlyTools(image, wordsOf(spec)))
-    return [];
+  if (isJobSpec(spec) || replicasAtMost(spec) === 0 || runsNoServer(spec)) return [];
   const servers =
     serviceId === '' ? [] : seenDatabases(view, serviceId).filter(({ isServer }) => isServer);
   const targets = mounts.map(({ target }) => containerPathOf(target)).toSorted();
@@ -70,6 +69,11 @@ export function candidatesOf(
         seenAt: seen?.path,
       };
     });
+}
+
+/** True for a service that runs only file tools and clients. */
+export function runsNoServer(spec: ServiceSpec): boolean {
+  return runsOnlyTools(spec.task?.container?.image ?? '', wordsOf(spec));
 }
 
 /** The most certain rivalry between the candidates of two services. */

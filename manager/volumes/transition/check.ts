@@ -8,7 +8,7 @@ import { previewVolumes } from './preview-volumes.ts';
 import { previewServers, secondServers } from './second-server.ts';
 import type { Finding, Rule, Transition } from './transition.ts';
 import { unsharedVolumes } from './unshared.ts';
-import { containerData } from './container-data.ts';
+import { containerData, stoppedContainers } from './container-data.ts';
 import { partialMoves, partialRestores } from './relocation.ts';
 import { knownImages } from '../../releases/data-record.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -31,8 +31,8 @@ const rules: readonly Rule[] = [
 
 /** A move or a restore changes no spec. */
 const volumeRules: Partial<Record<Transition['kind'], readonly Rule[]>> = {
-  move: [partialMoves],
-  restore: [partialRestores],
+  move: [partialMoves, stoppedContainers],
+  restore: [partialRestores, stoppedContainers],
 };
 
 /** Says what a change would do to data. Nothing but a second writer blocks an automatic rollback. */

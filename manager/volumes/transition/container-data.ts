@@ -1,23 +1,56 @@
-import { containerCause, containerDatabases } from '../rules/seen-databases.ts';
-import { replicasAtMost } from '../rules/writers.ts';
-import type { Finding, Transition } from './transition.ts';
-import { riskId } from '../../../proto/http/risks.ts';
+// Changes that would delete a database which lies in a container.
+import { isExcludedBy } from '../../lifecycle/fitness.ts';
+import { acceptCommand, mayLoseContainers, whyKept } from '../../lifecycle/kept-database.ts';
 import { mountsOf } from '../../releases/data-record.ts';
-import { Table } from '../../../proto/gen/objects.ts';
+import { joinedServiceIds } from '../../specs/shares.ts';
+import { isLive } from '../../store/task-state.ts';
+import { containerCause, containerDatabases } from '../rules/seen-databases.ts';
+import { tasksMounting, volumeRow } from '../rules/users.ts';
+import { replicasAtMost } from '../rules/writers.ts';
+import type { Finding, ServiceChange, Transition } from './transition.ts';
 
 /** Repeats the risk of a database in a container, and asks before that container goes. It may be a cache, so nothing is refused. */
-export function* containerData({ view, services }: Transition): Iterable<Finding> {
-  for (const { name: service, before, spec, restarts, action } of services) {
-    const accepted = view.row(Table.acceptedRisks, riskId('database-no-volume', spec.name));
-    const mayBeLost = accepted?.spec.instance === before?.id;
-    const shrinks = before && replicasAtMost(spec) < replicasAtMost(before.current.spec);
-    for (const found of before ? containerDatabases(view, before, spec) : []) {
+export function* containerData(transition: Transition): Iterable<Finding> {
+  const { view, services } = transition;
+  for (const change of services) {
+    const { name: service, before, spec } = change;
+    if (before === undefined) continue;
+    for (const found of containerDatabases(view, before, spec)) {
       const { database, path, directory, mount } = found;
-      if (mount === undefined && !mayBeLost && (restarts || shrinks || action === 'remove')) {
-        const text = `${service} will LOSE the ${database} data in ${path}, which lies in its container. To keep it, first stop the service, copy ${directory} into the project with "shoal compose cp", and mount that copy.`;
+      if (!mount && !mayLoseContainers(view, before) && endsContainers(transition, change)) {
+        const text = `${service} will LOSE the ${database} data in ${path}, which lies in its container. To keep it, first stop the service, copy ${directory} into the project with "shoal compose cp", and mount that copy. If it may always be lost, run "${acceptCommand(spec.name)}".`;
         yield { effect: 'ask', id: `container/${service}/${path}`, service, text };
       } else if (!mount || mountsOf(spec).some(({ target }) => target === mount.target))
         yield { effect: 'warn', service, text: `it ${containerCause(found)}: see "shoal risk ls"` };
     }
   }
+}
+
+/** Refuses a move or a restore, because it replaces the containers that mount the volumes. */
+export function* stoppedContainers({ view, volumes = [] }: Transition): Iterable<Finding> {
+  const text = volumes
+    .flatMap((name) => tasksMounting(view, name, volumeRow(view, name)?.home.nodeId ?? ''))
+    .map((task) => whyKept(view, task))
+    .find(Boolean);
+  if (text !== undefined) yield { effect: 'refuse', service: '', text };
+}
+
+/** A container also goes with one whose namespaces it shares, and when new constraints exclude its node. */
+function endsContainers({ view, services }: Transition, change: ServiceChange): boolean {
+  const { before, spec, action } = change;
+  if (before === undefined) return false;
+  const ids = [change.id, ...joinedServiceIds(view, spec)];
+  const nodes = view
+    .tasksOfService(before.id)
+    .filter(isLive)
+    .flatMap(({ nodeId }) => view.node(nodeId) ?? []);
+  return (
+    action === 'remove' ||
+    services.some(({ id, restarts }) => restarts && ids.includes(id)) ||
+    replicasAtMost(spec) < replicasAtMost(before.current.spec) ||
+    nodes.some(
+      (node) =>
+        isExcludedBy({ ...before.current, spec }, node) && !isExcludedBy(before.current, node),
+    )
+  );
 }

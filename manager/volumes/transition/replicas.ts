@@ -25,7 +25,7 @@ import { isJobSpec } from '../../store/job.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { membersOf, type Finding, type ServiceChange, type Transition } from './transition.ts';
-import { candidatesOf } from '../rules/servers.ts';
+import { candidatesOf, runsNoServer } from '../rules/servers.ts';
 
 /** Refuses a second task on a database. What runs already is only warned about, unless the project changes that service. */
 export function* extraReplicas(transition: Transition): Iterable<Finding> {
@@ -51,24 +51,17 @@ function commonWriters({ view, kind }: Transition, change: ServiceChange): reado
   const { name: service, action, spec, before, volumeFacts } = change;
   const isChanged = action !== 'unchanged' && action !== 'restart';
   const known = knownDatabases(view, change);
-  const risk = isAllowed(change) ? undefined : databaseRisk(view, spec, known);
+  const isHarmless = isAllowed(change) || (known.size === 0 && runsNoServer(spec));
+  const risk = isHarmless ? undefined : databaseRisk(view, spec, known);
   if (risk === undefined)
     return isChanged ? sharingNotes(change).map((text) => ({ effect: 'warn', service, text })) : [];
   const isOld = kind !== 'deploy' && before && !addsRisk(view, spec, before.current.spec);
   const hint = volumeFacts || kind !== 'deploy' ? '' : ' (if it is set, upgrade the shoal command)';
   const text = risk + hint;
   if (!isChanged || isOld) return [{ effect: 'warn', service, text }];
-  // Outside a release there is no plan that could ask or warn.
-  if (known.size === 0 && kind !== 'update')
-    return [
-      {
-        effect: 'ask',
-        id: `replicas/${service}`,
-        service,
-        text: `If ${service} is a database, ${text}.`,
-      },
-    ];
-  return [{ effect: 'refuse', service, text, isSecondWriter: !hasSeparateCopies(spec) }];
+  // A path alone is reason enough to refuse a change, but not to block the way back from a failed one.
+  const isSecondWriter = known.size > 0 && !hasSeparateCopies(spec);
+  return [{ effect: 'refuse', service, text, isSecondWriter }];
 }
 
 /** By source: the databases for which there is more evidence than a path. */

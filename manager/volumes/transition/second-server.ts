@@ -54,7 +54,7 @@ export function* secondServers(transition: Transition): Iterable<Finding> {
 }
 
 function* findingsOf(
-  { view, stack }: Transition,
+  { view, stack, kind }: Transition,
   [{ name: service }, other]: readonly [ServiceChange, ServiceChange],
   { database, volume, isCertain }: Rivalry,
   old: Rivalry | undefined,
@@ -71,13 +71,12 @@ function* findingsOf(
     else if (other.action !== 'remove') yield { effect: 'warn', service, text };
   } else if (old === undefined) {
     const text = `If both ${service} and ${other.name} run a server on ${data}, they can destroy it: ${remedy}.`;
-    yield {
-      effect: 'ask',
-      // A stack token must not learn the other service's name, and no id is masked.
-      id: `server/${service}/${volume}`,
-      service,
-      text,
-    };
+    // A stack token must not learn the other service's name, and no id is masked.
+    const id = `server/${service}/${volume}` as const;
+    // Outside a release there is no plan that could ask.
+    yield kind === 'update'
+      ? { effect: 'refuse', service, text }
+      : { effect: 'ask', id, service, text };
   }
 }
 

@@ -50,7 +50,8 @@ export function evidenceSteps(cluster: Cluster): void {
       await cluster.must('shoal stack rm --yes public');
     });
 
-    sqliteSteps(cluster);
+    mountedSqliteStep(cluster);
+    bareSqliteStep(cluster);
   });
 }
 
@@ -62,7 +63,9 @@ async function restartDaemon(cluster: Cluster, host): Promise<void> {
   await sleep(10_000);
 }
 
-function sqliteSteps(cluster: Cluster): void {
+const app = { command: holding('/data/app.db') };
+
+function sqliteOn(cluster: Cluster) {
   const sql = (stack: string, text: string) =>
     cluster.exec(
       `${stack}_app`,
@@ -73,8 +76,11 @@ function sqliteSteps(cluster: Cluster): void {
     sql(stack, `${'insert into t values (1);'.repeat(20)} select count(*) from t`);
   const expectRisk = async (text: string) =>
     await expect.poll(() => cluster.must('shoal risk ls'), patience).toContain(text);
-  const app = { command: holding('/data/app.db') };
+  return { sql, add20, expectRisk };
+}
 
+function mountedSqliteStep(cluster: Cluster): void {
+  const { sql, add20, expectRisk } = sqliteOn(cluster);
   test('a mounted SQLite file keeps its log through an update, a move, an export and a backup', async () => {
     const must = (line: string) => cluster.must(line, 'wal');
     const mounted = { ...app, volumes: ['./app.db:/data/app.db'] };
@@ -119,24 +125,36 @@ function sqliteSteps(cluster: Cluster): void {
     expect(await sql('wal', 'pragma integrity_check; select count(*) from t')).toBe('ok\n100');
     await must('shoal stack rm --volumes --yes wal');
   }, 400_000);
+}
 
+function bareSqliteStep(cluster: Cluster): void {
+  const { add20, expectRisk } = sqliteOn(cluster);
   test('a database outside every volume is a risk, whose remedy keeps its rows', async () => {
     await writeApp(cluster, 'bare', app);
     await cluster.must('shoal deploy --yes', 'bare');
     await add20('bare');
     await expectRisk('keeps SQLite data in /data/app.db, outside every volume');
     await writeApp(cluster, 'bare', { ...app, environment: { VERSION: '2' } });
-    expect(await cluster.refusal('shoal deploy', 'bare')).toContain('confirm with --yes');
-    const { host } = await cluster.container('bare_app');
+    const accept = '--accept container/app//data/app.db';
+    expect(await cluster.refusal('shoal deploy --yes', 'bare')).toContain(accept);
+    expect(await cluster.refusal('shoal service update --force bare_app')).toContain('LOSE');
+    const { host, id } = await cluster.container('bare_app');
+    expect(await cluster.must(`shoal node drain ${host.name} 2>&1`)).toContain(
+      'bare_app.1: stays on the node',
+    );
+    await restartDaemon(cluster, host);
+    await cluster.expectProblem('drain-blocked', '/data/app.db');
+    await cluster.must(`shoal node update --availability active ${host.name}`);
+    expect((await cluster.container('bare_app')).id).toBe(id);
     await cluster.must('shoal compose stop; shoal compose cp app:/data data', 'bare');
     // A new daemon has never seen the container run.
     await restartDaemon(cluster, host);
     await expectRisk('keeps SQLite data in /data/app.db, outside every volume');
     await writeApp(cluster, 'bare', { ...app, volumes: ['./data:/data'] });
-    expect(await cluster.must('shoal compose up -d --yes 2>&1', 'bare')).toContain(
+    expect(await cluster.must(`shoal compose up -d --yes ${accept} 2>&1`, 'bare')).toContain(
       'LOSE the SQLite data',
     );
     expect(await add20('bare')).toBe('40');
     await cluster.must('shoal stack rm --volumes --yes bare');
-  });
+  }, 300_000);
 }

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 
 import { outputOf } from '../lib/clients.ts';
 import { patience, type Cluster } from '../lib/project-cluster.ts';
+import { writeApp } from './projects.ts';
 
 /** Actions that would put a second writer on a database. */
 export function writerSteps(cluster: Cluster): void {
@@ -17,6 +18,27 @@ export function writerSteps(cluster: Cluster): void {
   test('service scale starts no second server', async () => {
     expect(await cluster.refusal('shoal service scale books_db=2')).toMatch(/exclusive|PostgreSQL/);
     expect(await cluster.containers('books_db')).toHaveLength(1);
+  });
+
+  test("the user's own PostgreSQL image gets no second replica", async () => {
+    const volumes = ['data:/var/lib/postgresql/data'];
+    await writeApp(cluster, 'own', { volumes, deploy: { replicas: 2 } }, { data: {} });
+    expect(await cluster.refusal('shoal deploy --yes', 'own')).toContain(
+      '2 replicas would all write to the PostgreSQL data',
+    );
+  });
+
+  test('service scale does not fork a volume with data', { tags: ['long'] }, async () => {
+    const flags = '--name forked --mount src=forked,dst=/files --update-monitor 100ms';
+    await cluster.must(`shoal service create ${flags} ${cluster.registry}/sqlite`);
+    await cluster.exec('forked', 'echo kept >/files/letter');
+    const said = await cluster.refusal('shoal service scale forked=2');
+    await cluster.must(/"(shoal [^"]*=shared[^"]*)"/.exec(said)?.[1] ?? said);
+    const seen = (await cluster.containers('forked')).map(async ({ host, id }) =>
+      outputOf(await host.dockerOfEngine('exec', id, 'cat', '/files/letter')),
+    );
+    expect(await Promise.all(seen)).toEqual(['kept', 'kept']);
+    await cluster.must('shoal service rm forked');
   });
 
   test('docker compose run is refused, and down leaves the stack alone', async () => {

@@ -53,7 +53,7 @@ test.each([
   const rig = new HomesRig(level);
   const constraints = [`node.id==${node}`];
   rig.create('db', { constraints });
-  rig.change('db', { replicas: 2, constraints });
+  rig.changeWhileEmpty('db', { replicas: 2, constraints });
   const task = rig.view.tasksOfService(rig.serviceNamed('db').id).find((one) => one.slot === slot);
   expect(whyUnplaced(task, rig.view).explanationCode).toBe(stored);
   expect(taskCode(task, rig.view)).toBe(code);

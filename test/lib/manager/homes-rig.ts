@@ -117,6 +117,17 @@ export class HomesRig extends DeciderRig {
     return change.result;
   }
 
+  /** Changes a service before its first write to `data`, when Shoal still accepts further replicas. */
+  changeWhileEmpty(name, options) {
+    const { nodeId } = this.volume()?.home ?? {};
+    const copy = nodeId && copyOn(this.view.node(nodeId), 'data');
+    if (copy) this.copy(nodeId, 'data', { ...copy, empty: true });
+    const warnings = this.change(name, options);
+    if (copy) this.copy(nodeId, 'data', copy);
+    this.run();
+    return warnings;
+  }
+
   rollBack(name) {
     const { id, current } = this.serviceNamed(name);
     this.fixture.change(admit(this.view, { kind: 'rollback', ref: id, version: current.version }));

@@ -92,6 +92,8 @@ export class VolumeClient {
     const most = Version === undefined && hasPerNodeSlots(name, shape) ? 1 : Infinity;
     const body = volumeServiceBody(name, { ...shape, replicas: Math.min(shape.replicas, most) });
     const answer = await this.#write('POST', `/services/${path}`, body);
+    const mayFork = hasPerNodeSlots(name, shape) && shape.replicas > 1;
+    if (mayFork && answer?.text.includes('further replicas') === true) return;
     if (answer?.status === 400) this.#world.fail('API', `${name} was refused: ${answer.text}`);
   }
 

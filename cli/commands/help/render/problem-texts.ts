@@ -56,7 +56,7 @@ const services: Texts = {
   'out-of-memory':
     "A service's container, or a process in it, was [killed for lack of memory](../guides/memory.md). The problem ends 10 minutes after the last kill was reported, and a new deploy does not end it sooner. If you remove the service, it ends after 2 minutes.",
   'drain-blocked':
-    "A [drain](../guides/nodes.md#draining-a-node) has waited for over a minute, because a service's last serving replica runs on the drained node and its replacement cannot start. The old replica keeps serving.",
+    "A [drain](../guides/nodes.md#draining-a-node) has waited for over a minute, because a service's last serving replica runs on the drained node and its replacement cannot start. The old replica keeps serving. A task whose [container holds a database](volumes.md#databases-in-a-container) stays too, also if its constraints exclude the node.",
   'scale-at-maximum':
     'An [autoscaled](../guides/autoscaling.md) service needs more replicas than `scale.max` allows. The problem ends once the replicas have been enough for the time in `scale.down_after`.',
   'global-service-empty':

@@ -72,10 +72,6 @@ export const questionTexts: readonly PlanQuestion[] = [
     "Two services write to one volume, and its mount path looks like a database's directory. If [both run a database server](volumes.md#one-server-for-a-database), they can destroy the data.",
   ),
   planQuestion(
-    'replicas/SERVICE',
-    "A service gets several replicas, and one of its mount paths looks like a database's directory. If the service is a database, [a second replica damages or splits its data](../guides/volumes.md#second-writers).",
-  ),
-  planQuestion(
     'origin',
     'The project is named after its folder, and a stack of that name was deployed from another git remote or folder. The deploy would take over that stack, or the volumes that it has left. To keep the two apart, name the project with `-p` or `name:`.',
   ),

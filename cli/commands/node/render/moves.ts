@@ -30,9 +30,11 @@ function describeMove({ Service, Slot, From, To }: RebalanceMove): string {
 
 /** Renders what a drain is going to do with the node's tasks. */
 export function renderDrainPlan(node: string, tasks: readonly DrainedTask[]): string {
-  const orderOf = ({ StopsFirst, Awaits }: DrainedTask): string =>
-    (Awaits ? `waits for ${Awaits}, then ` : '') +
-    (StopsFirst === '' ? 'stops once its replacement runs' : `stops first (${StopsFirst})`);
+  const orderOf = ({ StopsFirst, Awaits, Stays }: DrainedTask): string => {
+    if (Stays) return 'stays';
+    const order = StopsFirst ? `stops first (${StopsFirst})` : 'stops once its replacement runs';
+    return Awaits ? `waits for ${Awaits}, then ${order}` : order;
+  };
   return printableLines([
     `${node}: ${counted(tasks.length, 'task')}`,
     ...tasks.map((task) => `  ${task.Name} ${orderOf(task)}`),
@@ -52,7 +54,9 @@ export function drainedVolumeLine({ Name, Services, Text }: DrainedVolume): stri
 }
 
 /** Describes the progress of one task, such as `web.2: stopping, replacement running on n4`. */
-export function drainProgress({ Name, State, Replacement, Obstacle, Awaits }: DrainedTask): string {
+export function drainProgress(task: DrainedTask): string {
+  const { Name, State, Replacement, Obstacle, Awaits, Stays } = task;
+  if (Stays) return `${Name}: stays on the node, because ${Stays}`;
   if (Awaits) return `${Name}: waiting for ${Awaits}`;
   if (Obstacle !== undefined)
     return `${Name}: keeps running as the last serving replica: ${Obstacle}`;

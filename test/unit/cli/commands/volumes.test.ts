@@ -325,6 +325,14 @@ describe('node drain', () => {
     });
   };
 
+  test('names a task that stays for its database, also without --wait', async () => {
+    const { err } = await drain(
+      {},
+      { tasks: [[{ ...task, Stays: 'it has data' }]], volumes: [[]] },
+    );
+    expect(err).toBe('db.1: stays on the node, because it has data\n');
+  });
+
   test('waits for a move that takes longer than a replacement may be pending', async () => {
     const busy = Array.from({ length: 30 }, () =>
       volume('moves', { Busy: moving({ State: 'stopping' }) }),
@@ -377,7 +385,10 @@ describe('node drain', () => {
 
   test('without the flag it removes the label', async () => {
     const Labels = { zone: 'eu', 'shoal.keep-volumes': 'true' };
-    const { out, err, posts } = await drain({}, { volumes: [volume('moves')], Labels });
+    const { out, err, posts } = await drain(
+      {},
+      { tasks: [[]], volumes: [volume('moves')], Labels },
+    );
     expect([out, err, posts[0].Labels]).toEqual([
       'n1\n',
       'n1: 1 volume\n  pg (db) moves\nKeep the node on until "shoal node drain --wait n1" has ended.\n',

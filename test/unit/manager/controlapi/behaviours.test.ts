@@ -86,7 +86,7 @@ describe('shoal.ports.address', () => {
     rig.create('db', options);
     rig.nodeDescription('n3', { capabilities: ['labels'] });
     expect(() => rig.create('other', options)).toThrow('upgrade or remove the node n3');
-    rig.change('db', { ...options, replicas: 3 });
+    rig.changeWhileEmpty('db', { ...options, replicas: 3 });
     expect(rig.running('db').toSorted()).toEqual(['1@n1', '2@n2']);
   });
 

@@ -19,6 +19,8 @@ import {
   newClusterLifecycle,
   newNetwork,
   TaskState,
+  newSeenDatabase,
+  newVolumeInventory,
   UpdateState,
 } from '../../../../proto/gen/objects.ts';
 import {
@@ -387,6 +389,15 @@ describe('scale to zero', () => {
     expect(bench.counts).toEqual([1]);
     await bench.load(5, 0);
     expect(bench.counts).toEqual([1, 0]);
+  });
+
+  test('stays awake while its container holds a database', async () => {
+    const bench = await Rig.start(nap);
+    const [{ id: taskId, nodeId }] = live(bench);
+    const databases = [newSeenDatabase({ taskId, database: 'SQLite', path: '/app/a.db' })];
+    bench.rig.nodeDescription(nodeId, { volumes: newVolumeInventory({ databases }) });
+    await bench.load(60, 0);
+    expect(bench.counts).toEqual([1]);
   });
 
   test('wakes and stays awake for a node that cannot hold requests', async () => {

@@ -49,6 +49,15 @@ function scale(rig, name, replicas) {
   return admit(rig.view, { kind: 'update', ref, version, spec: withReplicas(spec, replicas) });
 }
 
+function update(rig, name, change) {
+  const {
+    id: ref,
+    current: { version, spec },
+  } = rig.named(name);
+  const task = { ...spec.task, container: { ...spec.task.container, ...change } };
+  return admit(rig.view, { kind: 'update', ref, version, spec: { ...spec, task } });
+}
+
 /** Leaves the service as 0.3.0 stored it when its policy was a default. */
 function forgetChoice(rig, name) {
   const {
@@ -64,6 +73,7 @@ describe('a known database', () => {
   it.each([
     ['two replicas', { ...db, scale: 2 }, '2 replicas would all write to the PostgreSQL data'],
     ['PGDATA', { ...db, ...at('/x'), environment: { PGDATA: '/x/pg' }, scale: 2 }, 'PostgreSQL'],
+    ['an own image', { ...at(pgdata), scale: 2 }, '2 replicas would all write to the PostgreSQL'],
     ['its image', { ...at('/data'), image: 'host:5000/redis:7', scale: 2 }, 'Redis'],
     [
       'a host path',
@@ -174,10 +184,19 @@ describe('evidence', () => {
     expect(await verdict(await running(db), { db, other })).toMatch(expected);
   });
 
-  it('only asks about replicas if a path alone names a database', async () => {
-    expect(await verdict(new ReleasesRig(), { db: { ...at(pgdata), scale: 2 } })).toBe(
-      'replicas/db explicit',
-    );
+  it('lets replicas of file tools mount the path of a database', async () => {
+    const tools = { ...at(pgdata), command: ['sleep', '1d'], scale: 2 };
+    expect(await verdict(new ReleasesRig(), { tools })).toBe('');
+  });
+
+  it('asks about a possible second server once, and refuses it outside a release', async () => {
+    const rig = await running(db);
+    await rig.deploy({ db, other: at('/backup') }, project);
+    const mounts = rig.named('db').current.spec.task.container.mounts;
+    expect(() => update(rig, 'other', { mounts })).toThrow('run a server on');
+    const options = { Answers: ['server/third/shop_data'] };
+    await rig.deploy({ db, other: at('/backup'), third: at(pgdata) }, { ...project, options });
+    expect(await verdict(rig, { db, third: { ...at(pgdata), user: 'other' } })).toBe('');
   });
 
   it('keeps other stacks and replicas off a server that a node has seen', async () => {
@@ -205,8 +224,8 @@ describe('evidence', () => {
   it('names a database in a container, and asks before that is replaced', async () => {
     const rig = await running({}, { database: 'SQLite', path: '/app/a.db' });
     expect(text((await rig.plan({ db: {} })).Warnings)).toContain('outside every volume');
-    expect(await verdict(rig, { db: { image: 'db:2' } })).toBe('container/db//app/a.db client');
-    expect(await verdict(rig, { db: { scale: 0 } })).toBe('container/db//app/a.db client');
+    expect(await verdict(rig, { db: { image: 'db:2' } })).toBe('container/db//app/a.db explicit');
+    expect(await verdict(rig, { db: { scale: 0 } })).toBe('container/db//app/a.db explicit');
     expect(await verdict(rig, { db: { scale: 2 } })).toBe('');
     const disposable = { image: 'db:2', 'x-shoal': { mounts: { '/app': 'disposable' } } };
     expect(await verdict(rig, { db: disposable })).toBe('');
@@ -214,6 +233,23 @@ describe('evidence', () => {
     const value = newAcceptedRisk({ id: 'database-no-volume:shop_db', spec });
     rig.fixture.change({ ops: [createOp({ kind: 'acceptedRisk', value })] });
     expect(await verdict(rig, { db: { image: 'db:2' } })).toBe('');
+  });
+
+  it('asks before a container with a database is recreated, or must leave its node', async () => {
+    const rig = await running({}, { database: 'SQLite', path: '/app/a.db' });
+    const elsewhere = { deploy: { placement: { constraints: ['node.id==other'] } } };
+    expect(await verdict(rig, { db: elsewhere })).toContain('container/db//app/a.db');
+    const Services = requestOf({ db: {} }).Services.map((one) => ({ ...one, Recreate: true }));
+    expect(await verdict(rig, { db: {} }, { options: { Services } })).toContain(
+      'container/db//app/a.db',
+    );
+  });
+
+  it('keeps a container with a database from a change outside a release', async () => {
+    const rig = await running({}, { database: 'SQLite', path: '/app/a.db' });
+    expect(() => update(rig, 'db', { env: ['A=1'] })).toThrow('shop_db will LOSE the SQLite data');
+    expect(() => scale(rig, 'db', 0)).toThrow('shoal risk accept database-no-volume:shop_db');
+    expect(() => scale(rig, 'db', 2)).not.toThrow();
   });
 
   it('lets a SQLite file move into a mounted directory without a false alarm', async () => {
@@ -225,14 +261,15 @@ describe('evidence', () => {
   });
 
   const expiring = { ...preview, options: { ExpiresSeconds: 3600 } };
+  const borrowing = { ...expiring, volumes: { data: { name: 'shop_data', external: true } } };
   it.each(['scaled to 0', 'down'])('keeps a preview off a database that is %s', async (how) => {
     const rig = await running(store);
     if (how === 'down') await rig.api.stacks.remove(rig.caller, 'shop', false);
     else await rig.deploy({ db: { ...store, scale: 0 } }, project);
     rig.run(1000);
-    expect(await verdict(rig, { db: store }, expiring)).toBe('');
+    expect(await verdict(rig, { db: store }, borrowing)).toBe('');
     report(rig, 'n1', { database: 'Redis', databaseFile: 'dump.rdb' });
-    expect(await verdict(rig, { db: store }, expiring)).toContain('Redis data of the stack shop');
+    expect(await verdict(rig, { db: store }, borrowing)).toContain('Redis data of the stack shop');
     expect(await verdict(rig, { db: store }, { ...project, name: 'heir' })).toBe('');
   });
 

@@ -329,7 +329,9 @@ describe('policies', () => {
   test('scaled by default, the first slot keeps the home and goes last', () => {
     const rig = new HomesRig();
     rig.create('db');
-    expect(rig.change('db', { replicas: 4 })).toEqual([expect.stringMatching(/only replica 1/)]);
+    expect(rig.changeWhileEmpty('db', { replicas: 4 })).toEqual([
+      expect.stringMatching(/only replica 1/),
+    ]);
     expect(rig.running('db').filter((text) => text.endsWith('n1'))).toEqual(['1@n1']);
     rig.nodeSpec('n1', { availability: NodeAvailability.pause });
     rig.report(rig.tasks('db1')[0], TaskState.failed);
@@ -341,7 +343,7 @@ describe('policies', () => {
   test('an extra replica is a problem on another node, and stays off the home', () => {
     const rig = new HomesRig();
     rig.create('db');
-    rig.change('db', { replicas: 2 });
+    rig.changeWhileEmpty('db', { replicas: 2 });
     expect(rig.problems()).toMatchObject([{ Message: expect.stringContaining('other copies') }]);
     for (const id of ['n2', 'n3']) rig.nodeSpec(id, drain);
     rig.run(10_000);
@@ -361,7 +363,9 @@ describe('policies', () => {
 
   test('an extra replica of a database starts nowhere until a label allows it', () => {
     const rig = new HomesRig();
-    rig.create('db');
+    const constraints = ['node.id==n1'];
+    rig.create('db', { constraints });
+    rig.changeWhileEmpty('db', { replicas: 2, constraints });
     rig.copy('n1', 'data', { database: 'PostgreSQL', databaseFile: 'PG_VERSION' });
     expect(rig.change('db', { replicas: 2 })).toEqual([rig.error('db')]);
     expect([rig.running('db'), kinds(rig)]).toEqual([['1@n1'], ['waiting']]);
@@ -406,7 +410,7 @@ describe('policies', () => {
   test('the label shared gathers scaled replicas at the home', () => {
     const rig = new HomesRig();
     rig.create('db');
-    rig.change('db', { replicas: 2 });
+    rig.changeWhileEmpty('db', { replicas: 2 });
     rig.change('db', { replicas: 2, labels: { 'shoal.volumes': 'shared' } });
     rig.run(1000);
     expect(rig.running('db')).toEqual(['1@n1', '2@n1']);
@@ -418,7 +422,7 @@ describe('policies', () => {
     const record = { ...rig.volume().home, state: CopyState.copyIncoming };
     for (const node of ['n2', 'n3']) rig.copy(node, 'data', { record });
     rig.nodeSpec('n1', { availability: NodeAvailability.pause });
-    rig.change('db', { replicas: 2 });
+    rig.changeWhileEmpty('db', { replicas: 2 });
     expect(rig.error('db')).toMatch(/; n2 has an incomplete copy of volume data$/);
     rig.copy('n3', 'data', undefined);
     rig.run(1000);

@@ -1,0 +1,43 @@
+// A database that lies in a task's container, outside every volume. Only a user's consent ends that container.
+import { Table } from '../../proto/gen/objects.ts';
+import { riskId } from '../../proto/http/risks.ts';
+import { deployedStack } from '../specs/deployed.ts';
+import type { ServiceRow, TaskRow } from '../store/rows.ts';
+import { isLive } from '../store/task-state.ts';
+import type { StoreView } from '../store/view.ts';
+import { containerDatabases, type ContainerDatabase } from '../volumes/rules/seen-databases.ts';
+
+/** True once an admin has accepted the risk, and for a preview, whose data expires anyway. */
+export function mayLoseContainers(view: StoreView, { id, current: { spec } }: ServiceRow): boolean {
+  return (
+    view.row(Table.acceptedRisks, riskOf(spec.name))?.spec.instance === id ||
+    deployedStack(view, spec)?.releases.preview !== undefined
+  );
+}
+
+/** The database for which the task keeps its container and its node. */
+export function keptDatabase(view: StoreView, task: TaskRow): ContainerDatabase | undefined {
+  const seen = view.node(task.nodeId)?.status.description?.volumes?.databases ?? [];
+  const own = seen.filter(({ taskId, isServer }) => taskId === task.id && !isServer);
+  const service = own.length > 0 && isLive(task) ? view.service(task.serviceId) : undefined;
+  if (service === undefined || mayLoseContainers(view, service)) return undefined;
+  return containerDatabases(view, service, service.current.spec, own).find(({ mount }) => !mount);
+}
+
+/** Says why the task keeps its container, with the command that ends that. */
+export function whyKept(view: StoreView, task: TaskRow): string | undefined {
+  const found = keptDatabase(view, task);
+  const { name } = task.revision.spec;
+  return (
+    found &&
+    `the container of ${name} holds the ${found.database} data in ${found.path}, outside every volume; if that data may be lost, run "${acceptCommand(name)}"`
+  );
+}
+
+export function acceptCommand(service: string): string {
+  return `shoal risk accept ${riskOf(service)}`;
+}
+
+function riskOf(service: string): string {
+  return riskId('database-no-volume', service);
+}
