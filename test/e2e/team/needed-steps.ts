@@ -18,7 +18,7 @@ services:
     restart: always
     command: [busybox, nc, -ll, -p, "80", -e, sh, -c, 'read _; printf "HTTP/1.0 $$(cat /data/status) X\\r\\nContent-Length: 0\\r\\n\\r\\n"; sleep 0.2']
     healthcheck: { test: [CMD, "true"], interval: 1s }
-    labels: { traefik.enable: "\${TRAEFIK:-false}", shoal.http.host: till.test, shoal.http.port: "80" }
+    labels: { traefik.enable: "\${TRAEFIK}", shoal.http.host: till.test, shoal.http.port: "80" }
     depends_on: { migrate: { condition: service_completed_successfully } }
     deploy: { update_config: { monitor: 1s } }
 volumes: { data: }
@@ -36,6 +36,7 @@ export function neededSteps(cluster: Cluster): void {
     await cluster.pushImages({ till });
     await mkdir(cluster.path('till'));
     await writeFile(cluster.path('till/compose.yaml'), compose);
+    await writeFile(cluster.path('till/.env'), 'TRAEFIK=false\n');
     await must('TRAEFIK=true shoal deploy --yes');
     return () => must('shoal stack rm till --volumes --yes');
   }, 300_000);
