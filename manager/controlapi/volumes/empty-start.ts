@@ -1,6 +1,8 @@
 // What a new spec means for volumes whose data has vanished. Only one that no service used then may start empty.
+import { refused } from '../../../common/pure/errors.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { lacksData } from '../../../common/pure/vanished-data.ts';
-import { homeNode, isReporting } from '../../volumes/rules/copies.ts';
+import { homeNode, isReporting, nodeRefOf } from '../../volumes/rules/copies.ts';
 import { askNodes, type VolumeParts } from './survey.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
@@ -16,6 +18,7 @@ import type { PlanDraft } from '../stacks/draft.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { holdText, vanishedHold } from '../../volumes/rules/holds.ts';
+import { hasSnapshot } from '../../volumes/rules/remedies.ts';
 import { homedRows } from '../../volumes/rules/gate.ts';
 import { replicasOf } from '../../store/replicas.ts';
 
@@ -49,13 +52,23 @@ export async function unreportedLosses(
   return new Map(lost.map(({ id, home }) => [id, home.generation]));
 }
 
-/** The Docker API cannot ask, so it warns and lets the volumes start empty. */
+/**
+ * The Docker API cannot ask, so it warns and lets the volumes start empty.
+ * @param losses absent for a rollback and for a spec without mounts, which are never refused
+ * @throws ShoalError if a backup has the data
+ */
 export function withEmptyStarts(
   view: StoreView,
   change: Change<readonly string[]> & { readonly spec: ServiceSpec },
   losses?: Losses,
 ): Change<readonly string[]> {
   const rows = newlyMounted(view, change.spec, (row) => isUnclaimed(row, losses));
+  const saved = rows.find((row) => hasSnapshot(view, row));
+  if (saved && losses !== undefined) {
+    const recover = `shoal volume recover ${shellQuote(saved.id)} --to ${nodeRefOf(view, saved.home.nodeId)} --from`;
+    const remedy = `first run "${recover} backup", or start without the data with "${recover} empty"`;
+    throw refused(`${vanishedText(view, saved)}: ${remedy}`);
+  }
   const consents = rows.map((row) => giveUpData(view, row));
   return {
     ...change,

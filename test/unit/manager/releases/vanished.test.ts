@@ -2,7 +2,13 @@
 import { describe, expect, it } from 'vitest';
 import { volumeProblems } from '../../../../manager/reports/problems/volume-problems.ts';
 import { isLive } from '../../../../manager/store/task-state.ts';
+import { createOp } from '../../../../manager/store/ops.ts';
+import { backupRepositoryId } from '../../../../manager/store/tables/backup-repositories.ts';
+import { storedBackups } from '../../../../manager/volumes/rules/backups.ts';
 import {
+  newBackupRepository,
+  newBackupState,
+  newBackupSuccess,
   newCopyRecord,
   newVolumeCopy,
   newVolumeInventory,
@@ -86,6 +92,23 @@ it('the Docker API warns of a loss that the node has not reported yet', async ()
   expect((await create()).warnings).toEqual([expect.stringContaining('starts without it')]);
   report(rig, []);
   expect([rig.running(), kinds(rig)]).toEqual([['db db:1'], []]);
+});
+
+it('the Docker API refuses an empty start while a backup has the data', async () => {
+  const rig = new ReleasesRig();
+  const create = () => rig.api.createService(rig.caller.context, volumeSpec('db'));
+  await create();
+  rig.run();
+  const name = fill(rig);
+  const value = newBackupRepository({ id: backupRepositoryId });
+  const state = newBackupState({ success: newBackupSuccess({ snapshot: '1', atMs: 1 }) });
+  rig.fixture.change({
+    ops: [createOp({ kind: 'backupRepository', value }), storedBackups(rig.view, name).put(state)],
+  });
+  await rig.api.removeService(rig.caller.context, 'db');
+  rig.run();
+  rig.hostPaths = { n1: {} };
+  await expect(create()).rejects.toThrow(`"shoal volume recover ${name} --to n1 --from backup"`);
 });
 
 it('a cron job does not run without the data of its last run', async () => {
