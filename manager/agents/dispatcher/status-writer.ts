@@ -13,6 +13,7 @@ import {
 import type { ProposerPort } from '../../proposer/port.ts';
 import { homeOf, readOf } from '../../store/ops.ts';
 import { nodeStatusReason, machinesReason } from '../../reports/timeline/reasons.ts';
+import { withEarlierFiles } from '../../volumes/rules/seen-databases.ts';
 import { incidentOps } from './incident-reports.ts';
 import { identityChange } from './slot-identity.ts';
 import { nodeStatusOp, planReports } from './status-reports.ts';
@@ -69,7 +70,8 @@ export class StatusWriter {
     if (description && encodeNodeDescription(description).length > maxNodeDescriptionBytes)
       throw new ShoalError('limitExceeded', 'the description of the node is too long');
     const { view } = this.#parts.proposer;
-    const op = nodeStatusOp(view, nodeId, status);
+    const whole = withEarlierFiles(view, nodeId, description);
+    const op = nodeStatusOp(view, nodeId, { ...status, description: whole });
     if (op === undefined) return;
     const version = view.node(nodeId)?.statusVersion ?? 0;
     const reads =
@@ -112,7 +114,8 @@ export class StatusWriter {
       rebootRequired,
       listeners: undefined,
     };
-    return nodeStatusOp(view, nodeId, { ...status, description }) === undefined;
+    const whole = withEarlierFiles(view, nodeId, description);
+    return nodeStatusOp(view, nodeId, { ...status, description: whole }) === undefined;
   }
 
   /**

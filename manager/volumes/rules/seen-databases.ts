@@ -1,7 +1,7 @@
 // What the nodes have found in the containers of a service.
 import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import { containerPathOf } from '../../../common/pure/image-volumes.ts';
-import type { SeenDatabase } from '../../../proto/gen/objects.ts';
+import type { NodeDescription, SeenDatabase } from '../../../proto/gen/objects.ts';
 import type { Mount, ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { ServiceRow } from '../../store/rows.ts';
@@ -31,15 +31,17 @@ export function seenDatabases(view: StoreView, serviceId: string): readonly Seen
 export function withEarlierFiles(
   view: StoreView,
   nodeId: NodeId,
-  reported: readonly SeenDatabase[],
-): readonly SeenDatabase[] {
+  description: NodeDescription | undefined,
+): NodeDescription | undefined {
+  if (description?.volumes === undefined) return description;
+  const reported = description.volumes.databases;
   const known = new Set(reported.filter(({ isServer }) => !isServer).map(({ taskId }) => taskId));
   const earlier = view.node(nodeId)?.status.description?.volumes?.databases ?? [];
   const kept = earlier.filter(({ taskId, isServer }) => {
     const task = view.task(asId<'task'>(taskId));
     return !isServer && !known.has(taskId) && task !== undefined && !isTerminal(task);
   });
-  return [...reported, ...kept];
+  return { ...description, volumes: { ...description.volumes, databases: [...reported, ...kept] } };
 }
 
 /** Leaves out what `spec` declares disposable. */

@@ -1,6 +1,7 @@
 // A container that holds a database, with the managers' deciders and the agents' task runners on virtual time.
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
+import { StatusWriter } from '../../../../manager/agents/dispatcher/status-writer.ts';
 import { drainedTasks } from '../../../../manager/controlapi/moves/move-views.ts';
 import { whyNeverMoved } from '../../../../manager/lifecycle/overlap.ts';
 import { serviceFindings } from '../../../../manager/reports/problems/services.ts';
@@ -71,9 +72,18 @@ async function holding(web = {}) {
 }
 const kept = [{ desiredState: TaskState.running, reportedState: TaskState.running }];
 
-test('stays through a drain, until the risk is accepted', async () => {
+test('stays through a drain and a restart of the daemon, until the risk is accepted', async () => {
   const id = await holding();
   rig.nodeSpec(id, drain);
+  const { state, description } = rig.view.node(id).status;
+  const seen = {
+    state,
+    message: '',
+    description: { ...description, volumes: newVolumeInventory() },
+  };
+  const { proposer } = rig;
+  const writer = new StatusWriter({ proposer, clock, newSetId: proposer.newSetId });
+  await writer.setStatus(id, seen, new AbortController().signal);
   await pass(70);
   expect(tasks()).toMatchObject(kept);
   const command = 'shoal risk accept database-no-volume:shop_web';
