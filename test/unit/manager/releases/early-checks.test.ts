@@ -4,6 +4,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { serviceFindings } from '../../../../manager/reports/problems/services.ts';
 import { servesTraffic } from '../../../../manager/specs/serving.ts';
 import { newestLevel } from '../../../../manager/store/levels.ts';
+import { isStopped } from '../../../../manager/store/replicas.ts';
 import { reportOf, statusIn } from '../../../../worker/agent/task-reports.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
@@ -324,4 +325,23 @@ test("a migration waits for the engine's verdict on a service that writes data",
   ]);
   await engineSays('healthy', 0);
   expect(rig.named('migrate')).toBeDefined();
+});
+
+test('"compose start" waits for that verdict too', async () => {
+  const volumes = [{ type: 'bind', source: '/srv/redis', target: '/data' }];
+  const depends_on = { web: { condition: 'service_healthy' } };
+  await start({ ...plain, volumes }, 5, {
+    app: { image: 'app:1', depends_on, deploy: { placement } },
+  });
+  await engineSays('healthy', 0, 30);
+  const command = async (Verb, names) => {
+    const Waves = names.map((name) => [rig.named(name).id]);
+    await rig.api.stacks.command(rig.caller, 'shop', { Verb, Waves });
+    await pass(25);
+  };
+  await command('stop', ['app', 'web']);
+  await command('start', ['web', 'app']);
+  expect([isReady(), isStopped(rig.named('app').current.spec)]).toEqual([true, true]);
+  await engineSays('healthy', 0);
+  expect(isStopped(rig.named('app').current.spec)).toBe(false);
 });
