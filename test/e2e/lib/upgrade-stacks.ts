@@ -77,7 +77,7 @@ export class UpgradeStacks {
   }
 
   async expectCheckpointRestored(program: string): Promise<void> {
-    await this.#run(program, '.', 'stack rollback notes --data --yes');
+    await this.#run(program, '.', 'stack rollback notes --data --accept data/2');
     expect(await this.#exec(program, 'notes', 'cat /data/words')).toBe('one\none');
   }
 
