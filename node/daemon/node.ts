@@ -42,8 +42,8 @@ import { sweepNode } from './sweep.ts';
 import type { ClusterRestorePlan } from '../../proto/http/cluster-restore.ts';
 import type { RestoreLocation } from './restore-location.ts';
 import { prepareStop } from './prepare-stop.ts';
-import { readMarks, recognizeMachine } from '../identity/machine.ts';
-import { saveMachine } from '../roles/machine-claim.ts';
+import { isOnCard, readMarks, recognizeMachine } from '../identity/machine.ts';
+import { isOnlyManager, saveMachine } from '../roles/machine-claim.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
 import { unlessCode } from '../../common/run/failures.ts';
 import { deadlines } from '../deadlines.ts';
@@ -585,7 +585,13 @@ export class Node implements NodeControl, AsyncDisposable {
   }
 
   #machine(): OwnMachine {
-    return recognizeMachine(this.#identity?.current.machine, readMarks(this.#parts.interfaces()));
+    const identity = this.#identity?.current;
+    const interfaces = this.#parts.interfaces();
+    const isInPlace =
+      identity !== undefined &&
+      isOnlyManager(identity) &&
+      isOnCard(readHostPort(identity.advertiseAddress).host, interfaces);
+    return recognizeMachine(identity?.machine, readMarks(interfaces), isInPlace);
   }
 
   /** Restarts the roles, which then wait until this machine holds the node again. */

@@ -6,19 +6,22 @@ import { machineError, machineRefusalOf } from '../../common/pure/machine-verdic
 import { newReadyRequest } from '../../proto/gen/dispatcher.ts';
 import { newMachine, type Machine } from '../../proto/gen/objects.ts';
 import { dispatcherClient } from '../../proto/rpc/dispatcher.ts';
-import type { IdentityStore, OwnMachine } from './identity.ts';
+import type { Identity, IdentityStore, OwnMachine } from './identity.ts';
 import type { RoleHost } from './port.ts';
 import { expelledText } from './role-tracker.ts';
 
 const askEveryMs = 2000;
 const answerMs = 10_000;
-/** A new manager starts after this long without a verdict, because the quorum may need it. The original's daemon restarts faster. */
+/** One of several managers starts after this long without a verdict, because the quorum may need it. The original's daemon restarts faster. */
 const silenceMaxMs = 30_000;
 /** The managers count a dead original as down well within this time. */
 const normalWaitMs = 120_000;
 
 const unansweredText =
   'this machine is not the one that last ran as this node, and runs nothing until a manager admits it: check that it reaches their cluster port, or give their new address with --managers. If the other machine still runs, run "shoal leave --force" here and join again';
+
+const onlyManagerText =
+  'this machine is not the one that last ran as the only manager, which does not answer. If that machine still ran, both would run the jobs and write to the same backups, so this one runs nothing. If that machine is gone for good, run "shoal init --force-new-cluster" here. Otherwise run "shoal leave --force" here';
 
 export interface MachineClaimParts {
   readonly identity: IdentityStore;
@@ -98,16 +101,16 @@ export class MachineClaim {
       const isSilent = clock.nowMs() - answeredMs >= silenceMaxMs;
       if (isSilent && this.#mayStartUnasked) return;
       const waitText = answeredMs - startMs < normalWaitMs ? '' : machineError('wait').message;
-      this.#show(
-        isRemoved ? expelledText : this.#refusal || (isSilent ? unansweredText : waitText),
-      );
+      const silentText = isOnlyManager(identity.current) ? onlyManagerText : unansweredText;
+      this.#show(isRemoved ? expelledText : this.#refusal || (isSilent ? silentText : waitText));
       await clock.sleep(askEveryMs, signal);
     }
   }
 
   get #mayStartUnasked(): boolean {
-    const isNeeded = this.#needsRoles || this.#parts.identity.current.role === 'manager';
-    return this.#state === 'new' && isNeeded;
+    const { current } = this.#parts.identity;
+    const isNeeded = this.#needsRoles || current.role === 'manager';
+    return this.#state === 'new' && isNeeded && !isOnlyManager(current);
   }
 
   /** The managers' lasting verdict, or empty. */
@@ -166,6 +169,11 @@ export class MachineClaim {
     const { machine } = identity.current;
     if (machine !== undefined) await saveMachine(identity, { ...machine, ...changes }, log);
   }
+}
+
+/** An only manager is its own quorum, so no other node can keep a copy of it from running a second cluster. */
+export function isOnlyManager({ role, nodeId, managers }: Identity): boolean {
+  return role === 'manager' && managers.every((one) => one.nodeId === nodeId);
 }
 
 /** A full disk does not stop the node: the record applies in memory, and the managers repeat their verdict. */

@@ -57,10 +57,6 @@ export const riskKinds = {
     when: "A node needs a [reboot](../guides/upgrading.md#rebooting-the-nodes) for an update of its system to take effect. Shoal's daemon or proxy still uses a shared library that the update has replaced, or the host has the file `/run/reboot-required`. Nodes check this once a minute.",
     until: 'the list of affected nodes changes',
   },
-  'manager-copied': {
-    when: 'The only manager now runs on a [copy of its disk](../guides/nodes.md#snapshots-and-clones), with other hardware and another address. If the original machine still runs, there are two clusters with the same identity.',
-    until: 'the manager changes machines again',
-  },
   'few-managers': {
     when: 'The loss of one manager would stop all changes to the cluster. It has two managers, or only one although it has three or more nodes. [Three managers](../guides/nodes.md#how-many-managers) survive the loss of one.',
     until: 'the number of managers changes',

@@ -40,7 +40,7 @@ export function judgeMachine(
   if (machine.id === holderId) return judgeBoot(node, machine, evidence);
   const isUpgraded = holderId === olderMachineId && machine.hasRun;
   if (isUpgraded || mayTakeOver(node, machine, evidence))
-    return takenOver(machines, machine, evidence);
+    return { next: { ...machines, holder: machine, formerBoot: '' } };
   const isSecond = evidence.hasOverlapped || hasTwoMachines(node, machine);
   return isSecond ? listed(machines, machine, evidence) : { refusal: 'wait' };
 }
@@ -77,15 +77,6 @@ function mayTakeOver(node: NodeRow, machine: Machine, evidence: MachineEvidence)
   const isGone =
     node.status.state === NodeState.nodeDown || node.status.address === machine.address;
   return isGone && !hasTwoMachines(node, machine);
-}
-
-function takenOver(
-  machines: NodeMachines,
-  holder: Machine,
-  { isOwn }: MachineEvidence,
-): MachineVerdict {
-  const replacedAddress = isOwn ? (machines.holder?.address ?? '') : '';
-  return { next: { ...machines, holder, formerBoot: '', replacedAddress } };
 }
 
 /** Records a second machine. One that has run as the node may have data that the holder lacks. */

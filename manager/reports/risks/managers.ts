@@ -3,7 +3,6 @@ import { managersMin } from '../../volumes/placement/pair-offer.ts';
 import { isReporting, nodeName, nodeRef } from '../../volumes/rules/copies.ts';
 import { clusterSubject } from '../problems/finding.ts';
 import { canManage } from '../../store/levels.ts';
-import { holderId } from '../../store/node-machines.ts';
 import { compareText } from '../../store/order.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 
@@ -38,25 +37,6 @@ export function managerRisks({ view }: RiskSources): readonly RiskFinding[] {
       remedy: lacksNodes
         ? `join a third manager with "shoal cluster up NEW-HOST", or run ${managers.map((node) => `"shoal node demote ${nodeRef(view, node)}"`).join(' or ')}, so that the cluster survives the loss of that one`
         : promote,
-    },
-  ];
-}
-
-/** An only manager that started on a copied disk without an answer from its original. */
-export function copiedManagerRisks({ view }: RiskSources): readonly RiskFinding[] {
-  const [node, second] = view
-    .nodes()
-    .filter(({ lifecycle }) => lifecycle.role === NodeRole.manager);
-  const original = node?.machines?.replacedAddress ?? '';
-  if (node === undefined || second !== undefined || ['', node.status.address].includes(original))
-    return [];
-  return [
-    {
-      kind: 'manager-copied',
-      subject: clusterSubject,
-      instance: holderId(node),
-      cause: `the only manager, ${nodeName(node)}, runs on a copy of the machine at ${original}, which did not answer: if that machine still runs, both run the services, on separate data, and write to the same backup location`,
-      remedy: `if the machine at ${original} still runs, run "shoal leave --force" on this copy. If it is gone for good, accept this risk`,
     },
   ];
 }

@@ -12,7 +12,7 @@ import { databaseRisks, exposedDatabaseRisks } from './databases.ts';
 import { dueRebootRisks } from './due-reboots.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 import { homelessRisks } from './homeless.ts';
-import { copiedManagerRisks, managerRisks } from './managers.ts';
+import { managerRisks } from './managers.ts';
 import { sharedNameRisks } from './node-names.ts';
 import { oldResticRisks } from './old-restic.ts';
 import { oneNodeRisks } from './one-node.ts';
@@ -40,7 +40,6 @@ const checks: readonly ((sources: RiskSources) => readonly RiskFinding[])[] = [
   clusterBackupRisks,
   oldResticRisks,
   dueRebootRisks,
-  copiedManagerRisks,
   managerRisks,
   sharedNameRisks,
   oneNodeRisks,

@@ -104,12 +104,30 @@ function managerSteps(cluster: Cluster): void {
     outputOf(await first.shoal('leave', '--force'));
     await second.mustDocker('swarm', 'init', '--force-new-cluster', '--advertise-addr', 'eth0');
     await expect.poll(() => nodes(second), patience).toBe(`${second.name} Ready`);
+    outputOf(await second.shoal('leave', '--force'));
   });
 
-  test('the snapshot of an only manager that is gone serves by itself', async () => {
+  test('the clone of an only manager that it cannot reach runs no job until an admin says so', async () => {
+    outputOf(await second.shoal('init', '--advertise-addr', second.address));
+    const job = 'service create -d --name tick --mode replicated-job --entrypoint true';
+    await second.mustDocker(
+      ...job.split(' '),
+      '-l',
+      'shoal.cron.schedule=* * * * *',
+      cluster.bed.image,
+    );
     await second.kill();
     await bootCopy(second, first);
+    // A run becomes due meanwhile.
+    await sleep(65_000);
+    expect(await first.containers()).toEqual([]);
+    expect(await status(first)).toContain('run "shoal init --force-new-cluster" here');
+
+    outputOf(await first.shoal('init', '--force-new-cluster'));
     await expect.poll(() => nodes(first), patience).toBe(`${first.name} Ready`);
+    const address = ['node', 'inspect', 'self', '--format', '{{.ManagerStatus.Addr}}'];
+    await expect.poll(() => first.mustDocker(...address), patience).toBe(`${first.address}:2377`);
+    await expect.poll(() => first.containers(), patience).not.toEqual([]);
   });
 }
 

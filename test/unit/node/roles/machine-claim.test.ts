@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { machineError } from '../../../../common/pure/machine-verdict.ts';
-import { readMarks, recognizeMachine } from '../../../../node/identity/machine.ts';
+import { isOnCard, readMarks, recognizeMachine } from '../../../../node/identity/machine.ts';
 import { MachineClaim } from '../../../../node/roles/machine-claim.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
@@ -23,6 +23,17 @@ test.each([
   expect(now.boot === known.boot).toBe(!('kernel' in changes));
 });
 
+test.each([
+  ['a random hardware address', { macs: ['m3'] }, 'holder'],
+  ['a restart on another host of a cloud', { uuid: 'u2' }, 'holder'],
+  ['a copy in a network with the same addresses', { uuid: 'u2', macs: ['m3'] }, 'new'],
+])('at the address of an only manager, %s (%j) is %s', (_, changes, state) => {
+  const changed = { ...marks, kernel: 'k2', ...changes };
+  const now = recognizeMachine(known, changed, true);
+  expect(now).toMatchObject({ ...changed, state });
+  expect(now.id === known.id).toBe(state === 'holder');
+});
+
 test('a machine that joins again after a reboot has its id again, and its clone has not', () => {
   expect(recognizeMachine(undefined, { ...marks, kernel: 'k2' }).id).toBe(known.id);
   expect(recognizeMachine(undefined, { ...marks, macs: ['m3'] }).id).not.toBe(known.id);
@@ -31,12 +42,13 @@ test('a machine that joins again after a reboot has its id again, and its clone 
 test('devices that a copy has too do not count', () => {
   const [own, shared] = [[{ mac: '52:54:00:00:00:01' }], [{ mac: '02:42:00:00:00:01' }]];
   const interfaces = {
-    lo: [{ mac: '00:00:00:00:00:00' }],
+    lo: [{ mac: '00:00:00:00:00:00', address: '127.0.0.1' }],
     docker0: shared,
     shvx: shared,
     eth0: own,
   };
   expect(readMarks(interfaces).macs).toEqual([own[0].mac]);
+  expect(isOnCard('127.0.0.1', interfaces)).toBe(false);
 });
 
 /** Runs the claim of a machine for `forMs`, while the only manager fails every call with `error`. */
@@ -44,7 +56,12 @@ async function claim(role, state, error, forMs = 60_000) {
   const [clock, stop] = [new VirtualClock(), new AbortController()];
   const seen = { hasStarted: false, reasons: [], standDowns: [] };
   const identity = {
-    current: { role, machine: { ...known, state }, managers: [{ address: 'm:2377' }] },
+    current: {
+      nodeId: role === 'only manager' ? 'm' : 'n',
+      role: role.replace('only ', ''),
+      machine: { ...known, state },
+      managers: [{ nodeId: 'm', address: 'm:2377' }],
+    },
     change: async (changes) => Object.assign(identity.current, changes),
   };
   const unary = () => (error ? Promise.reject(error) : Promise.resolve({}));
@@ -73,6 +90,7 @@ const saying = (text) => ({ hasStarted: false, reasons: [expect.stringContaining
 test.each([
   ['worker', 'new', silence, saying('reaches their cluster port')],
   ['manager', 'new', silence, { hasStarted: true, state: 'new' }],
+  ['only manager', 'new', silence, saying('run "shoal init --force-new-cluster" here')],
   ['manager', 'new', machineError('wait'), { hasStarted: false, reasons: [] }],
   ['manager', 'new', new ShoalError('notFound', 'node not found'), saying('was removed')],
   ['manager', 'refused', silence, saying('runs nothing')],

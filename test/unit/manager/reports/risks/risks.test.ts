@@ -3,14 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { giveUpData } from '../../../../../manager/volumes/rules/vanished.ts';
 import { createOp, deleteOp, homeOf, putOp } from '../../../../../manager/store/ops.ts';
-import { judgeMachine } from '../../../../../manager/agents/dispatcher/machine-rules.ts';
-import { machinesChange } from '../../../../../manager/store/node-machines.ts';
-import {
-  newMachine,
-  newNetwork,
-  newNodeLifecycle,
-  Table,
-} from '../../../../../proto/gen/objects.ts';
+import { newNetwork, newNodeLifecycle, Table } from '../../../../../proto/gen/objects.ts';
 import {
   MountType,
   newContainerSpec,
@@ -297,24 +290,6 @@ test('two nodes are a risk once both are managers', async () => {
     const op = putOp({ ...homeOf.nodeLifecycle, key }, { kind: 'nodeLifecycle', value });
     rig.fixture.change({ ops: [op] });
     expect(await open(rig, 'few-managers')).toEqual(only(text));
-  }
-});
-
-test('an only manager that has replaced a machine at another address is a risk', async () => {
-  const rig = new BackupsRig();
-  const value = newNodeLifecycle({ role: NodeRole.manager });
-  const op = putOp({ ...homeOf.nodeLifecycle, key: 'n1' }, { kind: 'nodeLifecycle', value });
-  rig.fixture.change({ ops: [op] });
-  const { address } = rig.view.node('n1').status;
-  for (const [machine, text] of [
-    [{ id: 'original', address: '192.0.2.1' }, ''],
-    [{ id: 'copy', address }, 'copy of the machine at 192.0.2.1'],
-    [{ id: 'resized', address }, ''],
-  ]) {
-    const node = rig.view.node('n1');
-    const { next } = judgeMachine(node, newMachine(machine), { isOwn: true });
-    rig.fixture.change(machinesChange(node, next));
-    expect(await open(rig, 'manager-copied')).toEqual(only(text));
   }
 });
 
