@@ -21,6 +21,11 @@ services:
     labels: { traefik.enable: "\${TRAEFIK}", shoal.http.host: till.test, shoal.http.port: "80" }
     depends_on: { migrate: { condition: service_completed_successfully } }
     deploy: { update_config: { monitor: 1s } }
+  # Like a migration that reaches its database over the network, it mounts nothing.
+  remote:
+    image: \${REGISTRY}/till
+    command: [echo, "\${ROUND}"]
+    deploy: { mode: replicated-job }
 volumes: { data: }
 `;
 
@@ -36,7 +41,7 @@ export function neededSteps(cluster: Cluster): void {
     await cluster.pushImages({ till });
     await mkdir(cluster.path('till'));
     await writeFile(cluster.path('till/compose.yaml'), compose);
-    await writeFile(cluster.path('till/.env'), 'TRAEFIK=false\n');
+    await writeFile(cluster.path('till/.env'), 'TRAEFIK=false\nROUND=1\n');
     await must('TRAEFIK=true shoal deploy --yes');
     return () => must('shoal stack rm till --volumes --yes');
   }, 300_000);
@@ -50,7 +55,8 @@ export function neededSteps(cluster: Cluster): void {
   });
 
   test('a migration waits for a node that is down, and can be undone', async () => {
-    await must('MIGRATE="echo kept >/data/orders" shoal deploy --yes --no-checkpoint');
+    const line = 'MIGRATE="echo kept >/data/orders" shoal deploy --yes';
+    await must(`${line} --no-checkpoint`);
     if ((await cluster.container('till_web')).host === cluster.bed.host(1))
       await must(`shoal volume move till_data ${cluster.bed.host(3).name}`);
     const { host } = await cluster.container('till_web');
@@ -59,15 +65,15 @@ export function neededSteps(cluster: Cluster): void {
     await expect
       .poll(async () => JSON.stringify(await cluster.problems()), patience)
       .toContain('gone for good');
-    const line = 'MIGRATE="echo damaged >/data/orders; exit 1" shoal deploy --yes 2>&1';
-    await using deploy = cluster.start(line, 'till');
+    await using deploy = cluster.start(`ROUND=2 ${line} 2>&1`, 'till');
     await deploy.untilSaid(`waiting for node ${host.name}`).finally(() => host.startDaemon());
     expect([await deploy.exit(), deploy.stdout]).toEqual([
-      3,
-      expect.stringMatching(/checkpoint of \S+ taken/),
+      0,
+      expect.stringContaining('checkpoint of till_data taken'),
     ]);
-    await expect.poll(orders, patience).toBe('damaged');
-    await must(`${/damaged the data, run "(.*?)"/.exec(deploy.stdout)[1]} --yes`);
+    await cluster.exec('till_web', 'echo damaged >/data/orders');
+    const [, number] = /release (\d+) of till succeeded/.exec(deploy.stdout);
+    await must(`shoal stack rollback till --data --before ${number} --yes --accept data/${number}`);
     expect(await orders()).toBe('kept');
   });
 
