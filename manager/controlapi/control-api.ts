@@ -64,6 +64,7 @@ import {
   type ManagersSeen,
 } from './nodes/node.ts';
 import { filterServices, findService, removeServiceChange } from './services/service.ts';
+import { checkNoUnreportedFork } from './services/forks.ts';
 import { admitService, type ServiceRequest } from './services/admission.ts';
 import { RemovalControl } from './nodes/removal-control.ts';
 import { MoveControl } from './moves/move-control.ts';
@@ -351,6 +352,8 @@ export class ControlApi implements ClusterApi {
       tried && 'spec' in tried
         ? await unreportedLosses({ channelTo }, seen, [tried.spec], context.signal)
         : undefined;
+    if (tried && 'spec' in tried && request.kind === 'update')
+      await checkNoUnreportedFork({ channelTo }, seen, tried.spec, context.signal);
     return await submitChange(this.#parts, context, (view) =>
       withEmptyStarts(view, admitService(view, request, parts), losses),
     );
