@@ -25,6 +25,17 @@ const products: readonly (readonly [
   ['Prometheus', 'prom/prometheus', 'PROMETHEUS_VERSION=', 1],
 ];
 
+/** The release series that an upgrade in place may not skip, by the vendors' manuals. */
+const requiredSeries: Readonly<Record<string, readonly string[]>> = {
+  MongoDB: ['3.4', '3.6', '4.0', '4.2', '4.4', '5.0', '6.0', '7.0', '8.0'],
+  MySQL: ['5.6', '5.7', '8.0', '8.4', '9.7'],
+  RabbitMQ: ['3.8', '3.9', '3.10', '3.11', '3.12', '3.13', '4.2'],
+};
+
+/** MySQL 8.0 can be downgraded in place only to this patch release or a later one. */
+const firstReversiblePatch = 35;
+const patchPattern = String.raw`(8\.0\.\d{1,4})`;
+
 const debianSuites: Readonly<Record<string, number>> = { bullseye: 11, bookworm: 12, trixie: 13 };
 
 /** A tag or an older node may tell only the first of the numbers, and no system. */
@@ -32,7 +43,7 @@ interface Version {
   readonly text: string;
   readonly product: string;
   readonly numbers: readonly number[];
-  /** The system whose C library sorts PostgreSQL's text, or empty. */
+  /** The system whose C library sorts PostgreSQL's text, or empty. A tag may tell no more than `Debian`. */
   readonly system: string;
 }
 
@@ -51,7 +62,9 @@ export function majorVersionIn(environment: readonly string[]): string {
   const debian = find(String.raw`PG_VERSION=.*\.pgdg(9|[1-9]\d)0?\+`);
   const system = debian ? `Debian ${debian}` : find('(DOCKER_PG_LLVM_DEPS)=') && 'Alpine';
   const found = products.flatMap(([name, , variable, numbers]) => {
-    const version = find(variable + numbersPattern(numbers, numbers));
+    const version =
+      (name === 'MySQL' && find(variable + patchPattern)) ||
+      find(variable + numbersPattern(numbers, numbers));
     return version ? versionText(name, version, system) : [];
   });
   return found.join(' and ');
@@ -61,7 +74,10 @@ export function majorVersionIn(environment: readonly string[]): string {
 export function versionOfTag(image: string): string {
   const tag = canonicalTag(image);
   const suite = Object.keys(debianSuites).find((name) => tag.endsWith(`-${name}`));
-  const system = suite ? `Debian ${debianSuites[suite]}` : /-alpine/.test(tag) ? 'Alpine' : '';
+  const debian = suite ? `Debian ${debianSuites[suite]}` : 'Debian';
+  const system = tag.includes('-alpine') ? 'Alpine' : debian;
+  const patch = new RegExp(`^mysql:${patchPattern}`).exec(tag)?.[1];
+  if (patch) return `MySQL ${patch}`;
   for (const [name, repository, , numbers] of products) {
     const version = new RegExp(`^${repository}:${numbersPattern(1, numbers)}`).exec(tag)?.[1];
     if (version) return versionText(name, version, system);
@@ -92,7 +108,28 @@ export function stepBetween(old: string, next: string): VersionStep | 'none' | '
 /** True if no image of the tag is a one-way step from another, as for `redis:8.6` or `postgres:17-trixie`. */
 export function tagFixesVersion(tag: string): boolean {
   const text = versionOfTag(tag);
-  return stepBetween(text, text) === 'none' && !/^PostgreSQL \d+$/.test(text);
+  return stepBetween(text, text) === 'none';
+}
+
+/** The first release series that the step skips although the product does not allow that. */
+export function skippedSeries({ from, to }: VersionStep): string | undefined {
+  const all = from.product === to.product ? (requiredSeries[from.product] ?? []) : [];
+  return all.find((series) => {
+    const numbers = series.split('.').map(Number);
+    return differenceOf(from.numbers, numbers) > 0 && differenceOf(numbers, to.numbers) > 0;
+  });
+}
+
+/** Says why the product does not allow the step, and how to go on. Undefined if it does. */
+export function whyForbidden(step: VersionStep): string | undefined {
+  const { from, to } = step;
+  const series = skippedSeries(step);
+  if (series)
+    return `${from.text} cannot be upgraded to ${to.text} in one step: deploy ${from.product} ${series} first.`;
+  const isInflux3 = ({ text }: Version): boolean => text.startsWith('InfluxDB 3');
+  return from.product === 'InfluxDB' && !isInflux3(from) && isInflux3(to)
+    ? `${to.text} cannot read the data of ${from.text}: run it as another service with a new volume at /var/lib/influxdb3, and copy the data through its API.`
+    : undefined;
 }
 
 /** PostgreSQL leaves the files of another major version alone, and exits. */
@@ -112,10 +149,6 @@ export function stepText(service: string, step: VersionStep): string {
   return `${change}, which may refuse its data or convert it for good.${guide}`;
 }
 
-export function unknownText(service: string, database: string, why: string): string {
-  return `${service} runs ${database}, and may get another major version: ${why}.`;
-}
-
 /** PostgreSQL records a collation's version from 15 on, and only that of glibc. */
 export function reindexAdvice({ from, to }: VersionStep): string {
   const isRecorded = (to.numbers[0] ?? 0) >= 15 && ![from.system, to.system].includes('Alpine');
@@ -124,18 +157,32 @@ export function reindexAdvice({ from, to }: VersionStep): string {
 }
 
 function compare(from: Version, to: Version): ReturnType<typeof stepBetween> {
-  const difference = from.numbers.map((one, at) => (to.numbers[at] ?? one) - one).find(Boolean);
+  const difference = differenceOf(from.numbers, to.numbers);
   if (difference) return { kind: difference > 0 ? 'upgrade' : 'downgrade', from, to };
-  if (from.system !== to.system)
-    return from.system && to.system ? { kind: 'collation', from, to } : 'unknown';
-  const wanted = products.find(([name]) => name === from.product)?.[3] ?? 0;
-  return Math.min(from.numbers.length, to.numbers.length) < wanted ? 'unknown' : 'none';
+  if (!from.system.startsWith(to.system) && !to.system.startsWith(from.system))
+    return { kind: 'collation', from, to };
+  return from.system === to.system && isExact(from) && isExact(to) ? 'none' : 'unknown';
+}
+
+/** Positive if `to` is later, by the numbers that both have. */
+function differenceOf(from: readonly number[], to: readonly number[]): number {
+  return from.map((one, at) => (to[at] ?? one) - one).find(Boolean) ?? 0;
+}
+
+/** False if the version lacks a part whose change is one-way. */
+function isExact({ text, product, numbers, system }: Version): boolean {
+  const wanted = products.find(([name]) => name === product)?.[3] ?? 0;
+  return numbers.length >= wanted && system !== 'Debian' && text !== 'MySQL 8.0';
 }
 
 function parse(versions: string): readonly Version[] {
   return versions.split(' and ').flatMap((text) => {
-    const [, product, numbers = '', system = ''] = /^(\w+) ([\d.]+)(?: on (.+))?$/.exec(text) ?? [];
-    return product ? { text, product, numbers: numbers.split('.').map(Number), system } : [];
+    const [, product, digits = '', system = ''] = /^(\w+) ([\d.]+)(?: on (.+))?$/.exec(text) ?? [];
+    // Only MySQL 8.0 has a third number.
+    const numbers = digits
+      .split('.')
+      .map((one, at) => Math.min(Number(one), at === 2 ? firstReversiblePatch : Infinity));
+    return product ? { text, product, numbers, system } : [];
   });
 }
 

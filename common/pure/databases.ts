@@ -51,7 +51,7 @@ export function databaseOfImage(image: string): string | undefined {
 }
 
 const serverCommand =
-  /^(?:-|$)|\b(?:postgres|mysqld|mariadbd|mongod|influxd|etcd|\w+-server)(?:\s|$)/;
+  /^(?:-|$)|\b(?:postgres|mysqld|mariadbd|mongod|influxd|influxdb3 serve|etcd|\w+-server)(?:\s|$)/;
 /** A client's user, host and database are often named like the server's program. Only clients take `-U`. */
 const clientArguments = /\s(?:-U|--username)[^;&|\n]*|(?:\s(?:-[hd]|--host|--dbname) |=)[\w-]+/g;
 const toolCommand =
@@ -140,6 +140,7 @@ const imageDirectories: readonly (readonly [image: RegExp, directory: string])[]
   [/^(?:redis|valkey|neo4j)/, '/data'],
   [/^elasticsearch/, '/usr/share/elasticsearch/data'],
   [/^opensearch/, '/usr/share/opensearch/data'],
+  [/^influxdb(?:3|:(?:3|core|enterprise))/, '/var/lib/influxdb3'],
   [/^influxdb:(?!1)/, '/var/lib/influxdb2'],
   [/^couchdb/, '/opt/couchdb/data'],
   [/^mssql/, '/var/opt/mssql'],

@@ -1,5 +1,5 @@
 // Reads the version in an image's tag, and finds newer tags of the same form.
-import { tagFixesMajor } from './database-versions.ts';
+import { skippedSeries, stepBetween, tagFixesMajor, versionOfTag } from './database-versions.ts';
 import { splitImageReference } from './image-reference.ts';
 
 interface TagVersion {
@@ -19,7 +19,7 @@ export function isVersionTag(tag: string): boolean {
   return versionOf(tag) !== undefined;
 }
 
-/** The newest tag within the major version of a canonical `name:tag`, and the newest beyond it. Each is empty if there is none. */
+/** The newest tag within the major version of a canonical `name:tag`, and the newest beyond it that a database can reach in one step. Each is empty if there is none. */
 export function newerTags(
   running: string,
   tags: readonly string[],
@@ -28,9 +28,14 @@ export function newerTags(
   const own = versionOf(ownTag);
   // Some databases have major versions such as 10.11.
   const width = tagFixesMajor(`${name}:1.0`) && !tagFixesMajor(`${name}:1`) ? 2 : 1;
+  const isReachable = ({ tag }: TagVersion): boolean => {
+    const step = stepBetween(versionOfTag(running), versionOfTag(`${name}:${tag}`));
+    return typeof step === 'string' || !skippedSeries(step);
+  };
   const newer = tags
     .flatMap((tag) => versionOf(tag) ?? [])
     .filter((one) => own && isComparable(own, one) && compare(one, own) > 0)
+    .filter(isReachable)
     .toSorted(compare);
   const isSameMajor = ({ numbers }: TagVersion): boolean =>
     numbers.slice(0, width).every((one, at) => Number(one) === Number(own?.numbers[at]));

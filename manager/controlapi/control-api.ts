@@ -116,6 +116,7 @@ import { VariableControl } from './variables/variable-control.ts';
 import { logGaps } from './services/log-gaps.ts';
 import { apiLabel } from '../../common/pure/labels.ts';
 import { checkFeatureLevel } from './validate/labels.ts';
+import { checkVersionStep } from './services/version-step.ts';
 import { surveyKeptLogs, type KeptQuery, type KeptSurvey } from './services/kept-logs.ts';
 
 export interface ControlApiParts
@@ -324,9 +325,13 @@ export class ControlApi implements ClusterApi {
     return { id, warnings: await this.#admit(context, { kind: 'create', id, spec }) };
   }
 
-  async #admit(context: RequestContext, request: ServiceRequest): Promise<readonly string[]> {
+  async #admit(
+    context: RequestContext,
+    request: ServiceRequest,
+    answers: readonly string[] = [],
+  ): Promise<readonly string[]> {
     const { scope, signal } = context;
-    const submit = (): Promise<readonly string[]> => this.#submitService(context, request);
+    const submit = (): Promise<readonly string[]> => this.#submitService(context, request, answers);
     if (scope === undefined) return await submit();
     const { proposer, ca } = this.#parts;
     await proposer.barrier(signal);
@@ -338,14 +343,19 @@ export class ControlApi implements ClusterApi {
   async #submitService(
     context: RequestContext,
     request: ServiceRequest,
+    answers: readonly string[],
   ): Promise<readonly string[]> {
     const { calendar, certificates } = this.#parts;
     const { role, scope } = context;
     const parts = { calendar, role, scope, secrets: certificates?.secrets };
     const seen = this.#parts.proposer.view;
+    const channelTo: ClusterApi['channelTo'] = (id) => this.channelTo(id);
+    if (request.kind === 'update' || request.kind === 'rollback') {
+      const nodes = { ...context, clock: this.#parts.ca.clock, channelTo, view: seen };
+      await checkVersionStep(nodes, request, parts, answers);
+    }
     const hasMounts = 'spec' in request && (request.spec.task?.container?.mounts.length ?? 0) > 0;
     const tried = hasMounts && attempt(() => admitService(seen, request, parts));
-    const channelTo: ClusterApi['channelTo'] = (id) => this.channelTo(id);
     if (tried && 'spec' in tried)
       await checkDataFits({ ...context, channelTo, view: seen }, newSizes(seen, tried.spec));
     const losses =
@@ -390,7 +400,7 @@ export class ControlApi implements ClusterApi {
     options?: ServiceUpdateOptions,
   ): Promise<{ readonly warnings: readonly string[] }> {
     const kind = options?.rollback === true ? 'rollback' : 'update';
-    return { warnings: await this.#admit(context, { kind, ref, version, spec }) };
+    return { warnings: await this.#admit(context, { kind, ref, version, spec }, options?.answers) };
   }
 
   removeService(context: RequestContext, ref: string): Promise<void> {

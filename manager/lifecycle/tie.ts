@@ -10,7 +10,7 @@ import { cannotLeave, keepsVolumes } from '../volumes/rules/holds.ts';
 import { isBound, needsHome, usesOfTask } from '../volumes/rules/mounts.ts';
 import { hasUnrecordedVolumes } from '../volumes/rules/slots.ts';
 import { isFenced } from '../volumes/rules/standby/fenced.ts';
-import { stopsStack } from '../specs/data-hold.ts';
+import { isHeldByReturn, stopsStack } from '../specs/data-hold.ts';
 import { deployedStack } from '../specs/deployed.ts';
 
 /** Host paths that hold sockets and devices, and no data. */
@@ -55,6 +55,7 @@ export function mayMigrate(view: StoreView, task: TaskRow): boolean {
 
 function homeTie(view: StoreView, task: TaskRow): Tie['home'] {
   if (isPlaced(task) && stopsStack(deployedStack(view, task.revision.spec))) return 'displaced';
+  if (isPlaced(task) && isHeldByReturn(view, task.revision)) return 'displaced';
   const uses = usesOfTask(view, task);
   if (uses.length === 0 || !isPlaced(task)) return 'free';
   const isHere = homedRows(view, uses).filter(({ home }) => home.nodeId === task.nodeId);

@@ -1,6 +1,7 @@
 // A rollback leaves a database on its new version once that may have changed the data.
 import { isPostgresMajor, reindexAdvice } from '../../common/pure/database-versions.ts';
 import { StepState, TaskState, type Release } from '../../proto/gen/objects.ts';
+import { hasMetClients } from '../specs/data-hold.ts';
 import { imageOf } from '../specs/image-fetch.ts';
 import { hasCrashed } from '../specs/serving.ts';
 import { allReleases, partsOf, predecessorsOf, serviceOfPart } from '../specs/stack.ts';
@@ -48,6 +49,8 @@ export function databasesToKeep(
     const data = databaseData(view, stack.memory.data?.mounts ?? [], spec);
     if (!data || !changesImage(view, data) || leavesDirectory(images, data)) return [];
     if (release.data?.volumes.some((one) => one.name === data.mount.volume)) return [];
+    const way = release.returns.find(({ serviceId }) => serviceId === row.id);
+    if (way && !hasMetClients(view, release, way)) return [];
     const tasks = view
       .tasksOfService(row.id)
       .filter((task) => imageOf(task.revision.spec) === imageOf(spec));

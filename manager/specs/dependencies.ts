@@ -14,7 +14,7 @@ import { hasRestoreGaps, lostImage } from './lost-image.ts';
 import { whyNotRehearsed } from './rehearsal-mounts.ts';
 import { isSameContainer, isSameVersion } from './same-container.ts';
 import { isServing, servesTraffic } from './serving.ts';
-import { isHeldByData, servicesWithNewHold } from './data-hold.ts';
+import { isHeldByData, isHeldByReturn, servicesWithNewHold } from './data-hold.ts';
 
 /** Why a service may not start new tasks yet. */
 export interface Hold {
@@ -55,6 +55,7 @@ export function placementHold(
   // The table of operations holds the current tasks of a job.
   if (!(service.job && revision === service.current) && isHeldByData(view, service, revision))
     return holdFor(["the rollback of its stack's data"]);
+  if (isHeldByReturn(view, revision)) return holdFor(['the copy of its volumes']);
   const reason = isRehearsal(view) ? whyNotRehearsed(revision.spec) : undefined;
   if (reason !== undefined) return { reason, restMs: undefined };
   const image = lostImage(view, revision.spec);

@@ -6,7 +6,6 @@ import type { PlanQuestion } from './stacks.ts';
  */
 export const questionKinds = {
   major: 'explicit',
-  version: 'explicit',
   unset: 'explicit',
   'empty-variables': 'explicit',
   leave: 'explicit',

@@ -66,9 +66,13 @@ export interface DeployRequest extends ReleaseRequest, ReleaseOptions {
   readonly PreferredNodes?: Readonly<Record<string, string>> | undefined;
   /** What else the client has decided about each path, which the stack remembers likewise. Only the client reads the values. */
   readonly PathStates?: Readonly<Record<string, string>> | undefined;
-  /** For a plan only: the images that will be pushed first, each with its id if that is known. */
+  /** For a plan only: the images that will be pushed first, each with its id and its database's version, such as `Redis 8.6`, if those are known. */
   readonly PendingImages?:
-    | readonly { readonly Tag: string; readonly ID?: string | undefined }[]
+    | readonly {
+        readonly Tag: string;
+        readonly ID?: string | undefined;
+        readonly Database?: string | undefined;
+      }[]
     | undefined;
   /** The image that the client has built for each pushed tag. The services get it, even if another push has moved the tag since. Ignored before 0.7.0. */
   readonly BuiltImages?: readonly { readonly Tag: string; readonly ID: string }[] | undefined;

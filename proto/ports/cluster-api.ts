@@ -160,6 +160,8 @@ export interface ServiceUpdateOptions {
    * {service}` if there is none.
    */
   readonly rollback: boolean;
+  /** The ids of the questions to which the answer is yes, such as `major/db`. */
+  readonly answers?: readonly string[];
 }
 
 export interface TimelineQuery {

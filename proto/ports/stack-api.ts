@@ -68,6 +68,8 @@ export interface Project {
   readonly preferredNodes: ReadonlyMap<string, string>;
   /** The id, or an empty text, by tag. */
   readonly pendingImages: ReadonlyMap<string, string>;
+  /** The version of the database in each of those images, or an empty text, by canonical tag. */
+  readonly builtVersions?: ReadonlyMap<string, string>;
   /** The id that each of these pushed tags is to mean. */
   readonly builtImages?: ReadonlyMap<string, string>;
   readonly pendingTrees: readonly string[];

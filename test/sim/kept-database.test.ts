@@ -16,7 +16,8 @@ function fileOf(DEFECT: string): string {
     db: { ...db, environment: { STOP_SECONDS: '3' } },
     web: { ...common, image: 'site:1', environment: { DEFECT }, depends_on: ['db'] },
   };
-  return JSON.stringify({ services, volumes: { data: {} } });
+  // With a checkpoint, a version that does not listen yet would give way to the old one.
+  return JSON.stringify({ 'x-shoal': { checkpoint: 'off' }, services, volumes: { data: {} } });
 }
 
 /** Returns the versions that have started on the data, and the verdict's cause. */

@@ -11,7 +11,7 @@ import {
   type TcpPort,
 } from '../../proto/gen/objects.ts';
 import type { ContainerView, Executor } from '../executor/contract.ts';
-import { closedPortText, listensElsewhere } from '../task/closed-port.ts';
+import { closedPortText, isServicePort, listensElsewhere } from '../task/closed-port.ts';
 import type { RouteProbe } from '../../proto/gen/routes.ts';
 import { routeTitle } from '../../common/pure/service-routes.ts';
 import { orUndefined } from '../../common/run/failures.ts';
@@ -66,6 +66,7 @@ export class Readiness {
   /** Ports that have taken the connection of a probe. */
   readonly #probed = new Set<number>();
   readonly #hasRun: boolean;
+  #hasListened: boolean;
   #sinceMs: number | undefined;
   #startMs: number | undefined;
   #elsewhereSinceMs: number | undefined;
@@ -79,6 +80,7 @@ export class Readiness {
   constructor(parts: ReadinessParts, status: TaskStatus) {
     this.#parts = parts;
     this.#openPorts = status.readiness?.openPorts ?? [];
+    this.#hasListened = status.readiness?.hasListened === true;
     this.#hasRun = status.state >= TaskState.running;
   }
 
@@ -118,7 +120,12 @@ export class Readiness {
     if (!isStarting && !isWatching) return;
     const listeners = await sockets.listeners(container.pid);
     this.#noteOpenPorts(checks.watchedPorts, listeners);
+    this.#hasListened ||= checks.awaitsListener && listeners.some(isServicePort);
+    const isSilent = checks.awaitsListener && !this.#hasListened;
+    if (isSilent) this.#pause(pauseMsMin, awaitedPauseMsMax);
     if (!isStarting) this.#pause(watchedPauseMsMin, watchedPauseMsMax);
+    else if (isSilent && container.health === 'none' && this.#waitedMs() < patienceMs)
+      this.#obstacle = { obstacle: 'port', detail: 'it listens on no port', isLasting: false };
     else if (container.health === 'none' || container.health === 'healthy') {
       this.#obstacle = await this.#closedPort(sockets, assignment, container, listeners);
       if (!this.isUnreachable) this.#obstacle = await this.#badStatus(sockets, assignment, signal);
@@ -142,7 +149,9 @@ export class Readiness {
     const nowMs = this.#parts.clock.nowMs();
     const dueMs = (this.#reportedAtMs ?? this.#sinceMs) + backoffMs(reportBackoff, this.#reports);
     const isUrgent =
-      isLasting !== last.isLasting || portsText(this.#openPorts) !== portsText(last.openPorts);
+      isLasting !== last.isLasting ||
+      this.#hasListened !== last.hasListened ||
+      portsText(this.#openPorts) !== portsText(last.openPorts);
     if (!isUrgent && (detail === last.detail || nowMs < dueMs)) return undefined;
     this.#reports += 1;
     this.#reportedAtMs = nowMs;
@@ -158,8 +167,9 @@ export class Readiness {
   }
 
   #with({ obstacle, detail, isLasting, route = '' }: Obstacle): TaskReadiness | undefined {
-    if (obstacle === '' && this.#openPorts.length === 0) return undefined;
-    return newTaskReadiness({ obstacle, detail, isLasting, route, openPorts: this.#openPorts });
+    const seen = { openPorts: this.#openPorts, hasListened: this.#hasListened };
+    if (obstacle === '' && seen.openPorts.length === 0 && !seen.hasListened) return undefined;
+    return newTaskReadiness({ obstacle, detail, isLasting, route, ...seen });
   }
 
   #waitedMs(): number {

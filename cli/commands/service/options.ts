@@ -5,7 +5,7 @@ import type { ServiceCreateFlags } from './create.ts';
 import type { ServiceLogsFlags } from './logs.ts';
 import type { ListFlags } from './ls.ts';
 import type { ServicePsFlags } from './ps.ts';
-import type { ServiceUpdateFlags } from './update.ts';
+import type { ServiceRollbackFlags, ServiceUpdateFlags } from './update.ts';
 import type { WaitFlags } from './wait.ts';
 import {
   addCreateOptions,
@@ -14,6 +14,7 @@ import {
   addWaitOptions,
 } from './spec-options.ts';
 import {
+  acceptOption,
   addRemoveVerb,
   collect,
   inspectFormatOption,
@@ -113,7 +114,7 @@ function addUpdate(service: Command, { run, lazy }: VerbPorts): void {
     .command('update')
     .description('change a service and wait until it has converged')
     .argument('<service>', 'name or id');
-  addWaitOptions(update);
+  addWaitOptions(update.addOption(acceptOption()));
   lazy.add(service, update, () => {
     addUpdateOptions(update);
   });
@@ -128,8 +129,8 @@ function addRollback(service: Command, run: RunBody): void {
     .command('rollback')
     .description('roll a service back to its previous spec')
     .argument('<service>', 'name or id');
-  addWaitOptions(rollback);
-  rollback.action(async (name: string, flags: WaitFlags) => {
+  addWaitOptions(rollback.addOption(acceptOption()));
+  rollback.action(async (name: string, flags: ServiceRollbackFlags) => {
     const { runServiceRollback } = await import('./update.ts');
     await run((context, signal) => runServiceRollback(context, { service: name, flags }, signal));
   });

@@ -9,7 +9,12 @@ import { applyReferences, type ReferenceFlags, resolveReferences } from './spec/
 import { type EditFlags, editServiceSpec } from './spec/service-edit.ts';
 import { type WaitFlags, waitForService } from './wait.ts';
 
-export interface ServiceUpdateFlags extends EditFlags, ReferenceFlags, WaitFlags {
+export interface ServiceRollbackFlags extends WaitFlags {
+  /** The ids of the questions to which the answer is yes. */
+  readonly accept?: readonly string[];
+}
+
+export interface ServiceUpdateFlags extends EditFlags, ReferenceFlags, ServiceRollbackFlags {
   /** Roll back to the previous spec instead of editing the service. */
   readonly rollback?: boolean;
 }
@@ -38,7 +43,11 @@ export async function runServiceUpdate(
   const line = { flags, fileEnv, variable: context.variable };
   const edit = (current: Sparse<Service>): Sparse<ServiceSpec> =>
     applyReferences(editServiceSpec(current?.Spec, line), references);
-  const id = await changeService(context, { service, query: {}, edit }, signal);
+  const id = await changeService(
+    context,
+    { service, query: {}, edit, accept: flags.accept },
+    signal,
+  );
   if (flags.json !== true) context.out(`${service}\n`);
   await waitForService(context, id, { flags }, signal);
 }
@@ -49,11 +58,12 @@ export async function runServiceUpdate(
  */
 export async function runServiceRollback(
   context: CommandContext,
-  { service, flags }: { readonly service: string; readonly flags: WaitFlags },
+  { service, flags }: { readonly service: string; readonly flags: ServiceRollbackFlags },
   signal: AbortSignal,
 ): Promise<void> {
   const change = {
     service,
+    accept: flags.accept,
     query: { rollback: 'previous' },
     edit: (current: Sparse<Service>): Sparse<ServiceSpec> => current?.Spec,
   };
@@ -79,7 +89,7 @@ export async function runServicePromote(
  * that control waiting are allowed.
  */
 function refuseEdits(flags: ServiceUpdateFlags): void {
-  const { rollback: _, detach: _d, quiet: _q, json: _j, ...edits } = flags;
+  const { rollback: _, accept: _a, detach: _d, quiet: _q, json: _j, ...edits } = flags;
   const isEdited = Object.entries(edits).some(([key, value]) => !(key === 'healthcheck' && value));
   if (isEdited) throw usageError('other options may not be combined with --rollback');
 }
@@ -87,6 +97,7 @@ function refuseEdits(flags: ServiceUpdateFlags): void {
 interface ServiceChange {
   readonly service: string;
   readonly query: Readonly<Record<string, string>>;
+  readonly accept: readonly string[] | undefined;
   readonly edit: (current: Sparse<Service>) => Sparse<ServiceSpec>;
 }
 
@@ -97,7 +108,7 @@ interface ServiceChange {
  */
 async function changeService(
   context: CommandContext,
-  { service, query, edit }: ServiceChange,
+  { service, query, accept, edit }: ServiceChange,
   signal: AbortSignal,
 ): Promise<string> {
   for (let tries = 1; ; tries += 1) {
@@ -106,7 +117,11 @@ async function changeService(
     const request = {
       method: 'POST' as const,
       path: `${apiPath('services', id)}/update`,
-      query: { version: String(current?.Version?.Index ?? 0), ...query },
+      query: {
+        version: String(current?.Version?.Index ?? 0),
+        ...query,
+        ...(accept && { accept: accept.join() }),
+      },
       body: edit(current),
     };
     try {

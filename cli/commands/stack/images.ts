@@ -194,6 +194,7 @@ export class ProjectImages implements AsyncDisposable {
     const PendingImages = pending.map(({ tag, id, built }) => ({
       Tag: tag,
       ID: id ?? built?.image.id,
+      Database: built?.image.database || undefined,
     }));
     return { ...request, Services, PendingImages };
   }

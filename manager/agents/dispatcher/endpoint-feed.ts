@@ -101,6 +101,7 @@ function changedService(
     was.nodeId === is.nodeId &&
     (was.containerId === is.containerId || !(servesTraffic(is) || isReachableEarly(is))) &&
     isReachableEarly(was) === isReachableEarly(is) &&
+    was.readiness?.hasListened === is.readiness?.hasListened &&
     servesTraffic(was) === servesTraffic(is);
   return isSame ? undefined : is.serviceId;
 }

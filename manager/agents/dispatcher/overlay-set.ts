@@ -23,6 +23,7 @@ import type { StoreView } from '../../store/view.ts';
 import { defaultHostname } from './slot-identity.ts';
 import { endpointSetOf } from './endpoint-set.ts';
 import { hasHealthCheck, isWell } from '../../specs/serving.ts';
+import { returnOf } from '../../specs/data-hold.ts';
 import { backendsAmong, presenceOf, presenceOn } from './presence.ts';
 
 /**
@@ -74,7 +75,11 @@ function serviceSet(view: StoreView, serviceId: ServiceId): EndpointSet | undefi
   const tasks = view.tasksOfService(serviceId).filter(isMember);
   // Routes and published ports use `endpoints`, which never have a starting task.
   const backends = backendsAmong(view, tasks);
-  const named = new Set(backends.length > 0 ? backends : tasks.filter(isReachableEarly));
+  // A database can return to its old version only if it has had no client, so it gets none before it listens.
+  const early = tasks
+    .filter(isReachableEarly)
+    .filter((task) => task.readiness?.hasListened === true || !returnOf(view, task.revision));
+  const named = new Set(backends.length > 0 ? backends : early);
   const members = tasks.map((task) => memberOf(view, task, named.has(task)));
   if (published === undefined && networks.length === 0 && members.length === 0) return undefined;
   const serviceName = service?.current.spec.name ?? '';

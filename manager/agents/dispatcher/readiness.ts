@@ -11,6 +11,7 @@ import {
 import { slotIdOf, slotIn } from '../../orchestrator/slot/slot.ts';
 import { networkGuests } from '../../releases/network-guests.ts';
 import { activeRelease, stackOf } from '../../specs/stack.ts';
+import { returnOf } from '../../specs/data-hold.ts';
 import { isDeployed } from '../../specs/deployed.ts';
 import { obstacleCauses, publishedTargets, servedTargets } from '../../specs/readiness.ts';
 import { isSameVersion, routePorts } from '../../specs/same-container.ts';
@@ -51,6 +52,7 @@ export function readinessChecksOf(view: StoreView, task: TaskRow): ReadinessChec
     awaitedPorts: asPorts([...new Set([...routed, ...(isLent ? [] : inheritedPorts(task, ran))])]),
     watchedPorts: asPorts(publishedTargets(front)),
     findsCheckProgram: true,
+    awaitsListener: returnOf(view, task.revision) !== undefined,
     checksWhenListening: hasFeature(view, 'earlyChecks') && ownsNetwork(view, spec),
     probe,
     moreProbes,
@@ -96,12 +98,16 @@ export function storedReadiness(
   task: TaskRow,
   reported: TaskReadiness | undefined,
 ): TaskReadiness | undefined {
-  if (reported === undefined || !hasFeature(view, 'readiness')) return undefined;
+  // A later run of the container must not hide that this one may have had clients.
+  const hasListened = Boolean(task.readiness?.hasListened) || Boolean(reported?.hasListened);
+  if (reported === undefined || !hasFeature(view, 'readiness'))
+    return hasListened ? newTaskReadiness({ hasListened }) : undefined;
   const { obstacle, detail, isLasting } = reported;
   const open = new Set(reported.openPorts.map(({ port }) => port));
   const isKnown = obstacleCauses.has(obstacle);
   return newTaskReadiness({
     route: routesOf(task.revision.spec).find(({ name }) => name === reported.route)?.name ?? '',
+    hasListened,
     stopFault: reported.stopFault.slice(0, limits.taskTextLength),
     ...(hasFeature(view, 'earlyChecks') && { earlyCheck: reported.earlyCheck }),
     ...(isKnown && { obstacle, detail: detail.slice(0, limits.taskTextLength), isLasting }),

@@ -130,6 +130,7 @@ function isNews(task: TaskRow, status: TaskStatus): boolean {
     status.readiness?.detail !== task.readiness?.detail ||
     status.readiness?.isLasting !== task.readiness?.isLasting ||
     status.readiness?.earlyCheck !== task.readiness?.earlyCheck ||
+    status.readiness?.hasListened !== task.readiness?.hasListened ||
     openPortsOf(status) !== openPortsOf(task) ||
     status.restart?.phase !== task.restart?.phase ||
     status.restart?.exits !== task.restart?.exits ||

@@ -1,52 +1,27 @@
 // Asks before a deploy or a rollback gives a database's data an image that is a one-way step away.
-import {
-  isPostgresMajor,
-  postgresGuide,
-  stepBetween,
-  stepText,
-  unknownText,
-} from '../../../common/pure/database-versions.ts';
+import { stepBetween, stepText, whyForbidden } from '../../../common/pure/database-versions.ts';
 import { serverOfImage } from '../../../common/pure/databases.ts';
 import { canonicalTag, digestOf } from '../../../common/pure/image-reference.ts';
-import {
-  newImagePaths,
-  Table,
-  type DataRollback,
-  type VolumeCopy,
-} from '../../../proto/gen/objects.ts';
+import { Table, type DataRollback } from '../../../proto/gen/objects.ts';
 import { planQuestion } from '../../../proto/http/plan-questions.ts';
-import type { PlanQuestion } from '../../../proto/http/stacks.ts';
-import { imageFetchesClient } from '../../../proto/rpc/images.ts';
+import type { StackPlan } from '../../../proto/http/stacks.ts';
+import type { Project } from '../../../proto/ports/stack-api.ts';
 import { deadlines } from '../../deadlines.ts';
-import {
-  dataOfSpec,
-  dataRecord,
-  isStored,
-  knownImages,
-  versionOf,
-} from '../../releases/data-record.ts';
+import { dataRecord, isStored, versionOf } from '../../releases/data-record.ts';
 import {
   changesImage,
   databaseData,
-  isOfVersion,
-  leavesDirectory,
-  stepOf,
-  versionOfFiles,
   type DatabaseData,
   type KnownImages,
 } from '../../releases/database-changes.ts';
 import { dataRollbackAdvice } from '../../releases/checkpoints/advice.ts';
 import { keptImageOf } from '../../releases/kept-databases.ts';
-import { fetchRequestOf, imageOf } from '../../specs/image-fetch.ts';
-import { pinnedImage } from '../../specs/image-pin.ts';
+import { imageOf } from '../../specs/image-fetch.ts';
 import { allReleases, keptCheckpoints, partsOf } from '../../specs/stack.ts';
 import { hasFeature } from '../../store/levels.ts';
-import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { copiesOf, homeNode, isReporting } from '../../volumes/rules/copies.ts';
-import { volumeRow } from '../../volumes/rules/users.ts';
-import { unlessFailed } from '../images/unless-failed.ts';
-import { askNodes } from '../volumes/survey.ts';
+import { withErrors } from './checked-plan.ts';
+import { findStep } from './find-step.ts';
 import type { Nodes } from './local-images.ts';
 import type { ServicePlan } from './plan-service.ts';
 import type { Planned } from './plan.ts';
@@ -54,12 +29,14 @@ import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 
 interface Change extends DatabaseData {
   readonly service: ServicePlan;
+  /** The version that the client has found in an image that it has yet to push. */
+  readonly built: string | undefined;
 }
 
-/** What the node with the data has answered. */
-interface Facts {
-  readonly images: KnownImages;
-  readonly copy: VolumeCopy | undefined;
+interface StepNote {
+  readonly name: string;
+  readonly text: string;
+  readonly refusal: string | undefined;
 }
 
 /**
@@ -69,7 +46,10 @@ interface Facts {
 export async function withVersionQuestions(
   nodes: Nodes,
   planned: Planned,
-  { returning = [] }: { readonly returning?: DataRollback['volumes'] | undefined } = {},
+  {
+    builtVersions,
+    returning = [],
+  }: Pick<Project, 'builtVersions'> & { readonly returning?: DataRollback['volumes'] | undefined },
 ): Promise<Planned> {
   const { view } = nodes;
   const { plan } = planned;
@@ -86,14 +66,13 @@ export async function withVersionQuestions(
     const data = spec && service.restarts ? databaseData(view, record, spec, leaving) : undefined;
     if (!data || returning.some(({ name }) => name === data.mount.volume)) return [];
     if (service.spec.oneOff && data.mount.isOfImage) return [];
-    return service.pendingImage || changesImage(view, data) ? { ...data, service } : [];
+    // The plan has the running image in place of one that is yet to be pushed.
+    const built = service.pendingImage && builtVersions?.get(canonicalTag(imageOf(data.spec)));
+    const isDue = service.pendingImage ? built : changesImage(view, data);
+    return isDue ? { ...data, service, built } : [];
   });
-  const ask = async (change: Change): Promise<readonly PlanQuestion[]> => {
-    const facts = await readFacts(nodes, plan.Stack, change);
-    const question = questionOf(view, planned, change, facts);
-    return question ? [question] : [];
-  };
-  const asked = (await Promise.all(changes.map(ask))).flat();
+  const found = await Promise.all(changes.map((one) => notesOf(nodes, planned, one)));
+  const asked = found.flat();
   if (asked.length === 0) return planned;
   const Message =
     'until every manager runs Shoal 0.7.0, a failed release returns a database to its old version, which may no longer read its data';
@@ -103,7 +82,7 @@ export async function withVersionQuestions(
   ];
   return {
     ...planned,
-    plan: { ...plan, Warnings, Questions: [...plan.Questions, ...asked] },
+    plan: withSteps({ ...plan, Warnings }, asked),
   };
 }
 
@@ -115,38 +94,27 @@ function serverOfOneOff(stack: string, { name, spec }: ServicePlan): ServiceSpec
   return { ...spec, name: `${stack}_${name}`, mode: undefined, oneOff: undefined };
 }
 
-function questionOf(
-  view: StoreView,
-  planned: Planned,
-  change: Change,
-  { images, copy }: Facts,
-): PlanQuestion | undefined {
-  const { name, pendingImage } = change.service;
-  const [ofImages, next] = [stepOf(images, change), versionOf(images, imageOf(change.spec))];
-  const unknown = (why: string): PlanQuestion =>
-    planQuestion(`version/${name}`, unknownText(name, change.database, why));
-  // The plan has the running image in place of one that is yet to be pushed.
-  if (pendingImage) return unknown('its new image is not pushed yet');
-  if (leavesDirectory(images, change) && change.mount.pgdata !== change.pgdata) return undefined;
-  // The files know better than the last image, which may never have run on them.
-  const files = versionOfFiles(view, images, change, copy);
-  const ofFiles = stepBetween(files, next);
-  const fitsFiles = isOfVersion(files, next);
-  const step = typeof ofFiles === 'object' ? ofFiles : ofImages;
-  if (step === 'none' || (fitsFiles && step !== 'unknown' && step.kind !== 'collation'))
-    return undefined;
-  if (step === 'unknown') return unknown('the version of an image is not known');
-  if (change.service.spec.oneOff)
-    return planQuestion(
-      `major/${name}`,
-      `${stepText(name, step)} To have a way back, add --checkpoint.`,
-    );
+/** A step that the product forbids is an error, and any other a question. */
+export function withSteps(plan: StackPlan, steps: readonly StepNote[]): StackPlan {
+  const errors = steps.flatMap(({ name, refusal }) =>
+    refusal ? { Service: name, Message: refusal } : [],
+  );
+  const asked = steps.flatMap(({ name, refusal, text }) =>
+    refusal ? [] : planQuestion(`major/${name}`, text),
+  );
+  return withErrors({ ...plan, Questions: [...plan.Questions, ...asked] }, errors);
+}
+
+async function notesOf(nodes: Nodes, planned: Planned, change: Change): Promise<StepNote[]> {
+  const { name, spec } = change.service;
+  const pull = { limitMs: deadlines.plannedPullMs, built: change.built };
+  const { step, images, unpulled } = await findStep(nodes, planned.plan.Stack, change, pull);
+  // A release compares the versions again once it has the image, and a one-off does not.
+  if (!step) return spec.oneOff && unpulled ? [{ name, text: '', refusal: unpulled }] : [];
   const back =
-    step.kind === 'downgrade' ? dataAdvice(view, planned, change, images) : pinAdvice(change);
-  if (step !== ofFiles || !isPostgresMajor(step) || mayConvert(view, planned, change))
-    return planQuestion(`major/${name}`, stepText(name, step) + back);
-  const text = `${name} has the data of ${files}, which ${next} cannot read. See ${postgresGuide}.`;
-  return planQuestion(`major/${name}`, text + back);
+    step.kind === 'downgrade' ? dataAdvice(nodes.view, planned, change, images) : pinAdvice(change);
+  const advice = spec.oneOff ? ' To have a way back, add --checkpoint.' : back;
+  return [{ name, text: stepText(name, step) + advice, refusal: whyForbidden(step) }];
 }
 
 /** Names the last checkpoint that the older version can read. */
@@ -180,44 +148,4 @@ function pinAdvice({ spec, mount }: Change): string {
   const old = mount.pinnedImage || mount.image;
   const hasMoved = canonicalTag(old) === canonicalTag(imageOf(spec)) && digestOf(old) !== '';
   return hasMoved ? ` To keep its version, give it the image ${old}.` : '';
-}
-
-/** True unless a known server starts on the files as they are: an image, an entrypoint or another service may run `pg_upgrade`. */
-function mayConvert(view: StoreView, planned: Planned, { spec, mount }: Change): boolean {
-  const { command = [], args = [] } = spec.task?.container ?? {};
-  if (command.length > 0 || serverOfImage(imageOf(spec), args) === undefined) return true;
-  return planned.services
-    .filter((other) => other.restarts && other.spec.name !== spec.name)
-    .some((other) => dataOfSpec(view, other.spec).some(({ volume }) => volume === mount.volume));
-}
-
-/** Has the node pull the new image. What it cannot tell in time is left to the tags. */
-async function readFacts(nodes: Nodes, stack: string, change: Change): Promise<Facts> {
-  const [{ view, signal }, { spec, mount, service }] = [nodes, change];
-  const images = new Map(knownImages(view, stack));
-  const node = nodeOfData(view, mount.volume);
-  if (!node || service.pendingImage) return { images, copy: undefined };
-  const read = async (image: string, reference: string, keepsCopy: boolean): Promise<void> => {
-    if (images.get(image)?.database && digestOf(image) !== '') return;
-    const request = { ...fetchRequestOf(view, spec), image: reference, keepsCopy };
-    const deadlineMs = keepsCopy ? deadlines.formerImageMs : deadlines.plannedPullMs;
-    const client = imageFetchesClient(nodes.channelTo(node.id));
-    const found = await unlessFailed(client.fetchImage(request, { signal, deadlineMs }), signal);
-    if (found)
-      images.set(image, newImagePaths({ image, database: found.database, pgdata: found.pgdata }));
-  };
-  const query = { names: [mount.volume], measure: false, contents: true };
-  const [answers] = await Promise.all([
-    askNodes(nodes, change.database === 'PostgreSQL' ? [node] : [], query, signal),
-    read(mount.image, mount.pinnedImage || pinnedImage(view, spec, mount.image), true),
-    read(imageOf(spec), pinnedImage(view, spec), false),
-  ]);
-  const answer = answers.get(node.id);
-  return { images, copy: typeof answer === 'object' ? answer[0]?.copy : undefined };
-}
-
-function nodeOfData(view: StoreView, volume: string): NodeRow | undefined {
-  const row = volumeRow(view, volume);
-  const holders = row ? [homeNode(view, row)] : copiesOf(view, volume).map(({ node }) => node);
-  return holders.find(isReporting);
 }

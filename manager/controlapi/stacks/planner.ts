@@ -141,7 +141,7 @@ export class Planner {
       goalOf,
     );
     if (planned.plan.Denied === true) return planned;
-    const asked = await withVersionQuestions(nodes, planned);
+    const asked = await withVersionQuestions(nodes, planned, project);
     const whole = project.oneOff ? asked : planCheckpoint(view, asked, project);
     const sealed = { ...whole, plan: { ...whole.plan, Lookups: lookups.sealed } };
     return planSettings({ ...this.#parts, view, actor: caller.context.actor }, sealed, project);

@@ -4,12 +4,13 @@ import {
   stepText,
   tagFixesMajor,
   tagFixesVersion,
-  unknownText,
+  whyForbidden,
+  type VersionStep,
 } from '../../../common/pure/database-versions.ts';
 import { databaseAtPath, serverOfImage } from '../../../common/pure/databases.ts';
 import type { ImageBuild } from '../../../proto/gen/images.ts';
 import type { SeenImage } from '../../../proto/gen/objects.ts';
-import type { PlanQuestion } from '../../../proto/http/stacks.ts';
+import type { StackPlan } from '../../../proto/http/stacks.ts';
 import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import { imageFetchesClient, imageOriginsClient } from '../../../proto/rpc/images.ts';
 import { deadlines } from '../../deadlines.ts';
@@ -25,7 +26,7 @@ import type { StoreView } from '../../store/view.ts';
 import { seenDatabases } from '../../volumes/rules/seen-databases.ts';
 import { unlessFailed } from '../images/unless-failed.ts';
 import type { Move } from './plan-update.ts';
-import { planQuestion } from '../../../proto/http/plan-questions.ts';
+import { withSteps } from '../stacks/plan-versions.ts';
 
 type Nodes = Pick<ClusterApi, 'channelTo'> & {
   readonly view: StoreView;
@@ -86,13 +87,40 @@ export async function compareBuilds(
   return sameAs && !other && same > 0 && same === samples.length ? { sameAs } : {};
 }
 
-/** Asks about each database that takes a one-way step, or may take one. */
-export async function versionQuestions(
+/** A database's one-way step, or `unknown` if it may take one. */
+interface ServiceStep {
+  readonly name: string;
+  readonly database: string;
+  readonly step: VersionStep | 'unknown';
+}
+
+/** Adds the known steps to the plan of an update. The release compares the versions again once it has the images. */
+export async function withVersionSteps(
   nodes: Nodes,
-  move: Move,
-  pullMs: number,
-): Promise<readonly PlanQuestion[]> {
-  const ask = async (member: TagMember): Promise<readonly PlanQuestion[]> => {
+  plan: StackPlan,
+  moves: readonly Move[],
+): Promise<StackPlan> {
+  const all = await Promise.all(moves.map((one) => stepsOf(nodes, one, deadlines.plannedPullMs)));
+  const known = all
+    .flat()
+    .flatMap(({ name, step }) =>
+      step === 'unknown' ? [] : { name, text: stepText(name, step), refusal: whyForbidden(step) },
+    );
+  return withSteps(plan, known);
+}
+
+/** No person has chosen a schedule's image, so it also stops at a version that it cannot tell. */
+export async function whyOneWay(nodes: Nodes, move: Move): Promise<string | undefined> {
+  const [first] = await stepsOf(nodes, move, deadlines.imageFetchMs);
+  if (!first) return undefined;
+  const { name, database, step } = first;
+  return step === 'unknown'
+    ? `${name} runs ${database}, and may get another major version: the version of an image is not known.`
+    : (whyForbidden(step) ?? stepText(name, step));
+}
+
+async function stepsOf(nodes: Nodes, move: Move, pullMs: number): Promise<readonly ServiceStep[]> {
+  const ask = async (member: TagMember): Promise<readonly ServiceStep[]> => {
     const { name, row } = member;
     const [task] = sampleTasks(nodes.view, row);
     const old = (await runningBuild(nodes, member))?.database ?? '';
@@ -104,14 +132,8 @@ export async function versionQuestions(
         : undefined;
     // A node of 0.6.0 names fewer numbers.
     const step = old && old === next?.database ? 'none' : stepBetween(old, next?.database ?? '');
-    if (typeof step === 'object') return [planQuestion(`major/${name}`, stepText(name, step))];
-    // The release compares the versions again once it has the image.
-    if (step === 'none' || tagFixesMajor(move.group.tag)) return [];
-    const why =
-      old && !next
-        ? 'its node has not pulled the new image yet'
-        : 'the version of an image is not known';
-    return [planQuestion(`version/${name}`, unknownText(name, database, why))];
+    if (step === 'none' || (step === 'unknown' && tagFixesMajor(move.group.tag))) return [];
+    return [{ name, database, step }];
   };
   if (tagFixesVersion(move.group.tag)) return [];
   // Without a volume or a host path, the new version finds no old data.

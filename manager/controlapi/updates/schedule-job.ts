@@ -48,7 +48,7 @@ import type { StackRow } from '../../store/tables/stacks.ts';
 import { authorizeRemoval, authorizeSpec } from '../access/operator-services.ts';
 import { stalePlan } from '../stacks/staging.ts';
 import { tokenView } from '../tokens/api-token.ts';
-import { compareBuilds, versionQuestions } from './compare-images.ts';
+import { compareBuilds, whyOneWay } from './compare-images.ts';
 import { findNewerTags } from './list-tags.ts';
 import type { Move } from './plan-update.ts';
 import type { UpdateControl } from './update-control.ts';
@@ -255,10 +255,7 @@ export class UpdateScheduler {
     if (build.sameAs) return '';
     if (build.fingerprint && isTried(nodes.view, move.group, build.fingerprint)) return triedText;
     const replaced = move.group.members.map(({ row }) => row.id);
-    return (
-      whyDataAtRisk(nodes.view, move.group.stack, replaced) ??
-      (await versionQuestions(nodes, move, deadlines.imageFetchMs))[0]?.Text
-    );
+    return whyDataAtRisk(nodes.view, move.group.stack, replaced) ?? (await whyOneWay(nodes, move));
   }
 
   /** The deployer with the rights that it has now. */

@@ -7,7 +7,6 @@ import type { ServiceImage, UpdateRequest } from '../../../proto/http/updates.ts
 import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import type { ReleaseAuthor, ReleaseCaller } from '../../../proto/ports/stack-api.ts';
 import type { UpdateApi } from '../../../proto/ports/update-api.ts';
-import { deadlines } from '../../deadlines.ts';
 import { onStack, rulingOn } from '../../operations/ruling.ts';
 import { submitAnyway } from '../../proposer/submit.ts';
 import { currentRelease } from '../../specs/stack.ts';
@@ -42,7 +41,7 @@ import { PlanLookups } from '../stacks/plan-lookups.ts';
 import type { Planned } from '../stacks/plan.ts';
 import { Planner, type StackParts } from '../stacks/planner.ts';
 import { startRelease } from '../stacks/staging.ts';
-import { runningBuild, versionQuestions } from './compare-images.ts';
+import { runningBuild, withVersionSteps } from './compare-images.ts';
 import { findNewerTags } from './list-tags.ts';
 import {
   goalOfUpdate,
@@ -119,10 +118,7 @@ export class UpdateControl implements UpdateApi {
       },
       errors,
     );
-    const asked =
-      plan.Errors.length > 0
-        ? []
-        : moves.map((move) => versionQuestions(nodes, move, deadlines.plannedPullMs));
+    const asked = plan.Errors.length > 0 ? plan : await withVersionSteps(nodes, plan, moves);
     const repeats = moves
       .filter(({ group, digest }) => isTried(view, group, digest))
       .map(({ group }) =>
@@ -131,11 +127,11 @@ export class UpdateControl implements UpdateApi {
           `${group.tag}: ${triedText}. Name services to update only those.`,
         ),
       );
-    const Questions = [...plan.Questions, ...(await Promise.all(asked)).flat(), ...repeats];
+    const Questions = [...asked.Questions, ...repeats];
     const nothing = { Services: [], Questions: [], Warnings: [] };
     const planned = plan.Unchanged
       ? { ...bare, plan: { ...plan, ...nothing } }
-      : planCheckpoint(view, { ...bare, plan: { ...plan, Questions } }, project);
+      : planCheckpoint(view, { ...bare, plan: { ...asked, Questions } }, project);
     if (request.PlanOnly) {
       const expected = await expectCheckpoint(nodes, this.#parts.streams, planned);
       return { Plan: this.#planner.shown(expected, request.TimeoutSeconds) };

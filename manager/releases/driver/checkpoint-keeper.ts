@@ -5,8 +5,11 @@ import { limits } from '../../../common/pure/limits.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
+import { newCheckpointJob } from '../../../proto/gen/backups.ts';
 import {
   CheckpointState,
+  ReturnPhase,
+  type DatabaseReturn,
   Table,
   type Checkpoint,
   type CheckpointCopy,
@@ -22,7 +25,7 @@ import { isReporting } from '../../volumes/rules/copies.ts';
 import { copiesOn } from '../checkpoints/retention.ts';
 import { absentNodeOf, scopeOfRelease, type CheckpointScope } from '../checkpoints/scope.ts';
 import { checkpointDraft, isRequired, takingRelease } from '../checkpoints/steps.ts';
-import { withCopies, lastGood } from '../../specs/stack.ts';
+import { activeRelease, withCopies, lastGood } from '../../specs/stack.ts';
 import { repeatable, runStep } from '../../leader/node-step.ts';
 import { isStalled } from '../../lifecycle/node-health.ts';
 import { ProgressMarks } from '../../../common/pure/progress-text.ts';
@@ -31,8 +34,10 @@ import { releaseActivities, type NodeChannels } from '../../controlapi/stacks/ac
 import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { begunOperation } from '../../volumes/rules/changes.ts';
-import { volumeRow } from '../../volumes/rules/users.ts';
+import { tasksMounting, volumeRow } from '../../volumes/rules/users.ts';
 import { extensionStepMs } from '../extensions.ts';
+import { afterFailure, faultWith } from '../progress.ts';
+import { verdictDraft } from '../verdict.ts';
 
 /** A release that has no image to fetch begins its checkpoint sooner. */
 const prepareAfterMs = 2500;
@@ -89,6 +94,13 @@ export class CheckpointKeeper {
       if (release) due.set(release.id, (signal) => this.#settle(stack.id, release, signal));
       const early = takingRelease(stack, CheckpointState.checkpointWanted);
       if (early) due.set(`${early.id}/early`, (signal) => this.#prepare(stack.id, early, signal));
+      const active = activeRelease(stack);
+      for (const way of active?.returns ?? []) {
+        const key = `${active?.id}${way.serviceId}`;
+        kept.add(way.copyId);
+        if (way.phase === ReturnPhase.returnCopying && !active?.failure)
+          due.set(key, (signal) => this.#copyStopped(stack.id, way, key, signal));
+      }
       for (const { checkpoint } of withCopies(stack.releases)) kept.add(checkpoint.id);
     }
     for (const node of view.nodes().filter(isReporting)) {
@@ -202,6 +214,40 @@ export class CheckpointKeeper {
         if (!mayWait || !isShoalError(error)) throw error;
       }
     }
+  }
+
+  /** Copies a database's volumes once its old version has stopped. Without the copy, the release fails before the new version starts. */
+  async #copyStopped(
+    name: string,
+    { serviceId, volumes }: DatabaseReturn,
+    key: string,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { view } = this.#parts.proposer;
+    using changed = wakeOn(this.#parts.subscribe, [Table.tasks]);
+    while (volumes.some((one) => tasksMounting(view, one.name, one.nodeId).length > 0)) {
+      await changed.wait(signal);
+      signal.throwIfAborted();
+    }
+    let attempts = 0;
+    let copyId = '';
+    const copying = runStep(this.#parts, { ...repeatable, nodes: volumes, signal }, () => {
+      copyId = `${key}_${this.#term}_${(attempts += 1)}`;
+      const job = newCheckpointJob({ id: copyId, volumes, isDemanded: true });
+      return takeCheckpoint(this.#parts, job, signal);
+    });
+    const error = await errorOf(copying, signal);
+    await this.#writer.write((now) => {
+      const stack = now.row(Table.stacks, name);
+      const release = activeRelease(stack);
+      if (!stack || !release || release.failure || !key.startsWith(release.id)) return undefined;
+      const returns = release.returns.map((one) =>
+        one.serviceId === serviceId ? { ...one, copyId, phase: ReturnPhase.returnReady } : one,
+      );
+      if (!error) return checkpointDraft(stack, { ...release, returns }, {});
+      const cause = `${volumes[0]?.name} cannot be copied before its one-way step: ${error.message}`;
+      return verdictDraft(stack, afterFailure(release, faultWith('', cause), this.#writer.nowMs));
+    }, signal);
   }
 
   /** The node's next report ends the wait. */

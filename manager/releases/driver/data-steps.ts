@@ -3,6 +3,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import {
   newStackData,
+  PartAction,
   StepState,
   Table,
   type ImagePaths,
@@ -21,10 +22,17 @@ import type { Finding } from '../../volumes/transition/transition.ts';
 import { currentData, knownImages } from '../data-record.ts';
 import { needsOfRelease } from '../needed-fetches.ts';
 import { faultWith } from '../progress.ts';
-import { partsOf, putRelease, putStep, readReleases, readStep } from '../../specs/stack.ts';
+import {
+  isChanged,
+  partsOf,
+  putRelease,
+  putStep,
+  readReleases,
+  readStep,
+} from '../../specs/stack.ts';
 import { noChange, type Scope } from './steps.ts';
-import { stepText } from '../../../common/pure/database-versions.ts';
-import { databaseData, stepOf } from '../database-changes.ts';
+import { stepText, whyForbidden } from '../../../common/pure/database-versions.ts';
+import { databaseData, leavesDirectory, stepOf } from '../database-changes.ts';
 import { databasesToKeep } from '../kept-databases.ts';
 import { unchangedBecause } from '../../../common/pure/unchanged-cause.ts';
 import { imageOf } from '../../specs/image-fetch.ts';
@@ -94,12 +102,23 @@ function causeOf(open: readonly Finding[]): string {
   return `${texts} To continue, repeat the command with ${flags.join(' ')}`;
 }
 
-/** The plan of an image update trusts a tag such as `postgres:17` if the pull takes too long. */
+/** The plan knows only the tags if a pull takes too long. */
 function unaskedSteps({ view, stack, release }: Scope): readonly Finding[] {
-  return (release.isUpdate ? partsOf(view, release) : []).flatMap(({ spec: { name, service } }) => {
-    const data = service && databaseData(view, stack.memory.data?.mounts ?? [], service);
-    const step = data && stepOf(knownImages(view, stack.id), data);
-    if (typeof step !== 'object' || stack.releases.answers.includes(`version/${name}`)) return [];
+  const images = knownImages(view, stack.id);
+  const changed = partsOf(view, release).filter(isChanged);
+  const leaving = changed.flatMap(({ spec }) =>
+    spec.action === PartAction.partRemove ? `${stack.id}_${spec.name}` : [],
+  );
+  return changed.flatMap(({ spec: { name, service } }): Finding | [] => {
+    const data = service && databaseData(view, stack.memory.data?.mounts ?? [], service, leaving);
+    if (!data || release.data?.volumes.some((one) => one.name === data.mount.volume)) return [];
+    const step = stepOf(images, data);
+    if (typeof step === 'string') return [];
+    if (leavesDirectory(images, data) && data.mount.pgdata !== data.pgdata) return [];
+    const refusal = whyForbidden(step);
+    if (refusal) return { effect: 'refuse', service: name, text: refusal };
+    // The plan has settled what the tags tell, and may have seen that the files fit.
+    if (typeof stepOf(new Map(), data) === 'object') return [];
     return { effect: 'ask', id: `major/${name}`, service: name, text: stepText(name, step) };
   });
 }

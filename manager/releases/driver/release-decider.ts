@@ -73,6 +73,7 @@ import { checkedStepBack, checkFetched, nextKeeping, nextRecord } from './data-s
 import { copiesOn, nextExpiry } from '../checkpoints/retention.ts';
 import { frozenEvidence } from '../checkpoints/steps.ts';
 import { awaitData } from './data-rollback.ts';
+import { nextReturn } from './database-return.ts';
 import { routeHandovers } from './route-handover.ts';
 import { withEffects } from '../checkpoints/advice.ts';
 import { unexitedJobs } from '../waiting.ts';
@@ -176,8 +177,8 @@ export class ReleaseDecider implements Decider {
       return typeof probing === 'object' ? probing : earlier(chore, probing);
     }
     const scope = { view, stack, release, nowMs, checks: this.#checks };
-    const extension = nextExtension(scope, this.#images);
-    if (extension !== undefined) return extension;
+    const first = nextReturn(scope) ?? nextExtension(scope, this.#images);
+    if (first !== undefined) return first;
     const probes = this.#probesOf(stack, release);
     if (release.state !== ReleaseState.releaseRunning) return rollBack(scope, now, probes);
     if (release.isCheckpointOnly)

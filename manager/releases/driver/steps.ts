@@ -31,6 +31,7 @@ import { admitService, type AdmissionParts } from '../../controlapi/services/adm
 import { removeServiceChange } from '../../controlapi/services/service.ts';
 import { VerbLabel } from '../../../common/pure/labels.ts';
 import { withTried } from '../updates/checks.ts';
+import { returnOps } from '../returnable.ts';
 import { outgoingIds } from './route-handover.ts';
 
 /** A release in progress, as the decider sees it. */
@@ -72,7 +73,11 @@ export function forwardStep(scope: Scope, part: PartRow): Draft {
   });
   const ops = release.rollbackTo === 0 ? change.ops : withoutRun(change.ops, spec, present);
   const reason = reasonWith(`service ${request.kind}`, reasonAs('byRelease', release.number));
-  const all = [...ops, ...endHold(scope.stack, serviceId)];
+  const all = [
+    ...ops,
+    ...endHold(scope.stack, serviceId),
+    ...returnOps(view, scope.stack, release, part),
+  ];
   const draft = withTried(view, scope.stack, [part], { ...change, reason, ops: all });
   return stepOf(scope, part, draft, StepState.stepWritten);
 }

@@ -45,7 +45,7 @@ export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): Ope
         isImport || replacedId !== '' || run.operation.source
           ? new NodeJobs(parts, node)
           : NodeJobs.ofVolume(parts, node, name);
-      const job = restoreJob(view, row, run.operation);
+      const job = restoreJob(view, row, row.operation ?? run.operation);
       try {
         // After the stop, an earlier leader may have swapped. A failure here would hide that.
         if (state === VolumeOperationState.operationPreparing && !isImport)

@@ -158,7 +158,8 @@ async function updateService(
   // A lookup for a rollback would send the stored login to the registry of an image that nothing has checked.
   const pinned = rollback ? { spec: next, warnings: [] } : await images.pin(call, next);
   const { id } = service.meta;
-  const { warnings } = await api.updateService(context, id, version, pinned.spec, { rollback });
+  const options = { rollback, answers: request.query.get('accept')?.split(',') ?? [] };
+  const { warnings } = await api.updateService(context, id, version, pinned.spec, options);
   return jsonReply(200, { Warnings: listOrNull([...pinned.warnings, ...warnings]) });
 }
 

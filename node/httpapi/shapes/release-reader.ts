@@ -1,3 +1,4 @@
+import { canonicalTag } from '../../../common/pure/image-reference.ts';
 import { checkpointSecondsMax } from '../../../common/pure/checkpoint-limits.ts';
 import type { Project, ProjectService } from '../../../proto/ports/stack-api.ts';
 import { invalid, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
@@ -95,6 +96,11 @@ export function readProject(body: JsonFields, describe: (error: ShoalError) => s
     pathStates: readPathMap(body, 'PathStates', 8 * pathClassesLengthMax),
     preferredNodes: body.textMap('PreferredNodes'),
     pendingImages: idsByTag('PendingImages'),
+    builtVersions: new Map(
+      body
+        .children('PendingImages')
+        .map((one) => [canonicalTag(one.text('Tag')), one.text('Database')]),
+    ),
     builtImages: idsByTag('BuiltImages'),
     pendingTrees: body.texts('PendingTrees'),
     errors,

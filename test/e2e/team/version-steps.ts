@@ -47,17 +47,18 @@ class Project {
   }
 }
 
-export function redisVersionSteps(cluster: Cluster): void {
+function boardOf(cluster: Cluster) {
   const project = new Project(cluster, 'board');
-  const publishRedis = async (version: string) => {
+  const publishRedis = async (version: string, script = 'exec redis-server') => {
     const bin = `${await condaPackage('redis-server', version)}/bin`;
     await project.publish('redis:8', (socket, name) =>
       loadDebianImage(socket, name, {
         programs: [`${bin}/redis-server`, `${bin}/redis-cli`],
+        files: { '/start': `#!/bin/sh\n${script}` },
         changes: [
           `ENV PATH=${bin}:/bin REDIS_VERSION=${version}.0`,
           'WORKDIR /data',
-          'CMD ["redis-server"]',
+          'CMD ["/start"]',
         ],
       }),
     );
@@ -76,15 +77,13 @@ export function redisVersionSteps(cluster: Cluster): void {
     await redis('llen queue'),
   ];
 
-  beforeAll(async () => {
-    await Promise.all([publishRedis('8.6'), publishWeb('')]);
-    const healthcheck = { test: 'redis-cli ping', interval: '1s' };
-    await project.write({
+  const write = (source: object = { image: '${REGISTRY}/redis:8' }) =>
+    project.write({
       redis: {
-        image: '${REGISTRY}/redis:8',
+        ...source,
         restart: 'always',
         volumes: ['data:/data'],
-        healthcheck,
+        healthcheck: { test: 'redis-cli ping', interval: '1s' },
       },
       web: {
         image: '${REGISTRY}/board:stable',
@@ -92,13 +91,47 @@ export function redisVersionSteps(cluster: Cluster): void {
         depends_on: { redis: { condition: 'service_healthy' } },
       },
     });
+
+  return { project, publishRedis, publishWeb, redis, state, write };
+}
+
+export function redisVersionSteps(cluster: Cluster): void {
+  const { project, publishRedis, publishWeb, redis, state, write } = boardOf(cluster);
+
+  beforeAll(async () => {
+    await Promise.all([publishRedis('8.6'), publishWeb('')]);
+    await write();
     await project.run('shoal deploy --yes');
     await redis('rpush queue $(seq 100)');
   }, 600_000);
 
+  test('the plan knows the version of a built image before it is pushed', async () => {
+    await write({
+      build: { dockerfile_inline: 'FROM ${REGISTRY}/redis:8\nENV REDIS_VERSION=8.8.0' },
+    });
+    const output = await project.run('shoal deploy --yes', 1).finally(write);
+    expect(output).toContain('redis changes from Redis 8.6 to Redis 8.8');
+    expect(output).not.toContain('pushing');
+  });
+
+  test('Redis 8.6 returns with every write if 8.8 converts its file and fails before it listens', async () => {
+    await publishRedis(
+      '8.8',
+      'redis-server --port 0 --unixsocket s & sleep 1; redis-cli -s s shutdown save; exit 1',
+    );
+    const writer = 'while redis-cli incr writes >next; do mv next acknowledged; sleep 0.05; done';
+    await cluster.exec('board_redis', `(${writer}) >/dev/null 2>&1 &`);
+    const output = await project.run('shoal deploy --pull --accept major/redis', 3);
+    expect(output).toMatch(/was rolled back .*board_redis is back on its old version/);
+    expect(await state()).toEqual(['8.6', '100']);
+    const acknowledged = Number(await cluster.exec('board_redis', 'cat acknowledged'));
+    expect(acknowledged).toBeGreaterThan(0);
+    expect(Number(await redis('get writes'))).toBeGreaterThanOrEqual(acknowledged);
+  });
+
   test('Redis 8.8 stays when the bad web image of its release is rolled back', async () => {
     await Promise.all([publishRedis('8.8'), publishWeb('exit 1')]);
-    const output = await project.run('shoal deploy --pull', 3);
+    const output = await project.run('shoal deploy --pull --accept major/redis', 3);
     expect(output).toContain('redis changes from Redis 8.6 to Redis 8.8');
     expect(output).toMatch(/was rolled back .*redis stays on Redis 8\.8.*web failed/);
     expect(await state()).toEqual(['8.8', '100']);
@@ -108,15 +141,18 @@ export function redisVersionSteps(cluster: Cluster): void {
 
   test('a downgrade asks, and a script that goes on ends with the version that reads the data', async () => {
     const declined = await project.run(`echo n | ${onTerminal} shoal stack rollback board 1`, 1);
-    expect(declined).toContain('"shoal stack rollback board --data --before 2"');
-    expect(await project.run('shoal stack rollback board 1', 3)).toContain('RDB format version');
+    expect(declined).toContain('"shoal stack rollback board --data --before 3"');
+    await project.run('shoal stack rollback board 1 --yes', 1);
+    expect(await project.run('shoal stack rollback board 1 --accept major/redis', 3)).toContain(
+      'RDB format version',
+    );
     expect(await state()).toEqual(['8.8', '101']);
   });
 
   test('rollback --data returns Redis 8.6 with its data', async () => {
-    expect(await project.run('shoal stack rollback board --data --before 2 --yes')).not.toMatch(
-      /major\/|service update/,
-    );
+    expect(
+      await project.run('shoal stack rollback board --data --before 3 --accept data'),
+    ).not.toMatch(/major\/|service update/);
     expect(await state()).toEqual(['8.6', '100']);
   });
 }
@@ -129,15 +165,15 @@ const db = {
 };
 
 /** The real server, without its tools. */
-async function publishMajor(project: Project, major: number): Promise<void> {
-  const root = await condaPackage('postgresql', String(major));
+async function publishMajor(project: Project, next: number): Promise<void> {
+  const root = await condaPackage('postgresql', String(next));
   await project.publish('postgres:stable', (socket, name) =>
     loadDebianImage(socket, name, {
       programs: [`${root}/bin/postgres`, `${root}/bin/pg_isready`],
       trees: [`${root}/share/timezonesets`, `${root}/share/zoneinfo`],
       files: { '/etc/passwd': 'postgres:x:999:999::/tmp:/bin/sh\n' },
       changes: [
-        `ENV PATH=${root}/bin:/bin PGDATA=${postgresData} PG_MAJOR=${major}`,
+        `ENV PATH=${root}/bin:/bin PGDATA=${postgresData} PG_MAJOR=${next}`,
         'USER postgres',
         'CMD ["postgres"]',
       ],
@@ -145,9 +181,10 @@ async function publishMajor(project: Project, major: number): Promise<void> {
   );
 }
 
-export function postgresVersionSteps(cluster: Cluster): void {
+const major = await postgresVersion();
+
+function ledgerOf(cluster: Cluster) {
   const project = new Project(cluster, 'ledger');
-  let major = 0;
   const publish = (debian: number, build = 1) =>
     project.publish('postgres:stable', (socket, name) =>
       loadPostgresImage(socket, name, [
@@ -162,8 +199,13 @@ export function postgresVersionSteps(cluster: Cluster): void {
       await sql('select count(*) from inserted'),
     ]).toEqual([`${major}.${version}`, '1000']);
 
+  return { project, publish, sql, expectVersion };
+}
+
+export function postgresVersionSteps(cluster: Cluster): void {
+  const { project, publish, sql, expectVersion } = ledgerOf(cluster);
+
   beforeAll(async () => {
-    major = await postgresVersion();
     await publish(12);
     await project.write({ db });
     await project.run('shoal compose up -d');
@@ -176,8 +218,24 @@ export function postgresVersionSteps(cluster: Cluster): void {
     await expectVersion('1-1.pgdg12+1');
   });
 
+  test('no command moves the data to Alpine without --accept', async () => {
+    await project.publish('postgres:alpine', (socket, name) =>
+      loadPostgresImage(socket, name, [`ENV PG_MAJOR=${major} DOCKER_PG_LLVM_DEPS=llvm19-dev`]),
+    );
+    const image = `${cluster.registry}/postgres:alpine`;
+    await project.write({ db: { ...db, image } });
+    for (const line of [
+      'shoal deploy --yes',
+      `shoal service update --image ${image} ledger_db`,
+      `docker service update --image ${image} ledger_db`,
+    ])
+      expect(await project.run(line, 1)).toMatch(/on Alpine.*shoal .*--accept major\/db/s);
+    await project.write({ db });
+    await expectVersion('1-1.pgdg12+1');
+  });
+
   test('a pull of the next major version is refused, and rolled back if it is accepted', async () => {
-    const refusal = new RegExp(`data of PostgreSQL ${major}, .*postgres-upgrade.md.*major/db`);
+    const refusal = new RegExp(`from PostgreSQL ${major} .*postgres-upgrade.md.*major/db`);
     expect(await project.run('shoal deploy --pull --yes', 1)).toMatch(refusal);
     expect(await project.run('shoal deploy --pull --accept major/db', 3)).toContain(
       'database files are incompatible with server',

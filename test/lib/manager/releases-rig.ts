@@ -22,8 +22,10 @@ import {
   newNetwork,
   newTaskStatus,
   newVolumeInventory,
+  ReturnPhase,
   Table,
   TaskState,
+  VolumeOperationState,
 } from '../../../proto/gen/objects.ts';
 import { newClusterSpec, newNetworkSpec, newPlatform } from '../../../proto/gen/specs.ts';
 import { JsonFields } from '../../../common/pure/json-fields.ts';
@@ -37,7 +39,8 @@ import { StoreProposer } from './store-proposer.ts';
 import { Disturbances } from '../../../manager/orchestrator/verdict/disturbances.ts';
 import { checkpointDraft, takingRelease } from '../../../manager/releases/checkpoints/steps.ts';
 import { checkpointScope } from '../../../manager/releases/checkpoints/scope.ts';
-import { lastGood } from '../../../manager/specs/stack.ts';
+import { putOperation, volumesOfOperation } from '../../../manager/volumes/rules/changes.ts';
+import { activeRelease, lastGood } from '../../../manager/specs/stack.ts';
 
 const sha256 = (bytes) => createHash('sha256').update(bytes).digest();
 
@@ -288,6 +291,7 @@ export class ReleasesRig extends DeciderRig {
       const due = this.#timers.filter(({ atMs }) => atMs <= this.nowMs);
       this.#timers = this.#timers.filter(({ atMs }) => atMs > this.nowMs);
       this.#playCheckpoints();
+      for (const stack of this.view.rows(Table.stacks)) this.#playReturns(stack);
       const events = this.#events();
       if (events.length + due.length === 0 && !this.#playNodes()) return;
       for (const decider of this.#deciders) {
@@ -345,6 +349,21 @@ export class ReleasesRig extends DeciderRig {
         ...this.checkpointOutcome,
       };
       this.fixture.change(checkpointDraft(stack, release, outcome));
+    }
+  }
+
+  /** Ends the copy and the restore around a database's one-way step, as the leader's jobs would. */
+  #playReturns(stack) {
+    const release = activeRelease(stack);
+    const way = release?.returns.find(({ phase }) => phase === ReturnPhase.returnCopying);
+    if (way && !release.failure) {
+      const ready = { ...way, copyId: release.id, phase: ReturnPhase.returnReady };
+      const returns = release.returns.map((one) => (one === way ? ready : one));
+      this.fixture.change(checkpointDraft(stack, { ...release, returns }, {}));
+    }
+    for (const row of release?.returns[0] ? volumesOfOperation(this.view, release.id) : []) {
+      const done = { ...row.operation, state: VolumeOperationState.operationDone };
+      this.fixture.change({ reason: 'volume restore done', ops: [putOperation(row.id, done)] });
     }
   }
 

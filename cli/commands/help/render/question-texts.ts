@@ -8,10 +8,6 @@ export const questionTexts: readonly PlanQuestion[] = [
     'A database would move to a version that [may refuse its data or convert it for good](images.md#database-versions).',
   ),
   planQuestion(
-    'version/SERVICE',
-    "A database's image changes, and Shoal cannot tell whether its version changes.",
-  ),
-  planQuestion(
     'unset/VARIABLE',
     'A variable had a value at the last deploy and is not set now, so a service would lose that value, or get the default of the Compose file.',
   ),

@@ -1,3 +1,4 @@
+import { majorVersionIn } from '../../../../common/pure/database-versions.ts';
 import { isShoalError } from '../../../../common/pure/errors.ts';
 import { digestOf, keeperTag } from '../../../../common/pure/image-reference.ts';
 import { archiveAbove, countHeldLayers } from '../../../../common/run/image-archive/layers.ts';
@@ -13,6 +14,7 @@ import { routeRequest } from '../../shoal-api.ts';
 
 interface InspectedImage extends Image {
   readonly Os: string;
+  readonly Config?: Image['Config'] & { readonly Env?: readonly string[] | null };
   readonly RepoDigests: readonly string[] | null;
 }
 
@@ -29,6 +31,8 @@ export interface EngineImage {
   readonly digests: readonly string[];
   /** True in the containerd image store, whose `digests` also name an image that no registry has. */
   readonly hasOwnDigest: boolean;
+  /** The version of the database in it, such as `Redis 8.6`, or empty. */
+  readonly database: string;
 }
 
 /** Reads a path of the Engine API. Undefined for status 404. */
@@ -62,7 +66,8 @@ export async function findImage(
   const content = JSON.stringify([image?.Architecture ?? '', layers, settings.toSorted()]);
   const isTagged = (image?.RepoTags ?? []).length > 0;
   const isIndex = /index|list/.test(image?.Descriptor?.mediaType ?? '');
-  return { ...originOf(image), layers, isTagged, isIndex, content };
+  const database = majorVersionIn((image?.Config?.Env ?? []).map(String));
+  return { ...originOf(image), layers, isTagged, isIndex, content, database };
 }
 
 function originOf(

@@ -8,7 +8,9 @@ import {
   tagFixesMajor,
   tagFixesVersion,
   versionOfTag,
+  whyForbidden,
 } from '../../../../common/pure/database-versions.ts';
+import { newerTags } from '../../../../common/pure/tag-versions.ts';
 import { isWindowOpen, parseUpdateSchedule } from '../../../../common/pure/update-schedule.ts';
 
 const keyed = (updates) => ({ 'x-shoal': { updates } });
@@ -67,6 +69,7 @@ test.each([
   ['NEO4J_TARBALL=neo4j-community-2025.06.0-unix.tar.gz', 'Neo4j 2025.06'],
   ['MARIADB_VERSION=1:11.4.2+maria~ubu2404', 'MariaDB 11.4'],
   ['MYSQL_MAJOR=innovation MYSQL_VERSION=9.1.0-1.el9', 'MySQL 9.1'],
+  ['MYSQL_MAJOR=8.0 MYSQL_VERSION=8.0.32-1.el8', 'MySQL 8.0.32'],
   ['GOSU_VERSION=1.17', ''],
 ])('an image with %s has the version "%s"', (variables, version) => {
   expect(majorVersionIn(variables.split(' '))).toBe(version);
@@ -96,9 +99,33 @@ test.each([
   ['redis:7.4', 'valkey/valkey:7.2', 'upgrade'],
   ['rabbitmq:4.1-management', 'rabbitmq:4.2-management', 'upgrade'],
   ['postgres:17-bookworm', 'postgres:17-alpine3.22', 'collation'],
-  ['postgres:17', 'postgres:17-alpine', 'unknown'],
+  ['postgres:17', 'postgres:17-alpine', 'collation'],
+  ['postgres:17', 'postgres:17-trixie', 'unknown'],
+  ['mysql:8.0.32', 'mysql:8.0.33', 'upgrade'],
+  ['mysql:8.0.40', 'mysql:8.0.34', 'downgrade'],
+  ['mysql:8.0.35', 'mysql:8.0.40', 'none'],
+  ['mysql:8.0', 'mysql:8.0.40', 'unknown'],
   ['acme/redis:1.0', 'acme/redis:2.0', 'unknown'],
 ])('from %s to %s is the step %s', (old, next, kind) => {
   const step = stepBetween(versionOfTag(old), versionOfTag(next));
   expect(step.kind ?? step).toBe(kind);
+});
+
+test.each([
+  ['mongo:6', 'mongo:8', 'deploy MongoDB 7.0 first'],
+  ['mongo:4.4', 'mongo:7.0', 'deploy MongoDB 5.0 first'],
+  ['mysql:8.0.40', 'mysql:9', 'deploy MySQL 8.4 first'],
+  ['rabbitmq:3.12', 'rabbitmq:4.1', 'deploy RabbitMQ 3.13 first'],
+  ['influxdb:2.7', 'influxdb:3-core', 'a new volume at /var/lib/influxdb3'],
+  ['mongo:7', 'mongo:8.0', undefined],
+  ['mysql:8', 'mysql:9.1', undefined],
+  ['rabbitmq:3.13', 'rabbitmq:4.2', undefined],
+  ['mysql:5.7', 'mariadb:10.11', undefined],
+])('the product answers the step from %s to %s with: %s', (old, next, advice) => {
+  const why = whyForbidden(stepBetween(versionOfTag(old), versionOfTag(next)));
+  expect(why).toEqual(advice && expect.stringContaining(advice));
+});
+
+test('the newest tag of a database is one that it can reach in one step', () => {
+  expect(newerTags('mongo:6.0', ['6.0', '7.0', '8.0', '8.2']).laterMajor).toBe('7.0');
 });

@@ -4,9 +4,15 @@ import { ShoalError } from '../../../../common/pure/errors.ts';
 import { JsonFields } from '../../../../common/pure/json-fields.ts';
 import { VerbLabel } from '../../../../common/pure/labels.ts';
 import { admitService } from '../../../../manager/controlapi/services/admission.ts';
+import { withImage } from '../../../../manager/controlapi/stacks/plan-images.ts';
 import { isSetByHand } from '../../../../manager/releases/updates/tags.ts';
 import { readProject } from '../../../../node/httpapi/shapes/release-reader.ts';
-import { newVolumeCopy, newVolumeInventory, Table } from '../../../../proto/gen/objects.ts';
+import {
+  newVolumeCopy,
+  newVolumeInventory,
+  Table,
+  UpdateState,
+} from '../../../../proto/gen/objects.ts';
 import { FetchRig } from '../../../lib/manager/fetch-rig.ts';
 import { requestOf } from '../../../lib/manager/releases-rig.ts';
 
@@ -55,7 +61,7 @@ class Rig extends FetchRig {
     return image && { database: this.databaseOf(image), pgdata: '' };
   };
 
-  async release(services, Answers = [], more = {}) {
+  async release(services, Answers = ['major/db', 'major/queue', 'major/store'], more = {}) {
     const started = await this.start(services, { volumes, options: { Answers, ...more } });
     return { Plan: started.Plan, ...(started.Release && (await this.verdict(started))) };
   }
@@ -87,7 +93,7 @@ class Rig extends FetchRig {
 }
 
 describe('the plan', () => {
-  test('asks about a one-way step, for which a script needs no answer', async () => {
+  test('refuses a one-way step unless it is accepted', async () => {
     const rig = new Rig();
     await rig.moved(redis(), 'Redis 8.6', 'Redis 8.8');
     expect(await rig.questions({ db: redis() })).toEqual([]);
@@ -96,6 +102,7 @@ describe('the plan', () => {
         /^major\/db explicit: db changes from Redis 8.6 to Redis 8.8, .* the image redis:8@sha256:/,
       ),
     ]);
+    await expect(rig.release({ db: { ...redis(), ...pull } }, [])).rejects.toThrow('Redis 8.8');
     expect((await rig.release({ db: { ...redis(), ...pull } })).State).toBe('succeeded');
     expect(rig.version()).toBe('Redis 8.8');
   });
@@ -111,7 +118,7 @@ describe('the plan', () => {
   test('compares with the last user of the volume, whatever its name', async () => {
     const rig = new Rig();
     await rig.release({ db: redis('redis:8.6') });
-    await rig.release({ queue: redis('redis:8.8') }, [], { Prune: true });
+    await rig.release({ queue: redis('redis:8.8') }, undefined, { Prune: true });
     const asked = async (image) =>
       (await rig.plan({ db: redis(image) }, { volumes, options: { Prune: true } })).Questions.map(
         ({ Text }) => Text,
@@ -160,9 +167,40 @@ describe('the plan', () => {
     await rig.moved(redis(), 'Redis 8.6', 'Redis 8.8');
     rig.isSlow = true;
     expect((await rig.questions({ db: redis('redis:9') }))[0]).toContain('Redis 8.6 to Redis 9');
-    expect((await rig.questions({ db: { ...redis(), ...pull } }))[0]).toMatch(
-      /^version\/db explicit/,
+  });
+
+  test('asks nothing about an unknown version, and the release stops once it knows a step', async () => {
+    const rig = new Rig();
+    await rig.moved(redis(), 'Redis 8.6', 'Redis 8.8');
+    rig.isSlow = true;
+    const { Plan, Failure } = await rig.release({ db: { ...redis(), ...pull } }, []);
+    expect([Plan.Questions, rig.version()]).toEqual([[], 'Redis 8.6']);
+    expect(Failure.Cause).toMatch(/^nothing was changed.*--accept major\/db/);
+  });
+
+  test.each([
+    [undefined, []],
+    ['Redis 8.6', []],
+    ['Redis 8.8', ['major/db']],
+  ])('of a built image with the version %s asks %j', async (Database, expected) => {
+    const rig = new Rig();
+    await rig.moved(redis('acme/redis:1'), 'Redis 8.6', '');
+    const options = {
+      PendingImages: [{ Tag: 'acme/redis:1', ID: `sha256:${'b'.repeat(64)}`, Database }],
+    };
+    const { Questions, Errors } = await rig.plan(
+      { db: redis('acme/redis:1') },
+      { volumes, options },
     );
+    expect([Errors, Questions.map(({ ID }) => ID)]).toEqual([[], expected]);
+  });
+
+  test('refuses a step that the product does not allow, whatever is accepted', async () => {
+    const rig = new Rig();
+    const mongo = (image) => ({ db: { image, volumes: [mount('/data/db')] } });
+    await rig.release(mongo('mongo:6'));
+    await expect(rig.release(mongo('mongo:8'))).rejects.toThrow('deploy MongoDB 7.0 first');
+    expect((await rig.release(mongo('mongo:7'))).State).toBe('succeeded');
   });
 
   test('names the commands that rebuild the indexes on another system', async () => {
@@ -174,29 +212,11 @@ describe('the plan', () => {
     );
   });
 
-  const converter = { image: 'tools:1', volumes: [mount('/old')] };
   test.each([
     ['the files of 16', '16', { db: postgres('postgres:17') }, ['major/db explicit']],
     ['files that were converted by hand', '17', { db: postgres('postgres:17') }, []],
     ['no files', '', { db: postgres('postgres:17') }, ['major/db explicit']],
     ['an image that converts', '16', { db: postgres('pgautoupgrade:17') }, ['major/db explicit']],
-    [
-      'an entrypoint that may convert',
-      '16',
-      { db: postgres('postgres:17', { entrypoint: ['/convert'] }) },
-      ['major/db explicit'],
-    ],
-    [
-      'a job that may convert',
-      '16',
-      {
-        converter,
-        db: postgres('postgres:17', {
-          depends_on: { converter: { condition: 'service_completed_successfully' } },
-        }),
-      },
-      ['major/db explicit'],
-    ],
     [
       'a fresh directory',
       '16',
@@ -215,7 +235,7 @@ describe('the plan', () => {
     rig.tags['pgautoupgrade:17'] = 'PostgreSQL 17';
     rig.files.databaseVersion = databaseVersion;
     const asked = (await rig.questions(services)).map((one) => one.split(':')[0]);
-    expect(asked.filter((one) => /^(?:major|version)/.test(one))).toEqual(expected);
+    expect(asked.filter((one) => one.startsWith('major/'))).toEqual(expected);
   });
 
   test('refuses files that the new version cannot read, unless the question is accepted', async () => {
@@ -223,7 +243,7 @@ describe('the plan', () => {
     await rig.release({ db: postgres('postgres:16') });
     rig.files.databaseVersion = '16';
     const next = { db: postgres('postgres:17') };
-    await expect(rig.release(next)).rejects.toThrow('docs/guides/postgres-upgrade.md');
+    await expect(rig.release(next, [])).rejects.toThrow('docs/guides/postgres-upgrade.md');
     expect((await rig.release(next, ['major/db'])).Number).toBe(2);
   });
 
@@ -236,6 +256,40 @@ describe('the plan', () => {
     expect((await update([])).Failure.Cause).toMatch(/^nothing was changed.*--accept major\/db/);
     expect(rig.version()).toBe('Redis 8.6');
     expect((await update(['major/db'])).State).toBe('succeeded');
+  });
+});
+
+describe('service update', () => {
+  async function deployed(image) {
+    const rig = new Rig();
+    await rig.release({ db: postgres(image) });
+    const update = (next, options?) => {
+      const { id, current } = rig.named('db');
+      const spec = withImage(current.spec, next, []);
+      return rig.api.updateService(rig.caller.context, id, current.version, spec, options);
+    };
+    return { rig, update };
+  }
+
+  test('refuses a one-way step and its later rollback, and names the command that goes on', async () => {
+    const { rig, update } = await deployed('postgres:15');
+    await expect(update('postgres:15-alpine')).rejects.toThrow(
+      /sort text.*shoal service update --image postgres:15-alpine --accept major\/db shop_db$/,
+    );
+    await update('postgres:15-alpine', { answers: ['major/db'] });
+    await expect
+      .poll(() => (rig.run(1000), rig.named('db').lifecycle?.updateState), { interval: 5 })
+      .toBe(UpdateState.completed);
+    await expect(update('', { rollback: true })).rejects.toThrow(
+      'shoal service rollback --accept major/db shop_db',
+    );
+    await expect(update('postgres:15.9-alpine')).resolves.toEqual({ warnings: [] });
+  });
+
+  test('does not take the silence of a slow pull for the same version', async () => {
+    const { rig, update } = await deployed('postgres:15');
+    rig.isSlow = true;
+    await expect(update('postgres:15.9')).rejects.toThrow('docker pull postgres:15.9');
   });
 });
 
@@ -286,12 +340,13 @@ describe('after down', () => {
     expect(await rig.questions({ db: redis('redis:8.6') })).toHaveLength(1);
   });
 
-  test('the tag stands in for a digest that is gone, with a question', async () => {
+  test('the tag stands in for a digest that is gone', async () => {
     const rig = new Rig();
     await rig.moved(redis(), 'Redis 8.6', 'Redis 8.8');
     await rig.down();
     rig.versions.clear();
-    expect((await rig.questions(services))[0]).toMatch(/^version\/db/);
+    await rig.release(services, []);
+    expect(rig.version()).toBe('Redis 8.8');
   });
 });
 
@@ -315,7 +370,7 @@ describe('a rollback', () => {
   });
 
   test.each([
-    ['a Redis that crashes', redis(), 'Redis 8.6', 'Redis 8.8', true, 'Redis 8.8'],
+    ['a Redis that crashes', redis(), 'Redis 8.6', 'Redis 8.8', true, 'Redis 8.6'],
     ['a downgrade', redis(), 'Redis 8.8', 'Redis 8.6', true, 'Redis 8.8'],
     ['a Valkey that fails', redis(), 'Redis 7.4', 'Valkey 8.1', true, 'Redis 7.4'],
     ['a Redis after one without a version', redis(), '', 'Redis 8.8', false, 'Redis 8.8'],
@@ -332,7 +387,7 @@ describe('a rollback', () => {
       postgres('pgautoupgrade:latest'),
       'PostgreSQL 16',
       'PostgreSQL 17',
-      true,
+      false,
       'PostgreSQL 17',
     ],
     [
@@ -367,11 +422,19 @@ describe('a rollback', () => {
     expect([State, rig.running()]).toEqual(['rolled-back', ['web web:1']]);
   });
 
-  test('says that a kept database is down', async () => {
+  test.each([
+    ['without a checkpoint', {}, { Checkpoint: 'off' }],
+    [
+      'if another service has its files',
+      { dumper: { image: 'tools:1', volumes: [{ ...mount('/in'), read_only: true }] } },
+      {},
+    ],
+  ])('says that a kept database is down %s', async (_, others, options) => {
     const rig = new Rig();
     await rig.moved(redis(), 'Redis 8.6', 'Redis 8.8');
     rig.crashes = (image) => rig.databaseOf(image) === 'Redis 8.8';
-    expect((await rig.release(failing)).Failure.Cause).toContain('it is DOWN');
+    const { Failure } = await rig.release({ ...failing, ...others }, undefined, options);
+    expect(Failure.Cause).toContain('it is DOWN');
   });
 
   test('returns a database whose new version has not started', async () => {
@@ -389,7 +452,7 @@ describe('a rollback', () => {
     const rig = new Rig();
     await rig.moved(redis(), 'Redis 8.6', 'Redis 8.8');
     const web = { image: 'web:crash', depends_on: { store: badWeb.depends_on.db } };
-    const { State, Plan, Failure } = await rig.release({ store: failing.db, web }, [], {
+    const { State, Plan, Failure } = await rig.release({ store: failing.db, web }, undefined, {
       Prune: true,
     });
     expect(Failure.Cause).toContain('no longer find it as db');
@@ -400,7 +463,11 @@ describe('a rollback', () => {
   test('by hand says during the release what stays', async () => {
     const rig = new Rig();
     await rig.moved(redis(), 'Redis 8.6', 'Redis 8.8');
-    const started = await rig.start({ ...failing, web: { image: 'web:hang' } }, { volumes });
+    const options = { Answers: ['major/db'] };
+    const started = await rig.start(
+      { ...failing, web: { image: 'web:hang' } },
+      { volumes, options },
+    );
     await expect.poll(() => (rig.run(1000), rig.started.length), { interval: 5 }).toBe(4);
     const { Plan } = await rig.api.stacks.rollBack(rig.caller, 'shop', {});
     expect(Plan.Warnings[1].Message).toContain('db stays on Redis 8.8');

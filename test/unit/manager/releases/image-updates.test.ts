@@ -151,15 +151,15 @@ describe('stack update', () => {
   test.each([
     ['postgres:latest', 'PostgreSQL 17', 'PostgreSQL 18', ['major/db']],
     ['postgres:latest', 'PostgreSQL 17', 'PostgreSQL 17', []],
-    ['acme/store:1', 'PostgreSQL 17', '', ['version/db']],
-    ['acme/postgres:1', '', '', ['version/db']],
+    ['acme/store:1', 'PostgreSQL 17', '', [], true],
+    ['acme/postgres:1', '', '', [], true],
     ['redis:8', '', '', []],
     ['redis:8', 'Redis 8.6', 'Redis 8.8', ['major/db']],
     ['redis:latest', 'Redis 8', 'Redis 8', []],
     ['postgres:17', 'PostgreSQL 17 on Debian 12', 'PostgreSQL 17 on Debian 13', ['major/db']],
   ])(
     '%s from "%s" to "%s" asks %j, which a schedule does not answer',
-    async (image, old, next, ids) => {
+    async (image, old, next, ids, isUnknown = false) => {
       rig.builds = { [`${image}@a`]: { database: old }, [`${image}@b`]: { database: next } };
       await rig.schedule(
         { ...app, db: { ...app.db, image, environment: { PGDATA: '/data' } } },
@@ -170,7 +170,7 @@ describe('stack update', () => {
         (await rig.updateImages({ PlanOnly: true })).Plan.Questions.map(({ ID }) => ID),
       ).toEqual(ids);
       await rig.live(2);
-      expect(rig.letters('db', 'web')).toBe(ids.length === 0 ? 'bc' : 'ac');
+      expect(rig.letters('db', 'web')).toBe(ids.length === 0 && !isUnknown ? 'bc' : 'ac');
       await rig.updateImages({ Answers: ids });
       expect(rig.letters('db')).toBe('b');
     },
