@@ -32,8 +32,12 @@ async function untilAsleep(cluster: Cluster): Promise<void> {
 }
 
 export function vanishedDataSteps(cluster: Cluster): void {
-  const pruneAll = ['volume', 'prune', '--all', '--force'];
-  const prune = async () => outputOf(await cluster.bed.host(2).dockerOfEngine(...pruneAll));
+  // Before Docker 23, a prune has no `--all`, and removes named volumes without it.
+  const prune = async (client: 'docker' | 'dockerOfEngine' = 'dockerOfEngine') => {
+    const run = (flags: string) => cluster.bed.host(2)[client]('volume', 'prune', flags);
+    const result = await run('-af');
+    return outputOf(result.code === 0 ? result : await run('-f'));
+  };
   const starts = async (): Promise<string> => {
     const curl = ['curl', '-sfm', '3', '-H', 'Host: diary.test', cluster.bed.host(1).address];
     return (await runCommand([...cluster.bed.outside, ...curl], {})).stdout;
@@ -42,7 +46,7 @@ export function vanishedDataSteps(cluster: Cluster): void {
   test("a prune on Shoal's socket spares the volume of a sleeping service", async () => {
     const host = cluster.bed.host(2);
     outputOf(await host.docker('volume', 'create', 'unused'));
-    const said = outputOf(await host.docker(...pruneAll));
+    const said = await prune('docker');
     expect(said).toContain('unused');
     expect(said).not.toContain('diary_rows');
     expect(outputOf(await host.docker('volume', 'ls', '-q'))).toContain('diary_rows');
