@@ -6,7 +6,6 @@ import type { CopyHost } from '../containers.ts';
 const fs = process.getBuiltinModule('node:fs');
 const paths = process.getBuiltinModule('node:path');
 const { tmpdir } = process.getBuiltinModule('node:os');
-const { pipeline } = process.getBuiltinModule('node:stream/promises');
 
 const asItIs = { recursive: true, verbatimSymlinks: true, preserveTimestamps: true };
 
@@ -30,7 +29,10 @@ export const copyHost: CopyHost = {
     using staging = temporary(isInto ? path : paths.dirname(path));
     {
       await using tar = startTar('unpack', staging.path);
-      await pipeline(archive, tar.input);
+      // tar may exit at the end marker, before `archive` has ended.
+      for await (const bytes of archive)
+        if (await new Promise((done) => tar.input.write(bytes, done))) await tar.succeeded();
+      tar.input.end();
       await tar.succeeded();
     }
     const [name, ...more] = fs.readdirSync(staging.path);
