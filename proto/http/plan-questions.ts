@@ -20,6 +20,7 @@ export const questionKinds = {
   volume: 'explicit',
   paths: 'explicit',
   server: 'explicit',
+  fork: 'explicit',
   origin: 'explicit',
   open: 'explicit',
   rerun: 'explicit',

@@ -7,6 +7,7 @@ import { installClient } from '../bench/cli/install.ts';
 import { busyboxImage, loadBusyboxImage } from '../integration/lib/busybox-image.ts';
 import { shoalSwarm, Swarm } from '../integration/testbed/swarm.ts';
 import { Testbed } from '../integration/testbed/testbed.ts';
+import { accepting } from './lib/accepting.ts';
 import { outputOf, runCommand } from './lib/clients.ts';
 
 /** In MiB. On each host, a release adds a built and a pulled layer, an archive and a checkpoint. The build cache is extra. */
@@ -136,7 +137,7 @@ describe('on small disks', { timeout: 2_400_000 }, () => {
     await write(releases + 1);
     await run('shoal deploy --yes');
     await inService('db1', 'rm /data/version /data/table');
-    await run('shoal stack rollback shop --data --yes');
+    await run(accepting('shoal stack rollback shop --data'));
     expect(await inService('db1', 'busybox cat /data/version')).toBe(`${releases}`);
   });
 

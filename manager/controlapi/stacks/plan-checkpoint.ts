@@ -25,6 +25,7 @@ import type { Planned } from './plan.ts';
 import { conditionOf } from '../../releases/condition.ts';
 import { hasHealthCheck } from '../../specs/serving.ts';
 import { slotUsesOf } from '../../volumes/rules/users.ts';
+import { commonMounts, databaseIn } from '../../volumes/rules/writers.ts';
 import { proxiesAskedFor } from '../../../common/pure/proxy-marks.ts';
 import { dataRollbackAdvice } from '../../releases/checkpoints/advice.ts';
 import { imageOf } from '../../specs/image-fetch.ts';
@@ -59,6 +60,8 @@ export function planCheckpoint(view: StoreView, planned: Planned, project: Proje
     return isDemanded ? without('the stack has no data yet', false) : planned;
   if (mode === 'off') return without('it is turned off', false);
   if (scope.volumes.length === 0) return without('the stack has no volume of its own');
+  const database = isNeeded && !isDemanded ? omittedDatabase(view, services, scope) : undefined;
+  if (database) return without(database);
   if (!hasFeature(view, 'checkpoints')) return mode ? without(needsUpgrade) : planned;
   const absent = absentNodeOf(view, scope.volumes);
   const mayReturn = absent !== undefined && view.clusterMs - absent.updatedAtMs < briefAbsenceMs;
@@ -92,6 +95,21 @@ export function planCheckpoint(view: StoreView, planned: Planned, project: Proje
 export function withRefusal(plan: StackPlan, reason: string, isNeeded: boolean): StackPlan {
   const advice = isNeeded ? `. ${withoutCheckpointAdvice}` : '';
   return withErrors(plan, [{ Message: `cannot take a checkpoint: ${reason}${advice}` }]);
+}
+
+/** A checkpoint without the stack's database could not undo a migration. */
+function omittedDatabase(
+  view: StoreView,
+  services: readonly ServicePlan[],
+  { omitted }: Pick<Checkpoint, 'omitted'>,
+): string | undefined {
+  for (const { spec } of services.filter(({ before }) => before))
+    for (const mount of commonMounts(spec)) {
+      const database = databaseIn(view, spec, mount);
+      if (database && omitted.some(({ name }) => name === mount.source))
+        return `it would lack the ${database} data in ${mount.source}, which is no volume of this stack alone. To take it anyway, pass --checkpoint or set x-shoal.checkpoint to required`;
+    }
+  return undefined;
 }
 
 function isOneWay({ Questions }: StackPlan): boolean {

@@ -89,10 +89,10 @@ function pathsAt(
     if (State === undefined) return [];
     const holders = State === 'data' ? [] : nodesWithData(survey, draft.view.nodes(), Path);
     if (holders.length > 0)
-      draft.warnings.push({
-        Service: service.name,
-        Message: `host path ${Path} has no data on its home ${Node}, but has some on ${shortList(holders.map(nodeName))}`,
-      });
+      draft.ask(
+        `leave/${service.name}/${Path}`,
+        `${service.name} would start on ${Node} without the data that ${shortList(holders.map(nodeName))} has in host path ${Path}.`,
+      );
     const mustExist = bindsOf(service.spec).some(
       (one) => one.source === Path && !one.bindCreateMountpoint,
     );

@@ -17,7 +17,8 @@ export async function returnToCheckpoint(database: Database, say: Say): Promise<
   say(await cluster.must('deploy', '--yes', '--checkpoint', '-f', file, 'shop'));
   const deployedMs = Date.now();
 
-  const rollback = ['stack', 'rollback', '--yes', '--data', 'shop'];
+  const number = JSON.parse(await cluster.must('stack', 'wait', '--json', 'shop')).Release;
+  const rollback = ['stack', 'rollback', `--accept=data/${number}`, '--data', 'shop'];
   await cluster.must('volume', 'move', 'shop_pgdata', standby.name);
   await assert.rejects(cluster.must(...rollback), /has moved to .*shoal volume move shop_pgdata/);
   await cluster.must('volume', 'move', 'shop_pgdata', home.name);
@@ -33,7 +34,7 @@ export async function returnToCheckpoint(database: Database, say: Say): Promise<
   await database.untilInSync();
   await home.powerOff();
   await database.untilWritable([standby]);
-  say(await cluster.must(...rollback, '--undo'));
+  say(await cluster.must(...rollback, '--undo', `--accept=data/${number + 1}`));
   assert.deepEqual(
     (await database.missingRows()).filter(({ id }) => later.includes(id)),
     [],

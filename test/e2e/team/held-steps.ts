@@ -3,6 +3,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { beforeAll, expect, test } from 'vitest';
 
 import { busyboxImage, loadBusyboxImage } from '../../integration/lib/busybox-image.ts';
+import { accepting } from '../lib/accepting.ts';
 import type { Cluster } from '../lib/project-cluster.ts';
 
 const compose = `services:
@@ -76,7 +77,7 @@ export function heldSteps(cluster: Cluster): void {
   });
 
   test('the undo survives down', async () => {
-    await run('shoal compose down; shoal stack rollback kiosk --data --undo --yes');
+    await run(`shoal compose down; ${accepting('shoal stack rollback kiosk --data --undo')}`);
     expect(await state()).toBe('v1 v1 v1 damaged');
   });
 

@@ -71,7 +71,7 @@ function waitingDeploySteps(billing: Billing): void {
     });
     await expectNoProblem(billing);
 
-    await billing.run(`${undo} --yes`);
+    await billing.run(`${undo} --accept data/2`);
     expect(await billing.steps()).toEqual([]);
   });
 }

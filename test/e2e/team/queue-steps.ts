@@ -64,7 +64,9 @@ export function queueSteps(cluster: Cluster): void {
       'jobs_closed',
     ]);
     await ask('flushall');
-    expect(await lacking('shoal stack rollback jobs --data --yes')).toEqual(['jobs_closed']);
+    expect(await lacking('shoal stack rollback jobs --data --accept data/2')).toEqual([
+      'jobs_closed',
+    ]);
     expect(await ask('llen queue')).toEqual(['100', '100', '0', '0']);
   });
 

@@ -3,6 +3,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { beforeAll, expect, test } from 'vitest';
 
 import { loadMariaImage } from '../../integration/lib/database-images.ts';
+import { accepting } from '../lib/accepting.ts';
 import { patience, type Cluster } from '../lib/project-cluster.ts';
 
 const migrations = {
@@ -121,7 +122,7 @@ export function undoSteps(cluster: Cluster): void {
 
   test('the rollback is undone, and so is the undo', async () => {
     for (const state of [damaged, intact]) {
-      expect((await run('shoal stack rollback forum --data --undo --yes')).code).toBe(0);
+      expect((await run(accepting('shoal stack rollback forum --data --undo'))).code).toBe(0);
       expect(await stateOf()).toBe(state);
     }
   });
@@ -135,7 +136,7 @@ function pruneStep(cluster: Cluster): void {
   test('after a prune, an undo is refused before anything stops', async () => {
     await cluster.must('shoal volume prune --yes');
     const { id } = await cluster.container('forum_db');
-    expect((await run('shoal stack rollback forum --data --undo --yes')).stdout).toMatch(
+    expect((await run(accepting('shoal stack rollback forum --data --undo'))).stdout).toMatch(
       /this undo will fail[^]*nothing was changed.*no longer on the node/,
     );
     expect((await cluster.container('forum_db')).id).toBe(id);

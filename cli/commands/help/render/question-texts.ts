@@ -68,6 +68,10 @@ export const questionTexts: readonly PlanQuestion[] = [
     "Two services write to one volume, and its mount path looks like a database's directory. If [both run a database server](volumes.md#one-server-for-a-database), they can destroy the data.",
   ),
   planQuestion(
+    'fork/SERVICE/VOLUME',
+    'A service would write to a separate copy of a volume on each node, although another service of the project mounts that volume too. If you intend that, set `x-shoal.volumes` to `per-node`.',
+  ),
+  planQuestion(
     'origin',
     'The project is named after its folder, and a stack of that name was deployed from another git remote or folder. The deploy would take over that stack, or the volumes that it has left. To keep the two apart, name the project with `-p` or `name:`.',
   ),
@@ -85,7 +89,7 @@ export const questionTexts: readonly PlanQuestion[] = [
   ),
   planQuestion(
     'data/RELEASE',
-    'You roll the data back. All services stop, and everything that was written since the checkpoint is set aside until `shoal volume prune`.',
+    'You roll the data back. All services stop, and everything that was written since the checkpoint is set aside until `shoal volume prune`. `--yes` is enough if that release and all later ones have failed.',
   ),
   planQuestion(
     'left-out/NAME',

@@ -309,6 +309,15 @@ test('a job is refused if all data is out of reach, but not if there is none', a
   expect((await new Rig().plan({ ...job('a'), db }, mode())).Errors).toEqual([]);
 });
 
+test('a job is refused if the checkpoint would lack the database', async () => {
+  const pg = { volumes: [{ type: 'bind', source: '/srv/pg', target: '/var/lib/postgresql/data' }] };
+  const rig = await deployed({ ...app(1), pg });
+  expect((await rig.plan({ ...job('a'), pg }, mode())).Errors).toEqual([
+    refusal('lack the PostgreSQL data in /srv/pg'),
+  ]);
+  expect((await rig.plan({ ...job('a'), pg }, mode('required'))).Errors).toEqual([]);
+});
+
 test('a job does not run after a failed checkpoint, and a rollback needs none', async () => {
   const rig = await deployed();
   await rig.deploy(job('a'), mode());

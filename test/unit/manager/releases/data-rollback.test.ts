@@ -52,6 +52,19 @@ test.for([false, true])(
   },
 );
 
+test('--yes answers a data rollback only if it is the way out of a failed release', async () => {
+  const rig = await Rig.after(2);
+  expect((await rig.planned()).Questions).toMatchObject([{ ID: 'data/2', Consent: 'explicit' }]);
+  const started = await rig.start(project(3), more);
+  await rig.rollBack();
+  await rig.finish(started);
+  rig.checkpoint({ release: 2 });
+  const [question] = (await rig.planned()).Questions;
+  expect([question.ID, question.Consent]).toEqual(['data/3', undefined]);
+  const further = await rig.planned({ Before: 2 });
+  expect(further.Questions).toMatchObject([{ ID: 'data/2', Consent: 'explicit' }]);
+});
+
 test("a plain rollback asks before it undoes a teammate's", async () => {
   const rig = await Rig.after(2);
   const questions = async (request) => (await rig.planned({ Data: false, ...request })).Questions;

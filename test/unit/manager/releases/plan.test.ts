@@ -329,3 +329,15 @@ describe('a plan that takes protection from a route', () => {
     expect(lines([...Errors, ...Warnings.filter(({ Service }) => Service)])).toEqual(expected);
   });
 });
+
+it('asks once before a global service forks a volume that it shares', async () => {
+  const rig = new ReleasesRig();
+  const web = { ...mounting('data'), deploy: { mode: 'global' } };
+  const services = { web, worker: mounting('data') };
+  const more = { volumes: { data: { name: 'shop_data' } } };
+  const Answers = (await rig.plan(services, more)).Questions.map(({ ID }) => ID);
+  expect(Answers).toEqual(['fork/web/shop_data']);
+  await rig.deploy(services, { ...more, options: { Answers } });
+  const next = { ...services, web: { ...web, image: 'web:2' } };
+  expect((await rig.plan(next, more)).Questions).toEqual([]);
+});
