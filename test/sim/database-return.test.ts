@@ -49,7 +49,7 @@ async function failStep(world: World, DEFECT: string, leaderStopsAt?: ReturnPhas
   expect(await deploy([], {})).toMatchObject({ code: 0 });
   const [{ node, volume }] = world.programs.running;
   publish('8.8');
-  await deploy(['--detach'], { DEFECT });
+  await deploy(['--detach', '--timeout', '120s'], { DEFECT });
   await until(() => phase() === ReturnPhase.returnCopying);
   expect(world.programs.running.map(versionOf)).toEqual(['8.6']);
   node.volumes.append(volume, lastRow);
