@@ -179,7 +179,7 @@ function scheduleSteps(cluster: Cluster, market: Market): void {
     await market.run('shoal status --check', 1);
 
     const [, command] = /"(shoal [^"]+)"/.exec(received('Releases')[0].Undo);
-    await market.run(`${command} --yes`);
+    await market.run(`${command} --accept data/${command.split(' ').at(-1)}`);
     expect(await market.run('shoal outdated market')).toContain('this image has failed');
     await sleep(quietMs);
     expect(await market.run('shoal stack history market')).toContain('schedule');

@@ -151,7 +151,7 @@ export function redisVersionSteps(cluster: Cluster): void {
 
   test('rollback --data returns Redis 8.6 with its data', async () => {
     expect(
-      await project.run('shoal stack rollback board --data --before 3 --accept data'),
+      await project.run('shoal stack rollback board --data --before 3 --accept data/3'),
     ).not.toMatch(/major\/|service update/);
     expect(await state()).toEqual(['8.6', '100']);
   });
