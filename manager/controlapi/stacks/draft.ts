@@ -30,6 +30,11 @@ export class PlanDraft {
     this.questions = [...this.questions, planQuestion(...question)];
   }
 
+  /** For the way out of a bad release, which needs no `--accept`. */
+  askForYes(...question: Parameters<typeof planQuestion>): void {
+    this.questions = [...this.questions, { ...planQuestion(...question), Consent: undefined }];
+  }
+
   /** The store with the changes that were tried so far. */
   get view(): StoreView {
     return this.#scratch;

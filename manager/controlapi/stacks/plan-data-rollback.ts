@@ -13,7 +13,6 @@ import {
   type Release,
 } from '../../../proto/gen/objects.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
-import { planQuestion } from '../../../proto/http/plan-questions.ts';
 import type { RollbackRequest, StackPlan } from '../../../proto/http/stacks.ts';
 import { defaultCheckpoint, failuresBefore } from '../../releases/checkpoints/retention.ts';
 import {
@@ -171,11 +170,10 @@ export function goalWithData(
   const names = data.volumes.map(({ name }) => name);
   draft.errors.push(...dataObstacles(view, draft.stack, data).map((Message) => ({ Message })));
   const Text = `All services stop, and everything written to ${names.join(', ')} since ${timeText(data.atMs)} is set aside until "shoal volume prune".`;
-  const question = planQuestion(`data/${data.before}`, Text);
-  // The way out of a failed release needs no --accept, and --undo brings back what it sets aside.
   const since = allReleases(stack?.releases).filter(({ number }) => number >= data.before);
-  const isWayOut = !Undo && since.length > 0 && since.every(({ failure }) => failure);
-  draft.questions = [...draft.questions, isWayOut ? { ...question, Consent: undefined } : question];
+  if (!Undo && since.length > 0 && since.every(({ failure }) => failure))
+    draft.askForYes(`data/${data.before}`, Text);
+  else draft.ask(`data/${data.before}`, Text);
   if (stack && !Undo) noteOthers(draft, stack, { data, target, isDefault: !To && !Before });
   if (stack && !isUndoable(stack, data))
     draft.warnings.push({ Message: '--undo will not work: the current data fits no release' });

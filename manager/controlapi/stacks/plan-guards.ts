@@ -10,7 +10,11 @@ import type { PlanDraft } from './draft.ts';
 import type { ServicePlan } from './plan-service.ts';
 import { routesOf } from '../../../common/pure/service-routes.ts';
 
-export function checkGuards(draft: PlanDraft, services: readonly ServicePlan[]): void {
+export function checkGuards(
+  draft: PlanDraft,
+  services: readonly ServicePlan[],
+  kind: 'deploy' | 'rollback',
+): void {
   const staying = services.filter(({ action }) => action !== 'remove');
   const old = ({ before }: ServicePlan): readonly HttpRoute[] => routesOf(before?.current.spec);
   const next = new Map(
@@ -25,10 +29,9 @@ export function checkGuards(draft: PlanDraft, services: readonly ServicePlan[]):
     if (text !== undefined) draft.warnings.push({ Service, Message: `this ${text}` });
   for (const [service, own] of Map.groupBy(pairs, ([, is]) => next.get(is))) {
     const opened = [...new Set(own.flatMap(([was, is]) => openedAddress(was, is) ?? []))];
-    if (opened.length > 0)
-      draft.ask(
-        `open/${service}`,
-        `This release may open ${opened.join(', ')} to visitors who cannot get in today.`,
-      );
+    if (opened.length === 0) continue;
+    const text = `This release may open ${opened.join(', ')} to visitors who cannot get in today.`;
+    if (kind === 'rollback') draft.askForYes(`open/${service}`, text);
+    else draft.ask(`open/${service}`, text);
   }
 }

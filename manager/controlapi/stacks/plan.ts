@@ -191,7 +191,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   const { expires, declared } = goal;
   const copied = draft.copy?.unfilled;
   planData(draft, { kind, view: stored, stack: draft.stack, services, declared, expires, copied });
-  checkGuards(draft, services);
+  checkGuards(draft, services, kind);
   // A login service or a dependency that was refused has its own error.
   if (members.length === goal.services.length) {
     checkLoginServices(draft, services);

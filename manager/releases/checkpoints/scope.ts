@@ -6,6 +6,7 @@ import {
   newOmittedData,
   CheckpointState,
   DataPhase,
+  ReturnPhase,
   type Checkpoint,
   type Release,
 } from '../../../proto/gen/objects.ts';
@@ -127,7 +128,7 @@ export function scopeOfRelease(view: StoreView, stack: string, release: Release)
   return checkpointScope(view, source || stack, next);
 }
 
-/** The volumes that nodes copy for a release now: for its checkpoint, `--data` or `--data-from`. */
+/** The volumes that nodes copy for a release now: for its checkpoint, a one-way step, `--data` or `--data-from`. */
 export function copiedVolumes(
   view: StoreView,
   stack: StackRow,
@@ -137,6 +138,8 @@ export function copiedVolumes(
   if (release.checkpoint?.state === CheckpointState.checkpointTaking)
     return scopeOfRelease(view, stack.id, release).volumes;
   if (release.data?.phase === DataPhase.dataStaging) return release.data.volumes;
+  const stopped = release.returns.filter(({ phase }) => phase === ReturnPhase.returnCopying);
+  if (stopped.length > 0) return stopped.flatMap(({ volumes }) => volumes);
   return [...(stack.memory.copy?.unfilled.keys() ?? [])].flatMap((name) => {
     const operation = activeOperation(volumeRow(view, name));
     return operation ? { name, nodeId: operation.toNodeId } : [];

@@ -245,7 +245,7 @@ export class CheckpointKeeper {
         one.serviceId === serviceId ? { ...one, copyId, phase: ReturnPhase.returnReady } : one,
       );
       if (!error) return checkpointDraft(stack, { ...release, returns }, {});
-      const cause = `${volumes[0]?.name} cannot be copied before its one-way step: ${error.message}`;
+      const cause = `${volumes[0]?.name} cannot be copied before its one-way step: ${error.message}. ${withoutCheckpointAdvice}`;
       return verdictDraft(stack, afterFailure(release, faultWith('', cause), this.#writer.nowMs));
     }, signal);
   }

@@ -57,9 +57,12 @@ function stepBack(scope: Scope, way: DatabaseReturn): Draft | undefined {
   if (phase === ReturnPhase.returnRestoring) {
     const operation = rows.find((row) => row.operation?.id === copyId)?.operation;
     if (operation && operation.state <= VolumeOperationState.operationStopping) return undefined;
-    if (operation?.state !== VolumeOperationState.operationDone)
-      return replacing(scope, way, undefined);
-    return replacing({ ...scope, release: afterReturn(scope, way) }, way, ReturnPhase.returnDone);
+    const isDone = operation?.state === VolumeOperationState.operationDone;
+    const text = isDone
+      ? 'is back on its old version, with all that it had written'
+      : `could not get the files of its old version back (${operation?.error || 'the restore was given up'})`;
+    const told = { ...scope, release: afterReturn(scope, way, text) };
+    return replacing(told, way, isDone ? ReturnPhase.returnDone : undefined);
   }
   if (newTasksOf(view, release, way).filter(isPlaced).every(isTerminal))
     return restoring(scope, way);
@@ -96,13 +99,16 @@ function restoring(scope: Scope, way: DatabaseReturn): Draft {
 }
 
 /** Adds the return to the verdict, and starts the rollback's timeout again. */
-function afterReturn({ view, release, nowMs }: Scope, { serviceId }: DatabaseReturn): Release {
+function afterReturn(
+  { view, release, nowMs }: Scope,
+  { serviceId }: DatabaseReturn,
+  text: string,
+): Release {
   const name = view.service(asId(serviceId))?.current.spec.name;
-  const text = `${name} is back on its old version, with all that it had written`;
   // The cause may quote a task's output, which must come last.
   const failure = release.failure && {
     ...release.failure,
-    cause: `${text}; ${release.failure.cause}`,
+    cause: `${name} ${text}; ${release.failure.cause}`,
   };
   return { ...release, failure, extensions: [newReleaseExtension({ atMs: nowMs })] };
 }

@@ -21,14 +21,20 @@ import { errorOf, orUndefined } from '../../../common/run/failures.ts';
 import { repeatable } from '../../leader/node-step.ts';
 
 const discardMs = 30_000;
+const untilRemoved = { repeat: 'until-removed' } as const;
+
+interface Target {
+  readonly jobs: NodeJobs;
+  readonly job: RestoreVolumeJob;
+}
 
 export interface RestoreParts extends NodeJobParts {
   readonly log: Log;
 }
 
 /**
- * Runs `operationRestore`: the node fills a new directory while the tasks run, and swaps it in once
- * they have stopped. A recovery on another node does not wait for the tasks of the lost home.
+ * Runs `operationRestore`: the node fills a new directory for each volume while the tasks run, and swaps them in once
+ * the tasks have stopped. A recovery on another node does not wait for the tasks of the lost home.
  *
  * @param leadership aborts when the term ends. The next leader then continues with the staged directory.
  */
@@ -37,29 +43,42 @@ export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): Ope
     const { id: operationId, toNodeId: nodeId, snapshot, state, replacedId } = run.operation;
     // An import has staged its files before the operation began.
     const isImport = run.operation.importSource !== '';
-    for (const row of run.volumes) {
-      const { id: name } = row;
-      const { view } = parts.proposer;
-      const node = { nodeId, nodeName: nodeNameOf(view, nodeId) };
-      const jobs =
+    const { view } = parts.proposer;
+    const node = { nodeId, nodeName: nodeNameOf(view, nodeId) };
+    const targets = run.volumes.map((row) => ({
+      jobs:
         isImport || replacedId !== '' || run.operation.source
           ? new NodeJobs(parts, node)
-          : NodeJobs.ofVolume(parts, node, name);
-      const job = restoreJob(view, row, row.operation ?? run.operation);
+          : NodeJobs.ofVolume(parts, node, row.id),
+      job: restoreJob(view, row, row.operation ?? run.operation),
+    }));
+    const step = async (
+      verb: 'stage' | 'swap',
+      { jobs, job }: Target,
+      isCommitted = false,
+    ): Promise<void> => {
       try {
-        // After the stop, an earlier leader may have swapped. A failure here would hide that.
-        if (state === VolumeOperationState.operationPreparing && !isImport)
-          await jobs.run((client) => client.restore('stage', job, signal), signal, repeatable);
-        if (!job.recover) await run.stopTasks();
-        // Not cut short for the tasks' sake, because only the answer tells whether the swap has happened.
-        await jobs.run((client) => client.restore('swap', job, signal), signal, repeatable);
+        const options = isCommitted ? untilRemoved : repeatable;
+        await jobs.run((client) => client.restore(verb, job, signal), signal, options);
       } catch (error) {
-        const isActive = activeOperation(volumeRow(parts.proposer.view, name))?.id === operationId;
-        if (!signal.aborted || !isActive) await discard(parts, { jobs, job }, leadership);
         if (!isShoalError(error, 'corrupt') || snapshot === '') throw error;
         const advice = await adviceAfterDamage({ jobs, job }, nodeRefOf(view, nodeId), signal);
         throw new ShoalError('corrupt', `${error.message}. Nothing was changed. ${advice}`);
       }
+    };
+    try {
+      // After the stop, an earlier leader may have swapped. A failure here would hide that.
+      if (state === VolumeOperationState.operationPreparing && !isImport)
+        for (const one of targets) await step('stage', one);
+      if (targets.some(({ job }) => !job.recover)) await run.stopTasks();
+      // Not cut short for the tasks' sake, because only the answer tells whether the swap has happened. Several volumes must not stay half swapped.
+      for (const one of targets) await step('swap', one, targets.length > 1);
+    } catch (error) {
+      for (const one of targets) {
+        const active = activeOperation(volumeRow(parts.proposer.view, one.job.name));
+        if (!signal.aborted || active?.id !== operationId) await discard(parts, one, leadership);
+      }
+      throw error;
     }
   };
 }
@@ -100,7 +119,7 @@ function dumpTarget(view: StoreView, name: string, operationId: string): Partial
 }
 
 async function adviceAfterDamage(
-  { jobs, job }: { readonly jobs: NodeJobs; readonly job: RestoreVolumeJob },
+  { jobs, job }: Target,
   to: string,
   signal: AbortSignal,
 ): Promise<string> {
@@ -119,7 +138,7 @@ async function adviceAfterDamage(
 
 export async function discard(
   { clock, log }: RestoreParts,
-  { jobs, job }: { readonly jobs: NodeJobs; readonly job: RestoreVolumeJob },
+  { jobs, job }: Target,
   signal: AbortSignal,
 ): Promise<void> {
   const discarding = withDeadline({ clock, durationMs: discardMs, signal }, (inner) =>

@@ -48,8 +48,10 @@ export class Checkpoints {
       if (!volume) throw new ShoalError('notFound', `${name} does not exist on the node`);
       estimates.push(await this.#estimate(job, volume, signal));
     }
+    // An obstacle refuses a release that needs its checkpoint, and only an attempt can correct the estimate.
+    const factor = job.isNeeded ? hopelessFactor : 1;
     const obstacle =
-      this.#forecast.whyTooSlow(this.#attempt(job, estimates)) ??
+      this.#forecast.whyTooSlow(this.#attempt(job, estimates), factor) ??
       (await this.#parts.copies.room.refusal(roomFor(estimates, workOf(job)), signal)) ??
       '';
     const asked = job.volumes.map(async (one) => ({

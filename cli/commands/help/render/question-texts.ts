@@ -77,7 +77,7 @@ export const questionTexts: readonly PlanQuestion[] = [
   ),
   planQuestion(
     'open/SERVICE',
-    'A route of the service, or a path of it, would lose its password, its login or its allow list.',
+    'A route of the service, or a path of it, would lose its password, its login or its allow list. In a rollback, `--yes` is enough.',
   ),
   planQuestion(
     'rerun/SERVICE',
