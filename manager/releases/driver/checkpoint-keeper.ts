@@ -24,7 +24,12 @@ import { jobsByNode, takeCheckpoint } from '../../volumes/backup/take-checkpoint
 import { isReporting } from '../../volumes/rules/copies.ts';
 import { copiesOn } from '../checkpoints/retention.ts';
 import { absentNodeOf, scopeOfRelease, type CheckpointScope } from '../checkpoints/scope.ts';
-import { checkpointDraft, isRequired, takingRelease } from '../checkpoints/steps.ts';
+import {
+  withoutCheckpointAdvice,
+  checkpointDraft,
+  isRequired,
+  takingRelease,
+} from '../checkpoints/steps.ts';
 import { activeRelease, withCopies, lastGood } from '../../specs/stack.ts';
 import { repeatable, runStep } from '../../leader/node-step.ts';
 import { isStalled } from '../../lifecycle/node-health.ts';

@@ -47,12 +47,13 @@ export interface Attempt {
 export class CheckpointForecast {
   readonly #slowness = new Map<string, PhaseMs & { readonly untilMs: number }>();
 
-  /** Names the phase whose estimate exceeds `factor` times its limit. */
-  whyTooSlow(attempt: Attempt, factor = 1): string | undefined {
+  /** Names the phase whose estimate is hopeless. A plan asks the same as its release, because only an attempt corrects an estimate. */
+  whyTooSlow(attempt: Attempt): string | undefined {
     const [usual, slowness] = [usualMs(attempt.estimates), this.#slownessOf(attempt)];
     for (const phase of ['pause', 'copy'] as const) {
       const ms = usual[phase] * slowness[phase];
-      if (ms > factor * attempt.limits[phase]) return tooSlowText(phase, ms, attempt.limits);
+      if (ms > hopelessFactor * attempt.limits[phase])
+        return tooSlowText(phase, ms, attempt.limits);
     }
     return undefined;
   }

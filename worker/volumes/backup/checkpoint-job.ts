@@ -48,10 +48,8 @@ export class Checkpoints {
       if (!volume) throw new ShoalError('notFound', `${name} does not exist on the node`);
       estimates.push(await this.#estimate(job, volume, signal));
     }
-    // An obstacle refuses a release that needs its checkpoint, and only an attempt can correct the estimate.
-    const factor = job.isNeeded ? hopelessFactor : 1;
     const obstacle =
-      this.#forecast.whyTooSlow(this.#attempt(job, estimates), factor) ??
+      this.#forecast.whyTooSlow(this.#attempt(job, estimates)) ??
       (await this.#parts.copies.room.refusal(roomFor(estimates, workOf(job)), signal)) ??
       '';
     const asked = job.volumes.map(async (one) => ({
@@ -87,7 +85,7 @@ export class Checkpoints {
       job,
       found.map(({ survey }) => survey),
     );
-    const hopeless = this.#forecast.whyTooSlow(attempt, hopelessFactor);
+    const hopeless = this.#forecast.whyTooSlow(attempt);
     if (hopeless) throw new ShoalError('limitExceeded', hopeless);
     await using opened = new AsyncDisposableStack();
     const fills = [];

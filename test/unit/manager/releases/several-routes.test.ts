@@ -191,6 +191,14 @@ test('a plan warns and asks when a guarded path falls to the open route', async 
   });
 });
 
+test('--yes answers the rollback of a release that has added a guard', async () => {
+  const rig = new Rig();
+  await rig.deploy(site(api));
+  await rig.deploy(site({ ...api, allow }));
+  const { Plan } = await rig.api.stacks.rollBack(rig.caller, 'shop', { PlanOnly: true });
+  expect(Plan.Questions.map(({ ID, Consent }) => [ID, Consent])).toEqual([['open/web', undefined]]);
+});
+
 test('a plan warns when a further host reaches a guarded path', async () => {
   const routes = [
     { ...api, host: ['a.test', 'www.a.test'] },
