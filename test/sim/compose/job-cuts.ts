@@ -1,9 +1,12 @@
 import { outcomeOf } from '../../../manager/operations/table.ts';
-import { activeRelease } from '../../../manager/specs/stack.ts';
+import { isScheduled } from '../../../manager/specs/cron-labels.ts';
+import { activeRelease, stackOf } from '../../../manager/specs/stack.ts';
 import type { StoreEvent } from '../../../manager/store/events.ts';
 import { isDown } from '../../../manager/store/node-status.ts';
 import type { StackRow } from '../../../manager/store/tables/stacks.ts';
+import { isPlaced } from '../../../manager/store/task-state.ts';
 import { ReleaseState, Table, type Release } from '../../../proto/gen/objects.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { WalkCluster } from '../../walk/cluster.ts';
 import type { Command } from '../../walk/commands.ts';
 import { aftermathMs, isExcused } from '../../walk/excuses.ts';
@@ -42,7 +45,7 @@ interface Span {
   endedMs: number;
 }
 
-/** Checks invariant C17: only a fault or an operation whose cell says `interrupt` cuts a job, and the verdict of the job's release names that operation. */
+/** Checks invariant C17: only a fault or an operation whose cell says `interrupt` cuts a job, and the verdict of the job's release names that operation. No cron job starts beside a migration. */
 export class JobCuts {
   readonly #world: World;
   readonly #cluster: WalkCluster;
@@ -82,8 +85,20 @@ export class JobCuts {
 
   note({ table, key, before, after }: StoreEvent): void {
     if (table === Table.stacks) this.#noteStack(key, after);
+    if (table === Table.tasks && before && after && !isPlaced(before) && isPlaced(after))
+      this.#checkStart(after.revision.spec);
     if (table === Table.nodes && [before, after].some((node) => node && isDown(node)))
       this.#downAtMs.set(key, this.#cluster.nowMs());
+  }
+
+  #checkStart(spec: ServiceSpec): void {
+    if (!isScheduled(spec)) return;
+    const migration = this.#runningJobs(stackOf(spec)).find(
+      (job) => this.#releaseOf(job)?.endedMs === Infinity,
+    );
+    if (migration === undefined || this.#isExcused(migration)) return;
+    const detail = `${spec.name} gets a node while ${migration.process.container.name} runs`;
+    this.#cluster.fail('C17', 'a cron job beside a migration', detail);
   }
 
   #noteStack(stack: string, after: StackRow | undefined): void {
