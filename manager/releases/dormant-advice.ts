@@ -10,10 +10,10 @@ export function dormantCause(labels: readonly string[]): string {
   return `${noun} ${labels.join(', ')} ${was} stored by an older version of Shoal and ${has} no effect`;
 }
 
-/** The command that applies the dormant labels of a service that `shoal deploy` has made. */
-export function recreateAdvice(view: StoreView, spec: ServiceSpec): string {
+/** The command that applies the dormant labels or the pending edits of a service that `shoal deploy` has made. */
+export function recreateAdvice(view: StoreView, spec: ServiceSpec, flags = ''): string {
   const stack = stackOf(spec);
-  const command = `shoal compose -p ${stack} up -d --no-deps --force-recreate ${shellQuote(shortName(stack, spec))}`;
+  const command = `shoal compose -p ${stack} up -d --no-deps --force-recreate${flags} ${shellQuote(shortName(stack, spec))}`;
   const upgrade = hasFeature(view, 'appliedLabels') ? '' : 'upgrade all managers, then ';
   return `${upgrade}run "${command}" in the project, which replaces the service's tasks`;
 }

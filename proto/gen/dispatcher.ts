@@ -1091,10 +1091,14 @@ export interface Assignment {
   readonly keepsImage: boolean;
   /** How the node keeps the container's log when it removes the container. Absent below level 7, and for a one-off. */
   readonly keepsLogs: LogKeeping | undefined;
-  /** A deploy in progress gives the task other project files. Since 0.8.0. */
-  readonly deploysFiles: boolean;
+  /** The id of the deploy in progress, if it changes the task's writable project files. This and the next three fields exist since 0.8.0. */
+  readonly deployId: string;
   /** The writable copies in which that deploy may replace a container's database or open file. */
   readonly acceptedCopies: readonly string[];
+  /** The id of the stack's latest release, if that has failed and returns to the earlier specs. */
+  readonly undoneDeployId: string;
+  /** A requested rollback in progress changes the task's writable project files. */
+  readonly rollsBackFiles: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1134,8 +1138,10 @@ export function newAssignment(fields: Partial<Assignment> = {}): Assignment {
     startOrder: fields.startOrder,
     keepsImage: fields.keepsImage ?? false,
     keepsLogs: fields.keepsLogs,
-    deploysFiles: fields.deploysFiles ?? false,
+    deployId: fields.deployId ?? '',
     acceptedCopies: fields.acceptedCopies ?? noItems,
+    undoneDeployId: fields.undoneDeployId ?? '',
+    rollsBackFiles: fields.rollsBackFiles ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1237,12 +1243,14 @@ export function writeAssignment(writer: Writer, value: Assignment): void {
     writeLogKeeping(writer, value.keepsLogs);
     writer.finish(mark);
   }
-  if (value.deploysFiles) writer.bool(9280, value.deploysFiles);
+  if (value.deployId !== '') writer.string(9282, value.deployId);
   for (const item of value.acceptedCopies) writer.string(9290, item);
+  if (value.undoneDeployId !== '') writer.string(9298, value.undoneDeployId);
+  if (value.rollsBackFiles) writer.bool(9304, value.rollsBackFiles);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 23, 30, 48, 100, 101, 110, 120, 340, 490, 500, 530, 531, 950, 960, 1130, 1160, 1161];
+const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 23, 30, 48, 100, 101, 110, 120, 340, 490, 500, 530, 531, 950, 960, 1130, 1160, 1161, 1162, 1163];
 
 export function readAssignment(reader: Reader): Assignment {
   const value: Draft<Assignment> = {
@@ -1278,8 +1286,10 @@ export function readAssignment(reader: Reader): Assignment {
     startOrder: undefined,
     keepsImage: false,
     keepsLogs: undefined,
-    deploysFiles: false,
+    deployId: '',
     acceptedCopies: noItems,
+    undoneDeployId: '',
+    rollsBackFiles: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1420,11 +1430,17 @@ export function readAssignment(reader: Reader): Assignment {
         reader.leave(outerEnd);
         break;
       }
-      case 9280:
-        value.deploysFiles = reader.bool('deploysFiles');
+      case 9282:
+        value.deployId = reader.string('deployId');
         break;
       case 9290:
         value.acceptedCopies = reader.added('acceptedCopies', value.acceptedCopies, reader.string('acceptedCopies'));
+        break;
+      case 9298:
+        value.undoneDeployId = reader.string('undoneDeployId');
+        break;
+      case 9304:
+        value.rollsBackFiles = reader.bool('rollsBackFiles');
         break;
       default:
         unknown = reader.skip(tag, assignmentFields, unknown);

@@ -491,8 +491,8 @@ export function readFetchImageResponse(reader: Reader): FetchImageResponse {
 export interface PrepareFilesRequest {
   readonly serviceId: string;
   readonly trees: readonly TreeMount[];
-  /** See `Assignment`. With `deploys_files`, the call fails with `failedPrecondition` if a copy needs the user's consent. */
-  readonly deploysFiles: boolean;
+  /** See `Assignment`. With `deploy_id`, the call fails with `failedPrecondition` if a copy needs the user's consent. */
+  readonly deployId: string;
   readonly acceptedCopies: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -503,7 +503,7 @@ export function newPrepareFilesRequest(fields: Partial<PrepareFilesRequest> = {}
   const value: PrepareFilesRequest = {
     serviceId: fields.serviceId ?? '',
     trees: fields.trees ?? noItems,
-    deploysFiles: fields.deploysFiles ?? false,
+    deployId: fields.deployId ?? '',
     acceptedCopies: fields.acceptedCopies ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
@@ -528,7 +528,7 @@ export function writePrepareFilesRequest(writer: Writer, value: PrepareFilesRequ
     writeTreeMount(writer, item);
     writer.finish(mark);
   }
-  if (value.deploysFiles) writer.bool(24, value.deploysFiles);
+  if (value.deployId !== '') writer.string(26, value.deployId);
   for (const item of value.acceptedCopies) writer.string(34, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
@@ -539,7 +539,7 @@ export function readPrepareFilesRequest(reader: Reader): PrepareFilesRequest {
   const value: Draft<PrepareFilesRequest> = {
     serviceId: '',
     trees: noItems,
-    deploysFiles: false,
+    deployId: '',
     acceptedCopies: noItems,
   };
   let unknown: number[] | undefined;
@@ -555,8 +555,8 @@ export function readPrepareFilesRequest(reader: Reader): PrepareFilesRequest {
         reader.leave(outerEnd);
         break;
       }
-      case 24:
-        value.deploysFiles = reader.bool('deploysFiles');
+      case 26:
+        value.deployId = reader.string('deployId');
         break;
       case 34:
         value.acceptedCopies = reader.added('acceptedCopies', value.acceptedCopies, reader.string('acceptedCopies'));

@@ -14,6 +14,7 @@ import { tasksWithNewStop, changesInPlace } from './in-place.ts';
 import { tasksWithNewHome } from '../../volumes/rules/assigned.ts';
 import { tasksWithNewOrder } from './start-order.ts';
 import { tasksWithNewKeeping } from './log-keeping.ts';
+import { tasksWithNewFileDeploy } from '../../releases/file-conflicts.ts';
 
 /**
  * The keys of the objects that changed since a stream last sent an update. Each stream has its own
@@ -76,6 +77,7 @@ export function taskFeed(nodeId: NodeId, view: () => StoreView): Feed<TaskId> {
     for (const task of tasksWithNewStop(view(), event, nodeId)) feed.add(task.id);
     for (const task of tasksWithNewOrder(view(), event, nodeId)) feed.add(task.id);
     for (const task of tasksWithNewKeeping(view(), event, nodeId)) feed.add(task.id);
+    for (const task of tasksWithNewFileDeploy(view(), event, nodeId)) feed.add(task.id);
     if (event.table === Table.registryLogins) {
       const registry = (event.after ?? event.before)?.spec.registry;
       for (const task of view().tasksOfNode(nodeId))

@@ -1,9 +1,9 @@
 import { cleanTarget, filesAnswer } from '../../../common/pure/tree-mounts.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { hashesOf, holdersOfTree } from '../../volumes/rules/file-trees.ts';
-import { commonMounts } from '../../volumes/rules/writers.ts';
 import type { ServiceRow } from '../../store/rows.ts';
-import { fileConflictOf } from '../../releases/file-conflicts.ts';
+import { recreateAdvice } from '../../releases/dormant-advice.ts';
+import { copyMounts, fileConflictOf } from '../../releases/file-conflicts.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
 import { containerDatabases, walRemedy } from '../../volumes/rules/seen-databases.ts';
 
@@ -49,11 +49,11 @@ function conflictsOf({ view }: ProblemSources, service: ServiceRow): readonly Fi
   if (cause === undefined) return [];
   // A database that stays a shipped file would conflict again at the next edit.
   const file = containerDatabases(view, service).find(({ path }) => cause.includes(path));
-  const flags = commonMounts(service.current.spec)
+  const flags = copyMounts(service.current.spec)
     .filter(({ target }) => cause.includes(` ${cleanTarget(target)}`))
     .map(({ source }) => ` --accept ${filesAnswer(source)}`);
   const remedy = file?.mount
     ? `${walRemedy(file)}; make your edit in that copy before you deploy`
-    : `to apply the project's version and keep the container's beside it, run "shoal deploy --force-recreate${flags.join('')}"`;
+    : `to apply the project's version and keep the container's beside it, ${recreateAdvice(view, service.current.spec, flags.join(''))}`;
   return [{ kind: 'files-conflict', subject: serviceSubject(service), cause, remedy }];
 }

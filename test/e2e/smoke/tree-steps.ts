@@ -60,12 +60,13 @@ export function treeSteps(cluster: Cluster): void {
 
     await inside('echo mine >/conf/b; echo added >>/site/var/data/rows');
     expect(await roll('--container-label-add', await label(manager, '2'))).toBe(
-      'index 2\na 2\nb 2\none 2\nseeded\nadded',
+      'index 2\na 2\nmine\none 2\nseeded\nadded',
     );
-    expect(await inside('cat /conf/.b.kept-*')).toBe('mine');
+    await expect
+      .poll(async () => (await manager.api('GET', '/shoal/problems')).text, { timeout: 10_000 })
+      .toContain('a container has changed them: /conf/b');
     await inside('echo mine too >/site/one.ini');
-    expect(await roll('--rollback')).toBe('index 1\na 1\nmine\none 1\nseeded\nadded');
-    expect(await inside('cat /.shoal/*/.file.kept-*')).toBe('mine too');
+    expect(await roll('--rollback')).toBe('index 1\na 1\nmine\nmine too\nseeded\nadded');
 
     const kept = await running();
     await failUpdate(manager, await label(manager, '3'));

@@ -21,7 +21,7 @@ import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { mounts as usesVolume } from '../users.ts';
 import { pointsBelow, withMountPoints, type MountPoint } from './mount-points.ts';
 import type { CopyUpdate, FileWork, TreeHost, TreeSource } from './port.ts';
-import { settledCopies, versionOf, type NodeTask } from './settled-copies.ts';
+import { settledCopies, versionOf, type NodeTask, type SettledCopy } from './settled-copies.ts';
 import { TreeClient, type TreeManager } from './tree-client.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
 
@@ -43,8 +43,8 @@ export interface NodeTreesParts {
   readonly log: Log;
 }
 
-type FileDeploy = Pick<Assignment, 'deploysFiles' | 'acceptedCopies'>;
-type CopyRules = Pick<TreeSource, 'mode' | 'checkGuarded'>;
+type FileDeploy = Pick<Assignment, 'deployId' | 'acceptedCopies'> & Partial<Assignment>;
+type CopyRules = Pick<TreeSource, 'mode' | 'deployId' | 'undoneDeployId' | 'checkGuarded'>;
 
 export interface TaskMounts {
   readonly mounts: readonly MountBody[];
@@ -57,7 +57,7 @@ export class NodeTrees {
   readonly #parts: NodeTreesParts;
   readonly #client: TreeClient;
   readonly #busyVolumes = new Set<string>();
-  /** The version that each writable copy was last brought to. */
+  /** The `stateOf` to which each writable copy was last brought. */
   readonly #versions = new Map<string, string>();
   readonly #released = new Wakeup();
 
@@ -148,14 +148,16 @@ export class NodeTrees {
    * and starts none, although its failed successor has already updated the copy.
    */
   async restoreCopy(name: string, signal: AbortSignal): Promise<void> {
-    const outdated = (): TreeMount | undefined => {
+    const outdated = (): SettledCopy | undefined => {
       const tree = settledCopies(this.#parts.tasks()).get(name);
-      return tree && versionOf(tree) !== this.#versions.get(name) ? tree : undefined;
+      return tree && stateOf(tree, tree) !== this.#versions.get(name) ? tree : undefined;
     };
     if (outdated() === undefined) return;
     await this.#onVolume({ Source: name }, signal, async (volume) => {
       const tree = outdated();
-      if (tree !== undefined) await this.#update(volume, tree, { mode: 'running' }, { signal });
+      if (tree === undefined) return;
+      const { undoneDeployId } = tree;
+      await this.#update(volume, tree, { mode: 'rollback', undoneDeployId }, { signal });
     });
   }
 
@@ -186,7 +188,7 @@ export class NodeTrees {
         path,
       });
     if (this.#versions.size >= maxKnownVersions) this.#versions.clear();
-    this.#versions.set(volume.name, source.version);
+    this.#versions.set(volume.name, stateOf(tree, rules));
     return update;
   }
 
@@ -346,10 +348,15 @@ function isProjectPath({ VolumeOptions: options }: MountBody): boolean {
   );
 }
 
-/** Only a deploy is refused. Any other task starts, and leaves the guarded files as they are. */
+function stateOf(tree: TreeMount, { undoneDeployId = '' }: CopyRules): string {
+  return `${versionOf(tree)} ${undoneDeployId}`;
+}
+
+/** Only a deploy is refused. Any other task starts, and leaves a container's files as they are. */
 function rulesOf(deploy: FileDeploy, { Source: volume = '', Target }: MountBody): CopyRules {
-  if (deploy.acceptedCopies.includes(volume)) return { mode: 'accepted' };
-  if (!deploy.deploysFiles) return { mode: 'start' };
+  const { deployId, undoneDeployId = '', rollsBackFiles = false } = deploy;
+  if (deployId === '') return { mode: rollsBackFiles ? 'rollback' : 'start', undoneDeployId };
+  if (deploy.acceptedCopies.includes(volume)) return { mode: 'accepted', deployId };
   const checkGuarded = (paths: readonly string[]): void => {
     if (paths.length === 0) return;
     const shown = listOf(paths.map((path) => cleanTarget(`${Target}/${path}`)));
@@ -357,7 +364,7 @@ function rulesOf(deploy: FileDeploy, { Source: volume = '', Target }: MountBody)
       `your edit would replace a container's database, open file or directory: ${shown}. To replace it and keep the container's version beside it, deploy with --accept ${filesAnswer(volume)}`,
     );
   };
-  return { mode: 'deploy', checkGuarded };
+  return { mode: 'deploy', deployId, checkGuarded };
 }
 
 function noticeOf(opening: string, paths: readonly string[]): string {

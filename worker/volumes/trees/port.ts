@@ -10,12 +10,12 @@ export interface FileWork {
 
 /**
  * What an update of a writable copy does with a path that a container has changed too.
- * - `start`: it moves an ordinary file aside. If it undoes the last such move, the container's version returns.
- * - `running`: it only undoes such a move, because no task starts.
- * - `deploy`: it moves an ordinary file aside, and always places the project's version.
+ * - `start`: it leaves the path, and reports a conflict.
+ * - `rollback`: it does the same. A kept version returns if the file that has replaced it is still as shipped.
+ * - `deploy`: it moves an ordinary file aside, and places the project's version.
  * - `accepted`: it does the same to a database, an open file or a directory.
  */
-export type CopyMode = 'start' | 'running' | 'deploy' | 'accepted';
+export type CopyMode = 'start' | 'rollback' | 'deploy' | 'accepted';
 
 /** One variant of a tree. Its entries are loaded only if the node lacks it. */
 export interface TreeSource extends Pick<FileWork, 'progress'> {
@@ -24,6 +24,10 @@ export interface TreeSource extends Pick<FileWork, 'progress'> {
   /** Versions that are probably cached and similar, the best first. */
   readonly earlier?: readonly string[];
   readonly mode?: CopyMode;
+  /** Is recorded with the versions that the update moves aside. */
+  readonly deployId?: string;
+  /** The versions that this failed deploy has moved aside return first, whatever is in their place. */
+  readonly undoneDeployId?: string;
   /** Gets the paths that only the mode `accepted` replaces, before a copy changes. It may throw. */
   readonly checkGuarded?: (paths: readonly string[]) => void;
   /** Fetches only what differs from `present`. */

@@ -8,6 +8,8 @@ export interface NodeTask {
   readonly state: TaskState;
 }
 
+export type SettledCopy = TreeMount & Pick<Assignment, 'undoneDeployId'>;
+
 /** Reads the node's tasks from its journal. */
 export function tasksWithTrees(journal: {
   readonly assignments: ReadonlyMap<string, Assignment>;
@@ -29,7 +31,7 @@ export function versionOf({ hash, keepsSetId }: TreeMount): string {
  * The writable copies on whose version all tasks that should run agree, by volume. At least one of
  * those tasks runs, so no move or restore is replacing the volume.
  */
-export function settledCopies(tasks: readonly NodeTask[]): ReadonlyMap<string, TreeMount> {
+export function settledCopies(tasks: readonly NodeTask[]): ReadonlyMap<string, SettledCopy> {
   const uses = tasks
     .filter(
       ({ assignment, state }) => Math.max(assignment.desiredState, state) <= TaskState.running,
@@ -38,7 +40,8 @@ export function settledCopies(tasks: readonly NodeTask[]): ReadonlyMap<string, T
       const { trees = [], mounts = [] } = assignment.spec?.container ?? {};
       return trees.flatMap((tree) => {
         const name = mounts.find(({ target }) => cleanTarget(target) === tree.target)?.source;
-        return tree.writable && name?.includes('{{') === false ? [{ name, tree, state }] : [];
+        const copy = { ...tree, undoneDeployId: assignment.undoneDeployId };
+        return tree.writable && name?.includes('{{') === false ? [{ name, tree: copy, state }] : [];
       });
     });
   return new Map(

@@ -87,7 +87,7 @@ const services: Texts = {
   'files-missing':
     'A service mounts [files of its project](../guides/deploy.md#files-and-data), and no manager that can be reached has them.',
   'files-conflict':
-    "A rollback or an update did not replace some of [a project's mounted files](../guides/deploy.md#files-and-data), because a container had changed a database among them or held one open.",
+    "A task has started without the project's version of some [mounted files](../guides/deploy.md#files-and-data), because a container had changed them or held them open.",
   'update-held':
     "A service's update cannot go on. It waits for a dependency that has a problem of its own or for free network addresses, or its new tasks cannot start.",
   'update-paused':

@@ -106,8 +106,10 @@ function newNode() {
 
 const volume = { Type: 'volume', Source: 'v', Target: '/conf' };
 const ship = (files: Files, deploy = {}) => node.start([treeAt(files, true)], [volume], [], deploy);
-const deploying = { deploysFiles: true };
-const accepting = { deploysFiles: true, acceptedCopies: ['v'] };
+const deploying = { deployId: 'r2' };
+const accepting = { deployId: 'r2', acceptedCopies: ['v'] };
+const rollingBack = { rollsBackFiles: true };
+const undoing = { undoneDeployId: 'r2' };
 const write = (path: string, text: string) => fs.writeFileSync(join(data, path), text);
 const modeOf = (path: string) => (fs.statSync(path).mode & 0o7777).toString(8);
 
@@ -199,16 +201,57 @@ describe('a writable copy', () => {
     const kept = { '.edited.kept': 'own', '.taken.kept': 'own' };
     expect(filesIn(data)).toEqual({ ...second, same: 'own', 'kept/own': 'own', ...kept });
     expect(fs.existsSync(join(data, 'old'))).toBe(false);
-    expect((await ship(first)).notice).toBe('');
+    expect((await ship(first, rollingBack)).notice).toBe('');
     expect(filesIn(data)).toEqual({ ...first, ...own });
   });
 
-  test("a deploy of the earlier files places those, and loses no container's version", async () => {
+  test("a task that no release starts neither moves nor restores a container's file", async () => {
+    await ship({ a: '1' });
+    write('a', 'own');
+    expect((await ship({ a: '2' })).notice).toMatch(/changed them: \/conf\/a$/);
+    expect(filesIn(data)).toEqual({ a: 'own' });
+    await ship({ a: '2' }, accepting);
+    await ship({ a: '1' });
+    expect(filesIn(data)).toEqual({ a: '1', '.a.kept': 'own' });
+  });
+
+  test('a requested rollback leaves a file that was written since the deploy', async () => {
+    await ship({ a: '1' });
+    write('a', 'old');
+    await ship({ a: '2' }, deploying);
+    write('a', 'live');
+    for (const release of [rollingBack, { undoneDeployId: 'r4' }])
+      expect((await ship({ a: '1' }, release)).notice).toMatch(/changed them: \/conf\/a$/);
+    expect(filesIn(data)).toEqual({ a: 'live', '.a.kept': 'old' });
+  });
+
+  test.for(['starts', 'has kept running'])(
+    'a failed deploy gives the database back to an old task that %s',
+    async (how) => {
+      await ship({ 'a.db': '1' });
+      for (const path of ['a.db', 'b.db']) write(path, 'rows');
+      await ship({ 'a.db': '2', 'b.db': '2' }, accepting);
+      for (const path of ['a.db', 'a.db-wal', 'b.db']) write(path, 'failed');
+      const trees = [treeAt({ 'a.db': '1' }, true)];
+      const spec = { container: { trees, mounts: [{ source: 'v', target: '/conf' }] } };
+      if (how === 'starts') await ship({ 'a.db': '1' }, undoing);
+      else
+        for (const release of [{}, undoing]) {
+          const assignment = { desiredState: TaskState.running, spec, ...release };
+          node.tasks[0] = { assignment, state: TaskState.running };
+          await node.trees.restoreCopy('v', signal);
+        }
+      const kept = { '.a.db.kept': 'failed', '.a.db.kept-wal': 'failed', '.b.db.kept': 'failed' };
+      expect(filesIn(data)).toEqual({ 'a.db': 'rows', 'b.db': 'rows', ...kept });
+    },
+  );
+
+  test('a deploy of the earlier files places those, and a changed file that leaves the project stays', async () => {
     await ship({ a: '1', gone: '1' });
     for (const path of ['a', 'gone']) write(path, 'own');
     await ship({ a: '2' }, deploying);
     await ship({ a: '1' }, deploying);
-    expect(filesIn(data)).toEqual({ a: '1', '.a.kept': 'own', '.gone.kept': 'own' });
+    expect(filesIn(data)).toEqual({ a: '1', '.a.kept': 'own', gone: 'own' });
   });
 
   test("a new mode leaves the container's content, and an edit brings back its directory", async () => {
@@ -236,16 +279,8 @@ describe('a writable copy', () => {
     await ship(next, accepting);
     expect(filesIn(data)).toMatchObject({ ...next, '.store.kept': before.store });
     expect(filesIn(data)['.store.kept-wal']).toBe(own['store-wal']);
-    await ship({ a: '1', store: '1' });
+    await ship({ a: '1', store: '1' }, rollingBack);
     expect(filesIn(data)).toEqual(before);
-  });
-
-  test('leaves a database alone in a rollback, and once it has left the project', async () => {
-    await ship({ 'a.db': '2' });
-    write('a.db', 'rows');
-    expect((await ship({ 'a.db': '1' })).notice).toMatch(/changed them: \/conf\/a.db$/);
-    expect((await ship({ other: '1' }, deploying)).notice).toBe('');
-    expect(filesIn(data)).toEqual({ 'a.db': 'rows', other: '1' });
   });
 
   test('needs consent for an open file only if it stays open, and keeps its later writes', async () => {
@@ -309,8 +344,8 @@ describe('a writable copy', () => {
     execFileSync('mkfifo', [join(data, 'c')]);
     const record = fs.readFileSync(join(data, '.shoal-files.json'), 'utf8');
     write('.shoal-files.json', record.replace('"sub/gone"', '"../../../outside/gone"'));
-    expect((await ship({ 'sub/a': '2', b: '2', c: '2' })).notice).toMatch(
-      /them: \/conf\/sub, \/conf\/sub\/a; .*\.b\.kept.*\.c\.kept/,
+    expect((await ship({ 'sub/a': '2', b: '2', c: '2' }, accepting)).notice).toMatch(
+      /\.b\.kept.*\.c\.kept.*\.sub\.kept/,
     );
     expect(filesIn(outside)).toEqual({ a: '1', gone: '1' });
   });
@@ -326,10 +361,12 @@ describe('a writable copy', () => {
     expect([fs.statSync(bind.Source).ino, filesIn(data)]).toEqual([ino, { file: '2' }]);
     for (const own of ['own', '']) {
       fs.writeFileSync(bind.Source, own);
-      expect((await ship('3')).notice).toMatch(/kept as \/\.shoal\/0\/\.file\.kept-\w+$/);
+      expect((await ship('3', deploying)).notice).toMatch(
+        /kept as \/\.shoal\/0\/\.file\.kept-\w+$/,
+      );
       expect(filesIn(data)).toEqual({ file: '3', '.file.kept': own });
       expect(fs.readFileSync(bind.Source, 'utf8')).toBe('3');
-      await ship('2');
+      await ship('2', rollingBack);
       expect([fs.statSync(bind.Source).ino, filesIn(data)]).toEqual([ino, { file: own }]);
     }
     fs.rmSync(join(data, 'file'));
@@ -517,8 +554,8 @@ describe('a prepared update', () => {
     fs.mkdirSync(join(data, 'new'));
     const own = { a: 'own', gone: 'own', 'new/c': 'own' };
     for (const [path, text] of Object.entries(own)) write(path, text);
-    await ship(next);
-    const kept = { '.a.kept': 'own', '.gone.kept': 'own', 'new/.c.kept': 'own' };
+    await ship(next, deploying);
+    const kept = { '.a.kept': 'own', gone: 'own', 'new/.c.kept': 'own' };
     expect(filesIn(data)).toEqual({ ...next, ...kept });
   });
 

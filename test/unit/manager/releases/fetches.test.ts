@@ -2,7 +2,6 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 
-import { fileDeployOf } from '../../../../manager/releases/file-conflicts.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { pushChange } from '../../../../manager/controlapi/images/pushed-image.ts';
 import { Impairment, newImageVersion } from '../../../../proto/gen/objects.ts';
@@ -112,24 +111,6 @@ test.for(['diskFull', 'failedPrecondition'])(
     expect([rig.started, rig.running()]).toEqual([[], ['web web:1']]);
   },
 );
-
-test('a node learns that a deploy changes the files, but not so of a rollback', async () => {
-  using rig = new FetchRig();
-  const edited = await editedSite(rig);
-  rig.lead();
-  const isDeploy = () => fileDeployOf(rig.view, rig.named('web').current.spec).deploysFiles;
-  const seen = async (started) => {
-    rig.playsNodes = false;
-    const before = rig.named('web').current;
-    await expect.poll(() => (rig.run(100), rig.named('web').current)).not.toBe(before);
-    const result = isDeploy();
-    rig.playsNodes = true;
-    await rig.verdict(started);
-    return result;
-  };
-  expect([await seen(await rig.start(edited)), isDeploy()]).toEqual([true, false]);
-  expect(await seen(await rig.api.stacks.rollBack(rig.caller, 'shop', {}))).toBe(false);
-});
 
 test('no files are prepared while a manager may be too old to send them', async () => {
   using rig = new FetchRig({ level: 5 });

@@ -33,6 +33,7 @@ import { openBeneath, openDirectory, pathIn } from './beneath.ts';
 import { ownIfEmpty } from './empty-owner.ts';
 import { settle } from './settle.ts';
 import { removeAbandoned, sha256, StagedUpdate } from './writable-copy.ts';
+import { undoDeploy } from './kept-versions.ts';
 import { walk, wholeTree } from '../volume-contents.ts';
 import { BulkFiles, hasContentOf } from './bulk-files.ts';
 import type { NewEntry } from './thread/jobs.ts';
@@ -178,9 +179,11 @@ export class EngineTreeHost implements TreeHost {
     signal: AbortSignal,
   ): Promise<CopyUpdate> {
     const apply = async (): Promise<CopyUpdate> => {
+      const kept = await undoDeploy(requireVisible(volume).directory, source.undoneDeployId);
       await using update = await this.#stage(volume, source, signal);
       source.checkGuarded?.(await update.guardedPaths(false));
-      return await update.apply(source.mode ?? 'start', { ...source, signal });
+      const applied = await update.apply({ ...source, signal });
+      return { ...applied, kept: [...kept, ...applied.kept] };
     };
     return await explained(`update the files in volume ${volume.name}`, apply());
   }

@@ -1,9 +1,11 @@
 // A container's version of a shipped file, which an update moves aside.
+import { hash } from 'node:crypto';
 import { lstatSync, renameSync } from 'node:fs';
 import { open, readdir } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { databaseOfFiles, isSqliteHeader, mayBeSqlite } from '../../../../common/pure/databases.ts';
 import { hold, openBeneath, pathIn } from './beneath.ts';
+import { readShipped, writeShipped } from './shipped-record.ts';
 
 /** SQLite would apply these files to whichever database has the name before the suffix. */
 const logSuffixes = ['-wal', '-journal', '-shm'];
@@ -18,6 +20,38 @@ export function moveWithLogs(from: string, to: string): void {
   renameSync(from, to);
   for (const suffix of logSuffixes)
     if (sizeOf(from + suffix) !== undefined) renameSync(from + suffix, to + suffix);
+}
+
+/** Returns the id of the kept version. A file that has returned gets the same one again, which a task may have reported. */
+export function moveAside(place: string): string {
+  const { ino, birthtimeNs } = lstatSync(place, { bigint: true });
+  const id = hash('sha256', `${ino} ${birthtimeNs}`).slice(0, 8);
+  moveWithLogs(place, keptPath(place, id));
+  return id;
+}
+
+/** Puts back what a failed deploy has moved aside. Returns the paths that now keep what was in its place. */
+export async function undoDeploy(root: string, deployId = ''): Promise<readonly string[]> {
+  if (deployId === '') return [];
+  const record = await readShipped(root);
+  const [shipped, kept] = [new Map(record.shipped), new Map(record.kept)];
+  const moved: string[] = [];
+  for (const [path, [id = '', movedBy, ...signatures]] of record.kept) {
+    if (movedBy !== deployId) continue;
+    kept.delete(path);
+    const names = path.split('/');
+    await using parent = await openBeneath(root, names.slice(0, -1));
+    const place = parent && pathIn(parent, names.at(-1));
+    if (place === undefined || sizeOf(keptPath(place, id)) === undefined) continue;
+    if (sizeOf(place) !== undefined) moved.push(keptPath(path, moveAside(place)));
+    moveWithLogs(keptPath(place, id), place);
+    await parent?.sync();
+    shipped.set(path, signatures);
+  }
+  const undone = { ...record, version: '', isEdited: true, shipped, kept };
+  if (kept.size < record.kept.size)
+    await writeShipped(root, `${dirname(root)}/shoal-scratch`, undone);
+  return moved;
 }
 
 /** True if a SQLite file has commits that it does not hold itself. */

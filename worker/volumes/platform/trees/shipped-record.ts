@@ -20,7 +20,7 @@ export interface ShippedRecord {
   readonly isEdited?: boolean | undefined;
   /** The signatures that each path was shipped with. A path has several during an update. */
   readonly shipped: ReadonlyMap<string, readonly string[]>;
-  /** The container's version of a path that was last moved aside: its id, and then the signatures of what it had replaced. */
+  /** The container's version of a path that was last moved aside: its id, the deploy's id, and then the signatures of what it had replaced. */
   readonly kept: ReadonlyMap<string, readonly string[]>;
 }
 

@@ -30,7 +30,7 @@ import { maxTreeBytes, type TreeEntry } from '../../../../common/pure/file-tree.
 import type { CopyMode, CopyUpdate, FileWork, TreeSource } from '../../trees/port.ts';
 import { unless } from '../file-errors.ts';
 import { hold, openBeneath, openDirectory, pathIn } from './beneath.ts';
-import { hasLoggedWrites, isDatabase, keptPath, moveWithLogs } from './kept-versions.ts';
+import { hasLoggedWrites, isDatabase, keptPath, moveAside, moveWithLogs } from './kept-versions.ts';
 import { OpenWriters } from './open-writers.ts';
 import { readShipped, recordName, writeShipped } from './shipped-record.ts';
 import { settle } from './settle.ts';
@@ -90,6 +90,7 @@ export class StagedUpdate implements AsyncDisposable {
   #shipped = new Map<string, readonly string[]>();
   #kept = new Map<string, readonly string[]>();
   #mode: CopyMode = 'start';
+  #deployId = '';
   #hasRestored = false;
   #isFile = false;
   #appliedAtMs = 0;
@@ -166,8 +167,9 @@ export class StagedUpdate implements AsyncDisposable {
     return guarded;
   }
 
-  async apply(mode: CopyMode, work: FileWork): Promise<CopyUpdate> {
-    this.#mode = mode;
+  async apply(work: FileWork & Pick<TreeSource, 'mode' | 'deployId'>): Promise<CopyUpdate> {
+    this.#mode = work.mode ?? 'start';
+    this.#deployId = work.deployId ?? '';
     this.#writers = this.#newWriters();
     this.#held.clear();
     if (this.#staged !== undefined) await this.#change(this.#staged.atMs, work);
@@ -327,31 +329,25 @@ export class StagedUpdate implements AsyncDisposable {
 
   /** The container's version that was moved aside when the path had this signature, which is empty for no file. */
   #keptFor(path: string, place: string, signature: string): string | undefined {
-    if (this.#mode === 'deploy' || this.#mode === 'accepted') return undefined;
-    const [id = '', ...signatures] = this.#kept.get(path) ?? [];
+    if (this.#mode !== 'rollback') return undefined;
+    const [id = '', , ...signatures] = this.#kept.get(path) ?? [];
     const kept = keptPath(place, id);
     return signatures.includes(signature) && !isUnchanged(kept) ? kept : undefined;
   }
 
-  #mayMove(occupant: Occupant, kept: string | undefined): boolean {
-    if (occupant === 'changed') return this.#mode !== 'running' || kept !== undefined;
-    return this.#mode === 'accepted';
-  }
-
-  /** A file that has returned gets the same name again, which a task may have reported. */
-  #moveAside(path: string, place: string, { status }: Found): void {
-    const id = hash('sha256', `${status.ino} ${status.birthtimeNs}`).slice(0, 8);
-    moveWithLogs(place, keptPath(place, id));
-    this.#kept.set(path, [id, ...(this.#shipped.get(path) ?? [''])]);
+  #moveAside(path: string, place: string): void {
+    const id = moveAside(place);
+    this.#kept.set(path, [id, this.#deployId, ...(this.#shipped.get(path) ?? [''])]);
     this.#keptPaths.push(keptPath(path, id));
   }
 
-  #restore(kept: string, place: string): void {
+  #restore(path: string, kept: string, place: string): void {
+    this.#kept.delete(path);
     moveWithLogs(kept, place);
     this.#hasRestored = true;
   }
 
-  /** A directory stays for as long as it holds something. A database that has left the project stays as the container's own. */
+  /** A directory stays for as long as it holds something. A changed file that has left the project stays as the container's own. */
   async #remove(path: string, place: string, isReplaced: boolean): Promise<boolean> {
     const found = await look(place);
     if (found === undefined) return false;
@@ -363,10 +359,8 @@ export class StagedUpdate implements AsyncDisposable {
       const occupant = await this.#occupantOf(path, place, found);
       if (!isUnchanged(place, found)) return false;
       if (occupant === 'shipped') unlinkSync(place);
-      else if (occupant === 'changed' && !isReplaced && this.#mayMove(occupant, kept))
-        this.#moveAside(path, place, found);
     }
-    if (kept !== undefined && isUnchanged(place)) this.#restore(kept, place);
+    if (kept !== undefined && isUnchanged(place)) this.#restore(path, kept, place);
     return true;
   }
 
@@ -382,15 +376,19 @@ export class StagedUpdate implements AsyncDisposable {
     }
     const kept = this.#keptFor(path, place, signature);
     const isInWay = occupant !== undefined && occupant !== 'shipped';
-    if (isInWay && !this.#mayMove(occupant, kept)) return false;
-    this.#kept.delete(path);
+    const mayMove =
+      this.#mode === 'accepted' || (this.#mode === 'deploy' && occupant === 'changed');
+    if (isInWay && !mayMove) return false;
+    // No rollback returns to a version that an earlier deploy has kept.
+    if (this.#deployId !== '' && this.#kept.get(path)?.[1] !== this.#deployId)
+      this.#kept.delete(path);
     if (found && this.#isFile && !isInWay && !kept) return await overwrite(place, found, entry);
     // What a container has compiled from the old file since `stage` must look outdated.
     await lutimes(staged, this.#appliedAtMs / 1000, this.#appliedAtMs / 1000);
     // The calls from here on are synchronous, to leave a container as little time as possible.
     if (!isUnchanged(place, found)) return false;
-    if (found && isInWay) this.#moveAside(path, place, found);
-    if (kept !== undefined) this.#restore(kept, place);
+    if (isInWay) this.#moveAside(path, place);
+    if (kept !== undefined) this.#restore(path, kept, place);
     else if (occupant === 'shipped' || entry.kind === 'directory') renameSync(staged, place);
     else linkSync(staged, place);
     if (kept === undefined && entry.kind === 'directory') this.#moved.add(path);
