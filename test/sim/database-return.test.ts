@@ -65,7 +65,10 @@ async function failStep(world: World, DEFECT: string, leaderStopsAt?: ReturnPhas
   const { state, failure } = stack().releases.history.at(-1);
   expect(state).toBe(ReleaseState.releaseRolledBack);
   const running = world.programs.running.map(versionOf);
-  return { running, rows: [...new Set(node.volumes.writesOf(volume))], cause: failure.cause };
+  const rows = [...new Set(node.volumes.writesOf(volume))];
+  // Either way, a deploy without the defect succeeds.
+  expect(await deploy([], {})).toMatchObject({ code: 0 });
+  return { running, rows, cause: failure.cause };
 }
 
 async function simulate(seed: number, script: (world: World) => Promise<void>): Promise<void> {
