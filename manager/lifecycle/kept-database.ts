@@ -1,4 +1,5 @@
 // A database that lies in a task's container, outside every volume. Only a user's consent ends that container.
+import { ShoalError } from '../../common/pure/errors.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import { riskId } from '../../proto/http/risks.ts';
 import { deployedStack } from '../specs/deployed.ts';
@@ -32,6 +33,14 @@ export function whyKept(view: StoreView, task: TaskRow): string | undefined {
     found &&
     `the container of ${name} holds the ${found.database} data in ${found.path}, outside every volume; if that data may be lost, run "${acceptCommand(name)}"`
   );
+}
+
+/** Guards a removal that promises to keep the data. @throws ShoalError `failedPrecondition` */
+export function checkContainersMayGo(view: StoreView, services: readonly ServiceRow[]): void {
+  const tasks = services.flatMap(({ id }) => view.tasksOfService(id));
+  const reasons = new Set(tasks.flatMap((task) => whyKept(view, task) ?? []));
+  if (reasons.size > 0)
+    throw new ShoalError('failedPrecondition', `nothing was removed: ${[...reasons].join('; ')}`);
 }
 
 export function acceptCommand(service: string): string {

@@ -20,6 +20,7 @@ import type {
 } from '../../../proto/http/stack-commands.ts';
 import { hasExited } from '../../../proto/http/stop-start.ts';
 import type { ReleaseCaller } from '../../../proto/ports/stack-api.ts';
+import { checkContainersMayGo } from '../../lifecycle/kept-database.ts';
 import { onStack, rulingOn, titlesOf } from '../../operations/ruling.ts';
 import { everyService } from '../../operations/work.ts';
 import { submitChange, type Change } from '../../proposer/submit.ts';
@@ -62,6 +63,8 @@ export async function storeCommand(
   };
   const waves = Waves.map((ids) => ids.map(take));
   if (waves.flat().length === 0) throw invalid('a command needs a service');
+  if ((verb === 'down' || verb === 'remove') && !withVolumes)
+    checkContainersMayGo(view, waves.flat());
 
   const steps: CommandStep[] = [];
   for (const [wave, row] of waves.flatMap((rows, at) => rows.map((one) => [at, one] as const))) {

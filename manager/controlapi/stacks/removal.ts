@@ -40,6 +40,7 @@ import { orUndefined } from '../../../common/run/failures.ts';
 import { currentData, isStored } from '../../releases/data-record.ts';
 import { isStalled } from '../../lifecycle/node-health.ts';
 import type { Activity } from '../../operations/activity.ts';
+import { checkContainersMayGo } from '../../lifecycle/kept-database.ts';
 import { onStack, titlesOf } from '../../operations/ruling.ts';
 import { everyService } from '../../operations/work.ts';
 import { hasFeature } from '../../store/levels.ts';
@@ -98,6 +99,7 @@ export async function removeStack(
 ): Promise<StackRemoval> {
   const { view } = parts.proposer;
   for (const { id } of servicesOfStack(view, stack)) await caller.authorizeRemoval(id);
+  if (!withVolumes) checkContainersMayGo(view, servicesOfStack(view, stack));
   const lock = new StackLock(parts, caller.context, stack, 'removal');
   let Interrupted: string | undefined;
   const prepare = (now: StoreView): [] => {

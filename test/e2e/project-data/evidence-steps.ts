@@ -138,6 +138,7 @@ function bareSqliteStep(cluster: Cluster): void {
     const accept = '--accept container/app//data/app.db';
     expect(await cluster.refusal('shoal deploy --yes', 'bare')).toContain(accept);
     expect(await cluster.refusal('shoal service update --force bare_app')).toContain('LOSE');
+    expect(await cluster.refusal('shoal compose down', 'bare')).toContain('nothing was removed');
     const { host, id } = await cluster.container('bare_app');
     expect(await cluster.must(`shoal node drain ${host.name} 2>&1`)).toContain(
       'bare_app.1: stays on the node',

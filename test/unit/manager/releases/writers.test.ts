@@ -252,6 +252,15 @@ describe('evidence', () => {
     expect(() => scale(rig, 'db', 2)).not.toThrow();
   });
 
+  it('keeps a container with a database from a removal that keeps the volumes', async () => {
+    const rig = await running({}, { database: 'SQLite', path: '/app/a.db' });
+    const refusal = /nothing was removed.*shoal risk accept database-no-volume:shop_db/;
+    const down = { Verb: 'down', Waves: [[rig.named('db').id]] };
+    await expect(rig.api.stacks.command(rig.caller, 'shop', down)).rejects.toThrow(refusal);
+    await expect(rig.api.stacks.remove(rig.caller, 'shop', false)).rejects.toThrow(refusal);
+    expect((await rig.api.stacks.remove(rig.caller, 'shop', true)).Services).toEqual(['db']);
+  });
+
   it('lets a SQLite file move into a mounted directory without a false alarm', async () => {
     const rig = await running(at('/data/a.db'), { database: 'SQLite', path: '/data/a.db' });
     const next = { db: at('/data', { source: 'dir' }) };
