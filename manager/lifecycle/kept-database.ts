@@ -1,10 +1,11 @@
 // A database that lies in a task's container, outside every volume. Only a user's consent ends that container.
 import { ShoalError } from '../../common/pure/errors.ts';
-import { Table } from '../../proto/gen/objects.ts';
+import { asId, type NodeId } from '../../common/pure/ids.ts';
+import { Table, type NodeDescription } from '../../proto/gen/objects.ts';
 import { riskId } from '../../proto/http/risks.ts';
 import { deployedStack } from '../specs/deployed.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
-import { isLive } from '../store/task-state.ts';
+import { isLive, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { containerDatabases, type ContainerDatabase } from '../volumes/rules/seen-databases.ts';
 
@@ -49,4 +50,21 @@ export function acceptCommand(service: string): string {
 
 function riskOf(service: string): string {
   return riskId('database-no-volume', service);
+}
+
+/** Adds the files that the node has reported earlier in containers that still exist. A daemon that has just started has searched none yet. */
+export function withEarlierFiles(
+  view: StoreView,
+  nodeId: NodeId,
+  description: NodeDescription | undefined,
+): NodeDescription | undefined {
+  if (description?.volumes === undefined) return description;
+  const reported = description.volumes.databases;
+  const known = new Set(reported.filter(({ isServer }) => !isServer).map(({ taskId }) => taskId));
+  const earlier = view.node(nodeId)?.status.description?.volumes?.databases ?? [];
+  const kept = earlier.filter(({ taskId, isServer }) => {
+    const task = view.task(asId<'task'>(taskId));
+    return !isServer && !known.has(taskId) && task !== undefined && !isTerminal(task);
+  });
+  return { ...description, volumes: { ...description.volumes, databases: [...reported, ...kept] } };
 }

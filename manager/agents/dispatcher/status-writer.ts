@@ -13,7 +13,7 @@ import {
 import type { ProposerPort } from '../../proposer/port.ts';
 import { homeOf, readOf } from '../../store/ops.ts';
 import { nodeStatusReason, machinesReason } from '../../reports/timeline/reasons.ts';
-import { withEarlierFiles } from '../../volumes/rules/seen-databases.ts';
+import { withEarlierFiles } from '../../lifecycle/kept-database.ts';
 import { incidentOps } from './incident-reports.ts';
 import { identityChange } from './slot-identity.ts';
 import { nodeStatusOp, planReports } from './status-reports.ts';

@@ -170,8 +170,7 @@ export function goalWithData(
   const names = data.volumes.map(({ name }) => name);
   draft.errors.push(...dataObstacles(view, draft.stack, data).map((Message) => ({ Message })));
   const Text = `All services stop, and everything written to ${names.join(', ')} since ${timeText(data.atMs)} is set aside until "shoal volume prune".`;
-  const since = allReleases(stack?.releases).filter(({ number }) => number >= data.before);
-  if (!Undo && since.length > 0 && since.every(({ failure }) => failure))
+  if (stack && !Undo && hasOnlyFailedSince(stack, data))
     draft.askForYes(`data/${data.before}`, Text);
   else draft.ask(`data/${data.before}`, Text);
   if (stack && !Undo) noteOthers(draft, stack, { data, target, isDefault: !To && !Before });
@@ -183,10 +182,9 @@ export function goalWithData(
     const Message = `release ${target.number} has only the dependencies of "compose run", so earlier releases define ${shortList(older.map(({ spec }) => spec.name))}`;
     draft.warnings.push({ Message });
   }
-  for (const volume of data.checkpointId ? data.volumes : []) {
-    const Message = unsavedDataWarning(view, volume);
-    if (Message) draft.warnings.push({ Message });
-  }
+  const saved = data.checkpointId ? data.volumes : [];
+  const unsaved = saved.flatMap((volume) => unsavedDataWarning(view, volume) || []);
+  draft.warnings.push(...unsaved.map((Message) => ({ Message })));
   const written = new Set(data.omitted.map(({ name }) => name));
   const services = goal.services.map((found) => {
     // A rollback since the target has left the database, and so the data of that instant, on a later version.
@@ -228,6 +226,10 @@ export function goalWithData(
     members.map(({ spec }) => spec.service?.name),
   );
   return { ...goal, services, data };
+}
+
+function hasOnlyFailedSince({ releases }: StackRow, { before }: DataRollback): boolean {
+  return allReleases(releases).every(({ number, failure }) => number < before || failure);
 }
 
 function olderDataText(stack: StackRow | undefined, target: Release, data: DataRollback): string {

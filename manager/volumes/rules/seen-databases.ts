@@ -1,7 +1,7 @@
 // What the nodes have found in the containers of a service.
-import { asId, type NodeId } from '../../../common/pure/ids.ts';
+import { asId } from '../../../common/pure/ids.ts';
 import { containerPathOf } from '../../../common/pure/image-volumes.ts';
-import type { NodeDescription, SeenDatabase } from '../../../proto/gen/objects.ts';
+import type { SeenDatabase } from '../../../proto/gen/objects.ts';
 import type { Mount, ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { ServiceRow } from '../../store/rows.ts';
@@ -25,23 +25,6 @@ export function seenDatabases(view: StoreView, serviceId: string): readonly Seen
       ({ taskId, isServer }) => taskId === task.id && (isServer || !isTerminal(task)),
     );
   });
-}
-
-/** Adds the files that the node has reported earlier in containers that still exist. A daemon that has just started has searched none yet. */
-export function withEarlierFiles(
-  view: StoreView,
-  nodeId: NodeId,
-  description: NodeDescription | undefined,
-): NodeDescription | undefined {
-  if (description?.volumes === undefined) return description;
-  const reported = description.volumes.databases;
-  const known = new Set(reported.filter(({ isServer }) => !isServer).map(({ taskId }) => taskId));
-  const earlier = view.node(nodeId)?.status.description?.volumes?.databases ?? [];
-  const kept = earlier.filter(({ taskId, isServer }) => {
-    const task = view.task(asId<'task'>(taskId));
-    return !isServer && !known.has(taskId) && task !== undefined && !isTerminal(task);
-  });
-  return { ...description, volumes: { ...description.volumes, databases: [...reported, ...kept] } };
 }
 
 /** Leaves out what `spec` declares disposable. */

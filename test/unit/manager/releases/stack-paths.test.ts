@@ -13,14 +13,15 @@ it('a stack remembers the states of its paths, also from a deploy that changes n
   expect(stackPaths(rig.view, 'blog').Others).toEqual([{ Stack: 'shop', Path: './a' }]);
 });
 
-it('the plan warns that a global service shares a volume only on one node', async () => {
+it('the plan warns that a global service reads a shared volume only on one node', async () => {
   const web = { volumes: [{ type: 'volume', source: 'logs', target: '/logs' }] };
   const warnings = async (agent) =>
     JSON.stringify(
       (await new ReleasesRig().plan({ web, agent }, { volumes: { logs: { name: 'shop_logs' } } }))
         .Warnings,
     );
-  expect(await warnings({ ...web, deploy: { mode: 'global' } })).toContain(
+  const volumes = [{ ...web.volumes[0], read_only: true }];
+  expect(await warnings({ volumes, deploy: { mode: 'global' } })).toContain(
     'with web only on the same node',
   );
   expect(await warnings(web)).not.toContain('same node');

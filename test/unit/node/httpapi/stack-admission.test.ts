@@ -269,7 +269,7 @@ describe('a plan', () => {
     "does not run an engine's copy of %s that the registry withholds",
     async (image) => {
       const own = new Rig().as('shop');
-      own.api.channelTo = () => ({ unary: async () => ({}) });
+      own.api.channelTo = () => ({ unary: async () => ({ digests: [] }) });
       expect(await own.errors({ web: { image } })).toBe('');
       own.caller.lookUpImage = async () => ({ kind: 'missing', message: 'denied' });
       expect(await own.errors({ web: { image } })).toContain('grant image:private');
