@@ -169,10 +169,7 @@ export function goalWithData(
   const goal = goalOfRelease(context, target, members);
   const names = data.volumes.map(({ name }) => name);
   draft.errors.push(...dataObstacles(view, draft.stack, data).map((Message) => ({ Message })));
-  const Text = `All services stop, and everything written to ${names.join(', ')} since ${timeText(data.atMs)} is set aside until "shoal volume prune".`;
-  if (stack && !Undo && hasOnlyFailedSince(stack, data))
-    draft.askForYes(`data/${data.before}`, Text);
-  else draft.ask(`data/${data.before}`, Text);
+  askToSetAside(draft, stack, data, Undo);
   if (stack && !Undo) noteOthers(draft, stack, { data, target, isDefault: !To && !Before });
   if (stack && !isUndoable(stack, data))
     draft.warnings.push({ Message: '--undo will not work: the current data fits no release' });
@@ -228,8 +225,18 @@ export function goalWithData(
   return { ...goal, services, data };
 }
 
-function hasOnlyFailedSince({ releases }: StackRow, { before }: DataRollback): boolean {
-  return allReleases(releases).every(({ number, failure }) => number < before || failure);
+/** `--yes` is enough for the way out of a release after which none has succeeded. */
+function askToSetAside(
+  draft: PlanContext['draft'],
+  stack: StackRow | undefined,
+  { volumes, atMs, before }: DataRollback,
+  isUndo = false,
+): void {
+  const names = volumes.map(({ name }) => name).join(', ');
+  const text = `All services stop, and everything written to ${names} since ${timeText(atMs)} is set aside until "shoal volume prune".`;
+  const since = allReleases(stack?.releases).filter(({ number }) => number >= before);
+  if (!isUndo && since.every(({ failure }) => failure)) draft.askForYes(`data/${before}`, text);
+  else draft.ask(`data/${before}`, text);
 }
 
 function olderDataText(stack: StackRow | undefined, target: Release, data: DataRollback): string {
