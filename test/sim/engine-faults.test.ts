@@ -55,7 +55,7 @@ async function simulate(
   const script = async (world: World) => {
     const stack = await deployed(world, services);
     await steps(stack);
-    await stack.shoal('stack rm shop');
+    await stack.shoal('stack rm shop --volumes');
   };
   expect((await runSeed({ seed: 1, options, script })).violation).toBeUndefined();
 }

@@ -55,7 +55,7 @@ function* askAboutRename(
   const hasPath = commonMounts(spec).some((one) => containerPathOf(one.target) === target);
   if (isJobSpec(spec) || !(hasImage || hasPath)) return;
   // Many images use a path such as /data, so it counts only if the other service leaves at the same time.
-  const isLikely = hasImage ? hasPath || isNamedAfterIt : live !== undefined;
+  const isLikely = hasImage || live !== undefined;
   yield isLikely ? askToLeave(view, change, old, text) : { effect: 'warn', service, text };
 }
 
