@@ -29,7 +29,7 @@ beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), 'shoal-packages-'));
   const files = `build/shoal.1 cli/shoal package.json LICENSE ${longName} docs/._README.md docs/README.md
     deploy/systemd/shoal.service deploy/systemd/shoal.default deploy/systemd/shoal.sysctl
-    deploy/systemd/shoal.needrestart
+    deploy/systemd/shoal.needrestart deploy/systemd/docker-stop.conf
     deploy/examples/a/compose.yaml deploy/examples/a/.env`;
   for (const file of files.split(/\s+/)) {
     await mkdir(dirname(join(directory, 'npm', file)), { recursive: true });

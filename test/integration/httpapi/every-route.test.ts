@@ -13,7 +13,15 @@ import { TestApi } from './test-api.ts';
 /**
  * Routes that Shoal answers itself or merges with the engine's response; see docs/compatibility.md.
  */
-const joined = ['/_ping', '/version', '/info', '/events', '/networks', '/distribution'];
+const joined = [
+  '/_ping',
+  '/version',
+  '/info',
+  '/events',
+  '/networks',
+  '/distribution',
+  '/volumes/prune',
+];
 
 const definitions = ApiDefinitions.load();
 const routes = (definitions?.routes ?? []).map((route) => route.split(' ') as [string, string]);

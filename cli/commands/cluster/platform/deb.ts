@@ -116,10 +116,10 @@ async function addHostFiles(tree: DebArchive, root: string): Promise<void> {
     'lib/systemd/system/shoal.service': await read('deploy/systemd/shoal.service'),
     'usr/lib/sysctl.d/99-zz-shoal.conf': await read('deploy/systemd/shoal.sysctl'),
     'etc/default/shoal': await read('deploy/systemd/shoal.default'),
-    // It is no conffile, so that a removal deletes it, and dpkg asks nothing about a copy made by hand.
     'lib/systemd/system/docker.service.d/10-shoal-stop.conf': await read(
       'deploy/systemd/docker-stop.conf',
     ),
+    // It is no conffile, so that a removal deletes it, and dpkg asks nothing about a copy made by hand.
     'etc/needrestart/conf.d/shoal.conf': await read('deploy/systemd/shoal.needrestart'),
     [`${docs}/copyright`]: await read('LICENSE'),
     'usr/share/bash-completion/completions/shoal': completionScript('bash'),
