@@ -12,7 +12,8 @@ async function containerIds(cluster: Cluster): Promise<readonly string[]> {
 
 /** Faults after which Compose starts the same container, so that even a file outside the volumes survives. */
 export function restartSteps(cluster: Cluster): void {
-  const drafts = sqliteLedger(cluster, 'books_drafts', '/drafts.db');
+  // No node looks for a database in /tmp, so the later steps may replace this container.
+  const drafts = sqliteLedger(cluster, 'books_drafts', '/tmp/drafts.db');
 
   test('kill -9 of every database', async () => {
     await drafts.expectIntact();
