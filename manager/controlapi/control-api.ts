@@ -63,6 +63,8 @@ import {
   updateNodeChange,
   type ManagersSeen,
 } from './nodes/node.ts';
+import { checkContainersMayGo } from '../lifecycle/kept-database.ts';
+import { isDeployed } from '../specs/deployed.ts';
 import { filterServices, findService, removeServiceChange } from './services/service.ts';
 import { checkNoUnreportedFork } from './services/forks.ts';
 import { admitService, type ServiceRequest } from './services/admission.ts';
@@ -404,7 +406,11 @@ export class ControlApi implements ClusterApi {
   }
 
   removeService(context: RequestContext, ref: string): Promise<void> {
-    return submitAnyway(this.#parts, context, (view) => removeServiceChange(view, ref));
+    return submitAnyway(this.#parts, context, (view) => {
+      const service = findService(view, ref);
+      if (isDeployed(view, service.current.spec)) checkContainersMayGo(view, [service]);
+      return removeServiceChange(view, ref);
+    });
   }
 
   runJob(

@@ -36,7 +36,7 @@ export function whyKept(view: StoreView, task: TaskRow): string | undefined {
   );
 }
 
-/** Guards a removal that promises to keep the data. @throws ShoalError `failedPrecondition` */
+/** Guards a removal that keeps the volumes. @throws ShoalError `failedPrecondition` */
 export function checkContainersMayGo(view: StoreView, services: readonly ServiceRow[]): void {
   const tasks = services.flatMap(({ id }) => view.tasksOfService(id));
   const reasons = new Set(tasks.flatMap((task) => whyKept(view, task) ?? []));

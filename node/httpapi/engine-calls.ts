@@ -204,3 +204,15 @@ export async function readWhole(
   }
   return { status, headers, body: concatBytes(pieces) };
 }
+
+/** Returns a function that sends other requests to the engine on behalf of `call`. */
+export function sender(
+  engine: EngineCalls,
+  call: Call,
+): (method: string, path: string, query?: Record<string, string>) => Promise<EngineAnswer> {
+  return (method, path, query) =>
+    engine.forward(
+      { ...call, request: { ...call.request, method } },
+      { path, query: new URLSearchParams(query) },
+    );
+}

@@ -22,13 +22,16 @@ export function isListed({ meta, spec }: ShownNetwork, filters: Filters): boolea
 }
 
 /**
- * Builds the predicate for the filters of `network prune`. As in the engine, `label!` spares the
- * networks that have all of its labels.
+ * Builds the predicate for the filters of `network prune` and `container prune`. As in the engine, `label!` spares
+ * what has all of its labels.
  * @throws ShoalError `invalidArgument` for a bad `until`
  */
-export function pruneFilter(filters: Filters, wallMs: number): (network: ShownNetwork) => boolean {
+export function pruneFilter(
+  filters: Filters,
+  wallMs: number,
+): (labels: ReadonlyMap<string, string>, createdAtMs: number) => boolean {
   const untilMs = readUntil(filters.get('until') ?? [], wallMs);
-  return ({ meta, spec }) => meta.createdAtMs <= untilMs && hasPrunedLabels(spec.labels, filters);
+  return (labels, createdAtMs) => createdAtMs <= untilMs && hasPrunedLabels(labels, filters);
 }
 
 /** Applies the filters `label` and `label!` of a prune. */

@@ -44,6 +44,7 @@ import { backupCheckRoutes } from './routes/backup-checks.ts';
 import { volumeBackupRoutes } from './routes/volume-backups.ts';
 import { volumeRoutes } from './routes/volumes.ts';
 import { treeRoutes } from './routes/trees.ts';
+import { containerPruneRoute } from './routes/container-prune.ts';
 import { volumePruneRoute } from './routes/volume-prune.ts';
 import { volumeRemovalRoute } from './routes/volume-removal.ts';
 import { standbyRoutes } from './routes/standbys.ts';
@@ -101,6 +102,7 @@ export function allRoutes(
     ...volumeArchiveRoutes(parts),
     volumeRemovalRoute(parts, engine),
     volumePruneRoute(parts, engine),
+    containerPruneRoute(parts, engine),
     ...volumeBackupRoutes(parts),
     ...backupCheckRoutes(parts),
   ];

@@ -69,16 +69,20 @@ export function exposedDatabaseRisks({ view }: RiskSources): readonly RiskFindin
 /** One finding of each kind, for what the nodes have seen. */
 function seenRisks(view: StoreView, service: ServiceRow): readonly RiskFinding[] {
   const { spec } = service.current;
-  const byKind = new Map(containerDatabases(view, service).map((one) => [!one.mount, one]));
-  return [...byKind.values()].map((found) => ({
-    kind: found.mount ? 'database-file-mount' : 'database-no-volume',
-    subject: serviceSubject(service),
-    instance: service.id,
-    cause: `service ${spec.name} ${containerCause(found)}`,
-    remedy: found.mount
-      ? `${walRemedy(found)}; until then, backups need the label shoal.backup.mode=stop`
-      : `dump the data first, because this starts the database empty: ${mountRemedy(view, spec, found.directory)}; until then, or until you accept this risk, the container neither sleeps nor leaves its node`,
-  }));
+  const byKind = Map.groupBy(containerDatabases(view, service), ({ mount }) => !mount);
+  return [...byKind.values()].flatMap(([found, ...others]) =>
+    found === undefined
+      ? []
+      : {
+          kind: found.mount ? 'database-file-mount' : 'database-no-volume',
+          subject: serviceSubject(service),
+          instance: service.id,
+          cause: `service ${spec.name} ${containerCause(found)}${others.map(({ database, path }) => `; the same holds for its ${database} data in ${path}`).join('')}`,
+          remedy: found.mount
+            ? `${walRemedy(found)}; until then, backups need the label shoal.backup.mode=stop`
+            : `dump the data first, because this starts the database empty: ${mountRemedy(view, spec, found.directory)}${others.length > 0 ? ', and likewise for the other paths' : ''}; until then, or until you accept this risk, the container neither sleeps nor leaves its node`,
+        },
+  );
 }
 
 /** True when a mount holds the data, or the user has declared that it may be lost. */

@@ -38,12 +38,13 @@ export function containerDatabases(
   const mounts = current.spec.task?.container?.mounts ?? [];
   return [...new Map(files.map(({ path, database }) => [path, database]))]
     .filter(([path]) => !disposablePaths(spec).some((one) => isAtOrBelow(path, one)))
-    .map(([path, database]) => ({
-      database,
-      path,
-      directory: path.slice(0, path.lastIndexOf('/')) || path,
-      mount: mounts.find(({ target }) => containerPathOf(target) === path),
-    }));
+    .map(([file, database]) => {
+      const directory = file.slice(0, file.lastIndexOf('/')) || file;
+      // RocksDB numbers its manifest again at each start, and a question's id must stay the same.
+      const path = database === 'RocksDB' ? directory : file;
+      const mount = mounts.find(({ target }) => containerPathOf(target) === file);
+      return { database, path, directory, mount };
+    });
 }
 
 /** Continues a sentence that begins with the service. */

@@ -65,13 +65,16 @@ export function possibleUsers(view: StoreView, name: string): readonly ServiceRo
   return [...new Set([...bySpec, ...(owner ? [owner] : []), ...borrowers])];
 }
 
-/** True if a service mounts the volume in any slot and on any node, whether or not it has a task. */
+/** True if a service mounts the volume in any slot and on any node, whether or not it has a task, or if a stack has kept it. */
 export function isDeclared(view: StoreView, name: string): boolean {
   const fits = ({ current: { spec } }: ServiceRow): boolean =>
     (spec.task?.container?.mounts ?? []).some(
       ({ type, source }) => type === MountType.volume && mayExpandTo(source, spec.name, name),
     );
-  return slotOfImageVolume(view, name) !== undefined || possibleUsers(view, name).some(fits);
+  const isKept = view.rows(Table.stacks).some(({ memory }) => memory.volumes.includes(name));
+  return (
+    isKept || slotOfImageVolume(view, name) !== undefined || possibleUsers(view, name).some(fits)
+  );
 }
 
 /** Any template but the service's name counts as a wildcard. No later task finds a volume that is named after a task. */

@@ -4,7 +4,12 @@ import { acceptCommand, mayLoseContainers, whyKept } from '../../lifecycle/kept-
 import { mountsOf } from '../../releases/data-record.ts';
 import { joinedServiceIds } from '../../specs/shares.ts';
 import { isLive } from '../../store/task-state.ts';
-import { containerCause, containerDatabases } from '../rules/seen-databases.ts';
+import {
+  containerCause,
+  containerDatabases,
+  isAtOrBelow,
+  type ContainerDatabase,
+} from '../rules/seen-databases.ts';
 import { tasksMounting, volumeRow } from '../rules/users.ts';
 import { replicasAtMost } from '../rules/writers.ts';
 import type { Finding, ServiceChange, Transition } from './transition.ts';
@@ -16,14 +21,31 @@ export function* containerData(transition: Transition): Iterable<Finding> {
     const { name: service, before, spec } = change;
     if (before === undefined) continue;
     for (const found of containerDatabases(view, before, spec)) {
-      const { database, path, directory, mount } = found;
-      if (!mount && !mayLoseContainers(view, before) && endsContainers(transition, change)) {
-        const text = `${service} will LOSE the ${database} data in ${path}, which lies in its container. To keep it, first stop the service, copy ${directory} into the project with "shoal compose cp", and mount that copy. If it may always be lost, run "${acceptCommand(spec.name)}".`;
+      const { database, path, mount } = found;
+      const isGuarded = !mount && !mayLoseContainers(view, before);
+      if (isGuarded && endsContainers(transition, change)) {
+        const text = lossText(change, found);
         yield { effect: 'ask', id: `container/${service}/${path}`, service, text };
+      } else if (
+        isGuarded &&
+        replicasAtMost(before.current.spec) === 1 &&
+        replicasAtMost(spec) > 1
+      ) {
+        const text = `${service} keeps its ${database} data in ${path}, inside its container, so each replica would have its own. If you intend that, run "${acceptCommand(spec.name)}".`;
+        yield { effect: 'ask', id: `fork/${service}/${path}`, service, text };
       } else if (!mount || mountsOf(spec).some(({ target }) => target === mount.target))
         yield { effect: 'warn', service, text: `it ${containerCause(found)}: see "shoal risk ls"` };
     }
   }
+}
+
+function lossText({ name, spec }: ServiceChange, found: ContainerDatabase): string {
+  const { database, path, directory } = found;
+  const loss = `${name} will LOSE the ${database} data in ${path}, which lies in its container`;
+  const mounted = mountsOf(spec).find(({ target }) => isAtOrBelow(path, target));
+  return mounted
+    ? `${loss}, unless you have copied it into the new mount at ${mounted.target}.`
+    : `${loss}. To keep it, first stop the service, copy ${directory} into the project with "shoal compose cp", and mount that copy. If it may always be lost, run "${acceptCommand(spec.name)}".`;
 }
 
 /** Refuses a move or a restore, because it replaces the containers that mount the volumes. */

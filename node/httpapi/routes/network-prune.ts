@@ -1,7 +1,7 @@
 import { formatDuration, parseDuration } from '../../../common/pure/duration.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { isPredefinedNetwork, networkIdLabel } from '../../../common/pure/network-kinds.ts';
-import type { ClusterApi, Filters, NetworkView } from '../../../proto/ports/cluster-api.ts';
+import type { ClusterApi, Filters } from '../../../proto/ports/cluster-api.ts';
 import { JsonFields } from '../../../common/pure/json-fields.ts';
 import type { Call } from '../call.ts';
 import { decodeJson, type EngineCalls, relayAnswer } from '../engine-calls.ts';
@@ -61,12 +61,12 @@ function withoutDays(time: string): string {
 async function prune(
   api: ClusterApi,
   { context }: Call,
-  isPruned: (network: NetworkView) => boolean,
+  isPruned: ReturnType<typeof pruneFilter>,
 ): Promise<readonly string[]> {
   const names: string[] = [];
-  for (const network of await api.listNetworks(context)) {
-    const { meta, spec } = network;
-    if (spec.ingress || isPredefinedNetwork(meta.id) || !isPruned(network)) continue;
+  for (const { meta, spec } of await api.listNetworks(context)) {
+    if (spec.ingress || isPredefinedNetwork(meta.id) || !isPruned(spec.labels, meta.createdAtMs))
+      continue;
     try {
       await api.removeNetwork(context, meta.id);
       names.push(spec.name);

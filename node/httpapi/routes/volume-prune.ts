@@ -2,7 +2,13 @@ import { invalid, isShoalError, ShoalError } from '../../../common/pure/errors.t
 import { JsonFields } from '../../../common/pure/json-fields.ts';
 import type { VolumeRemovals } from '../../../proto/ports/volume-host.ts';
 import type { Call, Route } from '../call.ts';
-import { decodeJson, relayAnswer, type EngineAnswer, type EngineCalls } from '../engine-calls.ts';
+import {
+  decodeJson,
+  relayAnswer,
+  sender,
+  type EngineAnswer,
+  type EngineCalls,
+} from '../engine-calls.ts';
 import { hasPrunedLabels } from '../network-filters.ts';
 import type { ApiParts } from '../parts.ts';
 import { filtersParameter } from '../query.ts';
@@ -16,11 +22,7 @@ const anonymousOnlyMinor = 42;
 export function volumePruneRoute({ control, worker }: ApiParts, engine: EngineCalls): Route {
   const handle: Route['handle'] = async (call) => {
     if (control.facts().swarmState === 'inactive') return undefined;
-    const send = (method: string, path: string, query = {}): Promise<EngineAnswer> =>
-      engine.forward(
-        { ...call, request: { ...call.request, method } },
-        { path, query: new URLSearchParams(query) },
-      );
+    const send = sender(engine, call);
     const isPruned = pruneFilter(call);
     const listing = await send('GET', '/volumes', { filters: '{"dangling":["true"]}' });
     if (listing.status !== 200) return relayAnswer(listing);

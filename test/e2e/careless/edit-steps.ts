@@ -37,13 +37,13 @@ export function editSteps(cluster: Cluster): void {
     await run(`shoal deploy --yes ${/--accept files\/[\w.-]*\w/.exec(refused.stdout)?.[0]}`);
     expect(await show('/conf/app.db /conf/.app.db.kept-*')).toBe('2\nrows');
 
-    await inside('echo live >/conf/app.ini');
+    await inside('echo live | tee /conf/app.ini /conf/app.db');
     await run('shoal stack rollback edits --yes');
-    expect(await show('/conf/app.ini /conf/app.db')).toBe('live\nrows');
+    expect(await show('/conf/app.ini /conf/app.db')).toBe('mine\nlive');
     const status = await cluster.run('shoal status 2>&1', 'edits');
     const advice = /shoal compose -p edits [^"]*/.exec(status.stdout.replaceAll(/\s+/g, ' '));
     await run(`git checkout conf one.ini; ${advice?.[0]}`);
-    expect(await show('/conf/app.ini /conf/app.db')).toBe('1\nrows');
+    expect(await show('/conf/app.ini /conf/app.db')).toBe('mine\n1');
     await run('shoal stack rm --volumes --yes edits');
   });
 

@@ -147,7 +147,9 @@ function bareSqliteStep(cluster: Cluster): void {
     await cluster.expectProblem('drain-blocked', '/data/app.db');
     await cluster.must(`shoal node update --availability active ${host.name}`);
     expect((await cluster.container('bare_app')).id).toBe(id);
-    await cluster.must('shoal compose stop; shoal compose cp app:/data data', 'bare');
+    await cluster.must('shoal compose stop', 'bare');
+    expect(await host.mustDocker('container', 'prune', '-f')).not.toContain(id);
+    await cluster.must('shoal compose cp app:/data data', 'bare');
     // A new daemon has never seen the container run.
     await restartDaemon(cluster, host);
     await expectRisk('keeps SQLite data in /data/app.db, outside every volume');

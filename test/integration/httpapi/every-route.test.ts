@@ -21,6 +21,7 @@ const joined = [
   '/networks',
   '/distribution',
   '/volumes/prune',
+  '/containers/prune',
 ];
 
 const definitions = ApiDefinitions.load();

@@ -11,9 +11,9 @@ export interface FileWork {
 /**
  * What an update of a writable copy does with a path that a container has changed too.
  * - `start`: it leaves the path, and reports a conflict.
- * - `rollback`: it does the same. A kept version returns if the file that has replaced it is still as shipped.
  * - `deploy`: it moves an ordinary file aside, and places the project's version.
- * - `accepted`: it does the same to a database, an open file or a directory.
+ * - `rollback`: it does the same, but places the container's version that the undone deploy has kept.
+ * - `accepted`: it does what `deploy` does, also to a database, an open file or a directory.
  */
 export type CopyMode = 'start' | 'rollback' | 'deploy' | 'accepted';
 

@@ -69,7 +69,7 @@ export const questionTexts: readonly PlanQuestion[] = [
   ),
   planQuestion(
     'fork/SERVICE/VOLUME',
-    'A service would write to a separate copy of a volume on each node, although another service of the project mounts that volume too. If you intend that, set `x-shoal.volumes` to `per-node`.',
+    'A service would write to a separate copy of a volume on each node, although another service of the project mounts that volume too. If you intend that, set `x-shoal.volumes` to `per-node`. Shoal also asks this, with a path, before a service with a database in its container gets a second replica.',
   ),
   planQuestion(
     'origin',

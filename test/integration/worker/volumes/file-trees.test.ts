@@ -215,14 +215,15 @@ describe('a writable copy', () => {
     expect(filesIn(data)).toEqual({ a: '1', '.a.kept': 'own' });
   });
 
-  test('a requested rollback leaves a file that was written since the deploy', async () => {
+  test('a requested rollback undoes an edit, and keeps what was written since beside it', async () => {
     await ship({ a: '1' });
     write('a', 'old');
     await ship({ a: '2' }, deploying);
     write('a', 'live');
-    for (const release of [rollingBack, { undoneDeployId: 'r4' }])
-      expect((await ship({ a: '1' }, release)).notice).toMatch(/changed them: \/conf\/a$/);
-    expect(filesIn(data)).toEqual({ a: 'live', '.a.kept': 'old' });
+    const { notice } = await ship({ a: '1' }, { undoneDeployId: 'r4' });
+    expect(notice).toMatch(/changed them: \/conf\/a$/);
+    expect((await ship({ a: '1' }, rollingBack)).notice).toContain('kept as /conf/.a.kept-');
+    expect(filesIn(data)).toEqual({ a: 'old', '.a.kept': 'live' });
   });
 
   test.for(['starts', 'has kept running'])(

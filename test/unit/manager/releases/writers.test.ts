@@ -16,6 +16,7 @@ import {
 import { admit } from '../../../lib/manager/admission.ts';
 import { readProject } from '../../../../node/httpapi/shapes/release-reader.ts';
 import { JsonFields } from '../../../../common/pure/json-fields.ts';
+import { isDeclared } from '../../../../manager/volumes/rules/users.ts';
 import { ReleasesRig, requestOf } from '../../../lib/manager/releases-rig.ts';
 import { putValue } from '../../../lib/manager/store-fixture.ts';
 import { formatTreeReference } from '../../../../common/pure/tree-mounts.ts';
@@ -226,7 +227,7 @@ describe('evidence', () => {
     expect(text((await rig.plan({ db: {} })).Warnings)).toContain('outside every volume');
     expect(await verdict(rig, { db: { image: 'db:2' } })).toBe('container/db//app/a.db explicit');
     expect(await verdict(rig, { db: { scale: 0 } })).toBe('container/db//app/a.db explicit');
-    expect(await verdict(rig, { db: { scale: 2 } })).toBe('');
+    expect(await verdict(rig, { db: { scale: 2 } })).toBe('fork/db//app/a.db explicit');
     const disposable = { image: 'db:2', 'x-shoal': { mounts: { '/app': 'disposable' } } };
     expect(await verdict(rig, { db: disposable })).toBe('');
     const spec = newRiskAcceptance({ instance: rig.named('db').id });
@@ -249,7 +250,7 @@ describe('evidence', () => {
     const rig = await running({}, { database: 'SQLite', path: '/app/a.db' });
     expect(() => update(rig, 'db', { env: ['A=1'] })).toThrow('shop_db will LOSE the SQLite data');
     expect(() => scale(rig, 'db', 0)).toThrow('shoal risk accept database-no-volume:shop_db');
-    expect(() => scale(rig, 'db', 2)).not.toThrow();
+    expect(() => scale(rig, 'db', 2)).toThrow('each replica would have its own');
   });
 
   it('keeps a container with a database from a removal that keeps the volumes', async () => {
@@ -258,7 +259,22 @@ describe('evidence', () => {
     const down = { Verb: 'down', Waves: [[rig.named('db').id]] };
     await expect(rig.api.stacks.command(rig.caller, 'shop', down)).rejects.toThrow(refusal);
     await expect(rig.api.stacks.remove(rig.caller, 'shop', false)).rejects.toThrow(refusal);
+    await expect(rig.api.removeService(rig.caller.context, 'shop_db')).rejects.toThrow(refusal);
     expect((await rig.api.stacks.remove(rig.caller, 'shop', true)).Services).toEqual(['db']);
+  });
+
+  it('names a RocksDB by its directory, and says when the new mount may have the data', async () => {
+    const rig = await running({}, { database: 'RocksDB', path: '/app/queue/MANIFEST-000006' });
+    expect((await rig.plan({ db: at('/app') }, project)).Questions).toMatchObject([
+      { ID: 'container/db//app/queue', Text: expect.stringContaining('unless you have copied') },
+    ]);
+  });
+
+  it('spares the volumes that down has kept in a prune', async () => {
+    const rig = await running(store);
+    await rig.api.stacks.remove(rig.caller, 'shop', false);
+    rig.run(1000);
+    expect(['shop_data', 'other'].map((name) => isDeclared(rig.view, name))).toEqual([true, false]);
   });
 
   it('lets a SQLite file move into a mounted directory without a false alarm', async () => {

@@ -135,7 +135,10 @@ describe('prune', () => {
     allocation: undefined,
   };
   const isPruned = (name: string, value: string) =>
-    pruneFilter(new Map([[name, [value]]]), 27 * hourMs)(network);
+    pruneFilter(new Map([[name, [value]]]), 27 * hourMs)(
+      network.spec.labels,
+      network.meta.createdAtMs,
+    );
 
   test.each([
     ['until', '1h30m', true],

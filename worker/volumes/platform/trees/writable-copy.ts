@@ -376,8 +376,7 @@ export class StagedUpdate implements AsyncDisposable {
     }
     const kept = this.#keptFor(path, place, signature);
     const isInWay = occupant !== undefined && occupant !== 'shipped';
-    const mayMove =
-      this.#mode === 'accepted' || (this.#mode === 'deploy' && occupant === 'changed');
+    const mayMove = this.#mode === 'accepted' || (this.#mode !== 'start' && occupant === 'changed');
     if (isInWay && !mayMove) return false;
     // No rollback returns to a version that an earlier deploy has kept.
     if (this.#deployId !== '' && this.#kept.get(path)?.[1] !== this.#deployId)
