@@ -137,7 +137,10 @@ function imageSteps(cluster: Cluster): void {
         await cluster.must(`shoal deploy --accept ${id}`, 'bare');
         const count = () => cluster.exec('bare_app', 'psql -XAtc "select count(*) from inserted"');
         expect(await vi.waitFor(count, patience)).toBe('0');
-        await cluster.must('shoal stack rollback --yes bare');
+        // The node may have found the new, empty database by now.
+        await cluster.must(
+          `shoal stack rollback bare --accept container/app/${postgresData}/PG_VERSION`,
+        );
         await ledger.expectIntact();
       }
       await cluster.must('shoal stack rm --volumes --yes bare');

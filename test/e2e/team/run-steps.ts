@@ -3,6 +3,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { busyboxImage, loadBusyboxImage } from '../../integration/lib/busybox-image.ts';
+import { accepting } from '../lib/accepting.ts';
 import type { Cluster } from '../lib/project-cluster.ts';
 
 const compose = `name: live
@@ -64,7 +65,7 @@ export function runSteps(cluster: Cluster): void {
     expect((await cluster.container('live_app')).id).toBe(id);
     await must('shoal stack rollback live --yes');
     expect(await state()).toBe('one lost');
-    await must(`${/to return to it, run "(.*)"/.exec(stderr)[1]} --yes`);
+    await must(accepting(/to return to it, run "(.*)"/.exec(stderr)[1]));
     expect(await state()).toBe('two orders');
   });
 
@@ -73,7 +74,7 @@ export function runSteps(cluster: Cluster): void {
     const printed = await must(
       'shoal compose run --rm --checkpoint app sh -c ">/data/orders" 2>&1',
     );
-    await must(`${/to return to it, run "(.*)"/.exec(printed)[1]} --yes`);
+    await must(accepting(/to return to it, run "(.*)"/.exec(printed)[1]));
     expect(await state()).toBe('two orders');
   });
 
