@@ -20,17 +20,16 @@ export function* containerData(transition: Transition): Iterable<Finding> {
   for (const change of services) {
     const { name: service, before, spec } = change;
     if (before === undefined) continue;
+    const isSecond = replicasAtMost(before.current.spec) === 1 && replicasAtMost(spec) > 1;
+    // A rollback only returns to replicas that the user has had before.
+    const forks = isSecond && transition.kind !== 'rollback';
     for (const found of containerDatabases(view, before, spec)) {
       const { database, path, mount } = found;
       const isGuarded = !mount && !mayLoseContainers(view, before);
       if (isGuarded && endsContainers(transition, change)) {
         const text = lossText(change, found);
         yield { effect: 'ask', id: `container/${service}/${path}`, service, text };
-      } else if (
-        isGuarded &&
-        replicasAtMost(before.current.spec) === 1 &&
-        replicasAtMost(spec) > 1
-      ) {
+      } else if (isGuarded && forks) {
         const text = `${service} keeps its ${database} data in ${path}, inside its container, so each replica would have its own. If you intend that, run "${acceptCommand(spec.name)}".`;
         yield { effect: 'ask', id: `fork/${service}/${path}`, service, text };
       } else if (!mount || mountsOf(spec).some(({ target }) => target === mount.target))

@@ -333,11 +333,12 @@ describe('a plan that takes protection from a route', () => {
 it('asks once before a global service forks a volume that it shares', async () => {
   const rig = new ReleasesRig();
   const web = { ...mounting('data'), deploy: { mode: 'global' } };
-  const services = { web, worker: mounting('data') };
+  const services = { web, worker: web };
   const more = { volumes: { data: { name: 'shop_data' } } };
   const Answers = (await rig.plan(services, more)).Questions.map(({ ID }) => ID);
   expect(Answers).toEqual(['fork/web/shop_data']);
-  await rig.deploy(services, { ...more, options: { Answers } });
+  const first = await rig.deploy(services, { ...more, options: { Answers } });
+  expect(first.State).toBe('succeeded');
   const next = { ...services, web: { ...web, image: 'web:2' } };
   expect((await rig.plan(next, more)).Questions).toEqual([]);
 });

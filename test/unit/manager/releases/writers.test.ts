@@ -263,6 +263,17 @@ describe('evidence', () => {
     expect((await rig.api.stacks.remove(rig.caller, 'shop', true)).Services).toEqual(['db']);
   });
 
+  it('does not ask before a rollback returns to several replicas', async () => {
+    const rig = new ReleasesRig();
+    for (const count of [2, 1]) await rig.deploy({ db: { scale: count } }, project);
+    const { id: taskId, nodeId } = [...rig.view.tasks()].find(({ slot }) => slot === 1);
+    const databases = [newSeenDatabase({ taskId, database: 'SQLite', path: '/app/a.db' })];
+    rig.nodeDescription(nodeId, { volumes: newVolumeInventory({ databases }) });
+    expect(await verdict(rig, { db: { scale: 2 } })).toContain('fork/db/');
+    const { Plan } = await rig.api.stacks.rollBack(rig.caller, 'shop', { PlanOnly: true });
+    expect(Plan.Questions).toEqual([]);
+  });
+
   it('names a RocksDB by its directory, and says when the new mount may have the data', async () => {
     const rig = await running({}, { database: 'RocksDB', path: '/app/queue/MANIFEST-000006' });
     expect((await rig.plan({ db: at('/app') }, project)).Questions).toMatchObject([
